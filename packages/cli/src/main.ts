@@ -2,12 +2,12 @@ import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import { asCalled } from './as-called.ts';
 import { COMMANDS, usage } from './commands/index.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
+import { flushOutput, outliveReaders } from './output.ts';
 import { COMPONENTS, runComponentHere } from './self.ts';
 
 /** `kubelab <command> …`: a command for people, or one of the lab's processes. Exit codes: 0 done, 1 failed, 2 usage. */
 export async function main(argv: readonly string[]): Promise<number> {
-  // With "kubelab up | head" the reader may exit, but the command has to finish its work.
-  process.stdout.on('error', ignoreClosedPipe);
+  outliveReaders();
   const [name = '', ...rest] = argv;
   if (name === '' || name === 'help' || name === '--help' || name === '-h') {
     process.stdout.write(usage());
@@ -40,15 +40,13 @@ export async function main(argv: readonly string[]): Promise<number> {
   }
 }
 
-function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'EPIPE') throw error;
-}
-
 /** Runs the command that this process was started with. */
 export async function start(): Promise<void> {
   const code = await main(process.argv.slice(2));
   // A component keeps running after its start. Only a command ends the process.
-  if (!COMPONENTS.includes(process.argv[2] ?? '')) process.exit(code);
+  if (COMPONENTS.includes(process.argv[2] ?? '')) return;
+  await flushOutput();
+  process.exit(code);
 }
 
 if (import.meta.main) await start();

@@ -17,7 +17,7 @@ export const docker = defineCommand({
     if (node.kind !== 'node') throw new UsageError(`${node.name} is not a node`, 'only nodes have an engine');
     const args = rest.length === 0 ? ['ps'] : rest;
     if (lab.plan.runtime === 'containerd') return runOnContainerd(lab, node, args);
-    return runHere(await lab.driver.dockerCommand(lab, node, args));
+    return runHere(await lab.driver.dockerCommand(lab, node, args, { isHere: true }));
   },
 });
 
@@ -30,7 +30,7 @@ async function runOnContainerd(lab: OpenLab, node: MemberPlan, args: readonly st
   process.on('SIGINT', ignore);
   try {
     const socket = await socketOf(server, node);
-    return await runHere(await lab.driver.dockerCommand(lab, node, args, socket));
+    return await runHere(await lab.driver.dockerCommand(lab, node, args, { socket, isHere: true }));
   } finally {
     process.off('SIGINT', ignore);
     server.stdin?.end();

@@ -63,7 +63,6 @@ async function writeLog(lab: OpenLab, member: MemberPlan, path: string): Promise
   const file = createWriteStream(path);
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const ended = new Promise((resolve, reject) => child.once('error', reject).once('close', resolve));
-  // An engine writes a member's stderr to stderr.
   child.stdout.pipe(file, { end: false });
   child.stderr.pipe(file, { end: false });
   await ended;

@@ -1,6 +1,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { runHere } from '../drivers/run.ts';
 import { openLab, requireMember } from '../lab/open.ts';
+import { endWithReader } from '../output.ts';
 import { defineCommand } from './command.ts';
 
 export const logs = defineCommand({
@@ -22,6 +23,7 @@ export const logs = defineCommand({
       const { printAllLogs } = await import('./all-logs.ts');
       const { selector, namespace, since, follow } = flags;
       const sinceMs = since === undefined ? undefined : Date.now() - since;
+      endWithReader();
       await printAllLogs(lab, { selector, namespace, sinceMs, follow });
       return 0;
     }

@@ -12,7 +12,8 @@ export const shell = defineCommand({
   async run({ flags, words, rest }) {
     const lab = await openLab(flags.name);
     const member = requireMember(lab.plan, words[0] ?? '');
-    return runHere(await lab.driver.shellCommand(lab, member, rest.length === 0 ? ['sh'] : rest, true));
+    const args = rest.length === 0 ? ['sh'] : rest;
+    return runHere(await lab.driver.shellCommand(lab, member, args, { isHere: true }));
   },
 });
 
@@ -34,7 +35,8 @@ export const copy = defineCommand({
     const write = ['sh', '-c', WRITE, 'sh', target.path];
     const words = [await commandOf(lab, source.member, read), await commandOf(lab, target.member, write)];
     const quoted = words.map((list) => list.map(quote).join(' '));
-    return runHere(['sh', '-c', `${quoted[0]} | ${quoted[1]}`]);
+    // `docker exec` would take what is typed meanwhile, or the rest of a script's input.
+    return runHere(['sh', '-c', `${quoted[0]} </dev/null | ${quoted[1]}`]);
   },
 });
 

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { openLab } from '../lab/open.ts';
+import { endWithReader } from '../output.ts';
 import { gatherView } from '../status/gather.ts';
 import { COLOUR, PLAIN, renderView } from '../status/render.ts';
 import { defineCommand } from './command.ts';
@@ -20,12 +21,13 @@ export const status = defineCommand({
   },
   async run({ flags }) {
     const palette = process.stdout.isTTY && process.env.NO_COLOR === undefined ? COLOUR : PLAIN;
+    endWithReader();
     do {
       const view = await gatherView(await openLab(flags.name));
       const text = flags.json ? `${JSON.stringify(view.status)}\n` : renderView(view, palette);
       process.stdout.write(flags.watch && !flags.json ? `${HOME_AND_CLEAR}${text}` : text);
       if (flags.watch) await delay(REFRESH_MS);
-    } while (flags.watch && !process.stdout.destroyed);
+    } while (flags.watch);
     return 0;
   },
 });

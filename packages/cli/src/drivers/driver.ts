@@ -24,6 +24,11 @@ export interface DriverLab {
   readonly plan: LabPlan;
 }
 
+export interface TerminalOptions {
+  /** Whether the command is run by `runHere`, and so is to have the user's terminal if there is one. */
+  readonly isHere?: boolean;
+}
+
 /**
  * Runs members as containers, in namespaces or as plain processes. Every method can be repeated after an interruption: it completes the
  * missing parts and leaves the existing ones alone.
@@ -50,7 +55,7 @@ export interface Driver {
   clearLeftovers(lab: DriverLab): Promise<void>;
   /** Ends all members and their supervisor, in reverse order of their start. Their data is kept. */
   stopAll(lab: DriverLab): Promise<void>;
-  /** The command that shows a member's log. */
+  /** The command that writes a member's log to its standard output. */
   logCommand(lab: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]>;
   /** The last lines of a member's log. */
   lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]>;
@@ -59,16 +64,16 @@ export interface Driver {
     lab: DriverLab,
     node: MemberPlan,
     args: readonly string[],
-    socket?: string,
+    options?: TerminalOptions & { readonly socket?: string },
   ): Promise<readonly string[]>;
   /** The command that runs `kubelab <words>` on a node. */
   kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]>;
-  /** The command that runs `args` in the member's container or namespaces, with a terminal if there is one. */
+  /** The command that runs `args` in the member's container or namespaces. */
   shellCommand(
     lab: DriverLab,
     member: MemberPlan,
     args: readonly string[],
-    onTerminal?: boolean,
+    options?: TerminalOptions,
   ): Promise<readonly string[]>;
   /** Whether the node's DNS resolves the name. */
   resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;

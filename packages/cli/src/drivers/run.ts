@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { constants } from 'node:os';
 
 /** The number of words of a command that an error message shows. */
 const WORDS_SHOWN = 4;
@@ -53,12 +54,14 @@ export async function tryRun(words: readonly string[], input?: string): Promise<
   }
 }
 
-/** Runs a program on this terminal and returns its exit code. */
+/** Runs a program on this terminal and returns its exit code, which for a signal is what a shell gives. */
 export function runHere(words: readonly string[]): Promise<number> {
   const [command = '', ...args] = words;
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { stdio: 'inherit' });
     child.once('error', reject);
-    child.once('exit', (code) => resolve(code ?? 1));
+    child.once('exit', (code, signal) =>
+      resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
+    );
   });
 }

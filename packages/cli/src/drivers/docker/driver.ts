@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isatty } from 'node:tty';
 import { controlPlaneNodes, hostedBy, manifestName } from '../../core/control-plane-pods.ts';
 import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
@@ -11,6 +12,7 @@ import {
   type DriverLab,
   type MemberState,
   type MemberStatus,
+  type TerminalOptions,
 } from '../driver.ts';
 import {
   type ContainerContext,
@@ -193,16 +195,14 @@ export class DockerDriver implements Driver {
       return Promise.resolve(hostedLog(hostContainer(plan, member), pod, isContainerd, follow));
     }
     const options = follow ? ['--follow', '--tail', '100'] : [];
-    return Promise.resolve(['docker', 'logs', ...options, containerName(plan, member)]);
+    return Promise.resolve(containerLog(containerName(plan, member), options));
   }
 
   async lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]> {
     const { plan } = lab;
     if (isHosted(member))
       return (await tryRun(await this.logCommand(lab, member, false)))?.split('\n').slice(-50) ?? [];
-    // Members log to stderr, which this command passes on.
-    const words = ['docker', 'logs', '--tail', '50', containerName(plan, member)];
-    const text = await tryRun(['sh', '-c', '"$@" 2>&1', 'sh', ...words]);
+    const text = await tryRun(containerLog(containerName(plan, member), ['--tail', '50']));
     return text?.split('\n') ?? [];
   }
 
@@ -210,26 +210,23 @@ export class DockerDriver implements Driver {
     { plan }: DriverLab,
     member: MemberPlan,
     args: readonly string[],
-    onTerminal = false,
+    options: TerminalOptions = {},
   ): Promise<readonly string[]> {
-    const terminal = onTerminal && process.stdin.isTTY && process.stdout.isTTY ? '-it' : '-i';
     const container = isHosted(member) ? hostContainer(plan, member) : containerName(plan, member);
-    return Promise.resolve(['docker', 'exec', terminal, container, ...args]);
+    return Promise.resolve(['docker', 'exec', streamsFlag(options), container, ...args]);
   }
 
   dockerCommand(
-    { plan }: DriverLab,
+    lab: DriverLab,
     node: MemberPlan,
     args: readonly string[],
-    socket: string = DOCKER_SOCKET,
+    { socket = DOCKER_SOCKET, ...options }: TerminalOptions & { readonly socket?: string } = {},
   ): Promise<readonly string[]> {
-    const terminal = process.stdin.isTTY ? '-it' : '-i';
-    const inner = ['docker', '-H', `unix://${socket}`, ...args];
-    return Promise.resolve(['docker', 'exec', terminal, containerName(plan, node), ...inner]);
+    return this.shellCommand(lab, node, ['docker', '-H', `unix://${socket}`, ...args], options);
   }
 
-  kubelabOnNode({ plan }: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
-    return Promise.resolve(['docker', 'exec', '-i', containerName(plan, node), 'sh', MEMBER, ...words]);
+  kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
+    return this.shellCommand(lab, node, ['sh', MEMBER, ...words]);
   }
 
   async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {
@@ -245,6 +242,16 @@ export class DockerDriver implements Driver {
     await removeObjects(folder);
     if (images) await removeImages();
   }
+}
+
+/** A terminal in a container joins its two outputs and turns their line ends into CRLF, so it is given only if nothing is redirected. */
+function streamsFlag({ isHere = false }: TerminalOptions): string {
+  return isHere && [0, 1, 2].every((stream) => isatty(stream)) ? '-it' : '-i';
+}
+
+/** Members log to stderr, and `docker logs` would pass that on to its own, past a pipe. */
+function containerLog(container: string, options: readonly string[]): string[] {
+  return ['sh', '-c', 'exec "$@" 2>&1', 'sh', 'docker', 'logs', ...options, container];
 }
 
 function isHosted({ host }: MemberPlan): boolean {

@@ -165,7 +165,7 @@ export class NetnsDriver extends ProcessDriver {
     lab: DriverLab,
     node: MemberPlan,
     args: readonly string[],
-    socket: string = DOCKER_SOCKET,
+    { socket = DOCKER_SOCKET }: { readonly socket?: string } = {},
   ): Promise<readonly string[]> {
     const reply = await askSupervisor(lab.folder.socket, { op: 'status' });
     const pid = reply?.ok === true ? reply.processes.find(({ name }) => name === node.name)?.pid : undefined;
