@@ -240,6 +240,8 @@ export function dockerdCommand(
     pidfile: '/run/docker.pid',
     ...bridgeNetworks(podCidr),
     iptables: 'false',
+    // Since version 27 the rules for IPv6 are on, whatever `iptables` says.
+    ip6tables: 'false',
     'ip-masq': 'false',
     'userland-proxy': 'false',
     'exec-opt': 'native.cgroupdriver=cgroupfs',

@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
+import { dockerdCommand, type NodeFlags } from './children.ts';
 import { silentLogger } from '@kubelab/component-base';
 import { registryHosts } from './containerd.ts';
 import { daemonConfig, withMachineSettings } from './engine-config.ts';
@@ -75,4 +76,12 @@ suite('the surroundings of a node', () => {
       ['memory/memory.limit_in_bytes', '2147483648'],
     ]);
   });
+});
+
+test('the node’s engine writes no firewall rules for either family', () => {
+  const { args } = dockerdCommand({ 'data-dir': '/data' } as NodeFlags, '10.244.1.0/24,fd00:10:244:1::/64');
+  assert.deepEqual(
+    args.filter((word) => word.includes('tables')),
+    ['--iptables=false', '--ip6tables=false'],
+  );
 });
