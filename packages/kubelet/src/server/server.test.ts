@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { Agent, request, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { connect } from 'node:tls';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock, silentLogger, Tally } from '@kubelab/component-base';
 import { connectChannels } from '@kubelab/streams';
@@ -59,6 +61,7 @@ describe('the kubelet’s port', () => {
   let stranger: KeyPair;
   let forged: KeyPair;
   let client: FakeKubeClient;
+  const logged: string[] = [];
 
   before(async () => {
     const now = Date.now();
@@ -133,7 +136,7 @@ describe('the kubelet’s port', () => {
       runtime,
       authorizer: new Authorizer({ client, clock: realClock, nodeName: 'node-1' }),
       clock: realClock,
-      log: silentLogger,
+      log: { ...silentLogger, info: (message) => void logged.push(message) },
       pods: () => [pod],
       find: (namespace, name) => (namespace === 'default' && name === 'web' ? pod : undefined),
     });
@@ -166,6 +169,29 @@ describe('the kubelet’s port', () => {
       req.end();
     });
   }
+
+  test('a new certificate serves the next connection, and other files of its folder change nothing', async () => {
+    const servedName = async () => {
+      const socket = connect({ host: '127.0.0.1', port, ...tls() });
+      await once(socket, 'secureConnect');
+      const { subject } = socket.getPeerCertificate();
+      socket.destroy();
+      return subject.CN;
+    };
+    await writeFile(join(folder, 'kubelet.log'), 'a line\n');
+    assert.equal(await servedName(), 'node-1');
+    assert.deepEqual(logged, []);
+    const next = await issueCertificate(
+      ca,
+      { commonName: 'renewed', dnsNames: ['node-1'], usages: ['server'] },
+      Date.now(),
+    );
+    await writeFile(join(folder, 'tls.crt'), next.cert);
+    assert.equal(await servedName(), 'node-1', 'the key is still the old one');
+    await writeFile(join(folder, 'tls.key'), next.key);
+    assert.deepEqual([await servedName(), await servedName()], ['renewed', 'renewed']);
+    assert.deepEqual(logged, ['serving certificates reloaded']);
+  });
 
   test('files of the node’s log folder, and the log of one service', async () => {
     await mkdir(join(folder, 'log/web'), { recursive: true });

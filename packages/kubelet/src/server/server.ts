@@ -1,8 +1,8 @@
-import { existsSync, readFileSync, watch } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
-import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { isDeepStrictEqual } from 'node:util';
 import {
   type Clock,
   errorMessage,
@@ -10,7 +10,6 @@ import {
   METRICS_CONTENT_TYPE,
   metricsText,
   type Tally,
-  type Timer,
 } from '@kubelab/component-base';
 import { IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
@@ -44,12 +43,11 @@ export interface KubeletServerOptions {
   find(namespace: string, name: string): PodObject | undefined;
 }
 
-const RELOAD_AFTER_MS = 200;
-
 /** The kubelet's port: logs, exec, attach, pods and stats. Only health checks are open to everyone. */
 export async function startServer(options: KubeletServerOptions): Promise<Server> {
+  const first = certificates(options);
   const server = createServer({
-    ...certificates(options),
+    ...first,
     ...IDLE_CONNECTION,
     requestCert: true,
     // Clients without a certificate may have a token, which the authorizer checks.
@@ -63,7 +61,7 @@ export async function startServer(options: KubeletServerOptions): Promise<Server
     void upgrade(options, attacher, request, socket, head);
   });
   server.on('tlsClientError', (err) => options.log.debug('TLS handshake failed', { err }));
-  reloadOnChange(server, options);
+  reloadOnChange(server, options, first);
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(options.port, options.address, resolve);
@@ -75,27 +73,20 @@ function certificates({ certFile, keyFile, clientCaFile }: KubeletServerOptions)
   return { cert: readFileSync(certFile), key: readFileSync(keyFile), ca: readFileSync(clientCaFile) };
 }
 
-/** Uses new certificates without a restart. */
-function reloadOnChange(server: Server, options: KubeletServerOptions): void {
-  let timer: Timer | undefined;
-  const folders = new Set(
-    [options.certFile, options.keyFile, options.clientCaFile].map((path) => dirname(path)),
-  );
-  const reload = () => {
+/** Uses new certificates without a restart. Each connection reads the files, which costs less than its handshake and needs no inotify. */
+function reloadOnChange(server: Server, options: KubeletServerOptions, first: object): void {
+  let last = first;
+  server.prependListener('connection', () => {
     try {
-      if (existsSync(options.certFile)) server.setSecureContext(certificates(options));
+      const current = certificates(options);
+      if (isDeepStrictEqual(current, last)) return;
+      last = current;
+      server.setSecureContext(current);
       options.log.info('serving certificates reloaded');
     } catch (err) {
       options.log.warn('serving certificates not reloaded', { err });
     }
-  };
-  for (const folder of folders) {
-    const watcher = watch(folder, { persistent: false }, () => {
-      timer?.cancel();
-      timer = options.clock.setTimer(RELOAD_AFTER_MS, reload);
-    });
-    server.once('close', () => watcher.close());
-  }
+  });
 }
 
 async function serve(
