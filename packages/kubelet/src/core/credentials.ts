@@ -22,17 +22,16 @@ export function parseDockerConfig(text: string): Auths {
 /** All credentials for an image, with the most specific names first. They are tried until one is accepted. */
 export function credentialsFor(image: string, configs: readonly Auths[]): RegistryCredentials[] {
   const entries = configs.flatMap((auths) =>
-    Object.entries(auths).map(([server, entry]) => ({ server, entry, pattern: patternOf(server) })),
+    Object.entries(auths).map(([server, entry]) => ({ entry, pattern: patternOf(server) })),
   );
   return entries
     .filter(({ pattern }) => matches(pattern, image))
     .toSorted((a, b) => (a.pattern < b.pattern ? 1 : a.pattern > b.pattern ? -1 : 0))
-    .map(({ server, entry }) => {
+    .map(({ entry }) => {
       const [username = '', ...rest] = Buffer.from(entry.auth ?? '', 'base64')
         .toString('utf8')
         .split(':');
       return {
-        server,
         username: entry.username ?? username,
         password: entry.password ?? rest.join(':'),
       };

@@ -578,9 +578,7 @@ test('pull secrets: the most specific name first, patterns, both forms of the fi
   const names = (image: string, ...configs: ReturnType<typeof file>[]) =>
     credentialsFor(image, configs).map(({ username }) => username);
   const hub = file({ 'https://index.docker.io/v1/': login('me') });
-  assert.deepEqual(credentialsFor('nginx', [hub]), [
-    { server: 'https://index.docker.io/v1/', username: 'me', password: 'p:w' },
-  ]);
+  assert.deepEqual(credentialsFor('nginx', [hub]), [{ username: 'me', password: 'p:w' }]);
   assert.deepEqual(names('quay.io/x', hub), []);
   const organisations = file({
     'ghcr.io': login('any'),

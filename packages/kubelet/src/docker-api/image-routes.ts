@@ -1,7 +1,6 @@
 /** Images: listing, tagging, removing, archives and registries. */
 import type { ServerResponse } from 'node:http';
 import { errorMessage } from '@kubelab/component-base';
-import { registryOf } from '../core/image-names.ts';
 import type { RegistryCredentials } from '../runtime/types.ts';
 import { HttpError } from '../http-error.ts';
 import { isTrue } from './container-routes.ts';
@@ -71,7 +70,7 @@ export const imageRoutes: readonly Route[] = [
         tell({ status: `The push refers to repository [${fullName(name).replace(/:[^:/]*$/, '')}]` });
         const image = await engine.findImage(name);
         if (!image.names.includes(fullName(name))) throw new HttpError(404, `tag does not exist: ${name}`);
-        await engine.ctr.push(fullName(name), credentialsOf(request.headers['x-registry-auth'], name));
+        await engine.ctr.push(fullName(name), credentialsOf(request.headers['x-registry-auth']));
         tell({ status: `${name}: pushed` });
       }),
   },
@@ -118,20 +117,17 @@ async function pull({ engine, query, request, stream }: Exchange): Promise<void>
       status: `Pulling from ${shortName(fullName(from)).replace(/:[^:/]*$/, '')}`,
       id: query.get('tag') ?? 'latest',
     });
-    await engine.runtime.pullImage(fullName(name), credentialsOf(request.headers['x-registry-auth'], name));
+    await engine.runtime.pullImage(fullName(name), credentialsOf(request.headers['x-registry-auth']));
     tell({ status: `Status: Downloaded newer image for ${name}` });
   });
 }
 
 /** Decodes the client's login: JSON in base64. */
-function credentialsOf(
-  header: string | string[] | undefined,
-  image: string,
-): RegistryCredentials | undefined {
+function credentialsOf(header: string | string[] | undefined): RegistryCredentials | undefined {
   if (typeof header !== 'string' || header === '') return undefined;
   const login = JSON.parse(Buffer.from(header, 'base64url').toString('utf8')) as Record<string, string>;
-  const { username = '', password = '', serveraddress: server = registryOf(image) } = login;
-  return username === '' ? undefined : { username, password, server };
+  const { username = '', password = '' } = login;
+  return username === '' ? undefined : { username, password };
 }
 
 async function save({ engine, stream }: Exchange, wanted: readonly string[]): Promise<void> {

@@ -340,10 +340,10 @@ export interface ImageInfo {
   readonly isPinned?: boolean;
 }
 
+/** A login names no registry: a runtime drops a login whose address it reads as another host than the image's. */
 export interface RegistryCredentials {
   readonly username: string;
   readonly password: string;
-  readonly server: string;
 }
 
 /** The kernel's counters for a container or for the whole node. */

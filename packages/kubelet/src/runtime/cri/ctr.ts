@@ -15,6 +15,7 @@ const ERROR_CHARS_MAX = 2000;
 export class Ctr {
   readonly #socket: string;
   readonly #stateDir: string;
+  readonly #localFlags = new Map<string, readonly string[]>();
   #execCount = 0;
 
   /** `stateDir` is for the pipes between a command and its client, which both need access to it. */
@@ -29,7 +30,21 @@ export class Ctr {
   }
 
   #spawn(args: readonly string[]): ChildProcessWithoutNullStreams {
-    return spawn('ctr', ['--address', this.#socket, '--namespace', NAMESPACE, ...args]);
+    // Such warnings would be mixed into the error output of every command that runs in a container.
+    const env = { ...process.env, CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS: 'true' };
+    return spawn('ctr', ['--address', this.#socket, '--namespace', NAMESPACE, ...args], { env });
+  }
+
+  /**
+   * The first words of a command for images. Since 2.0 ctr leaves the work to containerd and writes a progress display to its output,
+   * unless it gets `--local`, which 1.6 does not know.
+   */
+  async #images(verb: 'import' | 'export' | 'tag' | 'push'): Promise<string[]> {
+    const flags =
+      this.#localFlags.get(verb) ??
+      (/^\s*--local\b/m.test(await this.#run(['images', verb, '--help'])) ? ['--local'] : []);
+    this.#localFlags.set(verb, flags);
+    return ['images', verb, ...flags];
   }
 
   /** Returns the output, or throws with the end of the error output. */
@@ -52,12 +67,14 @@ export class Ctr {
 
   /** Returns the names of the images in the archive. */
   async import(tar: Readable): Promise<string[]> {
-    const output = await this.#run(['images', 'import', '-'], tar);
+    // The archive may break while ctr is asked for its flags; the pipeline reports that afterwards.
+    tar.on('error', () => undefined);
+    const output = await this.#run([...(await this.#images('import')), '-'], tar);
     return [...output.matchAll(/^unpacking (\S+)/gm)].map(([, name = '']) => name);
   }
 
   async tag(image: string, name: string): Promise<void> {
-    await this.#run(['images', 'tag', '--force', image, name]);
+    await this.#run([...(await this.#images('tag')), '--force', image, name]);
   }
 
   async untag(name: string): Promise<void> {
@@ -69,13 +86,19 @@ export class Ctr {
       credentials === undefined ? [] : ['--user', `${credentials.username}:${credentials.password}`];
     // As Docker does, a registry on this machine is also reached without TLS.
     const isLocal = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:|\/)/.test(name);
-    await this.#run(['images', 'push', ...(isLocal ? ['--plain-http'] : []), ...login, name]);
+    await this.#run([...(await this.#images('push')), ...(isLocal ? ['--plain-http'] : []), ...login, name]);
   }
 
   /** Writes an archive as `docker save` does. `begin` gives its target, and is only called if there is something to write. */
   async save(names: readonly string[], begin: () => Writable): Promise<void> {
     const arch = { x64: 'amd64', arm64: 'arm64' }[process.arch as string] ?? process.arch;
-    const child = this.#spawn(['images', 'export', '--platform', `linux/${arch}`, '-', ...names]);
+    const child = this.#spawn([
+      ...(await this.#images('export')),
+      '--platform',
+      `linux/${arch}`,
+      '-',
+      ...names,
+    ]);
     let problem = '';
     child.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
     child.stdin.end();

@@ -36,15 +36,7 @@ export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages 
       const loaded = byDigest === undefined ? null : await find(byDigest);
       return loaded === null ? undefined : { ...imageInfo(loaded), reference: byDigest ?? name };
     },
-    async pullImage(name, credentials) {
-      const auth =
-        credentials === undefined
-          ? undefined
-          : {
-              username: credentials.username,
-              password: credentials.password,
-              serverAddress: credentials.server,
-            };
+    async pullImage(name, auth) {
       await image('PullImage', { image: { image: name }, ...(auth === undefined ? {} : { auth }) });
     },
     async loadImage(tar, name) {

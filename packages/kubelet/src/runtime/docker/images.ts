@@ -29,15 +29,9 @@ export async function pullImage(
   image: string,
   credentials: RegistryCredentials | undefined,
 ): Promise<void> {
-  const authconfig =
-    credentials === undefined
-      ? undefined
-      : {
-          username: credentials.username,
-          password: credentials.password,
-          serveraddress: credentials.server,
-        };
-  const progress = await call(engine.pull(image, authconfig === undefined ? {} : { authconfig }));
+  const progress = await call(
+    engine.pull(image, credentials === undefined ? {} : { authconfig: credentials }),
+  );
   await readProgress(progress);
 }
 
