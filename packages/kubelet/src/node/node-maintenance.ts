@@ -84,6 +84,7 @@ export function nodeMaintenance(options: NodeMaintenanceOptions): NodeMaintenanc
       nodeSignals({
         rootDir,
         memoryBytes: bytesOf(options.capacity['memory'] ?? 0),
+        nodeStats: () => runtime.nodeStats(),
         imagePath: () => runtime.imagePath(),
       }),
     pods: () => options.pods(),

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { controllerPaths, statsV2 } from './cgroup-stats.ts';
+import { statsV2 } from './cgroup-stats.ts';
 
 test('figures of cgroup v2 have the units of version 1', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'cgroup-'));
@@ -24,9 +24,4 @@ test('figures of cgroup v2 have the units of version 1', async (t) => {
   // The root of the machine has no figure of its own.
   await rm(join(folder, 'memory.current'));
   assert.equal((await statsV2(folder, 5))?.memoryBytes, 4900);
-});
-
-test('the cgroups of a process are found in both versions', () => {
-  assert.equal(controllerPaths('0::/kubepods/podx').get(''), '/kubepods/podx');
-  assert.equal(controllerPaths('4:cpu,cpuacct:/a\n3:memory:/b').get('cpuacct'), '/a');
 });

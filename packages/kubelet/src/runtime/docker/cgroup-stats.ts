@@ -1,64 +1,44 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ContainerStats, InterfaceStats } from '../types.ts';
+import { cgroupFolders, UNIFIED } from './cgroup-folders.ts';
 
 type Counted = Omit<ContainerStats, 'network'>;
 
-const CGROUP_ROOT = '/sys/fs/cgroup';
 /** The kernel's clock ticks are always 100 per second for user space. */
 const NANOSECONDS_A_TICK = 10_000_000;
 
 /**
  * Reads the kernel's counters for a process's cgroup and everything below it, because the engine would take a second for each container.
- * Undefined if the process has ended, or does not belong to the container any more.
+ * Undefined if the process has ended, or does not belong to the container any more. `root` is the folder that has `proc` and `sys`.
  */
 export async function cgroupStats(
   pid: number,
   nowMs: number,
   containerId = '',
+  root = '/',
 ): Promise<ContainerStats | undefined> {
-  const membership = await read(`/proc/${pid}/cgroup`);
+  const membership = await read(join(root, `proc/${pid}/cgroup`));
   if (membership?.includes(containerId) !== true) return undefined;
-  const paths = controllerPaths(membership);
-  const unified = paths.get('');
-  const isUnified = unified !== undefined && !paths.has('memory');
-  const folder = join(CGROUP_ROOT, withoutLeaf(unified ?? '/'));
-  const counted = isUnified ? await statsV2(folder, nowMs) : await statsV1(paths, nowMs);
+  const folders = await cgroupFolders(membership, root);
+  const unified = folders.has('memory') ? undefined : folders.get(UNIFIED);
+  const counted = unified === undefined ? await statsV1(folders, nowMs) : await statsV2(unified, nowMs);
   if (counted === undefined) return undefined;
-  const pidsFolder = isUnified ? folder : join(CGROUP_ROOT, 'pids', paths.get('pids') ?? '/');
   const [processes, interfaces] = await Promise.all([
-    read(join(pidsFolder, 'pids.current')),
-    read(`/proc/${pid}/net/dev`),
+    readIn(unified ?? folders.get('pids'), 'pids.current'),
+    read(join(root, `proc/${pid}/net/dev`)),
   ]);
   const network = interfaceStats(interfaces ?? '');
   return { ...counted, network, ...(processes === undefined ? {} : { processCount: Number(processes) }) };
 }
 
-/** Parses `4:memory:/docker/abc` to memory → /docker/abc. In version 2 the name is empty. */
-export function controllerPaths(membership: string): Map<string, string> {
-  const paths = new Map<string, string>();
-  for (const line of membership.split('\n')) {
-    const [, controllers, path] = line.split(':');
-    if (controllers === undefined || path === undefined) continue;
-    for (const controller of controllers.split(',')) paths.set(controller, path);
-  }
-  return paths;
-}
-
-/** In version 2, the node's own processes are in a leaf beside its containers. */
-function withoutLeaf(path: string): string {
-  return path.replace(/\/init$/, '') || '/';
-}
-
-async function statsV1(paths: ReadonlyMap<string, string>, nowMs: number): Promise<Counted | undefined> {
-  const memory = join(CGROUP_ROOT, 'memory', paths.get('memory') ?? '/');
-  const cpu = join(CGROUP_ROOT, 'cpuacct', paths.get('cpuacct') ?? '/');
+async function statsV1(folders: ReadonlyMap<string, string>, nowMs: number): Promise<Counted | undefined> {
   const [usage, stat, nanoseconds, split, throttled] = await Promise.all([
-    read(join(memory, 'memory.usage_in_bytes')),
-    read(join(memory, 'memory.stat')),
-    read(join(cpu, 'cpuacct.usage')),
-    read(join(cpu, 'cpuacct.stat')),
-    read(join(CGROUP_ROOT, 'cpu', paths.get('cpu') ?? '/', 'cpu.stat')),
+    readIn(folders.get('memory'), 'memory.usage_in_bytes'),
+    readIn(folders.get('memory'), 'memory.stat'),
+    readIn(folders.get('cpuacct'), 'cpuacct.usage'),
+    readIn(folders.get('cpuacct'), 'cpuacct.stat'),
+    readIn(folders.get('cpu'), 'cpu.stat'),
   ]);
   if (usage === undefined || nanoseconds === undefined) return undefined;
   const memoryOf = fields(stat);
@@ -142,6 +122,10 @@ export function interfaceStats(table: string): InterfaceStats[] {
       { name: name.trim(), rxBytes, rxPackets, rxErrors, rxDropped, txBytes, txPackets, txErrors, txDropped },
     ];
   });
+}
+
+async function readIn(folder: string | undefined, file: string): Promise<string | undefined> {
+  return folder === undefined ? undefined : read(join(folder, file));
 }
 
 async function read(path: string): Promise<string | undefined> {

@@ -1,0 +1,47 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+/** The name of the one hierarchy of cgroup v2, where version 1 has the names of controllers. */
+export const UNIFIED = '';
+
+interface Mount {
+  readonly controllers: readonly string[];
+  /** The cgroup that is at the top of the folder. In a container without a cgroup namespace, this is the container's. */
+  readonly top: string;
+  readonly folder: string;
+}
+
+/** The mounts of cgroups do not change, while the table grows with every pod, so it is read once. */
+const mountsByRoot = new Map<string, readonly Mount[]>();
+
+/**
+ * The folders with the files of a process's cgroups, by controller. `membership` has lines such as `4:memory:/docker/abc`. Hierarchies in
+ * which the cgroup cannot be seen from here are left out.
+ */
+export async function cgroupFolders(membership: string, root: string): Promise<Map<string, string>> {
+  const mounts = mountsByRoot.get(root) ?? cgroupMounts(await readFile(join(root, MOUNT_TABLE), 'utf8'));
+  mountsByRoot.set(root, mounts);
+  const folders = new Map<string, string>();
+  for (const [, names = '', path = ''] of membership.matchAll(/^\d+:([^:\n]*):(.+)$/gm)) {
+    // In version 2, the node's own processes are in a leaf beside its containers.
+    const cgroup = names === UNIFIED ? path.replace(/\/init$/, '') : path;
+    for (const name of names.split(',')) {
+      const mount = mounts.findLast(
+        ({ controllers, top }) => controllers.includes(name) && join(cgroup, '/').startsWith(join(top, '/')),
+      );
+      if (mount !== undefined) folders.set(name, join(root, mount.folder, cgroup.slice(mount.top.length)));
+    }
+  }
+  return folders;
+}
+
+const MOUNT_TABLE = 'proc/self/mountinfo';
+const CGROUP_MOUNT = /^\d+ \d+ \S+ (\S+) (\/sys\/fs\/cgroup\S*) .* - (cgroup2?) \S+ (\S+)$/gm;
+
+function cgroupMounts(table: string): Mount[] {
+  return [...table.matchAll(CGROUP_MOUNT)].map(([, top = '', folder = '', type, options = '']) => ({
+    controllers: type === 'cgroup2' ? [UNIFIED] : options.split(','),
+    top,
+    folder,
+  }));
+}
