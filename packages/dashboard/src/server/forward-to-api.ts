@@ -56,8 +56,8 @@ export async function forwardToApi(
 }
 
 /** Answers with an error in the API's form, so that the page has to know one form only. */
-export function answer(response: ServerResponse, code: number, message: string): void {
-  const status = { kind: 'Status', apiVersion: 'v1', status: 'Failure', code, message };
+export function answer(response: ServerResponse, code: number, message: string, reason?: string): void {
+  const status = { kind: 'Status', apiVersion: 'v1', status: 'Failure', code, message, reason };
   response.writeHead(code, { 'content-type': 'application/json', ...AS_DATA }).end(JSON.stringify(status));
 }
 

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { after, before, suite, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { makeKey, visitSecret } from '../core/visitor.ts';
 import type { Api, ApiRequest } from './api.ts';
+import type { Control } from './control.ts';
 import type { PageBuild } from './page-build.ts';
 import { createDashboardServer } from './serve.ts';
 import { Site } from './site.ts';
@@ -17,10 +19,39 @@ const upstream = createServer((_, response) =>
     .writeHead(200, { 'content-type': 'text/html', 'set-cookie': 'theirs=1' })
     .end('<script>alert(1)</script>'),
 );
+const answerOf = (statusCode: number, body: object) =>
+  Object.assign(Readable.from([Buffer.from(JSON.stringify(body))]), {
+    statusCode,
+    headers: {},
+  }) as IncomingMessage;
+
+/** The verbs and resources that each token may use. */
+const RIGHTS: Readonly<Record<string, readonly string[]>> = {
+  admin: ['* *', 'list *', 'list pods'],
+  auditor: ['list *', 'list pods'],
+  viewer: ['list pods'],
+  nobody: [],
+};
+
+function reviewOf({ token = '', body = new Uint8Array() }: ApiRequest): IncomingMessage {
+  const { spec } = JSON.parse(Buffer.from(body).toString()) as {
+    spec: { resourceAttributes: Record<string, string> };
+  };
+  const allowed = RIGHTS[token]?.includes(
+    `${spec.resourceAttributes['verb']} ${spec.resourceAttributes['resource']}`,
+  );
+  return allowed === undefined
+    ? answerOf(401, { status: 'Failure' })
+    : answerOf(201, { status: { allowed } });
+}
+
+const storeLog = { term: 2, entries: ['/registry/secrets/default/payroll'] };
+const control = { send: () => Promise.resolve(answerOf(200, storeLog)) } as unknown as Control;
 const asked: ApiRequest[] = [];
 const api = {
   send(question: ApiRequest) {
     asked.push(question);
+    if (question.path.endsWith('/selfsubjectaccessreviews')) return Promise.resolve(reviewOf(question));
     return new Promise<IncomingMessage>((resolve) => {
       request({ port: portOf(upstream) }, resolve).end();
     });
@@ -32,7 +63,7 @@ const server = createDashboardServer({
   lab: 'lab',
   secret,
   api,
-  control: undefined,
+  control,
   site,
   clock: realClock,
   log: silentLogger,
@@ -101,6 +132,41 @@ suite('the dashboard server', () => {
     await fetch(`${base}/k8s/api`, { headers: { cookie: back } });
     assert.equal(asked.at(-1)?.token, undefined);
     assert.equal((await give('x'.repeat(5000))).status, 400);
+  });
+
+  test('DASH-4 a token sees members and the names in the store only as far as it may list them', async () => {
+    const cases = [
+      ['nonsense', [401, 401, 401, 401], undefined],
+      ['nobody', [403, 403, 403, 403], undefined],
+      ['viewer', [200, 200, 403, 403], []],
+      ['auditor', [200, 200, 403, 403], storeLog.entries],
+      ['admin', [200, 200, 200, 200], storeLog.entries],
+      ['', [200, 200, 200, 200], storeLog.entries],
+    ] as const;
+    for (const [token, codes, entries] of cases) {
+      const body = JSON.stringify({ token });
+      const login = await fetch(`${base}/session`, {
+        method: 'POST',
+        headers: { cookie: await enter() },
+        body,
+      });
+      const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' };
+      const ask = (path: string, method = 'GET') => fetch(`${base}/control/v1/${path}`, { method, headers });
+      const log = await ask('members/etcd-1/log');
+      const answers = [
+        await ask('lab'),
+        log,
+        await ask('members/etcd-1/log/'),
+        await ask('members/etcd-1/kill', 'POST'),
+      ];
+      assert.deepEqual(
+        answers.map(({ status }) => status),
+        codes,
+        token,
+      );
+      if (log.status === 401) assert.match(await log.text(), /"reason":"Unauthorized"/);
+      if (entries !== undefined) assert.deepEqual(await log.json(), { term: 2, entries }, token);
+    }
   });
 
   test('the page is plain about being built', async () => {

@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { json } from 'node:stream/consumers';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { refusal } from '../core/same-site.ts';
@@ -13,6 +14,7 @@ import {
 } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
+import { controlAccess } from './control-access.ts';
 import { answer, API_PREFIX, forwardToApi, readBody } from './forward-to-api.ts';
 import type { Site } from './site.ts';
 
@@ -130,7 +132,6 @@ export function createDashboardServer(deps: ServeDeps): Server {
     );
   }
 
-  /** Only cluster administrators may control members: the API server is asked whether the visitor's token allows everything. */
   async function passControl(
     request: IncomingMessage,
     response: ServerResponse,
@@ -145,39 +146,28 @@ export function createDashboardServer(deps: ServeDeps): Server {
       answer(response, 404, 'this dashboard was started without a control service');
       return;
     }
-    if (request.method !== 'GET' && visitor.token !== undefined && !(await mayDoEverything(visitor))) {
-      answer(response, 403, 'only an administrator of the cluster may act on members of the lab');
+    const method = request.method ?? 'GET';
+    const access = await controlAccess(api, visitor.token, method, path);
+    if (access.type === 'refused') {
+      // By the reason the page tells a refused token from a missing key.
+      answer(response, access.code, access.message, access.code === 401 ? 'Unauthorized' : 'Forbidden');
       return;
     }
     try {
-      const found = await control.send(request.method ?? 'GET', path);
+      const found = await control.send(method, path);
+      const reduced =
+        access.type === 'whole' ? undefined : { ...((await json(found)) as object), entries: [] };
       response.writeHead(found.statusCode ?? 502, {
         'content-type': found.headers['content-type'] ?? 'application/json',
         'cache-control': 'no-store',
         'x-content-type-options': 'nosniff',
       });
       found.once('error', () => response.destroy());
-      found.pipe(response);
+      if (reduced === undefined) found.pipe(response);
+      else response.end(JSON.stringify(reduced));
     } catch (error) {
       answer(response, 502, `The lab's control service does not answer: ${errorMessage(error)}`);
     }
-  }
-
-  async function mayDoEverything({ token }: Visitor): Promise<boolean> {
-    const review = {
-      apiVersion: 'authorization.k8s.io/v1',
-      kind: 'SelfSubjectAccessReview',
-      spec: { resourceAttributes: { verb: '*', group: '*', resource: '*' } },
-    };
-    const found = await api.send({
-      method: 'POST',
-      path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-      headers: { 'content-type': 'application/json', accept: 'application/json' },
-      body: Buffer.from(JSON.stringify(review)),
-      token,
-    });
-    const body = (await readBody(found, LOGIN_BYTES_MAX))?.toString('utf8') ?? '{}';
-    return (JSON.parse(body) as { status?: { allowed?: boolean } }).status?.allowed === true;
   }
 
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {

@@ -1,0 +1,62 @@
+import type { Api } from './api.ts';
+import { readBody } from './forward-to-api.ts';
+
+const REVIEW_BYTES_MAX = 8192;
+
+const EVERYTHING = { group: '*', resource: '*' } as const;
+/** The API shows the members as pods of this namespace. */
+const LIST_MEMBERS = { verb: 'list', group: '', resource: 'pods', namespace: 'kube-system' } as const;
+
+export type ControlAccess =
+  | { readonly type: 'whole' | 'without-entries' }
+  | { readonly type: 'refused'; readonly code: 401 | 403; readonly message: string };
+
+/**
+ * What a visitor's token may have of the control service, which itself knows the dashboard's identity only.
+ * DASH-4: the control service shows a token no more than it may list, and acts only for administrators.
+ */
+export async function controlAccess(
+  api: Api,
+  token: string | undefined,
+  method: string,
+  path: string,
+): Promise<ControlAccess> {
+  if (token === undefined) return { type: 'whole' };
+  const isLog = /^\/v1\/members\/[^/]+\/log$/.test(path);
+  const isRead = method === 'GET' && (isLog || path === '/v1/lab');
+  const verdict = await review(api, token, isRead ? LIST_MEMBERS : { verb: '*', ...EVERYTHING });
+  if (verdict === 'unknown-token')
+    return { type: 'refused', code: 401, message: 'the cluster does not accept this token' };
+  if (verdict === 'denied') {
+    const message = isRead
+      ? 'only a user who may list the pods of kube-system sees the members of the lab'
+      : 'only an administrator of the cluster may act on members of the lab';
+    return { type: 'refused', code: 403, message };
+  }
+  // The entries of the store's log name objects of every kind, Secrets among them.
+  const isWhole = !isLog || (await review(api, token, { verb: 'list', ...EVERYTHING })) === 'allowed';
+  return { type: isWhole ? 'whole' : 'without-entries' };
+}
+
+async function review(
+  api: Api,
+  token: string,
+  resourceAttributes: object,
+): Promise<'allowed' | 'denied' | 'unknown-token'> {
+  const question = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes },
+  };
+  const found = await api.send({
+    method: 'POST',
+    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+    headers: { 'content-type': 'application/json', accept: 'application/json' },
+    body: Buffer.from(JSON.stringify(question)),
+    token,
+  });
+  const body = (await readBody(found, REVIEW_BYTES_MAX))?.toString('utf8') ?? '{}';
+  if (found.statusCode === 401) return 'unknown-token';
+  const { status } = JSON.parse(body) as { status?: { allowed?: boolean } };
+  return status?.allowed === true ? 'allowed' : 'denied';
+}
