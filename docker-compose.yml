@@ -528,11 +528,27 @@ services:
       - --client-certificate=/etc/kubelab/pki/dashboard.crt
       - --client-key=/etc/kubelab/pki/dashboard.key
       - --control=https://images-1:5443
+      - --published-web-ports=${KUBELAB_WEB_PORT:-6080}:${KUBELAB_WEB_TLS_PORT:-6043}
       - --metrics-bind-address=0.0.0.0:9103
       - --metrics-access-servers=https://apiserver-1:6443,https://apiserver-2:6443
       - --print-url=http://127.0.0.1:${KUBELAB_DASHBOARD_PORT:-6480}
     volumes:
       - ./lab/members/dashboard-1:/etc/kubelab:ro
+  kubectl:
+    image: kubelab:latest
+    profiles:
+      - tools
+    entrypoint:
+      - kubectl
+      - --server=https://lb-1:6443
+    environment:
+      KUBECONFIG: /project/lab/kubeconfig
+      NO_PROXY: lb-1
+    working_dir: /project
+    volumes:
+      - .:/project
+    security_opt:
+      - label=disable
 volumes:
   etcd-1: {}
   etcd-2: {}

@@ -25,6 +25,10 @@ const flags = {
     type: 'string',
     description: 'log an address with a key at the start; the value is what stands before the key',
   },
+  'published-web-ports': {
+    type: 'string',
+    description: 'ports by which browsers reach Ingresses by plain HTTP and TLS, such as 6080:6043',
+  },
   ...metricsPortFlags,
 } as const;
 

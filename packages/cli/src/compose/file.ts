@@ -1,6 +1,6 @@
 import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
-import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import {
   CONTAINER_PATHS,
   IPV6_SYSCTLS,
@@ -32,7 +32,7 @@ export function composeFile(): Readonly<Record<string, unknown>> {
     .filter(({ kind }) => kind === 'etcd' || kind === 'node')
     .map(({ name }) => [name, {}] as const);
   return {
-    services: { init: initService(), ...members },
+    services: { init: initService(), ...members, kubectl: kubectlService(plan) },
     volumes: { ...Object.fromEntries(volumes), shared: {} },
   };
 }
@@ -68,6 +68,25 @@ function initService() {
     },
     command: ['compose-init', '--owner-of=/project/docker-compose.yml', `--api-port=${API_PORT_VARIABLE}`],
     volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro'],
+  };
+}
+
+/**
+ * `docker compose run --rm kubectl get nodes`. The profile keeps `up` from starting it. It depends on no service, because Compose would
+ * then start members that were killed on purpose. The project's folder is its working folder, so that `-f` finds files there.
+ */
+function kubectlService(plan: LabPlan): Service {
+  const servers = membersOf(plan, 'lb').map((balancer) => `--server=https://${inside(balancer, 'rest')}`);
+  return {
+    image: IMAGE,
+    profiles: ['tools'],
+    entrypoint: ['kubectl', ...servers],
+    // Compose passes the machine's proxy on to containers, and the lab is not reached through it.
+    environment: { KUBECONFIG: '/project/lab/kubeconfig', NO_PROXY: membersOf(plan, 'lb')[0]?.name },
+    working_dir: '/project',
+    volumes: ['.:/project'],
+    // With SELinux the alternative is to relabel the whole project.
+    security_opt: ['label=disable'],
   };
 }
 

@@ -41,7 +41,11 @@ export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPa
     case 'dashboard':
       return [
         'dashboard',
-        ...flagList({ ...dashboardFlags(plan, member, paths.config), ...metricsPort(plan, member) }),
+        ...flagList({
+          ...dashboardFlags(plan, member, paths.config),
+          'published-web-ports': publishedWebPorts(plan),
+          ...metricsPort(plan, member),
+        }),
       ];
   }
 }
