@@ -284,6 +284,11 @@ test('lists come as tables, as metadata only, or as YAML when asked for so', asy
   assert.equal(metadata.json.spec, undefined);
   const yaml = await api.ask('GET /api/v1/namespaces/default', { headers: { accept: 'application/yaml' } });
   assert.match(yaml.text, /^kind: Namespace$/m);
+  const doubtful = await api.ask('POST /api/v1/namespaces/default/configmaps?dryRun=All', {
+    headers: { accept: 'application/yaml' },
+    body: { metadata: { name: 'texts' }, data: { on: 'yes' } },
+  });
+  assert.match(doubtful.text, /"on": "yes"/);
   assert.equal((await api.ask('GET /api/v1/namespaces', { headers: { accept: 'image/png' } })).code, 406);
 });
 

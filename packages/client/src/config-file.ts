@@ -16,7 +16,11 @@ export async function parseConfig(text: string): Promise<unknown> {
   const content = text.startsWith('\uFEFF') ? text.slice(1) : text;
   if (content.trimStart().startsWith('{')) return JSON.parse(content) as unknown;
   const { parseAllDocuments } = await import('yaml');
-  const documents = parseAllDocuments(content) as { toJS(): unknown; errors: Error[] }[];
+  // kubectl takes the last of a doubled key.
+  const documents = parseAllDocuments(content, { uniqueKeys: false }) as {
+    toJS(): unknown;
+    errors: Error[];
+  }[];
   const failed = documents.flatMap(({ errors }) => errors)[0];
   if (failed !== undefined) throw failed;
   const values = documents.map((document) => document.toJS()).filter((value) => value !== null);

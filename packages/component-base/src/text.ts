@@ -1,11 +1,16 @@
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+
+const TEXT_BYTES_MAX = 16 << 20;
 
 /**
  * A text file as people save it: UTF-8 with or without a byte-order mark, or UTF-16 (as PowerShell and Notepad write), any line
- * ends. Throws a sentence that names the cause when it is none of these.
+ * ends. Throws a sentence that names the cause when it is none of these, or is too large.
  */
-export async function readText(path: string): Promise<string> {
-  return decodeText(await readFile(path), path);
+export async function readText(path: string, bytesMax = TEXT_BYTES_MAX): Promise<string> {
+  // Pipes and devices tell no size, so one byte more than the limit is read.
+  const bytes = Buffer.concat((await createReadStream(path, { end: bytesMax }).toArray()) as Buffer[]);
+  if (bytes.length > bytesMax) throw new Error(`${path} is larger than ${bytesMax / 2 ** 20} MiB`);
+  return decodeText(bytes, path);
 }
 
 export function decodeText(bytes: Uint8Array, name: string): string {

@@ -185,7 +185,8 @@ async function text(
 ): Promise<ApiResponse> {
   if (output.format === 'yaml') {
     const { stringify } = await import('yaml');
-    return body(code, 'application/yaml', Buffer.from(stringify(object)), warnings);
+    // Kubernetes' clients read YAML 1.1, in which a bare `yes` is no text.
+    return body(code, 'application/yaml', Buffer.from(stringify(object, { compat: 'yaml-1.1' })), warnings);
   }
   if (output.format === 'protobuf') return asProtobuf(jsonBody(code, object, { warnings }));
   return jsonBody(code, object, { warnings, contentType: typeFor(object, output) });

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { errorMessage } from '@kubelab/component-base';
 import { LabFolder } from '../lab/folder.ts';
 import { withdrawClaim } from '../lab/claims.ts';
 import { removeFromKubeconfig } from '../lab/merge-kubeconfig.ts';
@@ -34,7 +35,9 @@ export const down = defineCommand({
     await lab.driver.destroy(lab, { images: flags.images });
     const others = await lab.folder.remove();
     await withdrawClaim(lab.folder.path);
-    await removeFromKubeconfig(lab.plan);
+    await removeFromKubeconfig(lab.plan).catch((error: unknown) => {
+      process.stderr.write(`the lab's context stays in your kubeconfig: ${errorMessage(error)}\n`);
+    });
     process.stdout.write(`lab "${flags.name}" removed\n`);
     if (claims.length > 0) process.stdout.write(`with the data of ${nameSome(claims)}\n`);
     if (others.length > 0)

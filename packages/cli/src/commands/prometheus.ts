@@ -21,7 +21,7 @@ export const prometheus = defineCommand({
       etcdCert: join(folder.path, 'pki/etcd/admin.crt'),
       etcdKey: join(folder.path, 'pki/etcd/admin.key'),
     };
-    process.stdout.write(stringify(scrapeConfig(plan, files)));
+    process.stdout.write(stringify(scrapeConfig(plan, files), { compat: 'yaml-1.1' }));
     return 0;
   },
 });

@@ -1,0 +1,76 @@
+/**
+ * Reads YAML that users wrote. Every value but null stays the text that was typed, so `1.10` is not shortened, and a file that is written
+ * back means the same to readers of any version of YAML.
+ */
+import { UsageError } from '@kubelab/component-base';
+import { Composer, type CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
+
+/** The parser's time and memory grow with these two, and much faster than with the size of a file. */
+const NESTING_MAX = 100;
+const TOKENS_MAX = 500_000;
+
+/** The documents of a text. Throws a usage error that names the file. Doubled keys are accepted, as by kubectl. */
+export function yamlDocuments(text: string, file: string): Document.Parsed[] {
+  const lines = new LineCounter();
+  const composer = new Composer({
+    schema: 'failsafe',
+    customTags: ['null'],
+    merge: true,
+    uniqueKeys: false,
+    logLevel: 'silent',
+  });
+  const documents = [...composer.compose(tokensOf(text, file, lines), true, text.length)];
+  const [error] = documents.flatMap(({ errors }) => errors);
+  if (error === undefined) return documents;
+  const { line, col } = lines.linePos(error.pos[0]);
+  throw new UsageError(`${file}: ${error.message} at line ${line}, column ${col}`);
+}
+
+/** The value of a text with one document, in which no key is doubled. `---` before and after it is accepted. */
+export function yamlValue(text: string, file: string): unknown {
+  const values = yamlDocuments(text, file)
+    .map((document) => {
+      requireSingleKeys(document, file);
+      return contentOf(document, file);
+    })
+    .filter((value) => value !== null);
+  if (values.length > 1)
+    throw new UsageError(`${file} holds ${values.length} documents; one lab is expected`);
+  return values[0] ?? {};
+}
+
+/** Throws a usage error when aliases lead nowhere, or would make the value huge. */
+export function contentOf(document: Document, file: string): unknown {
+  try {
+    return document.toJS() as unknown;
+  } catch (error) {
+    throw new UsageError(`${file}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+function* tokensOf(text: string, file: string, lines: LineCounter): Generator<CST.Token> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  let count = 0;
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme);
+    if (parser.stack.length > NESTING_MAX)
+      throw new UsageError(`${file} is nested deeper than ${NESTING_MAX} levels`);
+    if (++count > TOKENS_MAX) throw new UsageError(`${file} has more than ${TOKENS_MAX} words and signs`);
+  }
+  yield* parser.end();
+}
+
+function requireSingleKeys(document: Document, file: string): void {
+  visit(document, {
+    Map(_, { items }) {
+      const seen = new Set<unknown>();
+      for (const { key } of items) {
+        if (!isScalar(key)) continue;
+        if (seen.has(key.value))
+          throw new UsageError(`${file}: the key "${String(key.value)}" is there twice`);
+        seen.add(key.value);
+      }
+    },
+  });
+}
