@@ -23,7 +23,7 @@ export const remove = defineCommand({
       type: 'boolean',
       default: false,
       description:
-        'delete the claims whose data is only on this node; without it they are a reason to refuse',
+        'delete the claims and volumes whose data is only on this node; without it they are a reason to refuse',
     },
     force: { type: 'boolean', default: false, description: 'remove it without moving its pods first' },
   },
@@ -48,8 +48,7 @@ export const remove = defineCommand({
       throw new UsageError(`${node.name} is the only node of lab "${lab.plan.name}"`);
     const client = await adminClient(lab);
     try {
-      const lost = await claimsToDelete(client, node.name, flags['delete-data']);
-      if (!flags.force) await drain(client, node.name, flags.timeout);
+      const lost = await vacate(client, node.name, flags);
       await lab.driver.discard(lab, node);
       await deleteVolumes(client, lost);
       const plan = { ...lab.plan, members: lab.plan.members.filter(({ name }) => name !== node.name) };
@@ -68,35 +67,39 @@ export const remove = defineCommand({
   },
 });
 
-/** Claims whose data would be lost are deleted only if that was asked for. Returns their volumes. */
-async function claimsToDelete(
+interface RemoveFlags {
+  readonly force: boolean;
+  readonly timeout: number;
+  readonly 'delete-data': boolean;
+}
+
+/**
+ * Moves the node's pods away and deletes the claims whose data is only there, if that was asked for. Returns their volumes. Nothing is
+ * deleted unless the drain has succeeded.
+ */
+export async function vacate(
   client: KubeClient,
   node: string,
-  mayDelete: boolean,
-): Promise<readonly PersistentVolume[]> {
+  flags: RemoveFlags,
+): Promise<PersistentVolume[]> {
   const volumes = await volumesOnlyOn(client, node);
-  if (volumes.length > 0 && !mayDelete)
+  if (volumes.length > 0 && !flags['delete-data'])
     throw new UsageError(
       `the data of ${volumes.map(claimNameOf).join(', ')} is only on ${node}`,
-      '"--delete-data" deletes these claims with it',
+      '"--delete-data" deletes these claims and volumes with it',
     );
+  if (!flags.force) await drain(client, node, flags.timeout);
   await deleteClaims(client, volumes);
   return volumes;
 }
 
 /** Takes out a node that joined from another folder or machine. Returns false if the cluster has no such node. */
-async function removeJoined(
-  lab: OpenLab,
-  name: string,
-  flags: { readonly force: boolean; readonly timeout: number; readonly 'delete-data': boolean },
-): Promise<boolean> {
+async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Promise<boolean> {
   const client = await adminClient(lab);
   try {
     const nodes = (await client.list(Node)).items;
     if (!nodes.some(({ metadata }) => metadata.name === name)) return false;
-    const lost = await claimsToDelete(client, name, flags['delete-data']);
-    if (!flags.force) await drain(client, name, flags.timeout);
-    await deleteVolumes(client, lost);
+    await deleteVolumes(client, await vacate(client, name, flags));
     await releaseLink(client, name);
     await client.delete(Node, { name }).catch(ignoreGone);
   } finally {
@@ -120,7 +123,8 @@ async function drain(client: KubeClient, node: string, timeoutMs: number): Promi
     if (pods.length === 0) return;
     if (performance.now() > endMs)
       throw new Error(
-        `${pods.length} pods are still on ${node}: ${pods.map((pod) => pod.metadata.name).join(', ')} ("--force" removes it all the same)`,
+        `${pods.length} pods are still on ${node}: ${pods.map((pod) => pod.metadata.name).join(', ')} ` +
+          `("--force" removes it all the same; no claim was deleted, and "kubectl uncordon ${node}" lets pods on it again)`,
       );
     for (const { metadata } of pods) {
       if (metadata.deletionTimestamp !== undefined) continue;

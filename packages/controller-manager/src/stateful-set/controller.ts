@@ -55,6 +55,13 @@ export function statefulSetController({ client, informers, events, clock }: Cont
     watch(enqueue) {
       enqueueSelf(sets, enqueue);
       onOwned(revisions, sets, StatefulSet, enqueue);
+      // A pod that waits for a node needs a new claim in place of a deleted one.
+      claims.addHandler({
+        onDelete: ({ metadata }) => {
+          for (const set of sets.byNamespace(metadata.namespace ?? ''))
+            if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(objectKey(set));
+        },
+      });
       onOwned(pods, sets, StatefulSet, enqueue, (pod) => {
         for (const set of sets.byNamespace(pod.metadata.namespace ?? '')) {
           if (matches(set, pod)) enqueue(objectKey(set));

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { suite, test } from 'node:test';
+import { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
+import { FakeKubeClient } from '@kubelab/client/testing';
+import { vacate } from './remove.ts';
+
+const CLAIM = { namespace: 'default', name: 'keep' };
+const KEEP = { force: false, timeout: 0, 'delete-data': false };
+const DELETE = { ...KEEP, 'delete-data': true };
+const on = (key: string, value: string) => ({
+  nodeAffinity: {
+    required: { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values: [value] }] }] },
+  },
+});
+const ON_NODE = on('kubernetes.io/hostname', 'node-2');
+
+async function cluster(phase: string, spec: object, hasPod = false): Promise<FakeKubeClient> {
+  const client = new FakeKubeClient();
+  for (const name of ['node-1', 'node-2'])
+    await client.create(Node, { metadata: { name, labels: { disk: name, zone: 'a' } }, spec: {} });
+  await client.create(PersistentVolumeClaim, { metadata: CLAIM, spec: {} });
+  await client.create(PersistentVolume, { metadata: { name: 'pv' }, spec: { claimRef: CLAIM, ...spec } });
+  await client.patch(
+    PersistentVolume,
+    { name: 'pv' },
+    { status: { phase } },
+    { type: 'merge', subresource: 'status' },
+  );
+  const volumes = [{ name: 'd', persistentVolumeClaim: { claimName: CLAIM.name } }];
+  // The finalizer holds the drain up.
+  const metadata = { ...CLAIM, finalizers: ['example.com/hold'] };
+  if (hasPod) await client.create(Pod, { metadata, spec: { nodeName: 'node-2', containers: [], volumes } });
+  return client;
+}
+
+const claimCount = async (client: FakeKubeClient) => (await client.list(PersistentVolumeClaim)).items.length;
+
+suite('the data of a node that is removed', () => {
+  test('is a reason to refuse, also without a claim, and however the volume names its node', async () => {
+    const retained = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Retain' };
+    for (const [client, name] of [
+      [await cluster('Released', retained), 'volume pv'],
+      [await cluster('Available', ON_NODE), 'volume pv'],
+      [await cluster('Bound', on('disk', 'node-2')), 'default/keep'],
+      [await cluster('Bound', { hostPath: { path: '/data' } }, true), 'default/keep'],
+    ] as const)
+      await assert.rejects(vacate(client, 'node-2', KEEP), {
+        message: `the data of ${name} is only on node-2`,
+      });
+  });
+
+  test('is none when other nodes have it too, or when it was given up', async () => {
+    const deleted = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Delete' };
+    for (const client of [await cluster('Bound', on('zone', 'a')), await cluster('Released', deleted)])
+      assert.deepEqual(await vacate(client, 'node-2', KEEP), []);
+  });
+
+  test('goes with its claim only after the drain has succeeded', async () => {
+    const [held, free] = [await cluster('Bound', ON_NODE, true), await cluster('Bound', ON_NODE)];
+    await assert.rejects(vacate(held, 'node-2', DELETE), /still on node-2.*no claim was deleted/);
+    await vacate(free, 'node-2', DELETE);
+    assert.deepEqual([await claimCount(held), await claimCount(free)], [1, 0]);
+  });
+
+  test('does not take a new claim along that has the name of its old one', async () => {
+    const client = await cluster('Released', { ...ON_NODE, persistentVolumeReclaimPolicy: 'Retain' });
+    assert.equal((await vacate(client, 'node-2', DELETE)).length, 1);
+    assert.equal(await claimCount(client), 1);
+  });
+});
