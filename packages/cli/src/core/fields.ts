@@ -26,7 +26,7 @@ export class Fields {
     return this.#values[name] ?? undefined;
   }
 
-  /** Numbers and booleans are accepted as text, because YAML reads `zone: 1` as a number. */
+  /** Numbers and booleans are accepted as text. */
   text(name: string): string | undefined {
     const value = this.raw(name);
     if (value === undefined || typeof value === 'string') return value;
@@ -35,8 +35,9 @@ export class Fields {
   }
 
   number(name: string, least: number, most: number): number | undefined {
-    const value = this.raw(name);
-    if (value === undefined) return undefined;
+    const given = this.raw(name);
+    if (given === undefined) return undefined;
+    const value = typeof given === 'string' && given.trim() !== '' ? Number(given) : given;
     if (typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most) return value;
     return this.fail(name, `a whole number from ${least} to ${most} is expected`);
   }
@@ -44,6 +45,8 @@ export class Fields {
   flag(name: string): boolean | undefined {
     const value = this.raw(name);
     if (value === undefined || typeof value === 'boolean') return value;
+    if (typeof value === 'string' && /^(true|yes|on)$/i.test(value)) return true;
+    if (typeof value === 'string' && /^(false|no|off)$/i.test(value)) return false;
     return this.fail(name, 'true or false is expected');
   }
 
@@ -51,7 +54,8 @@ export class Fields {
     const value = this.text(name);
     if (value === undefined) return undefined;
     return (
-      choices.find((choice) => choice === value) ?? this.fail(name, `${choices.join(' or ')} is expected`)
+      choices.find((choice) => choice.toLowerCase() === value.toLowerCase()) ??
+      this.fail(name, `${choices.join(' or ')} is expected`)
     );
   }
 
@@ -82,6 +86,13 @@ export class Fields {
     );
   }
 
+  /** Pairs that become flags, which only know `true` and `false` in lower case. */
+  flagPairs(name: string): Record<string, string> | undefined {
+    const pairs = this.pairs(name);
+    if (pairs === undefined) return undefined;
+    return Object.fromEntries(Object.entries(pairs).map(([key, value]) => [key, flagValue(value)]));
+  }
+
   fields(name: string): Fields | undefined {
     const value = this.raw(name);
     const separator = this.#path.includes(':') ? '.' : ': ';
@@ -99,4 +110,8 @@ export class Fields {
       near === undefined ? `known: ${this.#asked.join(', ')}` : `did you mean ${near}?`,
     );
   }
+}
+
+export function flagValue(text: string): string {
+  return /^(true|false)$/i.test(text) ? text.toLowerCase() : text;
 }

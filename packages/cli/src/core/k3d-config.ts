@@ -1,10 +1,12 @@
 import { Fields } from './fields.ts';
-import { readKubeletArgs } from './kubelet-args.ts';
+import { splitKubeletArg, usableKubeletArgs } from './kubelet-args.ts';
 import { readMount, readPort } from './node-settings.ts';
 import type { LabConfig, NodeSettings } from './settings.ts';
 
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 const KUBELET_ARG = '--kubelet-arg=';
+/** `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`, and the older `server[0]` and `agent[0:1]`. */
+const FILTER = /^(all|loadbalancer|server|agent)s?(?:[:[](\*|[\d,]+|\d*[-:]\d*)\]?)?(?::(?:direct|proxy))?$/;
 const SERVERS_MAX = 9;
 const AGENTS_MAX = 91;
 
@@ -46,7 +48,14 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
       const text = own.text(key) ?? own.fail(key, 'a text is expected');
       const filters = own.texts('nodeFilters') ?? ['all'];
       own.end();
-      return { filters, value: read(text, path) };
+      const wrong = filters.find((filter) => !FILTER.test(filter));
+      if (wrong !== undefined)
+        own.fail('nodeFilters', `"${wrong}" is no filter`, 'such as all, server:0, agent:0-1 or agent:*');
+      const nodes = places.filter((node) => filters.some((filter) => matches(filter, node)));
+      const isBalanced = list === 'ports' && filters.includes('loadbalancer');
+      if (nodes.length === 0 && !isBalanced)
+        notices.push(`${text} is ignored: ${filters.join(', ')} names no node`);
+      return { nodes: nodes.length === 0 && isBalanced ? places : nodes, value: read(text, path) };
     }) ?? [];
 
   const mounts = filtered(fields, 'volumes', 'volume', readVolume);
@@ -58,18 +67,19 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   const isForKubelet = ({ value }: { readonly value: string }) => value.startsWith(KUBELET_ARG);
   for (const { value } of args.filter((arg) => !isForKubelet(arg)))
     notices.push(`${value} is ignored: there is no k3s`);
-  const nodes = places.map((node, position): NodeSettings => {
-    const forNode = <T>(entries: readonly { readonly filters: readonly string[]; readonly value: T }[]) =>
-      entries
-        .filter(({ filters }) => filters.some((filter) => matches(filter, node)))
-        .map((each) => each.value);
-    // k3d's balancer forwards to all nodes. One of them is enough, because every node serves the same ports.
-    const balanced = position > 0 ? [] : ports.filter(({ filters }) => filters.every(isBalancer));
-    const direct = ports.filter(({ filters }) => !filters.every(isBalancer));
-    const published = [...balanced.map((each) => each.value), ...forNode(direct)];
-    const kubeletArgs = forNode(args.filter(isForKubelet)).map((text) => text.slice(KUBELET_ARG.length));
+  const nodes = places.map((node): NodeSettings => {
+    const forNode = <T>(entries: readonly { readonly nodes: readonly K3dNode[]; readonly value: T }[]) =>
+      entries.filter((entry) => entry.nodes.includes(node)).map((entry) => entry.value);
+    // k3d's balancer forwards to all nodes that are named. One of them is enough, because every node serves the same ports.
+    const published = forNode(ports.map((entry) => ({ ...entry, nodes: entry.nodes.slice(0, 1) })));
+    const given = forNode(args.filter(isForKubelet)).map((text) =>
+      splitKubeletArg(text.slice(KUBELET_ARG.length)),
+    );
+    const kubeletExtraArgs = usableKubeletArgs(Object.fromEntries(given), (notice) =>
+      notices.push(KUBELET_ARG + notice),
+    );
     return {
-      ...(kubeletArgs.length === 0 ? {} : { kubeletExtraArgs: readKubeletArgs(kubeletArgs) }),
+      ...(Object.keys(kubeletExtraArgs).length === 0 ? {} : { kubeletExtraArgs }),
       labels: {
         ...(node.role === 'server' ? { [CONTROL_PLANE]: '' } : {}),
         ...Object.fromEntries(forNode(labels).map(([key, text = '']) => [key, text])),
@@ -105,19 +115,31 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     nodes,
     apiPort: Number.isInteger(apiPort) && apiPort > 0 ? apiPort : undefined,
     apiAddress,
-    notices,
+    notices: [...new Set(notices)],
   };
 }
 
-function isBalancer(filter: string): boolean {
-  return filter === 'loadbalancer' || filter.endsWith(':proxy');
+/** k3d replaces `$NAME` and `${NAME}` in its files by variables of the environment. Other files stay as they are. Pure. */
+export function expandK3dVariables(
+  text: string,
+  env: Readonly<Record<string, string | undefined>>,
+): { readonly text: string; readonly notices: readonly string[] } {
+  if (!/^[^#\n]*\b(apiVersion\W{1,9}k3d\.io\/|kind\W{1,9}Simple\b)/m.test(text)) return { text, notices: [] };
+  const notices = new Set<string>();
+  const expanded = text.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (_, inBraces?: string, bare?: string) => {
+    const name = inBraces ?? bare ?? '';
+    if (env[name] === undefined) notices.add(`$${name} is not set, and is left empty`);
+    return env[name] ?? '';
+  });
+  return { text: expanded, notices: [...notices] };
 }
 
-/** `all`, `server:*`, `agent:0,1`, `servers:0:direct`, and the older `server[0]`. */
 function matches(filter: string, { role, index }: K3dNode): boolean {
-  if (filter === 'all') return true;
-  const [, group, which = '*'] = /^(server|agent)s?(?:[:[]([\d,*]+)\]?)?(?::direct)?$/.exec(filter) ?? [];
-  return group === role && (which === '*' || which.split(',').includes(String(index)));
+  const [, group, which = '*'] = FILTER.exec(filter) ?? [];
+  if (group !== role) return group === 'all';
+  const [first = '', last] = which.split(/[-:]/);
+  if (last !== undefined) return index >= Number(first) && (last === '' || index <= Number(last));
+  return which === '*' || which.split(',').includes(String(index));
 }
 
 /** `/host/path:/path/on/node:ro` */

@@ -1,9 +1,9 @@
-import { Fields } from './fields.ts';
-import { type KubeletArgs, kubeletArgProblem } from './kubelet-args.ts';
+import { Fields, flagValue } from './fields.ts';
+import { type KubeletArgs, usableKubeletArgs } from './kubelet-args.ts';
 import { readSwitches } from './switches.ts';
 import { IP_FAMILIES } from './ip-family.ts';
 import { readMount, readPort } from './node-settings.ts';
-import type { LabConfig, NodeSettings } from './settings.ts';
+import type { LabConfig, NodePort, NodeSettings } from './settings.ts';
 
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
@@ -43,6 +43,7 @@ export function readKindConfig(
       dnsDomain: networking?.text('dnsDomain'),
     },
     ...readSwitches(fields),
+    pathsFrom: '.',
     notices,
   };
   if (networking !== undefined) {
@@ -76,20 +77,16 @@ function readKindNode(value: unknown, path: string, { ignore, parseYaml, tell }:
   const fields = new Fields(value, path);
   const role = fields.choice('role', ['control-plane', 'worker']) ?? 'control-plane';
   const patches = fields.texts('kubeadmConfigPatches') ?? [];
-  const { 'node-labels': labels, ...given } = kubeletArgs(patches, parseYaml);
-  const args = Object.entries(given).filter(([name, value]) => {
-    const problem = kubeletArgProblem(name, value);
-    if (problem !== undefined) tell(`kubeletExtraArgs: ${name} is ignored: ${problem.message}`);
-    return problem === undefined;
-  });
+  const { 'node-labels': labels, ...given } = kubeletArgs(patches, parseYaml, tell);
+  const args = usableKubeletArgs(given, (notice) => tell(`kubeletExtraArgs: ${notice}`));
   const node = {
     labels: { ...labelPairs(labels), ...fields.pairs('labels') },
-    ...(args.length === 0 ? {} : { kubeletExtraArgs: Object.fromEntries(args) }),
+    ...(Object.keys(args).length === 0 ? {} : { kubeletExtraArgs: args }),
     mounts: fields.list('extraMounts', (mount, at) => {
       const { selinuxRelabel: _, propagation: _propagation, ...known } = mount as Record<string, unknown>;
       return readMount(known, at);
     }),
-    ports: fields.list('extraPortMappings', (port, at) => readPort(port, at)),
+    ports: fields.list('extraPortMappings', (port, at) => readKindPort(port, at, tell))?.flat(),
   };
   ignore(fields, ['image'], 'nodes are of the version of this kubelab');
   ignore(fields, ['kubeadmConfigPatchesJSON6902'], 'there is no kubeadm');
@@ -97,24 +94,48 @@ function readKindNode(value: unknown, path: string, { ignore, parseYaml, tell }:
   return { role, node };
 }
 
+/** kind opens a port to the whole network unless told otherwise. A lab only does so when it is told to. */
+function readKindPort(value: unknown, path: string, tell: KindReader['tell']): NodePort[] {
+  const fields = new Fields(value, path);
+  const name = `port ${fields.text('containerPort')}`;
+  if (fields.text('protocol')?.toUpperCase() === 'SCTP') {
+    tell(`${name} is ignored: SCTP is not published`);
+    return [];
+  }
+  if (fields.text('listenAddress') === undefined)
+    tell(
+      `${name} is published on 127.0.0.1 only: "listenAddress: 0.0.0.0" opens it to other machines, as kind does`,
+    );
+  return [readPort(value, path)];
+}
+
 /**
  * Flags of the kubelet in a node's patches for kubeadm: `nodeRegistration.kubeletExtraArgs`, as names with values or as a list of both.
- * Most often they set labels.
+ * Most often they set labels. All else in the patches is reported.
  */
-function kubeletArgs(patches: readonly string[], parseYaml: (text: string) => unknown): KubeletArgs {
+function kubeletArgs(
+  patches: readonly string[],
+  parseYaml: KindReader['parseYaml'],
+  tell: KindReader['tell'],
+): KubeletArgs {
   const args: Record<string, string> = {};
   for (const patch of patches) {
-    const { nodeRegistration } = (parseYaml(patch) ?? {}) as KubeadmPatch;
-    const given = nodeRegistration?.kubeletExtraArgs ?? {};
+    const { kind, apiVersion: _, nodeRegistration, ...others } = (parseYaml(patch) ?? {}) as KubeadmPatch;
+    const { kubeletExtraArgs, ...registration } = nodeRegistration ?? {};
+    for (const key of [...Object.keys(others), ...Object.keys(registration)])
+      tell(`kubeadmConfigPatches: ${key} of ${kind ?? 'a patch'} is ignored: there is no kubeadm`);
+    const given = kubeletExtraArgs ?? {};
     const pairs = Array.isArray(given)
       ? given.map(({ name, value }) => [name, value])
       : Object.entries(given);
-    for (const [name, value] of pairs) args[String(name)] = String(value);
+    for (const [name, value] of pairs) args[String(name)] = flagValue(String(value));
   }
   return args;
 }
 
 interface KubeadmPatch {
+  readonly kind?: string;
+  readonly apiVersion?: string;
   readonly nodeRegistration?: {
     readonly kubeletExtraArgs?:
       | Readonly<Record<string, unknown>>

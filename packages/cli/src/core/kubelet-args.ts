@@ -29,11 +29,27 @@ export function kubeletArgProblem(name: string, value: string): UsageError | und
   }
 }
 
+/** The flags of another tool's file that the kubelet takes. The others are reported. */
+export function usableKubeletArgs(args: KubeletArgs, tell: (notice: string) => void): KubeletArgs {
+  return Object.fromEntries(
+    Object.entries(args).filter(([name, value]) => {
+      const problem = kubeletArgProblem(name, value);
+      if (problem !== undefined) tell(`${name} is ignored: ${problem.message}`);
+      return problem === undefined;
+    }),
+  );
+}
+
+export function splitKubeletArg(text: string): [name: string, value: string] {
+  const [, name = '', value = 'true'] = /^(?:--)?([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
+  return [name, value];
+}
+
 /** Reads the words of `--kubelet-arg`: `max-pods=20`, with or without dashes before the name. */
 export function readKubeletArgs(texts: readonly string[]): KubeletArgs {
   return Object.fromEntries(
     texts.map((text) => {
-      const [, name = '', value = 'true'] = /^(?:--)?([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
+      const [name, value] = splitKubeletArg(text);
       const problem = kubeletArgProblem(name, value);
       if (problem !== undefined)
         throw new UsageError(

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { UsageError } from '@kubelab/component-base';
-import { parse } from 'yaml';
+import { yamlValue } from '../lab/yaml-file.ts';
+import { expandK3dVariables } from './k3d-config.ts';
 import { readLabConfig } from './lab-config.ts';
 
+const parse = (yaml: string) => yamlValue(yaml, 'lab.yaml');
 const read = (yaml: string) => readLabConfig(parse(yaml), 'lab.yaml', parse);
 
 suite('a lab from a file', () => {
@@ -27,6 +29,18 @@ suite('a lab from a file', () => {
     assert.equal(registries?.httpProxy, 'http://proxy:3128');
   });
 
+  test('texts stay as typed, and numbers and switches may be in quotes', () => {
+    const config = read(`
+      etcd: "1"
+      featureGates: {WatchList: False}
+      nodes: [&a {labels: {release: 1.10, code: 007, ok: True}}, {<<: *a, mounts: [{hostPath: /a, readOnly: yes}]}]
+    `);
+    assert.deepEqual([config.etcd, config.featureGates], [1, ['WatchList=false']]);
+    assert.deepEqual(config.nodes?.[1]?.labels, { release: '1.10', code: '007', ok: 'True' });
+    assert.equal(config.nodes?.[1]?.mounts?.[0]?.readOnly, true);
+    assert.equal(read('nodes: "2"').nodes?.length, 2);
+  });
+
   const wrong: readonly (readonly [string, RegExp, RegExp?])[] = [
     ['nodes: [{memry: 1Gi}]', /^lab\.yaml: nodes\[0\]\.memry: unknown key$/, /did you mean memory\?/],
     ['node: 3', /^lab\.yaml: node: unknown key$/, /did you mean nodes\?/],
@@ -42,6 +56,8 @@ suite('a lab from a file', () => {
     ['kubeletExtraArgs: {port: 9}', /^lab\.yaml: kubeletExtraArgs: --port .* set by the lab/],
     ['driver: vm', /driver: docker or netns or hollow is expected/],
     ['kind: Deployment', /kind: Lab, or Cluster/],
+    ['{etcd: 1, etcd: 3}', /^lab\.yaml: the key "etcd" is there twice$/],
+    ['etcd: [', /^lab\.yaml: .* at line 1/],
     ['[1]', /keys and values are expected/],
   ];
   for (const [yaml, message, hint] of wrong) {
@@ -95,8 +111,28 @@ suite("kind's configuration files", () => {
     assert.deepEqual(first?.kubeletExtraArgs, { 'max-pods': '20' });
     assert.deepEqual(config.notices, [
       'kubeletExtraArgs: cgroup-driver is ignored: unknown flag: --cgroup-driver',
+      'port 80 is published on 127.0.0.1 only: "listenAddress: 0.0.0.0" opens it to other machines, as kind does',
       'image is ignored: nodes are of the version of this kubelab',
     ]);
+  });
+
+  test('ports are read as kind reads them, and what a patch sets in vain is named', () => {
+    const { nodes, notices, pathsFrom } = read(`
+      kind: Cluster
+      nodes:
+      - kubeadmConfigPatches: ['{kind: ClusterConfiguration, apiServer: {extraArgs: {v: 2}}}']
+        extraPortMappings:
+        - {containerPort: 53, hostPort: -1, listenAddress: 0.0.0.0, protocol: udp}
+        - {containerPort: 99, protocol: sctp}
+    `);
+    assert.deepEqual(nodes?.[0]?.ports, [
+      { containerPort: 53, hostPort: 0, listenAddress: '0.0.0.0', protocol: 'UDP' },
+    ]);
+    assert.deepEqual(notices, [
+      'kubeadmConfigPatches: apiServer of ClusterConfiguration is ignored: there is no kubeadm',
+      'port 99 is ignored: SCTP is not published',
+    ]);
+    assert.equal(pathsFrom, '.');
   });
 
   test('without nodes it has one, on which pods run', () => {
@@ -136,7 +172,42 @@ suite("k3d's configuration files", () => {
     assert.deepEqual(config.notices, ['image is ignored: nodes are of the version of this kubelab']);
   });
 
+  test('ranges name nodes, a port leads to one of them, and what has no effect is named', () => {
+    const { nodes = [], notices } = read(`
+      kind: Simple
+      agents: 3
+      ports: [{port: "8080:80", nodeFilters: ["agent:1-"]}]
+      volumes: [{volume: "/a:/a", nodeFilters: ["agent:0-1"]}, {volume: "/b:/b", nodeFilters: ["agent:7"]}]
+      options: {k3s: {extraArgs: [{arg: "--kubelet-arg=no-such=2"}, {arg: "--kubelet-arg=max-pods=9"}]}}
+    `);
+    assert.deepEqual(
+      nodes.map(({ mounts }) => mounts?.length),
+      [0, 1, 1, 0],
+    );
+    assert.deepEqual(
+      nodes.map(({ ports }) => ports?.length ?? 0),
+      [0, 0, 1, 0],
+    );
+    assert.deepEqual(nodes[0]?.kubeletExtraArgs, { 'max-pods': '9' });
+    assert.deepEqual(notices, [
+      '/b:/b is ignored: agent:7 names no node',
+      '--kubelet-arg=no-such is ignored: unknown flag: --no-such',
+    ]);
+  });
+
+  test('variables are replaced, in no other file', () => {
+    assert.deepEqual(expandK3dVariables(`kind: Simple\nname: $A-\${A}$B`, { A: 'x' }), {
+      text: 'kind: Simple\nname: x-x',
+      notices: ['$B is not set, and is left empty'],
+    });
+    assert.equal(expandK3dVariables('name: $A', { A: 'x' }).text, 'name: $A');
+  });
+
   test('what a filter cannot mean, or a port, is refused', () => {
+    assert.throws(
+      () => read('{kind: Simple, ports: [{port: 80, nodeFilters: [agnet]}]}'),
+      /"agnet" is no filter/,
+    );
     assert.throws(() => read('{kind: Simple, ports: [{port: "a:b"}]}'), /ports\[0\]/);
     assert.throws(() => read('{kind: Simple, server: 2}'), /server: unknown key/);
   });

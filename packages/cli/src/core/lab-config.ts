@@ -44,7 +44,7 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
 
 /** Either a number of equal nodes, or a list with the settings of each node. */
 function readNodes(fields: Fields): NodeSettings[] | undefined {
-  if (typeof fields.raw('nodes') === 'number')
+  if (['number', 'string'].includes(typeof fields.raw('nodes')))
     return Array.from({ length: fields.number('nodes', 1, NODES_MAX) ?? 0 }, () => ({}));
   const nodes = fields.list('nodes', readNode)?.flat();
   if (nodes !== undefined && (nodes.length === 0 || nodes.length > NODES_MAX))

@@ -33,7 +33,7 @@ export function readNode(value: unknown, path: string): NodeSettings[] {
 
 /** The flags of a node's kubelet, or of all of them. */
 export function kubeletExtraArgs(fields: Fields): KubeletArgs | undefined {
-  const args = fields.pairs('kubeletExtraArgs');
+  const args = fields.flagPairs('kubeletExtraArgs');
   for (const [name, value] of Object.entries(args ?? {})) {
     const problem = kubeletArgProblem(name, value);
     if (problem !== undefined) fields.fail('kubeletExtraArgs', problem.message, problem.hint);
@@ -68,7 +68,8 @@ export function readPort(value: unknown, path: string): NodePort {
     fields.fail('containerPort', 'the port of the node is missing');
   const port = {
     containerPort,
-    hostPort: fields.number('hostPort', 0, PORT_MAX) ?? 0,
+    // kind also writes -1 for any free port.
+    hostPort: Math.max(0, fields.number('hostPort', -1, PORT_MAX) ?? 0),
     listenAddress: fields.text('listenAddress') ?? '127.0.0.1',
     protocol: fields.choice('protocol', ['TCP', 'UDP']) ?? 'TCP',
   };

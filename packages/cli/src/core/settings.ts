@@ -72,6 +72,8 @@ export interface LabConfig {
   readonly featureGates?: readonly string[] | undefined;
   /** `resource.k8s.io/v1beta1=true`, for the API servers. */
   readonly runtimeConfig?: readonly string[] | undefined;
+  /** The folder that relative paths start from, if it is not the file's. */
+  readonly pathsFrom?: string | undefined;
   /** Settings of the file that the lab does not support, one sentence each. */
   readonly notices: readonly string[];
 }

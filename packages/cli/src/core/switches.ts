@@ -5,7 +5,7 @@ import type { LabConfig } from './settings.ts';
 /** Converts kind's map of enabled and disabled switches to the syntax of the members' flags. */
 export function readSwitches(fields: Fields): Pick<LabConfig, 'featureGates' | 'runtimeConfig'> {
   const words = (name: string) => {
-    const pairs = fields.pairs(name);
+    const pairs = fields.flagPairs(name);
     return pairs === undefined ? undefined : Object.entries(pairs).map(([key, value]) => `${key}=${value}`);
   };
   const featureGates = words('featureGates');

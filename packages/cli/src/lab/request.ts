@@ -3,6 +3,7 @@ import { UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import { controlPlaneNodes, workerCount } from '../core/control-plane-pods.ts';
 import { IP_FAMILIES, type LabIpFamily } from '../core/ip-family.ts';
+import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readLabConfig } from '../core/lab-config.ts';
 import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
 import { readKubeletArgs } from '../core/kubelet-args.ts';
@@ -41,21 +42,26 @@ export interface UpFlags {
   readonly 'runtime-config'?: readonly string[] | undefined;
 }
 
+const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
 
-/** Reads a lab's configuration file. Paths in it are relative to the file. */
+/** Reads a lab's configuration file. Paths in it are relative to the file, and in a file of kind to the working folder. */
 export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
   if (path === undefined) return NO_CONFIG;
-  const text = await readText(path).catch((error: NodeJS.ErrnoException) => {
+  const text = await readText(path, FILE_BYTES_MAX).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') throw new UsageError(`there is no file ${path}`);
     throw error.code === 'EISDIR' ? new UsageError(`${path} is a folder`) : error;
   });
-  const { parse } = await import('yaml');
-  const config = readLabConfig(await parseYaml(text, path), path, parse);
-  const absolute = (file: string) => resolve(dirname(path), file);
+  const { yamlValue } = await import('./yaml-file.ts');
+  const expanded = expandK3dVariables(text, process.env);
+  const config = readLabConfig(yamlValue(expanded.text, path), path, (patch) =>
+    yamlValue(patch, `${path}: a patch`),
+  );
+  const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), file);
   const { registries, nodes } = config;
   return {
     ...config,
+    notices: [...expanded.notices, ...config.notices],
     nodes: nodes?.map((node) => ({
       ...node,
       mounts: node.mounts?.map((mount) => ({ ...mount, hostPath: absolute(mount.hostPath) })),
@@ -65,18 +71,6 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
         ? undefined
         : { ...registries, certificates: registries.certificates?.map(absolute) },
   };
-}
-
-/** Parses a single document. `---` before and after it is accepted. */
-async function parseYaml(text: string, path: string): Promise<unknown> {
-  const { parseAllDocuments } = await import('yaml');
-  const documents = parseAllDocuments(text);
-  const [error] = documents.flatMap(({ errors }) => errors);
-  if (error !== undefined) throw new UsageError(`${path}: ${error.message.split('\n')[0]}`);
-  const values = documents.map((document) => document.toJS() as unknown).filter((value) => value !== null);
-  if (values.length > 1)
-    throw new UsageError(`${path} holds ${values.length} documents; one lab is expected`);
-  return values[0] ?? {};
 }
 
 /**
