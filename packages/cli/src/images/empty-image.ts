@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
+import { imageConfig } from './image-config.ts';
 import { ImageStore } from './store.ts';
 
 /** Adds an image to the lab's images that only contains a folder for temporary files, unless it exists. */
@@ -16,17 +17,13 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
   layer.entry({ name: 'tmp', type: 'directory', mode: 0o1777, mtime: new Date(0) });
   layer.finalize();
   const files = await buffer(layer);
-  const config = JSON.stringify({
-    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
-    os: 'linux',
-    config: { Env: ['PATH=/usr/bin:/bin'] },
-    rootfs: { type: 'layers', diff_ids: [`sha256:${sha256(files)}`] },
-    history: [{}],
+  const config = imageConfig(createHash('sha256').update(files).digest('hex'), {
+    Env: ['PATH=/usr/bin:/bin'],
   });
   const archive = pack();
-  archive.entry({ name: `${sha256(config)}.json` }, config);
+  archive.entry({ name: `${config.digest}.json` }, config.text);
   archive.entry({ name: 'layer.tar' }, files);
-  const manifest = [{ Config: `${sha256(config)}.json`, RepoTags: [name], Layers: ['layer.tar'] }];
+  const manifest = [{ Config: `${config.digest}.json`, RepoTags: [name], Layers: ['layer.tar'] }];
   archive.entry({ name: 'manifest.json' }, JSON.stringify(manifest));
   archive.finalize();
   const scratch = await mkdtemp(join(tmpdir(), 'kubelab-image-'));
@@ -34,12 +31,8 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
     const path = join(scratch, 'image.tar');
     await pipeline(archive, createWriteStream(path));
     await mkdir(folder, { recursive: true });
-    await store.add({ path, images: [{ id: `sha256:${sha256(config)}`, tags: [name] }] });
+    await store.add({ path, images: [{ id: `sha256:${config.digest}`, tags: [name] }] });
   } finally {
     await rm(scratch, { recursive: true });
   }
-}
-
-function sha256(data: string | Buffer): string {
-  return createHash('sha256').update(data).digest('hex');
 }

@@ -4,10 +4,15 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { inspectInEngine, saveFromEngine } from './engine.ts';
 import type { ImageStore } from './store.ts';
+import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
+
+/** Kubelets take this id for any image. The toolbox's own id is only known once it is packed, which may take longer than they wait. */
+const UNKNOWN_ID = { id: 'any' };
 
 /**
  * `GET /v1/images/inspect?name=` → `{id}`, `GET /v1/images/save?name=` → a `docker save` archive; 404 when no engine has it.
  * IMG-1: only a node's identity (`system:node:…`) is served. The host's engine is asked first, because it has the latest build of an image.
+ * The toolbox is made here, unless the user has an image of that name.
  */
 export function serveImages(store: ImageStore) {
   return async (identity: string, request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -32,7 +37,8 @@ export function serveImages(store: ImageStore) {
   };
 
   async function inspect(name: string, response: ServerResponse): Promise<void> {
-    const found = (await inspectInEngine(name)) ?? (await store.find(name));
+    const own = name === TOOLBOX_IMAGE ? UNKNOWN_ID : undefined;
+    const found = (await inspectInEngine(name)) ?? (await store.find(name)) ?? own;
     if (found === undefined) response.writeHead(404).end();
     else
       response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ id: found.id }));
@@ -52,6 +58,7 @@ export function serveImages(store: ImageStore) {
     const fromEngine = (await inspectInEngine(name)) === undefined ? undefined : await saveFromEngine(name);
     if (fromEngine !== undefined) return fromEngine;
     const stored = await store.find(name);
-    return stored === undefined ? undefined : createReadStream(store.path(stored));
+    if (stored !== undefined) return createReadStream(store.path(stored));
+    return name === TOOLBOX_IMAGE ? openToolbox() : undefined;
   }
 }

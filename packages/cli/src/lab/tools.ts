@@ -1,14 +1,22 @@
-import { access, constants } from 'node:fs/promises';
-import { join } from 'node:path';
+import { access, constants, stat } from 'node:fs/promises';
+import { isAbsolute, join } from 'node:path';
 
-/** Returns the programs that are not installed. The folders of root's tools are searched for all users. */
+/** Returns the programs that are not installed. */
 export async function missingTools(names: readonly string[]): Promise<string[]> {
-  const folders = [...(process.env.PATH ?? '').split(':'), '/usr/sbin', '/sbin'];
-  const found = await Promise.all(names.map((name) => isInstalled(name, folders)));
-  return names.filter((_, i) => found[i] === false);
+  const found = await Promise.all(names.map(findProgram));
+  return names.filter((_, i) => found[i] === undefined);
 }
 
-async function isInstalled(name: string, folders: readonly string[]): Promise<boolean> {
-  const tries = folders.map((folder) => access(join(folder, name), constants.X_OK));
-  return (await Promise.allSettled(tries)).some(({ status }) => status === 'fulfilled');
+/** The path of the first installed program of this name. The folders of root's tools are searched for all users. */
+export async function findProgram(name: string): Promise<string | undefined> {
+  const folders = [...(process.env.PATH ?? '').split(':').filter(isAbsolute), '/usr/sbin', '/sbin'];
+  for (const path of folders.map((folder) => join(folder, name))) {
+    if (await isProgram(path).catch(() => false)) return path;
+  }
+  return undefined;
+}
+
+async function isProgram(path: string): Promise<boolean> {
+  await access(path, constants.X_OK);
+  return (await stat(path)).isFile();
 }
