@@ -76,7 +76,8 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       const contentType = PATCH_CONTENT_TYPE[options.type ?? 'strategic'];
       const path = resourcePath(type, { ...ref, subresource: options.subresource });
       const { timeoutMs } = options;
-      return call('patch', path, { query: writeQuery(options), body: patch, contentType, timeoutMs });
+      const query = { ...writeQuery(options), force: options.force };
+      return call('patch', path, { query, body: patch, contentType, timeoutMs });
     },
     async delete(type, ref, options = {}) {
       const body = { kind: 'DeleteOptions', apiVersion: 'v1', ...options };

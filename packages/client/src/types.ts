@@ -86,7 +86,8 @@ export interface KubeClient {
     type: ResourceType<T>,
     ref: ObjectRef,
     patch: unknown,
-    options?: WriteOptions & { readonly type?: PatchType },
+    /** `force`: an apply takes over fields that other managers have set. */
+    options?: WriteOptions & { readonly type?: PatchType; readonly force?: true },
   ): Promise<T>;
   delete<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: DeleteOptions): Promise<void>;
   deleteCollection<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<void>;

@@ -58,6 +58,7 @@ export function main(argv: readonly string[]): Promise<void> {
           control:
             flags.control === undefined ? undefined : new Control({ url: flags.control, ca, cert, key }),
           site: new Site(build, () => randomBytes(16).toString('base64url')),
+          webPort: flags['published-web-ports']?.split(':')[0],
           clock,
           log,
           randomBytes,

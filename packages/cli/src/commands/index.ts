@@ -21,6 +21,14 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./start-stop.ts')).start,
   },
   stop: { summary: 'stop a member, or everything', load: async () => (await import('./start-stop.ts')).stop },
+  demo: {
+    summary: 'start a small application to look at and to break',
+    load: async () => (await import('./demo.ts')).demo,
+  },
+  kubectl: {
+    summary: 'run kubectl against the lab, also where none is installed',
+    load: async () => (await import('./kubectl.ts')).kubectl,
+  },
   kill: {
     summary: 'end a member at once, as a crash would',
     load: async () => (await import('./member-ops.ts')).kill,

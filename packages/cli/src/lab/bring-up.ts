@@ -4,7 +4,7 @@ import { type LabPlan, MEMBER_KINDS, type MemberPlan, membersOf } from '../core/
 import type { MemberStatus } from '../drivers/driver.ts';
 import { startProxy } from '../proxy/control.ts';
 import { nameFlag } from '../core/name-flag.ts';
-import { shellQuote } from '../core/shell-quote.ts';
+import { commandLines } from '../core/command-lines.ts';
 import { withoutStandby } from '../core/standby.ts';
 import { KUBELAB } from '../main-file.ts';
 import { canListen } from './allocate.ts';
@@ -138,39 +138,44 @@ function neededPorts({ kind, published }: MemberPlan): number[] {
   return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);
 }
 
-function nextSteps({ plan, folder }: OpenLab, tookMs: number, page: string | undefined): string {
+function nextSteps({ plan }: OpenLab, tookMs: number, page: string | undefined): string {
   const name = nameFlag(plan);
+  const nodes = membersOf(plan, 'node');
+  const size = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`;
   return [
     '',
-    `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${membersOf(plan, 'node').length} nodes.`,
+    `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${size}.`,
     '',
     ...(page === undefined
       ? []
       : [`  ${page}`, '  is the lab in your browser: watch it, kill a node, see its pods come back.', '']),
-    `  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`,
-    '  kubectl get nodes -o wide',
-    '  kubectl create deployment web --image=busybox -- httpd -f -p 8080',
-    ...registryLines(plan),
-    ...ingressLines(plan),
-    `  ${KUBELAB} load <image>${name}                  # from the host's engine, or a tar: there may be no registry`,
-    `  ${KUBELAB} status${name}                        # who leads, what runs where`,
-    `  ${KUBELAB} kill ${membersOf(plan, 'node').at(-1)?.name}${name}                   # and watch its pods come back elsewhere`,
+    ...commandLines([
+      [`${KUBELAB} demo${name}`, 'a small application to look at and to break'],
+      [`${KUBELAB} kubectl${name} get pods -A`, 'works without an installed kubectl too'],
+      ...(nodes.length > 1
+        ? [[`${KUBELAB} kill ${nodes.at(-1)?.name}${name} --watch`, 'its pods come back elsewhere'] as const]
+        : []),
+      [`${KUBELAB} status${name}`, 'who leads, what runs where'],
+      [`eval "$(${KUBELAB} env${name})"`, 'for your own kubectl, helm and etcdctl'],
+      ...ownApplicationRows(plan),
+    ]),
     '',
     `  ${KUBELAB} stop${name} | start${name} | down${name}`,
     '',
   ].join('\n');
 }
 
-function registryLines(plan: LabPlan): string[] {
-  const port = membersOf(plan, 'images')[0]?.published.registry;
-  return port === undefined
-    ? []
-    : [`  docker push localhost:${port}/web:1                # a registry that all nodes know`];
-}
-
-function ingressLines(plan: LabPlan): string[] {
-  const port = membersOf(plan, 'lb')[0]?.published.web;
-  return port === undefined
-    ? []
-    : [`  http://<name>.kubelab.localhost:${port}/            # what an Ingress for that host serves`];
+/** How a user's own images get into the lab, and how what they serve is reached. */
+function ownApplicationRows(plan: LabPlan): [string, string][] {
+  if (plan.driver === 'hollow') return [];
+  const registry = membersOf(plan, 'images')[0]?.published.registry;
+  const web = membersOf(plan, 'lb')[0]?.published.web;
+  const rows: [string, string][] = [
+    [`${KUBELAB} load <image>${nameFlag(plan)}`, "from the host's engine, or a tar"],
+  ];
+  if (registry !== undefined)
+    rows.push([`docker push localhost:${registry}/web:1`, 'a registry that all nodes know']);
+  if (web !== undefined)
+    rows.push([`http://<name>.kubelab.localhost:${web}/`, 'what an Ingress for that host serves']);
+  return rows;
 }

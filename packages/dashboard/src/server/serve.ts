@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { type DemoOffer, demoUrl } from '../core/demo.ts';
 import { refusal } from '../core/same-site.ts';
 import {
   checkKey,
@@ -15,6 +16,7 @@ import {
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
 import { controlAccess } from './control-access.ts';
+import { demoObjects } from './demo-manifests.ts';
 import { answer, API_PREFIX, forwardToApi, readBody } from './forward-to-api.ts';
 import type { Site } from './site.ts';
 
@@ -24,6 +26,8 @@ export interface ServeDeps {
   readonly api: Api;
   readonly control: Control | undefined;
   readonly site: Site;
+  /** The port of this machine on which Ingresses are served. */
+  readonly webPort?: string | undefined;
   readonly clock: Clock;
   readonly log: Logger;
   randomBytes(count: number): Uint8Array;
@@ -65,6 +69,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       answer(response, 405, 'only GET is allowed here');
       return;
     }
+    if (path === '/demo') return offerDemo(request, response);
     const key = url.searchParams.get('key');
     if (key === null) return site.serve(path, response);
     enter(request, response, key);
@@ -168,6 +173,15 @@ export function createDashboardServer(deps: ServeDeps): Server {
     } catch (error) {
       answer(response, 502, `The lab's control service does not answer: ${errorMessage(error)}`);
     }
+  }
+
+  async function offerDemo(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (visitorOf(request) === undefined) return noVisitor(response);
+    const url = deps.webPort === undefined ? undefined : demoUrl(deps.webPort);
+    const offer: DemoOffer = { objects: await demoObjects(), url };
+    response
+      .writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
+      .end(JSON.stringify(offer));
   }
 
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {

@@ -10,6 +10,7 @@ import { useStore } from '../api/store.ts';
 import { useObjects } from '../api/use-objects.ts';
 import { attempt } from '../shell/notices.tsx';
 import { Cells } from './cells.tsx';
+import { DemoCard } from './demo.tsx';
 import { useFaults } from './faults.ts';
 import { leadersOf } from './leaders.ts';
 import { Members } from './members.tsx';
@@ -155,7 +156,10 @@ export function BoardPage() {
               <Cells pods={unplaced} hasNames={hasNames} lit={lit} onPick={onPick} />
             </section>
           )}
-          <Workloads workloads={workloads} services={services.items} choice={choice} onChoose={setChoice} />
+          <DemoCard workloads={workloads} />
+          {pods.isLoaded && (
+            <Workloads workloads={workloads} services={services.items} choice={choice} onChoose={setChoice} />
+          )}
         </div>
         <aside class="aside">
           {faults.watch !== undefined && (

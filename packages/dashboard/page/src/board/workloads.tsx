@@ -1,4 +1,5 @@
 import type { Workload, WorkloadCount } from '../../../src/core/workloads.ts';
+import { FirstSteps } from './demo.tsx';
 import type { ServiceObject } from './types.ts';
 
 /** The pods that are highlighted on the board: those of a workload, or those behind a Service. */
@@ -59,15 +60,6 @@ export function Workloads({ workloads, services, choice, onChoose }: Props) {
           );
         })}
       </ul>
-    </section>
-  );
-}
-
-function FirstSteps() {
-  return (
-    <section class="workloads first-steps">
-      <p>Nothing runs here yet. In a terminal:</p>
-      <pre>kubectl create deployment web --image=busybox --replicas=6 -- httpd -f -p 8080</pre>
     </section>
   );
 }

@@ -1,0 +1,136 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Pod } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { errorMessage, UsageError } from '@kubelab/component-base';
+import { DEMO_NAMESPACE, demoText, demoUrl, HOLLOW_DEMO } from '@kubelab/dashboard';
+import { commandLines } from '../core/command-lines.ts';
+import { nameFlag } from '../core/name-flag.ts';
+import { type LabPlan, membersOf } from '../core/plan.ts';
+import { applyDemo, demoPods, demoState, missingPods, removeDemo } from '../demo/objects.ts';
+import { failedVisit } from '../demo/visit.ts';
+import { adminClient } from '../lab/clients.ts';
+import { openLab } from '../lab/open.ts';
+import { KUBELAB } from '../main-file.ts';
+import { defineCommand } from './command.ts';
+
+const POLL_MS = 500;
+/** What the command waits for is printed at most this often, so that a quick start prints nothing of it. */
+const TELL_MS = 5000;
+const WAIT_MS = 300_000;
+
+export const demo = defineCommand({
+  usage: 'demo [--remove | --print]',
+  summary:
+    'Starts a small web application that needs no registry, waits until it answers, and prints its address.',
+  flags: {
+    remove: {
+      type: 'boolean',
+      default: false,
+      description: `delete the namespace ${DEMO_NAMESPACE} with all that is in it`,
+    },
+    print: { type: 'boolean', default: false, description: 'only print the manifests' },
+    wait: { type: 'duration', description: 'how long the demo may take to answer, or to go (default 5m)' },
+  },
+  async run({ flags }) {
+    if (flags.remove && flags.print) throw new UsageError('--remove and --print exclude each other');
+    if (flags.print) {
+      const text = await demoText();
+      // The process ends with this command, so a slow reader has to have everything by then.
+      await new Promise((done) => process.stdout.write(text, done));
+      return 0;
+    }
+    const lab = await openLab(flags.name);
+    const client = await adminClient(lab);
+    try {
+      await (flags.remove ? remove : start)(client, lab.plan, flags.wait ?? WAIT_MS);
+      return 0;
+    } finally {
+      client.close();
+    }
+  },
+});
+
+async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise<void> {
+  if ((await stateOf(client, plan)) === 'leaving')
+    await until('the earlier demo is not gone', waitMs, () => removeDemo(client));
+  tell(`Starting the demo in the namespace ${DEMO_NAMESPACE}.`);
+  await applyDemo(client);
+  const webPort = plan.driver === 'hollow' ? undefined : membersOf(plan, 'lb')[0]?.published.web;
+  await until(
+    'the demo does not answer',
+    waitMs,
+    async () => (await missingPods(client)) ?? (webPort === undefined ? undefined : failedVisit(webPort)),
+  );
+  tell(nextSteps(plan, await demoPods(client), webPort));
+}
+
+async function remove(client: KubeClient, plan: LabPlan, waitMs: number): Promise<void> {
+  if ((await stateOf(client, plan)) === 'absent') return tell('This lab has no demo.');
+  await until('the demo is not gone', waitMs, () => removeDemo(client));
+  tell('The demo is removed, with its count.');
+}
+
+/** The first request to the API, which fails if the lab is stopped. */
+function stateOf(client: KubeClient, plan: LabPlan): ReturnType<typeof demoState> {
+  return demoState(client).catch((error: unknown) => {
+    const hint = `"kubelab status${nameFlag(plan)}" shows which members run`;
+    throw new Error(`the lab's API does not answer (${errorMessage(error)}): ${hint}`, { cause: error });
+  });
+}
+
+/** Polls until `check` returns undefined. Its text says what is still missing. */
+async function until(
+  failure: string,
+  waitMs: number,
+  check: () => Promise<string | undefined>,
+): Promise<void> {
+  const startMs = performance.now();
+  let told = { text: '', atMs: startMs };
+  for (;;) {
+    const missing = await check().catch(errorMessage);
+    if (missing === undefined) return;
+    const nowMs = performance.now();
+    if (nowMs - startMs > waitMs)
+      throw new Error(`${failure} after ${waitMs / 1000} s (--wait gives it longer): ${missing}`);
+    if (missing !== told.text && nowMs - told.atMs > TELL_MS) {
+      tell(`  waiting: ${missing}`);
+      told = { text: missing, atMs: nowMs };
+    }
+    await delay(POLL_MS);
+  }
+}
+
+function nextSteps(plan: LabPlan, pods: readonly Pod[], webPort: number | undefined): string {
+  const name = nameFlag(plan);
+  const nodesOf = (app: string) => [
+    ...new Set(
+      pods.filter(({ metadata }) => metadata.labels?.app === app).map(({ spec }) => spec.nodeName ?? ''),
+    ),
+  ];
+  const [victim] = nodesOf('counter');
+  const page =
+    webPort === undefined ? `${KUBELAB} open svc/front -n ${DEMO_NAMESPACE}${name}` : demoUrl(webPort);
+  const outcome =
+    membersOf(plan, 'node').length > 1
+      ? 'its pods come back on other nodes'
+      : 'no other node can take its pods';
+  return [
+    `The demo runs: the front on ${nodesOf('front').toSorted().join(', ')}, the counter on ${victim}.`,
+    '',
+    ...(plan.driver === 'hollow'
+      ? [`  ${HOLLOW_DEMO.replace('. ', '.\n  ')}`]
+      : [`  ${page}`, '  shows which pod answers. Keep it open, and see requests fail and recover:']),
+    '',
+    ...commandLines([
+      [`${KUBELAB} kill ${victim}${name} --watch`, outcome],
+      [`${KUBELAB} start ${victim}${name}`, 'the node returns'],
+      [`${KUBELAB} kubectl${name} get pods -n ${DEMO_NAMESPACE} -o wide`, 'where the pods are'],
+      [`${KUBELAB} demo --print`, 'the manifests, with comments'],
+      [`${KUBELAB} demo --remove${name}`, 'takes it away'],
+    ]),
+  ].join('\n');
+}
+
+function tell(text: string): void {
+  process.stdout.write(`${text}\n`);
+}

@@ -1,0 +1,49 @@
+import { spawn } from 'node:child_process';
+import { constants } from 'node:os';
+import { isatty } from 'node:tty';
+import { provideKubectl } from '../kubectl/provide.ts';
+import { divideWords } from '../kubectl/words.ts';
+import { openLab } from '../lab/open.ts';
+import { findProgram } from '../lab/tools.ts';
+import { type Command, defineCommand } from './command.ts';
+
+/** Names the machine's kubectl while it runs. That may be a script which calls this command, and must not be called by it again. */
+const CALLED = 'KUBELAB_KUBECTL_CALLED';
+
+const command = defineCommand({
+  usage: 'kubectl [--name <lab>] [--yes] [--] <kubectl arguments>',
+  summary:
+    "Runs kubectl against the lab: this machine's, or else the one of the lab's image, or else one from Kubernetes' release site.",
+  flags: {
+    yes: { type: 'boolean', default: false, description: 'fetch kubectl without asking, if there is none' },
+  },
+  async run({ flags, rest }) {
+    const lab = await openLab(flags.name);
+    const installed = await findProgram('kubectl');
+    const isUsable = installed !== undefined && installed !== process.env[CALLED];
+    const path = isUsable ? installed : await provideKubectl(lab, flags.yes);
+    return runInstead(path, rest, { KUBECONFIG: lab.folder.kubeconfig, [CALLED]: installed });
+  },
+});
+
+export const kubectl: Command = {
+  run(argv) {
+    const { own, theirs } = divideWords(argv);
+    return command.run([...own, '--', ...theirs]);
+  },
+};
+
+/** Runs a program as if it were this process: it has the terminal, gets the signals, and decides the exit code. */
+function runInstead(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(path, args, { stdio: 'inherit', env: { ...process.env, ...env } });
+    for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
+    // A terminal sends these to the program itself.
+    for (const signal of ['SIGINT', 'SIGQUIT'] as const)
+      process.on(signal, () => isatty(0) || child.kill(signal));
+    child.once('error', (error) => reject(new Error(`${path} does not start: ${error.message}`)));
+    child.once('exit', (code, signal) =>
+      resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
+    );
+  });
+}

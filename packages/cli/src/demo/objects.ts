@@ -1,0 +1,94 @@
+import {
+  ConfigMap,
+  Deployment,
+  getCondition,
+  Ingress,
+  isStatus,
+  Namespace,
+  Node,
+  PersistentVolumeClaim,
+  Pod,
+  type ResourceType,
+  Service,
+} from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { DEMO_MANAGER, DEMO_NAMESPACE, demoObjects } from '@kubelab/dashboard';
+
+const TYPES: readonly ResourceType[] = [
+  Namespace,
+  ConfigMap,
+  PersistentVolumeClaim,
+  Service,
+  Ingress,
+  Deployment,
+];
+const namespace = DEMO_NAMESPACE;
+
+/** Creates the demo's objects, or sets them back to what the manifests say. The count is kept. */
+export async function applyDemo(client: KubeClient): Promise<void> {
+  for (const object of await demoObjects()) {
+    const type = TYPES.find(({ kind }) => kind === object.kind);
+    if (type === undefined) throw new Error(`the demo has an object of the unknown kind ${object.kind}`);
+    await client.patch(type, object.metadata, object, {
+      type: 'apply',
+      fieldManager: DEMO_MANAGER,
+      force: true,
+    });
+  }
+}
+
+export async function demoState(client: KubeClient): Promise<'absent' | 'present' | 'leaving'> {
+  const { items } = await client.list(Namespace, { fieldSelector: `metadata.name=${namespace}` });
+  if (items[0] === undefined) return 'absent';
+  return items[0].metadata.deletionTimestamp === undefined ? 'present' : 'leaving';
+}
+
+/** Takes the next step of the demo's removal, and says what is left of it. Returns undefined when nothing is. */
+export async function removeDemo(client: KubeClient): Promise<string | undefined> {
+  const state = await demoState(client);
+  if (state === 'absent') return undefined;
+  if (state === 'present') await client.delete(Namespace, { name: namespace });
+  const [pods, alive] = await Promise.all([client.list(Pod, { namespace }), readyNodes(client)]);
+  // A dead node cannot report that its pods have ended, so they would keep the namespace until it returns.
+  for (const { metadata } of pods.items.filter(({ spec }) => !alive.has(spec.nodeName ?? ''))) {
+    await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch((error: unknown) => {
+      if (!isStatus(error, 'NotFound')) throw error;
+    });
+  }
+  return pods.items.length > 0 ? 'its pods are ending' : `the namespace ${namespace} is being deleted`;
+}
+
+/** Says which of the demo's pods is not ready, and why. Returns undefined when all are. */
+export async function missingPods(client: KubeClient): Promise<string | undefined> {
+  const [deployments, pods] = await Promise.all([client.list(Deployment, { namespace }), demoPods(client)]);
+  for (const { metadata, spec } of deployments.items) {
+    const own = pods.filter((pod) => pod.metadata.labels?.app === metadata.name);
+    const waiting = own.find(({ status }) => getCondition(status?.conditions, 'Ready')?.status !== 'True');
+    if (waiting !== undefined) return `${waiting.metadata.name} ${reasonOf(waiting)}`;
+    if (own.length !== spec.replicas) return `${metadata.name} has ${own.length} of ${spec.replicas} pods`;
+  }
+  return undefined;
+}
+
+/** The demo's pods, without those that are being deleted or have ended. */
+export async function demoPods(client: KubeClient): Promise<Pod[]> {
+  const { items } = await client.list(Pod, { namespace, labelSelector: 'app in (front,counter)' });
+  return items.filter(
+    ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.phase !== 'Failed',
+  );
+}
+
+function reasonOf({ spec, status }: Pod): string {
+  if (spec.nodeName === undefined) {
+    const why = getCondition(status?.conditions, 'PodScheduled')?.message;
+    return `waits for a node${why === undefined ? '' : `: ${why}`}`;
+  }
+  const { reason = 'not ready', message } = status?.containerStatuses?.[0]?.state?.waiting ?? {};
+  return `on ${spec.nodeName}: ${reason}${message === undefined ? '' : `: ${message}`}`;
+}
+
+async function readyNodes(client: KubeClient): Promise<Set<string>> {
+  const { items } = await client.list(Node);
+  const ready = items.filter(({ status }) => getCondition(status?.conditions, 'Ready')?.status === 'True');
+  return new Set(ready.map(({ metadata }) => metadata.name));
+}

@@ -1,0 +1,22 @@
+import { text } from 'node:stream/consumers';
+import { http } from '@kubelab/component-base/http';
+import { DEMO_HOST } from '@kubelab/dashboard';
+
+const ANSWER_MS = 5000;
+
+/** Visits the demo through its Ingress as a browser does, and says what went wrong. Returns undefined if the visit was counted. */
+export function failedVisit(webPort: number): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    // Browsers know names below "localhost", but not every system's resolver does.
+    const place = { host: '127.0.0.1', port: webPort, path: '/visit', headers: { host: DEMO_HOST } };
+    const fail = ({ message }: Error) => resolve(`port ${webPort} of 127.0.0.1 does not answer: ${message}`);
+    http
+      .get({ ...place, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, (response) => {
+        text(response).then((body) => {
+          if (response.statusCode !== 200) resolve(`the Ingress answers ${response.statusCode}`);
+          else resolve(/"count":\d/.test(body) ? undefined : 'the front does not reach the counter');
+        }, fail);
+      })
+      .on('error', fail);
+  });
+}

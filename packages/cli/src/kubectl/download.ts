@@ -1,0 +1,86 @@
+import { createHash } from 'node:crypto';
+import { createWriteStream } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import https from 'node:https';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { getCACertificates } from 'node:tls';
+import { errorMessage, KUBERNETES_VERSION } from '@kubelab/component-base';
+import { http } from '@kubelab/component-base/http';
+
+const RELEASES = 'https://dl.k8s.io/release';
+const SILENCE_MS = 30_000;
+const REDIRECTS_MAX = 5;
+/** Go's names of processors, where they are not Node's. */
+const PROCESSORS: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The release of Kubernetes that kubelab implements. */
+export const RELEASE = KUBERNETES_VERSION.replace(/\+.*/, '');
+
+/** The address of the release's kubectl for a platform, at Kubernetes' own site or at the user's mirror of it. */
+export function kubectlUrl(env: Environment, { platform, arch }: { platform: string; arch: string }): string {
+  const site = (env.KUBELAB_KUBECTL_MIRROR || RELEASES).replace(/\/+$/, '');
+  return `${site}/${RELEASE}/bin/${platform}/${PROCESSORS[arch] ?? arch}/kubectl`;
+}
+
+/** Writes the file at `url` to `path`, and throws if its SHA-256 is not the one that is published beside it. */
+export async function download(url: string, path: string, env: Environment): Promise<void> {
+  const proxyEnv = proxiesOf(env);
+  const hash = createHash('sha256');
+  let published: string | undefined;
+  try {
+    published = /^[0-9a-f]{64}\b/i.exec((await text(await get(`${url}.sha256`, proxyEnv))).trim())?.[0];
+    if (published === undefined) throw new Error('the file with its sum holds no SHA-256');
+    const body = (await get(url, proxyEnv)).on('data', (chunk: Buffer) => hash.update(chunk));
+    await pipeline(body, createWriteStream(path));
+  } catch (error) {
+    throw new Error(`${url} was not fetched: ${errorMessage(error)}`, { cause: error });
+  }
+  const actual = hash.digest('hex');
+  if (actual !== published.toLowerCase())
+    throw new Error(`${url} is not used: its SHA-256 is ${actual}, but ${published} is published`);
+}
+
+/** curl and Go also take a proxy without a scheme, which Node does not. */
+function proxiesOf(env: Environment): Record<string, string> {
+  const read = (name: string) => env[name] || env[name.toUpperCase()] || '';
+  const url = (proxy: string) => (proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`);
+  return {
+    http_proxy: url(read('http_proxy')),
+    https_proxy: url(read('https_proxy')),
+    no_proxy: read('no_proxy'),
+  };
+}
+
+async function get(start: string, proxyEnv: Record<string, string>): Promise<IncomingMessage> {
+  let url = new URL(start);
+  for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+    const response = await send(url, proxyEnv);
+    const { statusCode = 0, headers } = response;
+    if (statusCode === 200) return response;
+    response.destroy();
+    if (headers.location === undefined) throw new Error(`${url.host} answers ${statusCode}`);
+    const next = new URL(headers.location, url);
+    if (url.protocol === 'https:' && next.protocol !== 'https:')
+      throw new Error(`${url.host} leads to an address without TLS`);
+    url = next;
+  }
+  throw new Error(`${url.host} redirects more than ${REDIRECTS_MAX} times`);
+}
+
+function send(url: URL, proxyEnv: Record<string, string>): Promise<IncomingMessage> {
+  const isTls = url.protocol === 'https:';
+  const options = { proxyEnv, timeout: SILENCE_MS };
+  // A company's proxy signs with an authority that only the system's own list has.
+  const agent = isTls
+    ? new https.Agent({ ...options, ca: [...getCACertificates(), ...getCACertificates('system')] })
+    : new http.Agent(options);
+  return new Promise((resolve, reject) => {
+    const request = (isTls ? https : http).get(url, { agent }, resolve).on('error', reject);
+    request.once('timeout', () =>
+      request.destroy(new Error(`${url.host} is silent for ${SILENCE_MS / 1000} s`)),
+    );
+  });
+}

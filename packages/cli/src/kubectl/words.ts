@@ -1,0 +1,17 @@
+import { UsageError } from '@kubelab/component-base';
+
+/**
+ * Divides the words after `kubelab kubectl`. kubelab's own flags come first, and everything from the first other word on is kubectl's,
+ * because kubectl has a `--name` and a `--` of its own.
+ */
+export function divideWords(argv: readonly string[]): { own: string[]; theirs: string[] } {
+  let count = 0;
+  for (;;) {
+    const word = argv[count] ?? '';
+    if (word === '--name' && (argv[count + 1] ?? '--') === '--')
+      throw new UsageError('--name needs the name of a lab');
+    if (word === '--name') count += 2;
+    else if (/^(--name=.*|--yes(=.*)?|-y|--help|-h)$/.test(word)) count += 1;
+    else return { own: argv.slice(0, count), theirs: argv.slice(word === '--' ? count + 1 : count) };
+  }
+}

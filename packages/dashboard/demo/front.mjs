@@ -1,0 +1,32 @@
+// The front: it serves the page, and answers /visit with its own name and what the counter says.
+import { readFileSync } from 'node:fs';
+import { createServer, get } from 'node:http';
+import { hostname } from 'node:os';
+import { json } from 'node:stream/consumers';
+
+const COUNTER_TIMEOUT_MS = 1000;
+const me = { pod: hostname(), node: process.env.NODE_NAME };
+const page = readFileSync('/app/index.html', 'utf8').replace('$POD', me.pod).replace('$NODE', me.node);
+
+// Without the counter the front still answers, and says that it is missing.
+function askCounter() {
+  return new Promise((resolve, reject) => {
+    const signal = AbortSignal.timeout(COUNTER_TIMEOUT_MS);
+    get('http://counter/', { signal }, (answer) => resolve(json(answer))).on('error', reject);
+  }).catch(() => null);
+}
+
+async function answer(url) {
+  if (url === '/ready') return ['text/plain', 'ready\n'];
+  if (url !== '/visit') return ['text/html; charset=utf-8', page];
+  return ['application/json', `${JSON.stringify({ ...me, counter: await askCounter() })}\n`];
+}
+
+createServer((request, response) => {
+  void answer(request.url).then(([type, body]) => {
+    response.writeHead(200, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
+  });
+}).listen(8080, () => console.log(`${me.pod} serves on ${me.node}`));
+
+// A container's first process only ends on SIGTERM if it says so.
+process.on('SIGTERM', () => process.exit(0));

@@ -1,0 +1,77 @@
+import { useEffect, useState } from 'preact/hooks';
+import {
+  DEMO_MANAGER,
+  DEMO_NAMESPACE,
+  type DemoOffer,
+  demoPath,
+  HOLLOW_DEMO,
+} from '../../../src/core/demo.ts';
+import type { WorkloadCount } from '../../../src/core/workloads.ts';
+import { askJson, kube } from '../api/http.ts';
+import { lab } from '../api/lab.ts';
+import { moment } from '../api/moment.ts';
+import { useStore } from '../api/store.ts';
+import { attempt } from '../shell/notices.tsx';
+
+/** What the empty board shows: the button that starts the demo. */
+export function FirstSteps() {
+  const [isStarting, setStarting] = useState(false);
+  const isLive = useStore(moment) === undefined;
+  const start = () => {
+    setStarting(true);
+    attempt(() => applyDemo().finally(() => setStarting(false)));
+  };
+  if (!isLive) return null;
+  return (
+    <section class="card demo">
+      <p>
+        <b>Nothing runs here yet.</b>
+        The demo is a small web application to break: three pods behind an Ingress, and a counter with a
+        claim.
+      </p>
+      <button type="button" class="button is-main" disabled={isStarting} onClick={start}>
+        Start the demo
+      </button>
+    </section>
+  );
+}
+
+/** Leads to the demo's page while the lab has pods of the demo. */
+export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadCount[] }) {
+  const own = workloads.filter(({ namespace }) => namespace === DEMO_NAMESPACE);
+  const isHollow = useStore(lab)?.driver === 'hollow';
+  const isShown = useStore(moment) === undefined && own.length > 0;
+  const [url, setUrl] = useState<string | undefined>();
+  useEffect(() => {
+    if (isShown) attempt(async () => setUrl((await askJson<DemoOffer>('/demo')).url));
+  }, [isShown]);
+  if (!isShown) return null;
+  const isServed = own.some(({ name, readyCount }) => name === 'front' && readyCount > 0);
+  return (
+    <section class="card demo">
+      <p>
+        <b>{isServed ? 'The demo runs.' : 'The demo waits for its pods.'}</b>
+        {isHollow
+          ? HOLLOW_DEMO
+          : 'Open its page beside this one and kill a node: requests fail, and recover.'}{' '}
+        <code>kubelab demo --remove</code> takes it away.
+      </p>
+      {isServed && !isHollow && url !== undefined && (
+        <a class="button is-main" href={url} target="_blank" rel="noreferrer">
+          Open its page
+        </a>
+      )}
+    </section>
+  );
+}
+
+/** The page applies the objects itself, so that the visitor's own permissions decide. */
+async function applyDemo(): Promise<void> {
+  for (const object of (await askJson<DemoOffer>('/demo')).objects) {
+    await kube(`${demoPath(object)}?fieldManager=${DEMO_MANAGER}&force=true`, {
+      method: 'PATCH',
+      type: 'application/apply-patch+yaml',
+      body: object,
+    });
+  }
+}

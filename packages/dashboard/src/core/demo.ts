@@ -1,0 +1,33 @@
+/** What the page and the command line both know about the demo, whose files are in the package's folder `demo/`. */
+export const DEMO_NAMESPACE = 'kubelab-demo';
+export const DEMO_HOST = 'demo.kubelab.localhost';
+/** Both apply the demo under one name, so that each can change what the other made. */
+export const DEMO_MANAGER = 'kubelab-demo';
+
+export const HOLLOW_DEMO =
+  "Hollow nodes run no containers, so the demo's page cannot be opened and nothing is counted. " +
+  'You can see its pods being placed, and coming back on other nodes when you kill one.';
+
+export interface DemoObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace?: string };
+}
+
+/** What the dashboard's server tells its page about the demo. */
+export interface DemoOffer {
+  readonly objects: readonly DemoObject[];
+  /** Absent if the lab serves no Ingresses to this machine. */
+  readonly url?: string | undefined;
+}
+
+export function demoUrl(webPort: number | string): string {
+  return `http://${DEMO_HOST}:${webPort}/`;
+}
+
+/** The API's path of one of the demo's objects. The plurals of their kinds are all regular. */
+export function demoPath({ apiVersion, kind, metadata }: DemoObject): string {
+  const resource = `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}`;
+  const scope = metadata.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`;
+  return `/${apiVersion === 'v1' ? 'api' : 'apis'}/${apiVersion}${scope}/${resource}/${metadata.name}`;
+}
