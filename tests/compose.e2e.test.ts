@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readdirSync, realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { get } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
@@ -9,7 +9,7 @@ import { after, before, suite, test, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { engineUnavailable, startEngine } from './support/engine.ts';
 import { checkControl } from './support/control.ts';
-import { execute, installedKubectls, must, reach, ROOT } from './support/lab.ts';
+import { execute, installedKubectls, type LabStatusJson, must, reach, ROOT } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
@@ -82,6 +82,19 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     const [command = '', ...args] = compose ?? [];
     return run(command, [...args, '-p', PROJECT, '-f', join(folder, 'docker-compose.yml'), ...words]);
   };
+  /** Runs `kubelab` in the project's folder, with a home that has no lab and without the variables that Compose was given. */
+  const tryKubelab = (...words: string[]) =>
+    execute(
+      'env',
+      [`--chdir=${folder}`, `KUBELAB_HOME=${join(folder, 'home')}`, join(ROOT, 'kubelab'), ...words],
+      { timeoutMs: 300_000 },
+    );
+  const kubelab = async (...words: string[]) =>
+    must(`kubelab ${words.join(' ')}`, await tryKubelab(...words));
+  const member = async (name: string) =>
+    (JSON.parse(await kubelab('status', '--json')) as LabStatusJson).members.find(
+      (each) => each.name === name,
+    );
   const kubectl = (...words: string[]) => run(kubectlPath ?? '', ['--kubeconfig', kubeconfig, ...words]);
   const list = async <T>(what: string) =>
     (JSON.parse(await kubectl('get', what, '-o', 'json')) as { items: T[] }).items;
@@ -202,6 +215,51 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await checkControl(url, 'scheduler-1');
   });
 
+  test("commands in the project's folder find this lab, with its project's name and its ports", async () => {
+    assert.match(
+      await kubelab('labs'),
+      new RegExp(`^lab +compose +running +3 +https://127.0.0.1:${apiPort}$`, 'm'),
+    );
+    assert.match(await kubelab('status'), /etcd-\d +running +leader[^]*node-3 {2}Ready/);
+    assert.equal(await kubelab('kubeconfig'), `${realpathSync(kubeconfig)}\n`);
+    const page = (await kubelab('open')).trim();
+    assert.equal(new URL(page).port, String(pagePort));
+    assert.ok((await fetch(page)).headers.has('set-cookie'));
+    assert.match(await kubelab('open', 'svc/web'), new RegExp(`shop.kubelab.localhost:${webPort}`));
+    assert.match(await kubelab('logs', 'scheduler-2'), /"component":"scheduler"/);
+    assert.equal(await kubelab('shell', 'node-3', '--', 'cat', '/etc/hostname'), 'node-3\n');
+    await kubelab('load', 'web.tar', '--as', 'loaded:1');
+    assert.match(await kubelab('docker', 'node-1', '--', 'images'), /loaded/);
+  });
+
+  test('commands cause faults in this lab and mend them', async () => {
+    await kubelab('pause', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.state, 'paused');
+    await kubelab('resume', 'scheduler-2');
+    await kubelab('cut', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.isCut, true);
+    await kubelab('reconnect', 'scheduler-2');
+    await kubelab('stop', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.state, 'down');
+    assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
+    assert.match(await kubelab('start'), /is ready/);
+    assert.match(await kubelab('labs'), /compose +running/);
+  });
+
+  test('commands that would remove or copy parts of this lab name another way, and change no file', async () => {
+    const refusals = [
+      [['down'], `"docker compose -p ${PROJECT} down"`],
+      [['remove', 'node-3'], 'kubelab stop node-3"'],
+      [['backup', 'lab.tar.gz'], 'kubelab export"'],
+    ] as const;
+    for (const [words, way] of refusals) {
+      const { code, stderr } = await tryKubelab(...words);
+      assert.equal(code, 2, stderr);
+      assert.ok(stderr.includes(way), stderr);
+    }
+    assert.deepEqual(readdirSync(join(folder, 'lab')).toSorted(), ['images', 'kubeconfig', 'members', 'pki']);
+  });
+
   test('a killed node container heals within 10 s, and comes back', async (t) => {
     const startMs = performance.now();
     await composed('kill', 'node-2');
@@ -242,5 +300,6 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       ['volume', 'ls'],
     ])
       assert.equal(await run('docker', [...words, '--quiet', '--filter', filter]), '');
+    assert.match((await tryKubelab('status')).stderr, /no lab "lab"/);
   });
 });

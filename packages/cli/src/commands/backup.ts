@@ -6,7 +6,7 @@ import { UsageError } from '@kubelab/component-base';
 import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
-import { openLab } from '../lab/open.ts';
+import { openLab, refuseCompose } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
 export const backup = defineCommand({
@@ -17,6 +17,7 @@ export const backup = defineCommand({
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
     const lab = await openLab(flags.name);
+    refuseCompose(lab, 'back it up', () => '"kubelab export" writes its objects as manifests');
     if (existsSync(file)) throw new UsageError(`${file} is there already`, 'choose a new file');
     const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));
     try {

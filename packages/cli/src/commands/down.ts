@@ -3,7 +3,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { LabFolder } from '../lab/folder.ts';
 import { withdrawClaim } from '../lab/claims.ts';
 import { removeFromKubeconfig } from '../lab/merge-kubeconfig.ts';
-import { openForRemoval } from '../lab/open.ts';
+import { openCompose, openForRemoval, refuseCompose } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 import { stopProxy } from '../proxy/control.ts';
 
@@ -23,6 +23,14 @@ export const down = defineCommand({
     if (lab === undefined) {
       const folder = new LabFolder(flags.name);
       const wasThere = await clearForgotten(folder, flags);
+      const compose =
+        wasThere || flags.images ? undefined : await openCompose(flags.name).catch(() => undefined);
+      if (compose !== undefined)
+        refuseCompose(
+          compose,
+          'remove it',
+          (words) => `"${words} down" ends it, and with -v deletes its data`,
+        );
       const left = existsSync(folder.path) ? `; ${folder.path} is no lab's folder and stays as it is` : '';
       process.stdout.write(
         `${wasThere ? `leftovers of lab "${flags.name}" removed` : `no lab "${flags.name}"`}${left}\n`,

@@ -1,5 +1,6 @@
+import { COMPOSE_LAB } from '../compose/plan.ts';
 import { fromHost, membersOf } from '../core/plan.ts';
-import { type OpenLab, openLab } from '../lab/open.ts';
+import { type OpenLab, openCompose, openLab } from '../lab/open.ts';
 import { labNames } from '../lab/folder.ts';
 import { defineCommand } from './command.ts';
 
@@ -14,12 +15,16 @@ interface LabRow {
 
 export const labs = defineCommand({
   usage: 'labs [--json]',
-  summary: 'Lists the labs of this home.',
+  summary: 'Lists the labs of this home, and that of Compose in its folder.',
   flags: {
     json: { type: 'boolean', default: false, description: '[{name, driver, state, nodes, server, folder}]' },
   },
   async run({ flags }) {
-    const rows = await Promise.all((await labNames()).map(describe));
+    const names = await labNames();
+    // Commands reach the Compose lab only while the home has none of its name. An engine that does not answer has none to show.
+    if (!names.includes(COMPOSE_LAB) && (await openCompose(COMPOSE_LAB).catch(() => undefined)))
+      names.unshift(COMPOSE_LAB);
+    const rows = await Promise.all(names.map(describe));
     process.stdout.write(flags.json ? `${JSON.stringify(rows)}\n` : table(rows));
     return 0;
   },
@@ -31,7 +36,7 @@ async function describe(name: string): Promise<LabRow> {
   const [balancer] = membersOf(lab.plan, 'lb');
   return {
     name,
-    driver: lab.plan.driver,
+    driver: lab.plan.compose === undefined ? lab.plan.driver : 'compose',
     state: await stateOf(lab),
     nodes: membersOf(lab.plan, 'node').length,
     server: balancer === undefined ? '' : `https://${fromHost(lab.plan, balancer, 'rest')}`,

@@ -1,7 +1,4 @@
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { composeLab } from '../compose/open.ts';
-import { LabFolder } from '../lab/folder.ts';
 import { openLab } from '../lab/open.ts';
 import { pageAddress } from '../lab/page-address.ts';
 import { defineCommand } from './command.ts';
@@ -24,9 +21,8 @@ export const open = defineCommand({
   words: [0, 1],
   async run({ flags, words: [service] }) {
     const isForPeople = !flags['no-browser'] && process.stdout.isTTY;
+    const lab = await openLab(flags.name);
     if (service !== undefined) {
-      const isKnown = existsSync(new LabFolder(flags.name).path);
-      const lab = (isKnown ? undefined : await composeLab()) ?? (await openLab(flags.name));
       return openService(lab, {
         word: service,
         namespace: flags.namespace,
@@ -37,7 +33,6 @@ export const open = defineCommand({
         },
       });
     }
-    const lab = await openLab(flags.name);
     const url = await pageAddress(lab);
     if (url === undefined) {
       throw new Error(

@@ -8,7 +8,7 @@ import { findMember, membersOf } from '../core/plan.ts';
 import { adminClient } from '../lab/clients.ts';
 import { claimOf, writeClaim } from '../lab/claims.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../lab/local-claims.ts';
-import { type OpenLab, openLab, requireMember } from '../lab/open.ts';
+import { type OpenLab, openLab, refuseCompose, requireMember } from '../lab/open.ts';
 import { releaseLink } from '../lab/reserve-link.ts';
 import { defineCommand } from './command.ts';
 
@@ -36,6 +36,7 @@ export const remove = defineCommand({
     )
       return 0;
     const node = requireMember(lab.plan, words[0] ?? '');
+    refuseCompose(lab, 'remove its members', () => `"kubelab stop ${node.name}" takes it out of service`);
     if (node.kind !== 'node')
       throw new UsageError(`${node.name} is not a node`, 'other members can be stopped');
     const hosted = hostedBy(lab.plan, node.name);

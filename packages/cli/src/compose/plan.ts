@@ -1,6 +1,9 @@
 import type { LabIpFamily } from '../core/ip-family.ts';
 import { type LabPlan, planLab } from '../core/plan.ts';
 
+/** The name of the Compose lab, and of its folder beside `docker-compose.yml`. */
+export const COMPOSE_LAB = 'lab';
+
 /** Host ports of the Compose lab. They are fixed, because a Compose file cannot look for free ones. The API's port can be set. */
 const API_PORT = 6443;
 export const API_PORT_VARIABLE = `\${KUBELAB_PORT:-${API_PORT}}`;
@@ -29,7 +32,7 @@ export function composePlan(apiPort = API_PORT, ipFamily: LabIpFamily = 'ipv4'):
     subnet: () => 0,
   };
   const request = {
-    name: 'lab',
+    name: COMPOSE_LAB,
     driver: 'docker',
     timings: 'lab',
     nodes: 3,
@@ -40,4 +43,9 @@ export function composePlan(apiPort = API_PORT, ipFamily: LabIpFamily = 'ipv4'):
     ipFamily,
   } as const;
   return planLab(request, allocate);
+}
+
+/** The first words of a command of Compose for this lab's project. */
+export function composeCommand({ compose }: LabPlan): string {
+  return compose === undefined ? 'docker compose' : `docker compose -p ${compose.project}`;
 }

@@ -8,14 +8,11 @@ import { cutContainer, reconnectContainer } from '../drivers/docker/cable.ts';
 import { CONTAINER_PATHS, HOSTED_PATHS } from '../drivers/docker/containers.ts';
 import { docker } from '../drivers/docker/engine.ts';
 import { hostedProcesses, moveManifest, signalHosted } from '../drivers/docker/hosted-processes.ts';
-import { LABELS } from '../drivers/docker/objects.ts';
+import { COMPOSE_LABELS, LABELS } from '../drivers/docker/objects.ts';
 import { logOfContainer } from './log-sources.ts';
 import type { ControlledMember, LabControl, StoreStatus } from './serve.ts';
 import { type StoreAccess, StoreReader } from './store-status.ts';
 import type { Operation } from './operate.ts';
-
-/** Labels by which Compose identifies the containers of a project. */
-const COMPOSE = { project: 'com.docker.compose.project', service: 'com.docker.compose.service' } as const;
 
 /** A member's container as the engine describes it. */
 export interface Container {
@@ -225,14 +222,14 @@ export async function findOwnLab(): Promise<OwnContainer> {
       filter: [LABELS.id, LABELS.lab].flatMap((name) => ['--filter', `label=${name}=${labels[name]}`]),
       memberLabel: LABELS.member,
     };
-  const project = labels[COMPOSE.project];
+  const project = labels[COMPOSE_LABELS.project];
   if (project === undefined) throw new Error('this container belongs to no lab');
-  const filter = ['--filter', `label=${COMPOSE.project}=${project}`];
-  return { lab: project, image, filter, memberLabel: COMPOSE.service };
+  const filter = ['--filter', `label=${COMPOSE_LABELS.project}=${project}`];
+  return { lab: project, image, filter, memberLabel: COMPOSE_LABELS.service };
 }
 
 export function isOfCompose({ memberLabel }: OwnContainer): boolean {
-  return memberLabel === COMPOSE.service;
+  return memberLabel === COMPOSE_LABELS.service;
 }
 
 export async function list({ filter, memberLabel }: OwnContainer): Promise<Container[]> {

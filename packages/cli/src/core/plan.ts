@@ -68,7 +68,17 @@ export interface LabPlan {
   readonly historyMs?: number | undefined;
   /** The lab that this plan's only member, a node, has joined. */
   readonly joined?: JoinedLab | undefined;
+  /** Present in the lab of `docker compose up`. That plan is read from the engine for each command, and never stored. */
+  readonly compose?: ComposeProject | undefined;
   readonly members: readonly MemberPlan[];
+}
+
+/** The names that Compose has given to the parts of a lab. */
+export interface ComposeProject {
+  readonly project: string;
+  readonly network: string;
+  /** By member. */
+  readonly containers: Readonly<Record<string, string>>;
 }
 
 /** An address of this machine on which the balancer takes connections to the API, from other machines too. */

@@ -32,7 +32,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
   // The claims of a machine are lost when it restarts.
-  await writeClaim(claimOf(lab.folder.path, state.plan));
+  if (state.plan.compose === undefined) await writeClaim(claimOf(lab.folder.path, state.plan));
   if (open.plan.joined !== undefined) return startJoined(open);
   const startMs = performance.now();
   await open.driver.clearLeftovers(open);
@@ -62,6 +62,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     [
       {
         title: 'Certificates',
+        enabled: () => open.plan.compose === undefined,
         task: async () => {
           await ensurePki(open);
           await writeNodeFiles(open);

@@ -4,6 +4,7 @@ import { mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
+import { COMPOSE_LAB } from '../compose/plan.ts';
 import type { LabPlan } from '../core/plan.ts';
 
 const STATE_FILE = 'lab.json';
@@ -86,6 +87,15 @@ export class LabFolder {
   /** Throws an error when the folder holds something else than a lab, because its files would be taken for the lab's. */
   async requireOwn(): Promise<void> {
     if (!existsSync(this.path) || (await this.isLab())) return;
+    if (
+      existsSync(this.kubeconfig) &&
+      this.name === COMPOSE_LAB &&
+      existsSync(join(this.path, '../docker-compose.yml'))
+    )
+      throw new UsageError(
+        `${this.path} is the folder of the Compose lab`,
+        'choose another --name, or another KUBELAB_HOME',
+      );
     const stranger = (await readdir(this.path)).find((entry) => !OWN_ENTRIES.includes(entry));
     if (stranger === undefined) return;
     throw new UsageError(

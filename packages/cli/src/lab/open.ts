@@ -1,4 +1,5 @@
 import { UsageError, nearest } from '@kubelab/component-base';
+import { COMPOSE_LAB, composeCommand } from '../compose/plan.ts';
 import { findMember, type LabPlan, type MemberPlan } from '../core/plan.ts';
 import { driverOf } from '../drivers/index.ts';
 import type { Driver, DriverLab } from '../drivers/driver.ts';
@@ -10,10 +11,25 @@ export interface OpenLab extends DriverLab {
   readonly driver: Driver;
 }
 
-/** Throws a usage error that lists the existing labs. */
+/** The lab of this name in the home, or else the Compose lab of the current folder. Throws a usage error that lists the existing labs. */
 export async function openLab(name: string): Promise<OpenLab> {
   const folder = new LabFolder(name);
-  return withDriver(folder, await folder.read());
+  const state = await folder.read();
+  return (state === undefined ? await openCompose(name) : undefined) ?? withDriver(folder, state);
+}
+
+/** The Compose lab of the current folder, if there is one and this is its name. */
+export async function openCompose(name: string): Promise<OpenLab | undefined> {
+  return name === COMPOSE_LAB ? (await import('../compose/open.ts')).composeLab() : undefined;
+}
+
+/** Throws a usage error in the Compose lab. `instead` gets the first words of Compose's commands, and says what to use. */
+export function refuseCompose({ plan }: DriverLab, what: string, instead: (compose: string) => string): void {
+  if (plan.compose !== undefined)
+    throw new UsageError(
+      `the lab of this folder belongs to Compose, so kubelab cannot ${what}`,
+      instead(composeCommand(plan)),
+    );
 }
 
 /** Like `openLab`, but also works for a lab with a damaged state. Returns undefined when nothing is known about the lab. */
@@ -49,5 +65,7 @@ export async function setDown(
   lab: OpenLab,
   change: (down: readonly string[]) => readonly string[],
 ): Promise<void> {
+  // The engine remembers it for Compose, and a state would make the folder one that `kubelab down` removes.
+  if (lab.plan.compose !== undefined) return;
   await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
 }

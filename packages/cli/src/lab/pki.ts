@@ -3,8 +3,8 @@ import { labPkiPlan } from './pki-plan.ts';
 
 /** Creates missing certificates and kubeconfigs. The package is loaded here, because its import is slow. */
 export async function ensurePki({ folder, plan }: OpenLab): Promise<void> {
-  // A node that joined gets its certificates from the cluster.
-  if (plan.joined !== undefined) return;
+  // A node that joined gets its certificates from the cluster, and the Compose lab from its service `init`.
+  if (plan.joined !== undefined || plan.compose !== undefined) return;
   const { ensureLabPki } = await import('@kubelab/pki');
   await ensureLabPki(folder.path, labPkiPlan(plan), Date.now());
 }

@@ -41,7 +41,9 @@ export interface ContainerContext {
 }
 
 export function containerName(plan: LabPlan, member: MemberPlan): string {
-  return `${machineName(plan)}-${member.name}`;
+  return (
+    plan.compose?.containers[member.name] ?? `${plan.compose?.project ?? machineName(plan)}-${member.name}`
+  );
 }
 
 export function dataVolumeName(plan: LabPlan, member: MemberPlan): string {
@@ -49,7 +51,7 @@ export function dataVolumeName(plan: LabPlan, member: MemberPlan): string {
 }
 
 export function networkName(plan: LabPlan): string {
-  return `kubelab-${machineName(plan)}`;
+  return plan.compose?.network ?? `kubelab-${machineName(plan)}`;
 }
 
 /**

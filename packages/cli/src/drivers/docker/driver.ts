@@ -28,7 +28,7 @@ import { docker, engineSocket, tryDocker } from './engine.ts';
 import { hostedLog, placeManifest, prepareHosts } from './hosted.ts';
 import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
 import { ensureImage, removeImages } from './image.ts';
-import { LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
+import { COMPOSE_LABELS, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
 
 /** Maps the engine's container states to member states. */
 const STATES: Readonly<Record<string, MemberState>> = {
@@ -65,6 +65,17 @@ export class DockerDriver implements Driver {
     // Members that are pods start with their manifests, which their nodes look for.
     for (const member of wanted.filter(isHosted)) await placeManifest(lab, member);
     const members = wanted.filter((member) => !isHosted(member));
+    await this.startContainers(lab, members);
+    // The rules that cut a node off are lost when it restarts.
+    const cut = await new CutMarks(folder.images).list();
+    for (const member of members) {
+      if (member.kind === 'node' && cut.has(member.name))
+        await cutContainer(containerName(plan, member), member, networkName(plan));
+    }
+  }
+
+  protected async startContainers(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    const { folder, plan } = lab;
     const context: ContainerContext = {
       image: await ensureImage(() => undefined),
       labels: await labLabels(lab),
@@ -78,12 +89,6 @@ export class DockerDriver implements Driver {
     await Promise.all(
       members.map((member) => startMember(plan, member, context, containers.get(member.name))),
     );
-    // The rules that cut a node off are lost when it restarts.
-    const cut = await new CutMarks(folder.images).list();
-    for (const member of members) {
-      if (member.kind === 'node' && cut.has(member.name))
-        await cutContainer(containerName(plan, member), member, networkName(plan));
-    }
   }
 
   async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
@@ -296,11 +301,17 @@ async function startMember(
 
 /** The lab's containers by member. */
 async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
-  const list = await docker('ps', '--all', '--quiet', '--filter', `label=${LABELS.lab}=${machineName(plan)}`);
+  const { compose } = plan;
+  const labels =
+    compose === undefined
+      ? [`${LABELS.lab}=${machineName(plan)}`]
+      : [`${COMPOSE_LABELS.project}=${compose.project}`, `${COMPOSE_LABELS.oneOff}=False`];
+  const list = await docker('ps', '--all', '--quiet', ...labels.map((label) => `--filter=label=${label}`));
   const ids = list.split('\n').filter(Boolean);
   if (ids.length === 0) return new Map();
   const label = (name: string) => `{{index .Config.Labels "${name}"}}`;
-  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${label(LABELS.member)} ${label(LABELS.spec)}`;
+  const member = label(compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
+  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${member} ${label(LABELS.spec)}`;
   const text = await docker('inspect', '--type', 'container', '--format', format, ...ids);
   const containers = text
     .trim()

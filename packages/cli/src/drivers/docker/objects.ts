@@ -22,6 +22,15 @@ export const LABELS = {
   hosted: 'kubelab.hosted',
 } as const;
 
+/** The labels that Compose gives to the containers of a project. */
+export const COMPOSE_LABELS = {
+  project: 'com.docker.compose.project',
+  service: 'com.docker.compose.service',
+  folder: 'com.docker.compose.project.working_dir',
+  /** `True` for a container of `docker compose run`, and `False` for that of a service. */
+  oneOff: 'com.docker.compose.oneoff',
+} as const;
+
 /** A container, volume or network of a lab. */
 export interface LabObject {
   readonly kind: 'container' | 'volume' | 'network';

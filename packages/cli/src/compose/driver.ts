@@ -1,0 +1,31 @@
+import { UsageError } from '@kubelab/component-base';
+import type { MemberPlan } from '../core/plan.ts';
+import { containerName } from '../drivers/docker/containers.ts';
+import { DockerDriver } from '../drivers/docker/driver.ts';
+import { docker } from '../drivers/docker/engine.ts';
+import type { DriverLab } from '../drivers/driver.ts';
+import { composeCommand } from './plan.ts';
+
+/** Acts on the containers that Compose has made. Making and removing them, their network and their volumes is left to Compose. */
+export class ComposeDriver extends DockerDriver {
+  override prepare(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  protected override async startContainers(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    const states = await this.status(lab);
+    const missing = members.find(({ name }) => !states.has(name));
+    if (missing !== undefined)
+      throw new UsageError(
+        `${missing.name} has no container`,
+        `"${composeCommand(lab.plan)} up -d" makes it`,
+      );
+    const verbs: Readonly<Record<string, string>> = { down: 'start', paused: 'unpause' };
+    await Promise.all(
+      members.map(async (member) => {
+        const verb = verbs[states.get(member.name)?.state ?? ''];
+        if (verb !== undefined) await docker(verb, containerName(lab.plan, member));
+      }),
+    );
+  }
+}
