@@ -1,7 +1,8 @@
-import { chown, mkdir, readdir, stat } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runComponent, UsageError } from '@kubelab/component-base';
 import { IP_FAMILIES } from '../core/ip-family.ts';
+import { giveToOwnerOf } from '../lab/owners.ts';
 import { labPkiPlan } from '../lab/pki-plan.ts';
 import { composePlan } from './plan.ts';
 
@@ -32,10 +33,9 @@ export function main(argv: readonly string[]): Promise<void> {
         await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now());
         await mkdir(join(flags.folder, 'images'), { recursive: true });
         if (flags['owner-of'] !== undefined) {
-          const { uid, gid } = await stat(flags['owner-of']);
           // The user who started the lab has to be able to read the kubeconfig and to remove the whole folder.
-          const entries = await readdir(flags.folder, { recursive: true });
-          for (const path of ['.', ...entries]) await chown(join(flags.folder, path), uid, gid);
+          const refusal = await giveToOwnerOf(flags['owner-of'], flags.folder);
+          if (refusal !== undefined) log.warn('files of the lab keep their owner', { err: refusal });
         }
         log.info('lab folder is ready', { folder: flags.folder });
       },

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import { dirname, join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
@@ -8,6 +9,7 @@ import { metricsPortFlags, serveMetricsPort } from '@kubelab/component-base/metr
 import { parseAddress } from '@kubelab/lb';
 import { containerLab } from '../control/container-lab.ts';
 import { serveControl } from '../control/serve.ts';
+import { giveToOwnerOf } from '../lab/owners.ts';
 import { serveRegistry } from '../registry/serve.ts';
 import { RegistryStore } from '../registry/store.ts';
 import { serveImages } from './serve.ts';
@@ -53,6 +55,16 @@ export function main(argv: readonly string[]): Promise<void> {
             readFile(path),
           ),
         );
+        const giveToUser = () =>
+          giveToOwnerOf(flags['images-dir'], flags['images-dir']).then(
+            (err) => err !== undefined && log.debug('files of the lab keep their owner', { err }),
+            (err: unknown) => log.warn('the folder of images is not readable', { err }),
+          );
+        // A push and a cut write into the user's folder, and this process is root.
+        const afterWrites = ({ method }: IncomingMessage, response: ServerResponse) => {
+          if (method !== 'GET' && method !== 'HEAD') response.once('close', () => void giveToUser());
+        };
+        await giveToUser();
         const control = containerLab(flags['images-dir']);
         const serve = serveImages(new ImageStore(flags['images-dir']));
         const server = createServer(
@@ -77,6 +89,7 @@ export function main(argv: readonly string[]): Promise<void> {
             });
           },
         );
+        server.on('request', afterWrites);
         await new Promise<void>((resolve, reject) => {
           server.once('error', reject);
           server.listen(address.port, address.host, resolve);
@@ -107,6 +120,7 @@ export function main(argv: readonly string[]): Promise<void> {
               response.destroy();
             });
           });
+          plain.on('request', afterWrites);
           // Pushing a layer may take longer than Node's default limit for a request.
           plain.requestTimeout = 0;
           // The lab still works without its registry.

@@ -28,7 +28,8 @@ import { docker, engineSocket, tryDocker } from './engine.ts';
 import { hostedLog, placeManifest, prepareHosts } from './hosted.ts';
 import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
 import { ensureImage, removeImages } from './image.ts';
-import { COMPOSE_LABELS, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
+import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
+import { takeFilesBack } from './take-back.ts';
 
 /** Maps the engine's container states to member states. */
 const STATES: Readonly<Record<string, MemberState>> = {
@@ -243,8 +244,10 @@ export class DockerDriver implements Driver {
     return (await tryDocker('exec', containerName(plan, node), 'node', '-e', script)) !== undefined;
   }
 
-  async destroy({ folder }: DriverLab, { images }: { readonly images: boolean }): Promise<void> {
+  async destroy({ folder, plan }: DriverLab, { images }: { readonly images: boolean }): Promise<void> {
+    const image = await imageInUse(plan);
     await removeObjects(folder);
+    await takeFilesBack(folder, image);
     if (images) await removeImages();
   }
 }

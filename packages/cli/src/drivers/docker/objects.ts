@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { machineName } from '../../core/plan.ts';
+import { type LabPlan, machineName } from '../../core/plan.ts';
 import type { LabFolder } from '../../lab/folder.ts';
 import type { DriverLab } from '../driver.ts';
-import { docker } from './engine.ts';
+import { docker, tryDocker } from './engine.ts';
 
 /**
  * Labels of every object of a lab: the lab's name on this machine, its folder there, and an id that distinguishes it from earlier labs of
@@ -89,6 +89,11 @@ export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void
       ? `the engine still has parts of an earlier lab "${folder.name}": "kubelab down --name ${folder.name}" removes them`
       : `the engine has a lab "${name}" already, kept in ${foreign.folder}: choose another --name`,
   );
+}
+
+/** The image of the lab's containers, if it has any. After an update another one would have to be built first. */
+export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
+  return (await tryDocker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`))?.trim();
 }
 
 /** Removes all objects of this lab, or of a forgotten lab of the same name, and returns their number. */

@@ -4,12 +4,11 @@ import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
+import { type LabPlan, type MemberPlan, membersOf } from '../../core/plan.ts';
 import type { DriverLab } from '../driver.ts';
 import { dataVolumeName, sharedVolumeName, volumeMount } from './containers.ts';
-import { tryDocker } from './engine.ts';
 import { ensureImage } from './image.ts';
-import { labLabels } from './objects.ts';
+import { imageInUse, labLabels } from './objects.ts';
 
 /** Within a node's volume: the data of claims that pods of this node have. */
 const CLAIMS = 'kubelet/volumes';
@@ -74,9 +73,7 @@ async function unpackInto(lab: DriverLab, volume: string, archive: NodeJS.Readab
 /** Runs a program in a container that has the volume at `/data`; the volume is made when it is missing. */
 async function onVolume(lab: DriverLab, volume: string, [program = '', ...args]: readonly string[]) {
   const mount = volumeMount(volume, '/data', await labLabels(lab));
-  // A running lab already has its image. Another one would have to be built after an update.
-  const own = await tryDocker('inspect', '--format', '{{.Image}}', `${machineName(lab.plan)}-images-1`);
-  const image = own?.trim() ?? (await ensureImage(() => undefined));
+  const image = (await imageInUse(lab.plan)) ?? (await ensureImage(() => undefined));
   const words = [
     'run',
     '--rm',
