@@ -9,6 +9,7 @@ import { fullScript } from './core/ruleset.ts';
 /** A node with a bridge and two pods, and a machine outside of it, all in network namespaces of this test's own. */
 const PREFIX = `klpol${process.pid}`;
 const PLACES = { web: '10.244.0.2', api: '10.244.0.3', far: '198.51.100.2' };
+const NODE_IP = '198.51.100.1';
 type Place = keyof typeof PLACES;
 const ip = (...words: string[]) =>
   execFileSync('ip', words, { stdio: ['pipe', 'pipe', 'pipe'], encoding: 'utf8' });
@@ -37,7 +38,7 @@ const SERVER = `
 `;
 const CLIENT = `
   const net = require('node:net');
-  const s = net.connect({ host: process.argv[1], port: process.argv[2], timeout: 700 });
+  const s = net.connect({ host: process.argv[1], port: process.argv[2], localAddress: process.argv[3], timeout: 700 });
   const say = (word) => { process.stdout.write(word); process.exit(); };
   s.on('data', () => say('yes')).on('timeout', () => say('no')).on('error', (e) => say(e.code));
 `;
@@ -60,9 +61,12 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
             status: { podIP: PLACES[name] },
           }) as unknown as Pod,
       ),
-      namespaces: [{ metadata: { name: 'default' } } as unknown as Namespace],
+      namespaces: ['default', 'kube-system'].map(
+        (name) =>
+          ({ metadata: { name, labels: { 'kubernetes.io/metadata.name': name } } }) as unknown as Namespace,
+      ),
       nodeName: 'n1',
-      dnsAddresses: [],
+      dnsAddresses: [NODE_IP],
     });
     within('node', ['nft', '-f', '-'], fullScript(POLICY_TABLE, rules));
   };
@@ -88,7 +92,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
         'netns',
         `${PREFIX}-${place}`,
       );
-      const router = place === 'far' ? '198.51.100.1' : '10.244.0.1';
+      const router = place === 'far' ? NODE_IP : '10.244.0.1';
       if (place === 'far') within('node', ['ip', 'address', 'add', `${router}/24`, 'dev', place]);
       else within('node', ['ip', 'link', 'set', place, 'master', 'pods']);
       within('node', ['ip', 'link', 'set', place, 'up']);
@@ -120,6 +124,19 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     assert.equal(reaches('far', 'web'), 'no');
     assert.equal(reaches('far', 'api'), 'yes');
     assert.equal(reaches('web', 'far'), 'yes');
+  });
+
+  test('the ingress controller of the pod’s own node needs a rule too, and the kubelet none', () => {
+    const fromNode = (...source: string[]) =>
+      within('node', [process.execPath, '-e', CLIENT, PLACES.web, '80', ...source]);
+    apply({ podSelector: {}, policyTypes: ['Ingress', 'Egress'] });
+    assert.deepEqual([fromNode(NODE_IP), fromNode()], ['no', 'yes']);
+    const controller = {
+      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
+      podSelector: { matchLabels: { 'k8s-app': 'kubelab-ingress' } },
+    };
+    apply({ podSelector: {}, policyTypes: ['Ingress', 'Egress'], ingress: [{ from: [controller] }] });
+    assert.deepEqual([fromNode(NODE_IP), reaches('api', 'web')], ['yes', 'no']);
   });
 
   test('a connection needs the consent of both ends, and blocks have exceptions', () => {

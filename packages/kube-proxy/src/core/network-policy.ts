@@ -27,6 +27,8 @@ export interface PolicyInput {
 
 /** The labels of CoreDNS' pods in every cluster, which policies select. */
 const DNS_LABELS = { 'k8s-app': 'kube-dns' };
+/** The ingress controller runs on the nodes too, with the same addresses. */
+const INGRESS_LABELS = { 'k8s-app': 'kubelab-ingress' };
 
 type Direction = 'ingress' | 'egress';
 type Labels = Readonly<Record<string, string>>;
@@ -82,7 +84,12 @@ class PolicyCompiler {
       ]),
       isLocal: false,
     }));
-    this.#endpoints = [...pods.flatMap((pod) => endpointOf(pod, nodeName, family)), ...dns];
+    const ingress = dns.map((server) => ({
+      ...server,
+      labels: INGRESS_LABELS,
+      namedPorts: new Map<string, number>(),
+    }));
+    this.#endpoints = [...pods.flatMap((pod) => endpointOf(pod, nodeName, family)), ...dns, ...ingress];
     this.#namespaceLabels = new Map(
       namespaces.map(({ metadata }) => [metadata.name, labelsOf(metadata.labels)]),
     );
@@ -155,6 +162,14 @@ class PolicyCompiler {
       'type filter hook input priority -20;',
       ...known,
       `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport 53 ${ip} saddr vmap @egress-pods`,
+    ]);
+    // A node may always connect to its own pods, which it does from the address of their bridge, or through a Service. The ingress
+    // controller calls from the node's address, and is judged as those of the other nodes are.
+    this.#chains.set('from-ingress', [
+      'type filter hook output priority -10;',
+      ...known,
+      'ct status dnat accept',
+      `${ip} saddr @dns-servers ${ip} daddr vmap @ingress-pods`,
     ]);
     return { chains: this.#chains, sets: new Map(), maps: this.#sets };
   }
