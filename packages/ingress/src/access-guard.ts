@@ -33,6 +33,7 @@ export class AccessGuard {
     onEnd: (work: () => void) => void,
   ): Promise<Refusal | undefined> {
     const { allowed, denied, basic, unlimited, rates, connectionsMax } = access;
+    if (access.isClosed === true) return { code: 503 };
     if (!this.#isIn(unlimited, address)) {
       const key = `${route} ${address}`;
       if (rates.some((rate) => !this.#take(`${key} ${rate.periodMs}`, rate))) return { code: 503 };
@@ -98,13 +99,9 @@ export class AccessGuard {
   }
 }
 
-/** Invalid ranges are left out. */
 function add(list: BlockList, range: string): void {
   const [address = '', prefix] = range.split('/');
-  const family = isIP(address);
-  if (family === 0) return;
-  const longest = family === 6 ? 128 : 32;
-  const length = prefix === undefined ? longest : Number(prefix);
-  if (Number.isInteger(length) && length >= 0 && length <= longest)
-    list.addSubnet(address, length, family === 6 ? 'ipv6' : 'ipv4');
+  const isSix = isIP(address) === 6;
+  if (isIP(address) === 0) return;
+  list.addSubnet(address, Number(prefix ?? (isSix ? 128 : 32)), isSix ? 'ipv6' : 'ipv4');
 }

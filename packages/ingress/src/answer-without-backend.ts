@@ -30,13 +30,13 @@ export async function answerWithoutBackend(
   const { path, query } = splitUrl(request.url ?? '/');
   if (options.redirectsToTls && !listener.isTls) {
     const port = tlsPortFor(request, publishedPorts);
-    redirect(response, 308, `https://${facts.host}${port === 443 ? '' : `:${port}`}${request.url ?? '/'}`);
+    redirect(response, 308, `https://${facts.host}${port === 443 ? '' : `:${port}`}${path}${query}`);
   } else if (options.redirect !== undefined) {
     redirect(response, options.redirect.code, options.redirect.location);
   } else if (options.cors !== undefined && isPreflight(facts)) {
     writeHead(response, 204, corsHeaders(options.cors, facts, true) ?? {});
     response.end();
-  } else if (await refuse(request, response, route, refusals)) {
+  } else if (await refuse({ request, response, route, facts, listener }, refusals)) {
     return true;
   } else if (options.unservable !== undefined) {
     say(response, 501, `501 Not Implemented: ${options.unservable}`);
@@ -60,12 +60,10 @@ export async function answerWithoutBackend(
 }
 
 async function refuse(
-  request: Request,
-  response: Response,
-  route: Route,
+  { request, response, route, listener }: Exchange,
   refusals: Refusals,
 ): Promise<boolean> {
-  const refusal = await refusals.of(request, response, route);
+  const refusal = await refusals.of(request, response, route, listener);
   if (refusal === undefined) return false;
   const { code, headers, text } = refusal;
   writeHead(response, code, { ...headers, 'content-type': 'text/plain; charset=utf-8' });

@@ -8,6 +8,7 @@ import { patternsFor } from './core/gateway/hostnames.ts';
 
 interface Loaded {
   readonly version: string | undefined;
+  readonly clientAuthorities: string | undefined;
   readonly context: SecureContext | undefined;
 }
 
@@ -61,23 +62,28 @@ export class Certificates {
     return ofIngresses;
   }
 
-  /** Returns undefined if there is no usable certificate for the host. */
-  find(host: string, secret: (key: string) => DeepReadonly<Secret> | undefined): SecureContext | undefined {
+  /** Returns undefined if there is no usable certificate for the host. The context trusts `clientAuthorities` alone for clients. */
+  find(
+    host: string,
+    secret: (key: string) => DeepReadonly<Secret> | undefined,
+    clientAuthorities?: string,
+  ): SecureContext | undefined {
     const key = this.#keyFor(host);
     const found = key === undefined ? undefined : secret(key);
     if (key === undefined || found === undefined) return undefined;
     const known = this.#loaded.get(key);
     const version = found.metadata.resourceVersion;
-    if (known !== undefined && known.version === version) return known.context;
-    const context = this.#load(key, found);
-    this.#loaded.set(key, { version, context });
+    if (known !== undefined && known.version === version && known.clientAuthorities === clientAuthorities)
+      return known.context;
+    const context = this.#load(key, found, clientAuthorities);
+    this.#loaded.set(key, { version, clientAuthorities, context });
     return context;
   }
 
-  #load(key: string, { data }: DeepReadonly<Secret>): SecureContext | undefined {
+  #load(key: string, { data }: DeepReadonly<Secret>, ca: string | undefined): SecureContext | undefined {
     try {
       const part = (name: string) => Buffer.from(String(data?.[name] ?? ''), 'base64');
-      return createSecureContext({ cert: part('tls.crt'), key: part('tls.key') });
+      return createSecureContext({ cert: part('tls.crt'), key: part('tls.key'), ca });
     } catch (error) {
       this.#log.warn('a certificate cannot be used', { secret: key, err: errorMessage(error) });
       return undefined;

@@ -4,6 +4,9 @@ import type { Duplex, Readable } from 'node:stream';
 import { http } from '@kubelab/component-base/http';
 import { verified } from './backend-identity.ts';
 import type { BackendTls, RouteOptions, Target } from './core/routes.ts';
+import { CONNECT_TIMEOUT_MS, HEADER_BYTES_MAX } from './limits.ts';
+
+export type BodyLength = number | 'chunked' | undefined;
 
 /** The request for a backend, independent of the client's protocol. */
 export interface Outgoing {
@@ -15,7 +18,8 @@ export interface Outgoing {
   readonly tls?: BackendTls | undefined;
   /** The client's body. It is only read after a backend has accepted the connection, so that another one can be tried until then. */
   readonly body: Readable;
-  readonly hasBody: boolean;
+  /** What the client has declared; undefined: there is no body. */
+  readonly length: BodyLength;
   readonly signal: AbortSignal;
 }
 
@@ -27,7 +31,6 @@ export interface Answer {
 }
 
 const IDLE_CONNECTION_MS = 15_000;
-const CONNECT_TIMEOUT_MS = 3000;
 
 /** Errors that show that the backend has not started to process the request. */
 const NOT_REACHED = new Set([
@@ -43,6 +46,12 @@ const NOT_REACHED = new Set([
 export class SilentBackendError extends Error {
   override readonly name = 'SilentBackendError';
   override readonly message = 'the backend is silent';
+}
+
+/** A body without a declared length has passed the route's limit. */
+export class LargeBodyError extends Error {
+  override readonly name = 'LargeBodyError';
+  override readonly message = 'the body is too large';
 }
 
 /** Connections to backends, kept open between requests. */
@@ -68,15 +77,16 @@ export class Forwarder {
   }
 
   #ask(target: Target, outgoing: Outgoing): Promise<Answer | undefined> {
-    const { method, path, headers, options, tls, body, hasBody, signal } = outgoing;
+    const { method, path, headers, options, tls, body, length, signal } = outgoing;
+    const hasBody = length !== undefined && length !== 0;
     return new Promise((resolve, reject) => {
       const isTls = options.protocol === 'https' || tls !== undefined;
       const request = (isTls ? httpsRequest : http.request)({
-        host: target.host,
-        port: target.port,
+        ...target,
         method,
         path,
-        headers,
+        headers: framed(headers, length),
+        maxHeaderSize: HEADER_BYTES_MAX,
         signal,
         ...(tls === undefined
           ? { agent: isTls ? this.#https : this.#http }
@@ -88,8 +98,15 @@ export class Forwarder {
         clearTimeout(timer);
         request.setTimeout(options.readTimeoutMs, () => request.destroy(new SilentBackendError()));
         isSent = true;
-        if (hasBody) body.pipe(request);
-        else request.end();
+        if (!hasBody) return void request.end();
+        let bytes = 0;
+        body.on('data', (chunk: Buffer) => {
+          bytes += chunk.length;
+          if (bytes > options.bodyBytesMax) request.destroy(new LargeBodyError());
+        });
+        body.pipe(request);
+        // What the backend does not take any more is dropped, so that the client gets to read the answer.
+        request.once('close', () => body.unpipe(request).resume());
       };
       request.once('socket', (socket) => {
         if (socket.connecting) socket.once(isTls ? 'secureConnect' : 'connect', connected);
@@ -110,6 +127,20 @@ export class Forwarder {
       });
     });
   }
+}
+
+/**
+ * FORWARD-1: a backend is told where each body ends, whatever the method, the client's `Connection` or a route's filters say. Node itself
+ * frames only the bodies of POST, PUT and PATCH, and a backend would read any other as the next request.
+ */
+function framed(
+  { 'content-length': _length, 'transfer-encoding': _encoding, ...headers }: IncomingHttpHeaders,
+  length: BodyLength,
+): IncomingHttpHeaders {
+  if (length === undefined) return headers;
+  return length === 'chunked'
+    ? { ...headers, 'transfer-encoding': length }
+    : { ...headers, 'content-length': String(length) };
 }
 
 function unreachable({ host, port }: Target): Error {

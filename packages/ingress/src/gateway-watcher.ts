@@ -17,6 +17,7 @@ import {
 import type { Backends } from './backends.ts';
 import { compileGateways, type GatewayPlan, type ServedListener } from './core/gateway/compile.ts';
 import { GATEWAY_CONTROLLER, isOurClass, keyOf } from './core/gateway/sources.ts';
+import type { Place } from './core/services.ts';
 import { OptionalKind } from './optional-kind.ts';
 import { classStatus, isSame, keepTimes } from './core/gateway/status.ts';
 import {
@@ -41,6 +42,7 @@ export interface GatewayWatcherDeps {
   readonly backends: Backends;
   readonly publishedAddresses: readonly string[];
   /** Ports of the node that listeners cannot use. */
+  readonly place: Place;
   readonly takenPorts: ReadonlySet<number>;
   /** Called when the listeners have changed. */
   onListeners(listeners: readonly ServedListener[]): void;
@@ -173,6 +175,7 @@ export class GatewayWatcher {
     if (gateways === undefined || routes === undefined) return EMPTY;
     const { backends, publishedAddresses, takenPorts } = this.#deps;
     return compileGateways({
+      place: this.#deps.place,
       classes: gateways.of(GatewayClass).list(),
       gateways: gateways.of(Gateway).list(),
       listenerSets: this.#kinds.listenerSets.list(),
@@ -200,7 +203,13 @@ export class GatewayWatcher {
   #lookSoon(): void {
     const hasGateway = this.#hasGateway();
     this.#deps.backends.need('gateways', hasGateway);
-    this.#deps.backends.needConfigMaps('gateways', this.#kinds.policies.list().length > 0);
+    const namesAuthorities = (this.#gateways?.informers.of(Gateway).list() ?? []).some(
+      ({ spec }) => spec.tls !== undefined,
+    );
+    this.#deps.backends.needConfigMaps(
+      'gateways',
+      namesAuthorities || this.#kinds.policies.list().length > 0,
+    );
     if (hasGateway && this.#routes === undefined) {
       this.#routes = this.#watch([HttpRoute, ReferenceGrant, Namespace]);
       for (const kind of this.#optionalKinds()) kind.start(this.#routes.stop.signal);

@@ -9,8 +9,12 @@ import {
 } from 'node:http2';
 import { verified } from './backend-identity.ts';
 import type { BackendTls, Target } from './core/routes.ts';
+import { CONNECT_TIMEOUT_MS, HTTP2_LIMITS } from './limits.ts';
 
 const CONNECTION_HEADERS = new Set(['connection', 'host', 'keep-alive', 'transfer-encoding', 'upgrade']);
+
+/** The status after which clients try again. */
+const UNAVAILABLE = { 'grpc-status': '14', 'grpc-message': 'the backend cannot be reached' } as const;
 
 /** HTTP/2 connections to gRPC backends, one for each backend, shared by all calls. */
 export class GrpcForwarder {
@@ -31,32 +35,67 @@ export class GrpcForwarder {
     const call = this.#session(place).request(
       Object.fromEntries(Object.entries(headers).filter(([name]) => !CONNECTION_HEADERS.has(name))),
     );
-    call.once('response', ({ ':status': status = 200, ...answer }) => {
-      response.writeHead(status, change(answer));
-      call.pipe(response);
-    });
-    call.once('trailers', (trailers) => response.addTrailers(trailers));
-    request.pipe(call);
-    call.once('error', () => {
-      if (response.stream.destroyed) return;
-      if (response.headersSent) {
-        response.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
-        return;
+    // The stream is used itself, because Node's response cannot end with its headers.
+    const { stream } = response;
+    const answer = (head: OutgoingHttpHeaders, isEnd: boolean) => {
+      if (stream.destroyed || stream.closed) return;
+      response.statusCode = Number(head[':status']);
+      stream.respond(head, { endStream: isEnd, waitForTrailers: !isEnd });
+    };
+    call.once('response', ({ ':status': status = 200, ...head }, flags) => {
+      // gRPC sends its status in the trailers, or in headers that end the stream if there is no message.
+      const isEnd = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
+      try {
+        answer({ ...change(head), ':status': status }, isEnd);
+      } catch {
+        call.close(constants.NGHTTP2_CANCEL); // a filter has set a header that HTTP/2 forbids
       }
-      // gRPC sends its status in the trailers, or in the headers if there is no body. 14 is UNAVAILABLE.
-      response.writeHead(200, { 'content-type': 'application/grpc', 'grpc-status': '14' });
-      response.end();
+      if (isEnd || !stream.headersSent) call.resume();
+      else call.pipe(stream, { end: false });
     });
+    let hasTrailers = false;
+    call.once('trailers', (trailers) => {
+      hasTrailers = true;
+      response.addTrailers(trailers);
+    });
+    request.pipe(call);
+    call.on('error', () => undefined); // "close" follows
+    const finish = () => {
+      request.unpipe(call).resume();
+      if (!stream.headersSent)
+        answer({ ':status': 200, 'content-type': 'application/grpc', ...UNAVAILABLE }, true);
+      else if (!stream.writableEnded && !stream.destroyed) {
+        const isBroken = !hasTrailers && (call.rstCode ?? 0) !== constants.NGHTTP2_NO_ERROR;
+        if (!isBroken) stream.end();
+        else if (!String(headers['content-type']).startsWith('application/grpc'))
+          stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+        else {
+          response.addTrailers(UNAVAILABLE);
+          stream.end();
+        }
+      }
+    };
+    call.once('end', finish).once('close', finish);
     response.once('close', () => call.close(constants.NGHTTP2_CANCEL));
   }
 
-  #session({ target: { host, port }, isTls, tls }: Parameters<this['forward']>[3]): ClientHttp2Session {
+  #session({
+    target: { host, port, localAddress },
+    isTls,
+    tls,
+  }: Parameters<this['forward']>[3]): ClientHttp2Session {
     const isSecure = isTls || tls !== undefined;
     const url = `${isSecure ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}`;
     const key = tls === undefined ? url : `${url} ${JSON.stringify(tls)}`;
     const known = this.#sessions.get(key);
     if (known !== undefined && !known.closed && !known.destroyed) return known;
-    const session = connect(url, tls === undefined ? { rejectUnauthorized: false } : verified(tls));
+    const session = connect(url, {
+      ...HTTP2_LIMITS,
+      ...(localAddress === undefined ? {} : { localAddress }),
+      ...(tls === undefined ? { rejectUnauthorized: false } : verified(tls)),
+    });
+    const timer = setTimeout(() => session.connecting && session.destroy(), CONNECT_TIMEOUT_MS).unref();
+    session.once('connect', () => clearTimeout(timer));
     session.on('error', () => session.destroy());
     session.once('close', () => this.#sessions.get(key) === session && this.#sessions.delete(key));
     this.#sessions.set(key, session);

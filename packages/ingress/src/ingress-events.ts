@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto';
 import { Event, type Ingress, isStatus } from '@kubelab/api';
 import type { DeepReadonly, KubeClient } from '@kubelab/client';
 import { type Clock, errorMessage, type Logger, rfc3339 } from '@kubelab/component-base';
-import { unsupportedIn } from './core/annotations.ts';
+import { pathPattern, usesRegex } from './core/annotations.ts';
 import { unservableResource } from './core/compile.ts';
+import { unsupportedIn } from './core/unsupported.ts';
 
 export interface IngressEventsDeps {
   readonly client: KubeClient;
@@ -11,22 +12,38 @@ export interface IngressEventsDeps {
   readonly log: Logger;
 }
 
-interface Notice {
+export interface Notice {
   readonly reason: string;
   readonly message: string;
 }
 
+const CONSEQUENCES = {
+  nothing: '',
+  paths: '. It may be meant to keep clients out, so the paths of this Ingress answer 503',
+  hosts: '. It may be meant to keep clients out, so all paths of its hosts answer 503',
+} as const;
+
+export function missingClassNotice(name: string, ownClass: string): Notice {
+  const message = `There is no IngressClass "${name}". Install its controller, or write "ingressClassName: ${ownClass}"`;
+  return { reason: 'MissingClass', message };
+}
+
 /** The settings of an Ingress that are not supported. */
 export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
-  const backends = [
-    spec.defaultBackend,
-    ...(spec.rules ?? []).flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend)),
-  ];
+  const annotations = metadata.annotations ?? {};
+  const paths = (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []);
+  const backends = [spec.defaultBackend, ...paths.map(({ backend }) => backend)];
   return [
-    ...unsupportedIn(metadata.annotations ?? {}).map((name) => ({
+    ...unsupportedIn(annotations).map(({ name, problem, closes }) => ({
       reason: 'UnsupportedAnnotation',
-      message: `${name} has no effect here: this lab's ingress is not nginx`,
+      message: `${name} ${problem}${CONSEQUENCES[closes]}`,
     })),
+    ...paths
+      .filter(({ path = '/' }) => usesRegex(annotations, path) && pathPattern(path, '') === undefined)
+      .map(({ path }) => ({
+        reason: 'UnsupportedPath',
+        message: `${path} is no regular expression of JavaScript. It is left out; if it is guarded, its host answers 503`,
+      })),
     ...backends.flatMap((backend) =>
       backend?.resource === undefined
         ? []
@@ -44,11 +61,11 @@ export class IngressEvents {
     this.#deps = deps;
   }
 
-  tell(ingress: DeepReadonly<Ingress>): void {
-    for (const notice of noticesOf(ingress)) {
+  tell(ingress: DeepReadonly<Ingress>, notices: readonly Notice[]): void {
+    for (const notice of notices) {
       const { name, uid } = ingress.metadata;
       const hash = createHash('sha256').update(`${uid} ${notice.message}`).digest('hex').slice(0, 16);
-      const eventName = `${name}.${hash}`;
+      const eventName = `${name.slice(0, 200).replace(/[.-]+$/, '')}.${hash}`;
       if (this.#told.has(eventName)) continue;
       this.#told.add(eventName);
       this.#create(ingress, eventName, notice).catch((error: unknown) => {

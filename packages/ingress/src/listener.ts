@@ -2,6 +2,8 @@
 export interface Listener {
   readonly port: number;
   readonly isTls: boolean;
+  /** The authorities by which the handshake has checked the client's certificate. */
+  readonly clientAuthorities?: string | undefined;
 }
 
 export const HTTP_LISTENER: Listener = { port: 80, isTls: false };

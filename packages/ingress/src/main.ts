@@ -9,11 +9,12 @@ import {
   servingFlags,
 } from '@kubelab/client';
 import { type FlagSpecs, metricsText, runComponent, Tally, UsageError } from '@kubelab/component-base';
+import { splitList } from '@kubelab/component-base/ip';
 import { Backends } from './backends.ts';
 import { Certificates } from './certificates.ts';
 import { CONTROLLER } from './core/compile.ts';
 import { GatewayWatcher } from './gateway-watcher.ts';
-import { IngressEvents } from './ingress-events.ts';
+import { IngressEvents, missingClassNotice, noticesOf } from './ingress-events.ts';
 import { RoutesWatcher } from './routes-watcher.ts';
 import { IngressServer, type IngressServerOptions } from './server.ts';
 
@@ -27,6 +28,7 @@ const flags = {
     required: true,
     description: 'address to listen on; with several all of them',
   },
+  'cluster-domain': { type: 'string', default: 'cluster.local', description: "the end of Services' names" },
   'http-port': { type: 'number', default: 80, description: 'port for plain HTTP' },
   'https-port': { type: 'number', default: 443, description: 'port for TLS' },
   'tls-cert-file': {
@@ -71,10 +73,19 @@ export function main(argv: readonly string[]): Promise<void> {
         });
         const shared = {
           ...{ ...deps, client, createInformers, backends, certificates },
+          place: {
+            clusterDomain: flags['cluster-domain'],
+            nodeIps: splitList(flags['node-ip']).filter((ip) => !/^[0.:]+$/.test(ip)),
+          },
           publishedAddresses: flags['publish-status-address'] ?? [],
         };
         const events = new IngressEvents(shared);
-        const routes = new RoutesWatcher({ ...shared, onIngress: (ingress) => events.tell(ingress) });
+        const routes = new RoutesWatcher({
+          ...shared,
+          onIngress: (ingress) => events.tell(ingress, noticesOf(ingress)),
+          onMissingClass: (ingress, name) =>
+            events.tell(ingress, [missingClassNotice(name, flags['ingress-class'])]),
+        });
         const gateways = new GatewayWatcher({
           ...shared,
           takenPorts: NODE_PORTS,
@@ -96,7 +107,8 @@ export function main(argv: readonly string[]): Promise<void> {
           table: () => routes.table,
           gateways: () => gateways.listeners,
           publishedPorts: parsePorts(flags['published-ports']),
-          certificate: (host) => certificates.find(host, (key) => backends.secret(key)),
+          certificate: (host, clientAuthorities) =>
+            certificates.find(host, (key) => backends.secret(key), clientAuthorities),
           defaultCertificate: {
             cert: await readFile(flags['tls-cert-file'], 'utf8'),
             key: await readFile(flags['tls-private-key-file'], 'utf8'),

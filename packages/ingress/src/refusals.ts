@@ -1,11 +1,13 @@
 import type { Duplex } from 'node:stream';
 import { AccessGuard } from './access-guard.ts';
 import type { Route } from './core/routes.ts';
+import type { Listener } from './listener.ts';
 import { addressOf, type Request, type Response } from './request-facts.ts';
 
 const TEXTS = {
   401: '401 Authorization Required',
   403: '403 Forbidden',
+  421: '421 Misdirected Request',
   503: '503 Service Temporarily Unavailable',
 } as const;
 
@@ -24,7 +26,11 @@ export class Refusals {
     request: Request,
     client: Response | Duplex,
     { ingress, options }: Route,
+    { clientAuthorities }: Listener,
   ): Promise<RefusalAnswer | undefined> {
+    // The handshake was made for another host, or before the authorities changed. The client tries again with a new connection.
+    if (options.clientAuthorities !== undefined && options.clientAuthorities !== clientAuthorities)
+      return { code: 421, headers: 'stream' in request ? {} : { connection: 'close' }, text: TEXTS[421] };
     if (options.access === undefined) return undefined;
     const facts = {
       ...{ route: ingress, address: addressOf(request) },
@@ -34,7 +40,7 @@ export class Refusals {
     if (refusal === undefined) return undefined;
     const { code, realm = '' } = refusal;
     const headers: Record<string, string> =
-      code === 401 ? { 'www-authenticate': `Basic realm="${realm.replaceAll('"', '')}"` } : {};
+      code === 401 ? { 'www-authenticate': `Basic realm="${realm.replace(/[^ !#-[\]-~]/g, '')}"` } : {};
     return { code, headers, text: TEXTS[code] };
   }
 }

@@ -5,6 +5,7 @@ import { HOP_BY_HOP } from '@kubelab/component-base/http';
 import { changePath } from './core/http-rules.ts';
 import { type RequestFacts, rewritePath } from './core/match.ts';
 import type { Route } from './core/routes.ts';
+import type { BodyLength } from './forward.ts';
 import type { Listener } from './listener.ts';
 
 export type Request = IncomingMessage | Http2ServerRequest;
@@ -23,7 +24,9 @@ export function factsOf(request: Request): RequestFacts {
   const { path, query } = splitUrl(request.url ?? '/');
   let parameters: URLSearchParams | undefined;
   return {
-    host: authorityOf(request).toLowerCase().replace(/:\d+$/, ''),
+    host: authorityOf(request)
+      .toLowerCase()
+      .replace(/\.?(:\d*)?$/, ''),
     path,
     method: request.method ?? 'GET',
     query: (name) => (parameters ??= new URLSearchParams(query)).get(name) ?? undefined,
@@ -36,9 +39,10 @@ export function factsOf(request: Request): RequestFacts {
   };
 }
 
+/** A request may name a whole URL, of which only the path and the query count. */
 export function splitUrl(url: string): { readonly path: string; readonly query: string } {
-  const mark = url.indexOf('?');
-  return mark < 0 ? { path: url, query: '' } : { path: url.slice(0, mark), query: url.slice(mark) };
+  const [, path = '', query = ''] = /^(?:[a-z]+:\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?/i.exec(url) ?? [];
+  return { path: path || '/', query };
 }
 
 /** The path for the backend, including the query. */
@@ -82,7 +86,10 @@ export function isPreflight(facts: RequestFacts): boolean {
   return facts.method === 'OPTIONS' && facts.header('access-control-request-method') !== undefined;
 }
 
-export function hasNoBody(request: Request): boolean {
-  if ('stream' in request) return request.stream.endAfterHeaders;
-  return request.headers['transfer-encoding'] === undefined;
+export function bodyLengthOf(request: Request): BodyLength {
+  const { 'content-length': length, 'transfer-encoding': encoding } = request.headers;
+  if (length !== undefined) return Number(length);
+  return ('stream' in request ? request.stream.endAfterHeaders : encoding === undefined)
+    ? undefined
+    : 'chunked';
 }

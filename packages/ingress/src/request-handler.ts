@@ -1,18 +1,19 @@
+import type { IncomingMessage } from 'node:http';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { answerWithoutBackend, type PublishedPorts } from './answer-without-backend.ts';
 import { changeHeaders, corsHeaders } from './core/http-rules.ts';
 import type { RequestFacts } from './core/match.ts';
 import type { Route } from './core/routes.ts';
 import { type DestinationOptions, Destinations } from './destinations.ts';
-import { Forwarder, SilentBackendError } from './forward.ts';
+import { Forwarder, LargeBodyError, SilentBackendError } from './forward.ts';
 import { GrpcForwarder } from './grpc-forward.ts';
 import type { Listener } from './listener.ts';
 import { type Mirror, mirrorRequest } from './mirror.ts';
 import { Refusals } from './refusals.ts';
-import { factsOf, hasNoBody, headersFor, pathFor, type Request, type Response } from './request-facts.ts';
+import { bodyLengthOf, factsOf, headersFor, pathFor, type Request, type Response } from './request-facts.ts';
 import { passBack, say } from './responses.ts';
 import type { Turns } from './turns.ts';
-import { type UpgradeRequest, upgradeConnection } from './upgrade.ts';
+import { isUpgrade, type UpgradeRequest, upgradeConnection } from './upgrade.ts';
 
 export interface RequestHandlerOptions extends DestinationOptions {
   readonly publishedPorts?: PublishedPorts | undefined;
@@ -40,11 +41,23 @@ export class RequestHandler {
     this.#grpc.close();
   }
 
+  isUpgrade(request: IncomingMessage, listener: Listener): boolean {
+    return isUpgrade(request, listener, this.#destinations);
+  }
+
   upgrade(upgrade: UpgradeRequest): Promise<void> {
     return upgradeConnection(upgrade, this.#destinations, this.#refusals, this.#forwarder);
   }
 
-  async serve(request: Request, response: Response, listener: Listener): Promise<void> {
+  serve(request: Request, response: Response, listener: Listener): void {
+    // A header that a user has written may be one that Node refuses to send, which must not end the process.
+    this.#serve(request, response, listener).catch((error: unknown) => {
+      this.#options.log.warn('a request failed', { err: errorMessage(error) });
+      response.destroy();
+    });
+  }
+
+  async #serve(request: Request, response: Response, listener: Listener): Promise<void> {
     response.on('error', () => undefined);
     response.once('finish', () => this.#options.onAnswer?.(response.statusCode));
     request.on('error', () => undefined);
@@ -61,27 +74,28 @@ export class RequestHandler {
     if (first === undefined) return say(response, 503, '503 Service Temporarily Unavailable');
     const path = pathFor(route, request);
     const isHttp2 = options.protocol.startsWith('grpc') || upstream.speaksHttp2 === true;
+    const headers = changeHeaders(headersFor(request, route, listener), requestHeaders);
     if (isHttp2 && 'stream' in request && 'stream' in response) {
-      const headers = {
-        ...changeHeaders(request.headers, requestHeaders),
-        ...(http?.rewrite?.hostname === undefined ? {} : { ':authority': http.rewrite.hostname }),
+      const { host, ...others } = headers;
+      const call = {
+        ...others,
+        te: request.headers.te,
+        ':method': request.method,
+        ':authority': host,
         ':path': path,
       };
       const place = { target: first, isTls: options.protocol === 'grpcs', tls: upstream.tls };
-      this.#grpc.forward(headers, request, response, place, (answer) =>
-        changeHeaders(answer, responseHeaders),
-      );
+      this.#grpc.forward(call, request, response, place, (answer) => changeHeaders(answer, responseHeaders));
       return;
     }
 
     const signal = timeLimit(response, http?.requestTimeoutMs);
-    const length = request.headers['content-length'];
     const outgoing = {
       method: request.method ?? 'GET',
       path,
-      headers: changeHeaders(headersFor(request, route, listener), requestHeaders),
+      headers,
       options,
-      hasBody: length === undefined ? !hasNoBody(request) : length !== '0',
+      length: bodyLengthOf(request),
     };
     try {
       const body = mirrorRequest(request, outgoing, this.#mirrorsOf(route, facts), this.#forwarder);
@@ -97,6 +111,7 @@ export class RequestHandler {
       this.#options.log.warn('a backend failed', { ingress: route.ingress, err: errorMessage(error) });
       if (response.headersSent) response.destroy();
       else if (error instanceof SilentBackendError) say(response, 504, '504 Gateway Timeout');
+      else if (error instanceof LargeBodyError) say(response, 413, '413 Request Entity Too Large');
       else say(response, 502, '502 Bad Gateway');
     }
   }

@@ -21,10 +21,16 @@ export function passBack(
   from.pipe(to as ServerResponse);
 }
 
-/** The status line and headers of an answer, as they stand at the start of a connection that is upgraded. */
-export function headText({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {
-  const lines = [`HTTP/1.1 ${statusCode} ${statusMessage}`];
-  for (let i = 0; i < rawHeaders.length; i += 2) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`);
+/** The head of the answer to a wish to switch protocols. If the backend has declined, the body ends with the connection. */
+export function headText(
+  { statusCode, statusMessage, rawHeaders }: IncomingMessage,
+  isSwitched: boolean,
+): string {
+  const lines = [`HTTP/1.1 ${statusCode} ${statusMessage}`, ...(isSwitched ? [] : ['connection: close'])];
+  for (let i = 0; i < rawHeaders.length; i += 2) {
+    if (isSwitched || !HOP_BY_HOP.has(rawHeaders[i]?.toLowerCase() ?? ''))
+      lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`);
+  }
   return `${lines.join('\r\n')}\r\n\r\n`;
 }
 

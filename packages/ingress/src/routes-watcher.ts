@@ -4,8 +4,9 @@ import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/com
 import type { Backends } from './backends.ts';
 import type { Certificates } from './certificates.ts';
 import { customHeadersFrom } from './core/annotations.ts';
-import { compileRoutes, isOurs } from './core/compile.ts';
+import { compileRoutes, isOurs, missingClassOf } from './core/compile.ts';
 import type { RouteTable } from './core/routes.ts';
+import type { Place } from './core/services.ts';
 
 export interface RoutesWatcherDeps {
   readonly client: KubeClient;
@@ -17,6 +18,9 @@ export interface RoutesWatcherDeps {
   readonly certificates: Certificates;
   /** The addresses for the status of each Ingress, at which clients reach it. */
   readonly publishedAddresses: readonly string[];
+  readonly place: Place;
+  /** Nobody serves this one, because its class does not exist. */
+  onMissingClass(ingress: DeepReadonly<Ingress>, name: string): void;
   /** One that is served here has come or changed. */
   onIngress?(ingress: DeepReadonly<Ingress>): void;
 }
@@ -78,6 +82,11 @@ export class RoutesWatcher {
       ours.some(({ metadata }) => customHeadersFrom(metadata.annotations ?? {}) !== undefined),
     );
     for (const ingress of ours) this.#deps.onIngress?.(ingress);
+    const classes = this.#ingresses.of(IngressClass).list();
+    for (const ingress of this.#ingresses.of(Ingress).list()) {
+      const missing = missingClassOf(ingress, classes);
+      if (missing !== undefined && !isOurs(ingress, classes)) this.#deps.onMissingClass(ingress, missing);
+    }
     for (const { metadata, status } of ours) {
       if (!this.#isPublished(status)) this.#publishSoon(`${metadata.namespace}/${metadata.name}`);
     }
@@ -86,6 +95,7 @@ export class RoutesWatcher {
   #compile(): RouteTable {
     const { backends } = this.#deps;
     return compileRoutes({
+      place: this.#deps.place,
       ingresses: this.#ingresses.of(Ingress).list(),
       classes: this.#ingresses.of(IngressClass).list(),
       service: (key) => backends.service(key),
@@ -111,6 +121,7 @@ export class RoutesWatcher {
     clock.setTimer(random.int(STATUS_DELAY_MS), () => {
       const ingress = this.#ingresses.of(Ingress).get(key);
       if (ingress === undefined || this.#isPublished(ingress.status)) return;
+      if (!isOurs(ingress, this.#ingresses.of(IngressClass).list())) return;
       const { name, namespace } = ingress.metadata;
       const patch = { status: { loadBalancer: { ingress: this.#wantedStatus() } } };
       client

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
 import { createServer, get, request as httpRequest, type IncomingMessage, type Server } from 'node:http';
-import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
-import { request as httpsRequest } from 'node:https';
+import { connect as connectHttp2, constants, createServer as createHttp2Server } from 'node:http2';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { text as textOf } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
 import { createSecureContext } from 'node:tls';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
+import { CLOSED } from './core/access.ts';
 import type { ServedListener } from './core/gateway/compile.ts';
 import type { HttpRules } from './core/http-rules.ts';
 import type { Route, RouteOptions, RouteTable, Target } from './core/routes.ts';
@@ -42,7 +46,7 @@ suite('ingress server', () => {
   const closers: (() => unknown)[] = [];
 
   async function backend(name: string): Promise<Target & { server: Server }> {
-    const server = createServer((request, response) => {
+    const server = createServer({ maxHeaderSize: 2 ** 20 }, (request, response) => {
       let length = 0;
       request.on('data', (data: Buffer) => (length += data.length));
       request.on('end', () =>
@@ -133,7 +137,7 @@ suite('ingress server', () => {
       table: () => table,
       gateways: () => gateways,
       publishedPorts: { plain: 6080, tls: 6043 },
-      certificate: (host) => (host === 'shop.test' ? createSecureContext(own) : undefined),
+      certificate: (host, ca) => (host === 'shop.test' ? createSecureContext({ ...own, ca }) : undefined),
       defaultCertificate: other,
       random: seededRandom(1),
       log: silentLogger,
@@ -311,6 +315,190 @@ suite('ingress server', () => {
     assert.equal(text, 'message');
     assert.equal((await trailers)['grpc-status'], '0');
     session.close();
+  });
+
+  /** One request on a connection of its own. */
+  const send = (given: RequestOptions & { readonly isTls?: boolean }, body?: string) =>
+    new Promise<Awaited<ReturnType<typeof answer>>>((resolve, reject) => {
+      const { isTls = false, ...rest } = given;
+      const port = isTls ? ingress.ports.https : ingress.ports.http;
+      const place = { host: '127.0.0.1', port, agent: false, rejectUnauthorized: false, ...rest };
+      (isTls ? httpsRequest : httpRequest)(place, (response) => void answer(response).then(resolve, reject))
+        .once('error', reject)
+        .end(body);
+    });
+  const lengthIn = (text: string) => (JSON.parse(text) as { length: number }).length;
+
+  test('FORWARD-1 a body reaches the backend as a body, with any method and any way to frame it', async () => {
+    const web = await backend('web');
+    routes['body.test'] = { targets: [web] };
+    publish();
+    serveRoute('filtered.test', {
+      backends: [backendOf('web', [web])],
+      requestHeaders: [{ action: 'remove', name: 'content-length', value: '' }],
+    });
+    const framings = [
+      { 'transfer-encoding': 'chunked' },
+      { 'content-length': '5', connection: 'content-length' },
+      { 'content-length': '5', host: 'filtered.test' },
+      { 'content-length': '5', connection: 'upgrade, http2-settings', upgrade: 'h2c' },
+      { 'content-length': '5', connection: 'upgrade', upgrade: 'echo' },
+    ];
+    const session = connectHttp2(`http://127.0.0.1:${ingress.ports.http}`);
+    closers.push(() => session.destroy());
+    for (const method of ['GET', 'DELETE', 'OPTIONS', 'POST']) {
+      for (const framing of framings)
+        for (const isTls of [false, true]) {
+          const { text } = await send(
+            {
+              method,
+              isTls,
+              headers: { host: 'body.test', ...framing, ...(isTls ? { host: 'body.test' } : {}) },
+            },
+            'hello',
+          );
+          assert.equal(lengthIn(text), 5, `${method} ${JSON.stringify(framing)}`);
+        }
+      const call = session.request({ ':method': method, ':authority': 'body.test' }, { endStream: false });
+      assert.equal(lengthIn(await textOf(call.end('hello'))), 5, `${method} by HTTP/2`);
+    }
+    const chunked = { host: 'body.test', 'transfer-encoding': 'chunked' };
+    assert.equal((await send({ method: 'POST', headers: chunked }, 'x'.repeat(2000))).code, 413);
+  });
+
+  test('a wish to switch protocols passes no guard and no redirect, and may be declined', async () => {
+    const plain = createServer((_, response) => response.write('no ', () => response.end('switch')));
+    await once(plain.listen(0, '127.0.0.1'), 'listening');
+    closers.push(
+      () => plain.closeAllConnections(),
+      () => plain.close(),
+    );
+    const targets = [await backend('ws')];
+    routes['plain.test'] = { targets: [{ host: '127.0.0.1', port: (plain.address() as AddressInfo).port }] };
+    routes['shut.test'] = { targets, options: { access: CLOSED } };
+    routes['secure.test'] = { targets, options: { redirectsToTls: true } };
+    routes['ws.test'] = { targets };
+    publish();
+    const wish = (host: string, upgrade = 'echo') =>
+      send({ headers: { host, connection: 'upgrade', upgrade } });
+    assert.equal((await wish('plain.test')).text, 'no switch');
+    const answers = [
+      await wish('shut.test'),
+      await ask('shut.test.'),
+      await wish('secure.test'),
+      await wish('ws.test', 'h2c'),
+    ];
+    assert.deepEqual(
+      answers.map(({ code }) => code),
+      [503, 503, 308, 200],
+    );
+    assert.match((await ask('ws.test', 'http://ws.test/a?b')).text, /"url":"\/a\?b"/);
+  });
+
+  test('headers may have 1 MiB, and an upload any duration', async () => {
+    routes['large.test'] = { targets: [await backend('web')] };
+    publish();
+    const limits = new Set<string>();
+    const note = (message: unknown) => {
+      const { server, request } = message as { server: Server; request: IncomingMessage };
+      if (request.headers['x-real-ip'] === undefined)
+        limits.add(`${server.requestTimeout} ${server.headersTimeout}`);
+    };
+    subscribe('http.server.request.start', note);
+    for (const isTls of [false, true]) {
+      const withCookie = (bytes: number) =>
+        send({ isTls, headers: { host: 'large.test', cookie: 'c'.repeat(bytes) } });
+      assert.equal((await withCookie(500_000)).code, 200);
+      assert.equal((await withCookie(2 ** 20)).code, 431);
+    }
+    unsubscribe('http.server.request.start', note);
+    assert.deepEqual([...limits], ['0 60000']);
+  });
+
+  test('GATEWAY-3 only a client with a certificate of the named authority is served', async () => {
+    const clients = await createAuthority('clients', Date.now());
+    const issue = (by: KeyPair) =>
+      issueCertificate(by, { commonName: 'ann', usages: ['client'] }, Date.now());
+    const [ann, stranger] = [await issue(clients), await issue(authority)];
+    const clientAuthorities = clients.cert;
+    routes['open.test'] = { targets: [await backend('open')] };
+    publish();
+    // One host has a certificate of its own, the other the default one.
+    for (const host of ['shop.test', 'default.test']) {
+      serveRoute(host, { backends: [backendOf('web', [await backend('web')])] });
+      gateways = gateways.map((each) => ({
+        ...{ ...each, port: 443, isTls: true, hostname: host, clientAuthorities },
+        routes: new Map([
+          [
+            host,
+            (each.routes.get(host) ?? []).map((route) => ({
+              ...route,
+              options: { ...options, clientAuthorities },
+            })),
+          ],
+        ]),
+      }));
+      const code = (more: RequestOptions) =>
+        send({ isTls: true, servername: host, headers: { host }, ...more }).then(
+          (found) => found.code,
+          () => 'refused',
+        );
+      assert.deepEqual([await code(ann), await code(stranger), await code({})], [200, 'refused', 'refused']);
+      assert.equal(await code({ servername: 'open.test' }), 421, 'a handshake for another host');
+      assert.equal(await code({ servername: 'open.test', headers: { host: 'open.test' } }), 200);
+    }
+    gateways = [];
+  });
+
+  test('a gRPC status arrives where the backend has put it, and a backend that is gone is UNAVAILABLE', async () => {
+    const server = createHttp2Server();
+    server.on('stream', (stream, headers) => {
+      stream.on('error', () => undefined);
+      const head = { ':status': 200, 'content-type': 'application/grpc' };
+      if (headers[':path'] === '/refused')
+        stream.respond({ ...head, 'grpc-status': '5' }, { endStream: true });
+      else if (headers[':path'] === '/reset') stream.close(constants.NGHTTP2_CANCEL);
+      else {
+        stream.respond(head);
+        stream.write('one', () => stream.destroy(new Error('gone')));
+      }
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    closers.push(() => server.close());
+    const { port } = server.address() as AddressInfo;
+    routes['grpc.test'] = { targets: [{ host: '127.0.0.1', port }], options: { protocol: 'grpc' } };
+    routes['gone.test'] = { targets: [dead], options: { protocol: 'grpc' } };
+    publish();
+    for (const url of [
+      `http://127.0.0.1:${ingress.ports.http}`,
+      `https://127.0.0.1:${ingress.ports.https}`,
+    ]) {
+      const session = connectHttp2(url, { rejectUnauthorized: false });
+      closers.push(() => session.destroy());
+      const statusOf = (host: string, path: string) =>
+        new Promise<string>((resolve, reject) => {
+          const call = session.request({
+            ':method': 'POST',
+            ':path': path,
+            ':authority': host,
+            'content-type': 'application/grpc',
+          });
+          call.once('response', (head, flags) => {
+            if ((flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0)
+              resolve(`headers ${String(head['grpc-status'])}`);
+          });
+          call.once('trailers', (trailers) => resolve(`trailers ${String(trailers['grpc-status'])}`));
+          call
+            .once('error', reject)
+            .once('close', () => resolve('none'))
+            .resume()
+            .end('message');
+        });
+      assert.equal(await statusOf('grpc.test', '/refused'), 'headers 5');
+      assert.equal(await statusOf('grpc.test', '/reset'), 'headers 14');
+      assert.equal(await statusOf('grpc.test', '/broken'), 'trailers 14');
+      assert.equal(await statusOf('gone.test', '/any'), 'headers 14');
+    }
   });
 
   test('routes and endpoints change under load without a lost request', async () => {

@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, Server } from 'node:http';
 import {
   createSecureServer,
@@ -9,15 +10,17 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createServer as createTlsServer, type SecureContext, type Server as TlsServer } from 'node:tls';
 import { errorMessage } from '@kubelab/component-base';
-import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { http } from '@kubelab/component-base/http';
 import type { ServedListener } from './core/gateway/compile.ts';
 import { compareHosts, hostMatches } from './core/gateway/hostnames.ts';
 import { chooseStream } from './core/gateway/match.ts';
 import { pickBackend, type WeightedBackend } from './core/http-rules.ts';
 import type { Target } from './core/routes.ts';
 import { serverNameOf } from './client-hello.ts';
+import { HTTP1_LIMITS, HTTP2_LIMITS } from './limits.ts';
 import { HTTP_LISTENER, HTTPS_LISTENER, type Listener } from './listener.ts';
 import { greet, PortFront, speaksHttp2 } from './port-front.ts';
+import type { Request, Response } from './request-facts.ts';
 import { RequestHandler, type RequestHandlerOptions } from './request-handler.ts';
 import { forwardStream, UdpForwarder } from './stream-forward.ts';
 import { Turns } from './turns.ts';
@@ -26,8 +29,8 @@ export interface IngressServerOptions extends RequestHandlerOptions {
   readonly address: string;
   readonly httpPort: number;
   readonly httpsPort: number;
-  /** The certificate for a host name. If it is undefined, the default certificate is used. */
-  certificate(host: string): SecureContext | undefined;
+  /** The certificate for a host name. If it is undefined, the default certificate is used. It must trust `clientAuthorities`. */
+  certificate(host: string, clientAuthorities?: string): SecureContext | undefined;
   readonly defaultCertificate: { readonly cert: string; readonly key: string };
 }
 
@@ -57,23 +60,16 @@ export class IngressServer {
 
   /** HTTP/1.1, and HTTP/2 for clients that know beforehand that it is spoken, as those of gRPC. */
   #createPlain(listener: Listener): Entrance {
-    const http1 = http.createServer(
-      IDLE_CONNECTION,
-      (request, response) => void this.#requests.serve(request, response, listener),
-    );
-    http1.on(
-      'upgrade',
-      (request, client, head) => void this.#requests.upgrade({ request, client, head, listener }),
-    );
-    const http2 = createHttp2Server();
-    http2.on('request', (request, response) => void this.#requests.serve(request, response, listener));
-    watchSlowClients(http1);
+    const http1 = http.createServer();
+    this.#serveHttp1(http1, listener);
+    const http2 = createHttp2Server(HTTP2_LIMITS);
+    http2.on('request', (request, response) => this.#requests.serve(request, response, listener));
     return this.#open(
       (socket) =>
         greet(socket, speaksHttp2, (isHttp2) =>
           isHttp2 ? handOn(socket, http2) : http1.emit('connection', socket),
         ),
-      [http1, http2],
+      () => [http1, http2],
     );
   }
 
@@ -82,28 +78,41 @@ export class IngressServer {
     const { port } = listener;
     const secure = this.#createTls(listener);
     const streams = this.#createTlsStreams(port);
-    watchSlowClients(secure);
+    /** Servers that demand certificates of clients, by the authorities that they trust. */
+    const checking = new Map<string, Http2SecureServer>();
+    const serverFor = (clientAuthorities: string | undefined) => {
+      if (clientAuthorities === undefined) return secure;
+      const server = checking.get(clientAuthorities) ?? this.#createTls({ ...listener, clientAuthorities });
+      checking.set(clientAuthorities, server);
+      return server;
+    };
     const meet = (socket: Socket) => {
-      const listeners = this.#options.gateways?.() ?? [];
-      if (!listeners.some((each) => each.port === port && each.stream?.protocol === 'tls')) {
+      const listeners = (this.#options.gateways?.() ?? []).filter((each) => each.port === port);
+      for (const [authorities, server] of checking) {
+        if (listeners.some((each) => each.clientAuthorities === authorities)) continue;
+        checking.delete(authorities);
+        server.close(() => undefined);
+      }
+      if (
+        !listeners.some((each) => each.stream?.protocol === 'tls' || each.clientAuthorities !== undefined)
+      ) {
         handOn(socket, secure);
         return;
       }
       greet(socket, serverNameOf, (host) => {
         const stream = chooseStream(listeners, port, 'tls', host);
         const other = listeners.find(
-          (each) =>
-            each.port === port && each.stream === undefined && each.isTls && hostMatches(each.hostname, host),
+          (each) => each.stream === undefined && each.isTls && hostMatches(each.hostname, host),
         );
         // The more specific name counts, whether the listener decrypts or not.
         const isStream =
           stream !== undefined && (other === undefined || compareHosts(stream.hostname, other.hostname) < 0);
-        if (!isStream) handOn(socket, secure);
+        if (!isStream) handOn(socket, serverFor(other?.clientAuthorities));
         else if (stream.isTerminated) handOn(socket, streams);
         else forwardStream(socket, this.#streamTargets(stream.backends));
       });
     };
-    return this.#open(meet, [secure, streams]);
+    return this.#open(meet, () => [secure, streams, ...checking.values()]);
   }
 
   /** Decrypts connections for TLSRoutes, whose backends speak other protocols than HTTP. */
@@ -143,7 +152,7 @@ export class IngressServer {
 
   #open(
     meet: (socket: Socket) => void,
-    servers: readonly (Server | Http2Server | Http2SecureServer | TlsServer)[],
+    servers: () => readonly (Server | Http2Server | Http2SecureServer | TlsServer)[],
   ): Entrance {
     const front = new PortFront(meet);
     return {
@@ -154,7 +163,7 @@ export class IngressServer {
       async close() {
         const closed = front.close();
         // These servers have no port of their own, so closing them only ends idle connections.
-        for (const server of servers) server.close(() => undefined);
+        for (const server of servers()) server.close(() => undefined);
         await closed;
       },
     };
@@ -162,17 +171,30 @@ export class IngressServer {
 
   #createTls(listener: Listener): Http2SecureServer {
     const options = this.#options;
+    const { clientAuthorities: ca } = listener;
     const server = createSecureServer({
       allowHTTP1: true,
-      ...IDLE_CONNECTION,
+      ...HTTP2_LIMITS,
       ...options.defaultCertificate,
-      SNICallback: (host, give) => give(null, options.certificate(host.toLowerCase())),
+      ...(ca === undefined ? {} : { ca, requestCert: true, rejectUnauthorized: true }),
+      SNICallback: (host, give) => give(null, options.certificate(host.toLowerCase(), ca)),
     });
-    server.on('request', (request, response) => void this.#requests.serve(request, response, listener));
-    server.on('upgrade', (request: IncomingMessage, client: Duplex, head: Buffer) => {
-      void this.#requests.upgrade({ request, client, head, listener });
-    });
+    this.#serveHttp1(server, listener);
     return server;
+  }
+
+  /** The limits are set as properties, because the server for TLS does not take them as options in every Node 24. */
+  #serveHttp1(server: Server | Http2SecureServer, listener: Listener): void {
+    const shouldUpgradeCallback = (request: IncomingMessage) => this.#requests.isUpgrade(request, listener);
+    const events: EventEmitter = Object.assign(server, HTTP1_LIMITS, { shouldUpgradeCallback });
+    events.on('request', (request: Request, response: Response) =>
+      this.#requests.serve(request, response, listener),
+    );
+    events.on('upgrade', (request: IncomingMessage, client: Duplex, head: Buffer) => {
+      this.#requests.upgrade({ request, client, head, listener }).catch(() => client.destroy());
+    });
+    // Node begins to watch for clients that never finish their headers when a server listens, and these get their connections from a front.
+    events.emit('listening');
   }
 
   /** Opens the ports that Gateways use, and closes those that no Gateway uses any more. */
@@ -235,9 +257,4 @@ export class IngressServer {
 function handOn(socket: Socket, server: Http2Server | Http2SecureServer | TlsServer): void {
   socket.allowHalfOpen = false;
   server.emit('connection', socket);
-}
-
-/** Node begins to watch for clients that never finish a request when a server listens, and these get their connections from a front. */
-function watchSlowClients(server: Server | Http2SecureServer): void {
-  server.emit('listening');
 }

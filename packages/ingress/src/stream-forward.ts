@@ -2,8 +2,8 @@ import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dg
 import { connect, isIPv6, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Target } from './core/routes.ts';
+import { CONNECT_TIMEOUT_MS } from './limits.ts';
 
-const CONNECT_TIMEOUT_MS = 3000;
 /** A client of UDP that sends nothing for so long is forgotten with its backend. */
 const UDP_IDLE_MS = 60_000;
 const UDP_CLIENTS_MAX = 10_000;
@@ -15,7 +15,7 @@ export function forwardStream(client: Duplex, targets: readonly Target[]): void 
     client.destroy();
     return;
   }
-  const backend = connect({ host: target.host, port: target.port, allowHalfOpen: true });
+  const backend = connect({ ...target, allowHalfOpen: true });
   let isConnected = false;
   backend.setTimeout(CONNECT_TIMEOUT_MS, () => backend.destroy(new Error('the backend does not answer')));
   backend.once('connect', () => {
@@ -93,6 +93,7 @@ export class UdpForwarder {
       socket: createSocket(isIPv6(target.host) ? 'udp6' : 'udp4'),
       ...{ target, usedAtMs: performance.now() },
     };
+    if (target.localAddress !== undefined) client.socket.bind(0, target.localAddress);
     client.socket.on('message', (answer) => {
       client.usedAtMs = performance.now();
       this.#socket.send(answer, port, address);

@@ -5,7 +5,7 @@ import type { Destinations } from './destinations.ts';
 import type { Answer, Forwarder } from './forward.ts';
 import type { Listener } from './listener.ts';
 import type { Refusals } from './refusals.ts';
-import { factsOf, headersFor, pathFor } from './request-facts.ts';
+import { bodyLengthOf, factsOf, headersFor, pathFor } from './request-facts.ts';
 import { headText } from './responses.ts';
 
 /** A connection whose client wants to switch to WebSocket or another protocol. */
@@ -15,6 +15,20 @@ export interface UpgradeRequest {
   /** What the client has already sent in the new protocol. */
   readonly head: Buffer;
   readonly listener: Listener;
+}
+
+/**
+ * Whether a wish to switch protocols is passed on; if not, the request is served as any other. After a switch to HTTP/2 the backend would
+ * get requests that no route has judged, and Java's and curl's clients add that wish to ordinary requests.
+ */
+export function isUpgrade(request: IncomingMessage, listener: Listener, destinations: Destinations): boolean {
+  if (/\b(h2c?|http|tls)\b/i.test(request.headers.upgrade ?? '') || (bodyLengthOf(request) ?? 0) !== 0)
+    return false;
+  const { options, http } = destinations.findRoute(listener, factsOf(request)) ?? {};
+  return (
+    (options?.redirect ?? http?.redirect) === undefined &&
+    (listener.isTls || options?.redirectsToTls !== true)
+  );
 }
 
 /** Asks the backend to switch protocols. When it agrees, both connections are joined. */
@@ -31,7 +45,7 @@ export async function upgradeConnection(
   const { upstream, requestHeaders } = destinations.choose(route, facts);
   const targets = upstream === undefined ? [] : destinations.endpoints(route, upstream, facts).targets;
   if (targets.length === 0) return refuse(client, '503 Service Unavailable');
-  const refusal = await refusals.of(request, client, route);
+  const refusal = await refusals.of(request, client, route, listener);
   if (refusal !== undefined) return refuse(client, refusal.text, refusal.headers);
 
   const stop = new AbortController();
@@ -48,7 +62,7 @@ export async function upgradeConnection(
       options: route.options,
       tls: upstream?.tls,
       body: request,
-      hasBody: false,
+      length: undefined,
       signal: stop.signal,
     });
     if (answer === undefined) refuse(client, '502 Bad Gateway');
@@ -59,8 +73,9 @@ export async function upgradeConnection(
 }
 
 function join(client: Duplex, head: Buffer, { response, upgraded }: Answer): void {
-  client.write(headText(response));
+  client.write(headText(response, upgraded !== undefined));
   if (upgraded === undefined) {
+    response.once('error', () => client.destroy());
     response.pipe(client);
     return;
   }
@@ -75,6 +90,8 @@ function join(client: Duplex, head: Buffer, { response, upgraded }: Answer): voi
 }
 
 function refuse(client: Duplex, status: string, headers: Readonly<Record<string, string>> = {}): void {
-  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
-  client.end(`HTTP/1.1 ${status}\r\n${lines.join('')}connection: close\r\n\r\n`);
+  const lines = Object.entries({ ...headers, connection: 'close' }).map(
+    ([name, value]) => `${name}: ${value}\r\n`,
+  );
+  client.end(`HTTP/1.1 ${status}\r\n${lines.join('')}\r\n`);
 }

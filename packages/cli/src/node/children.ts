@@ -215,6 +215,7 @@ export function ingressCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'node-name': flags.name,
     'node-ip': listenIps ?? nodeIp,
     'bind-address': splitList(nodeIp)[0] ?? '',
+    'cluster-domain': flags['cluster-domain'],
     'tls-cert-file': `${pki}/ingress.crt`,
     'tls-private-key-file': `${pki}/ingress.key`,
     'publish-status-address': 'localhost',

@@ -122,6 +122,16 @@ const listenerStatus = list(
   ['name'],
 );
 
+const frontendTls = object({
+  validation: object({
+    'caCertificateRefs!': described(
+      'ConfigMaps whose ca.crt has the authorities that issue certificates to clients.',
+      { ...list(parameters, 16), minItems: 1 },
+    ),
+    mode: oneOf(['AllowValidOnly', 'AllowInsecureFallback'], 'AllowValidOnly'),
+  }),
+});
+
 const gateway: Kind = {
   kind: 'Gateway',
   plural: 'gateways',
@@ -132,6 +142,12 @@ const gateway: Kind = {
     'gatewayClassName!': objectName,
     'listeners!': listeners,
     addresses: list(address(false), 16),
+    tls: object({
+      frontend: object({
+        'default!': frontendTls,
+        perPort: list(object({ 'port!': port, 'tls!': frontendTls }), 64, ['port']),
+      }),
+    }),
     allowedListeners: object({
       namespaces: described(
         'Whose ListenerSets may add listeners.',

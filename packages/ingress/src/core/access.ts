@@ -2,9 +2,12 @@ import type { Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { type Annotations, value, wholeNumber } from './annotations.ts';
 import { readHtpasswd } from './htpasswd.ts';
+import { unsupportedIn } from './unsupported.ts';
 
 /** The clients that may use a route, and their limits. */
 export interface Access {
+  /** Everybody is refused, because a setting for access cannot be followed. */
+  readonly isClosed?: boolean;
   /** Ranges as `10.0.0.0/8`; undefined: everybody. */
   readonly allowed?: readonly string[] | undefined;
   readonly denied?: readonly string[] | undefined;
@@ -32,12 +35,15 @@ export interface Rate {
 
 const BURST = 5;
 
+export const CLOSED: Access = { isClosed: true, rates: [], unlimited: [] };
+
 /** Undefined if there are no such annotations. */
 export function accessOf(
   annotations: Annotations,
   namespace: string,
   secret: (key: string) => DeepReadonly<Secret> | undefined,
 ): Access | undefined {
+  if (unsupportedIn(annotations).some(({ closes }) => closes !== 'nothing')) return CLOSED;
   const ranges = (...names: string[]) =>
     names
       .map((name) => value(annotations, name))

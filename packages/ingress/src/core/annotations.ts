@@ -2,7 +2,7 @@ import type { Cors } from './http-rules.ts';
 import type { BackendProtocol, Canary, RouteOptions } from './routes.ts';
 
 /** Annotations of ingress-nginx, which most existing manifests use. */
-const PREFIX = 'nginx.ingress.kubernetes.io/';
+export const PREFIX = 'nginx.ingress.kubernetes.io/';
 
 export type Annotations = Readonly<Record<string, string | undefined>>;
 
@@ -20,18 +20,19 @@ export function value(annotations: Annotations, name: string): string | undefine
   return text === '' ? undefined : text;
 }
 
+/** Undefined for a text that means neither yes nor no. */
 function flag(annotations: Annotations, name: string): boolean | undefined {
-  const text = value(annotations, name)?.toLowerCase();
-  return text === undefined ? undefined : text === 'true';
+  const text = value(annotations, name) ?? '';
+  return /^(1|t|true)$/i.test(text) ? true : /^(0|f|false)$/i.test(text) ? false : undefined;
 }
 
 export function isCanary(annotations: Annotations): boolean {
   return flag(annotations, 'canary') === true;
 }
 
-export function usesRegex(annotations: Annotations): boolean {
-  // As in ingress-nginx, a rewrite makes all paths of the Ingress regular expressions.
-  return flag(annotations, 'use-regex') ?? value(annotations, 'rewrite-target')?.includes('$') ?? false;
+/** Whether this path makes all paths of its host regular expressions, as in ingress-nginx. */
+export function usesRegex(annotations: Annotations, path: string): boolean {
+  return flag(annotations, 'use-regex') === true || (value(annotations, 'rewrite-target') ?? path) !== path;
 }
 
 export function routeOptions(annotations: Annotations, hasTls: boolean): RouteOptions {
@@ -86,16 +87,6 @@ export function customHeadersFrom(annotations: Annotations): string | undefined 
 /** The Service that answers while the others have no pod. */
 export function defaultBackendOf(annotations: Annotations): string | undefined {
   return value(annotations, 'default-backend');
-}
-
-/** Annotations that would have an effect in ingress-nginx but are not supported here. */
-const UNSUPPORTED = [
-  ...['configuration-snippet', 'server-snippet', 'stream-snippet', 'auth-snippet', 'modsecurity-snippet'],
-  ...['auth-url', 'auth-signin', 'auth-tls-secret', 'enable-modsecurity', 'custom-http-errors'],
-];
-
-export function unsupportedIn(annotations: Annotations): string[] {
-  return UNSUPPORTED.filter((name) => value(annotations, name) !== undefined).map((name) => PREFIX + name);
 }
 
 export function canaryRule(annotations: Annotations): Omit<Canary, 'upstream'> {

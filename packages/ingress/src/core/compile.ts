@@ -1,6 +1,6 @@
-import type { ConfigMap, EndpointSlice, Ingress, IngressClass, Secret, Service } from '@kubelab/api';
+import type { ConfigMap, Ingress, IngressClass, Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { accessOf } from './access.ts';
+import { accessOf, CLOSED } from './access.ts';
 import {
   canaryRule,
   corsOf,
@@ -11,18 +11,20 @@ import {
   routeOptions,
   usesRegex,
 } from './annotations.ts';
-import type { Canary, PathMatch, Route, RouteOptions, RouteTable, Target, Upstream } from './routes.ts';
+import type { Canary, PathMatch, Route, RouteOptions, RouteTable, Upstream } from './routes.ts';
+import { type ServiceSources, targetsOf } from './services.ts';
+import { unsupportedIn } from './unsupported.ts';
 
 /** The `spec.controller` of the IngressClasses that are served here. */
 export const CONTROLLER = 'kubelab.io/ingress';
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
+/** The class that most tutorials name. It is served here until an IngressClass of this name exists. */
+const BORROWED_CLASS = 'nginx';
 const DEFAULT_CLASS_ANNOTATION = 'ingressclass.kubernetes.io/is-default-class';
 
-export interface RouteSources {
+export interface RouteSources extends ServiceSources {
   readonly ingresses: readonly DeepReadonly<Ingress>[];
   readonly classes: readonly DeepReadonly<IngressClass>[];
-  service(key: string): DeepReadonly<Service> | undefined;
-  slices(key: string): readonly DeepReadonly<EndpointSlice>[];
   secret?(key: string): DeepReadonly<Secret> | undefined;
   configMap?(key: string): DeepReadonly<ConfigMap> | undefined;
 }
@@ -32,6 +34,7 @@ export interface RouteSources {
  * Invariants
  *   ROUTE-1  the result does not depend on the order of the input: if two rules have the same path, the older Ingress is used
  *   ROUTE-2  longer paths come first, and exact ones before prefixes of the same length
+ *   ROUTE-3  a setting for access that cannot be followed refuses every request that it might have refused
  */
 export function compileRoutes(sources: RouteSources): RouteTable {
   const ours = sources.ingresses
@@ -39,6 +42,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
     .toSorted((a, b) => ageKey(a).localeCompare(ageKey(b)));
   const hosts = new Map<string, Route[]>();
   const canaries = canariesOf(ours, sources);
+  const { regexHosts, closedHosts } = hostSettings(ours);
   let fallback: Route | undefined;
 
   for (const ingress of ours) {
@@ -62,13 +66,18 @@ export function compileRoutes(sources: RouteSources): RouteTable {
     const tlsHosts = new Set((ingress.spec.tls ?? []).flatMap(({ hosts: names }) => names ?? []));
     for (const { host = '', http } of ingress.spec.rules ?? []) {
       for (const { path = '/', pathType, backend } of http?.paths ?? []) {
-        const match = pathMatch(path, pathType, usesRegex(annotations));
-        if (match === undefined) continue;
+        const match = pathMatch(path, pathType, regexHosts.has(host));
+        if (match === undefined) {
+          // Its requests would go to a shorter path, which may be open.
+          if (shared.access !== undefined) closedHosts.add(host);
+          continue;
+        }
+        const canary = canaries.get(placeKey(host, path));
         const route: Route = {
           ingress: id,
           path: match,
           upstream: reachable(backend),
-          canary: canaries.get(placeKey(host, path)),
+          canary: canary?.isGuarded === true && shared.access === undefined ? undefined : canary,
           options: optionsFor(isCovered(host, tlsHosts), backend),
         };
         const known = hosts.get(host.toLowerCase());
@@ -86,9 +95,45 @@ export function compileRoutes(sources: RouteSources): RouteTable {
     }
   }
   for (const [host, routes] of hosts) hosts.set(host, inOrder(routes));
+  for (const [host, routes] of hosts) {
+    if (closedHosts.has(host))
+      hosts.set(
+        host,
+        routes.map((route) => ({ ...route, options: { ...route.options, access: CLOSED } })),
+      );
+  }
   const anyHost = hosts.get('') ?? [];
   hosts.delete('');
   return { hosts, anyHost, fallback };
+}
+
+/** The hosts for which one Ingress decides, whichever Ingress has the path. */
+function hostSettings(ingresses: readonly DeepReadonly<Ingress>[]) {
+  const regexHosts = new Set<string>();
+  const closedHosts = new Set<string>();
+  for (const { metadata, spec } of ingresses) {
+    const annotations = metadata.annotations ?? {};
+    if (isCanary(annotations)) continue;
+    const isClosing = unsupportedIn(annotations).some(({ closes }) => closes === 'hosts');
+    for (const { host = '', http } of spec.rules ?? []) {
+      if (isClosing) closedHosts.add(host);
+      if (http?.paths.some(({ path = '/' }) => usesRegex(annotations, path))) regexHosts.add(host);
+    }
+  }
+  return { regexHosts, closedHosts };
+}
+
+/** The class that an Ingress names although it does not exist. */
+export function missingClassOf(
+  ingress: DeepReadonly<Ingress>,
+  classes: readonly DeepReadonly<IngressClass>[],
+): string | undefined {
+  const name = classOf(ingress);
+  return classes.some(({ metadata }) => metadata.name === name) ? undefined : name;
+}
+
+function classOf({ metadata, spec }: DeepReadonly<Ingress>): string | undefined {
+  return spec.ingressClassName ?? metadata.annotations?.[CLASS_ANNOTATION];
 }
 
 /** An Ingress is selected by its class, by the older annotation, or, without either, if a class of this controller is the default. */
@@ -97,22 +142,25 @@ export function isOurs(
   classes: readonly DeepReadonly<IngressClass>[],
 ): boolean {
   const own = classes.filter(({ spec }) => spec.controller === CONTROLLER);
-  const name = ingress.spec.ingressClassName ?? ingress.metadata.annotations?.[CLASS_ANNOTATION];
+  if (missingClassOf(ingress, classes) === BORROWED_CLASS) return own.length > 0;
+  const name = classOf(ingress);
   return name === undefined
     ? own.some(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true')
     : own.some(({ metadata }) => metadata.name === name);
 }
 
-function canariesOf(ingresses: readonly DeepReadonly<Ingress>[], sources: RouteSources): Map<string, Canary> {
-  const found = new Map<string, Canary>();
+/** A canary that asks for a guard of its own is `isGuarded`: it gets no requests of an open Ingress. */
+function canariesOf(ingresses: readonly DeepReadonly<Ingress>[], sources: RouteSources) {
+  const found = new Map<string, Canary & { readonly isGuarded: boolean }>();
   for (const ingress of ingresses) {
     const annotations = ingress.metadata.annotations ?? {};
     if (!isCanary(annotations)) continue;
+    const isGuarded = accessOf(annotations, '', () => undefined) !== undefined;
     for (const { host = '', http } of ingress.spec.rules ?? []) {
       for (const { path = '/', backend } of http?.paths ?? []) {
         const upstream = upstreamOf(sources, ingress.metadata.namespace ?? '', backend);
         const key = placeKey(host, path);
-        if (!found.has(key)) found.set(key, { ...canaryRule(annotations), upstream });
+        if (!found.has(key)) found.set(key, { ...canaryRule(annotations), upstream, isGuarded });
       }
     }
   }
@@ -143,42 +191,14 @@ export function unservableResource({ kind, name }: NonNullable<Backend['resource
 
 /** As ingress-nginx takes the first port of a default backend. */
 function firstPortOf(sources: RouteSources, key: string): Upstream {
-  const service = sources.service(key);
-  const port = service?.spec.ports?.[0];
-  return {
-    id: `${key}:${port?.port}`,
-    targets: port === undefined ? [] : endpointsOf(sources.slices(key), port.name ?? ''),
-  };
+  const port = sources.service(key)?.spec.ports?.[0]?.port;
+  return { id: `${key}:${port}`, targets: targetsOf(sources, key, port) };
 }
 
 function upstreamOf(sources: RouteSources, namespace: string, { service: named }: Backend): Upstream {
   const key = `${namespace}/${named?.name ?? ''}`;
   const wanted = named?.port?.name ?? named?.port?.number;
-  const id = `${key}:${wanted}`;
-  const service = sources.service(key);
-  const port = service?.spec.ports?.find(({ name, port: number }) => name === wanted || number === wanted);
-  if (service?.spec.type === 'ExternalName')
-    return {
-      id,
-      targets: [{ host: service.spec.externalName ?? '', port: port?.port ?? Number(wanted ?? 80) }],
-    };
-  return { id, targets: port === undefined ? [] : endpointsOf(sources.slices(key), port.name ?? '') };
-}
-
-/** The ready endpoints. If none is ready, the terminating ones that still serve. */
-export function endpointsOf(slices: readonly DeepReadonly<EndpointSlice>[], portName: string): Target[] {
-  const candidates = slices.flatMap(({ addressType, endpoints, ports }) => {
-    const port = ports?.find(({ name }) => (name ?? '') === portName)?.port;
-    if (port === undefined || addressType === 'FQDN') return [];
-    return (endpoints ?? []).flatMap(({ addresses, conditions }) =>
-      addresses.slice(0, 1).map((host) => ({ host, port, conditions })),
-    );
-  });
-  const ready = candidates.filter(({ conditions }) => conditions?.ready !== false);
-  const serving = candidates.filter(({ conditions }) => conditions?.serving === true);
-  return (ready.length > 0 ? ready : serving)
-    .map(({ host, port }) => ({ host, port }))
-    .toSorted((a, b) => `${a.host}:${a.port}`.localeCompare(`${b.host}:${b.port}`));
+  return { id: `${key}:${wanted}`, targets: targetsOf(sources, key, wanted) };
 }
 
 function pathMatch(path: string, pathType: string, isRegex: boolean): PathMatch | undefined {

@@ -15,13 +15,32 @@ export interface RequestFacts {
 /**
  * Chooses the route of a request: first by exact host, then by wildcard, then from rules without a host, and finally the default backend.
  */
-export function chooseRoute(table: RouteTable, { host, path }: RequestFacts): Route | undefined {
+export function chooseRoute(table: RouteTable, { host, path: written }: RequestFacts): Route | undefined {
+  const path = normalPath(written);
   const candidates = [table.hosts.get(host), table.hosts.get(wildcardOf(host)), table.anyHost];
   for (const routes of candidates) {
     const found = routes?.find((route) => matchesPath(route.path, path));
     if (found !== undefined) return found;
   }
   return table.fallback;
+}
+
+/**
+ * A path as backends read it, so that no other spelling of a guarded path is routed as an open one: letters, digits and slashes are
+ * decoded, doubled slashes joined, and `.` and `..` resolved.
+ */
+function normalPath(path: string): string {
+  if (!/%|\/[./]/.test(path)) return path;
+  const decoded = path.replace(/%([0-7][\da-f])/gi, (escape, hex: string) => {
+    const char = String.fromCharCode(Number.parseInt(hex, 16));
+    return /[\w.~/!$&'()*,:=@-]/.test(char) ? char : escape;
+  });
+  const parts: string[] = [];
+  for (const part of decoded.split('/')) {
+    if (part === '..') parts.pop();
+    else if (part !== '' && part !== '.') parts.push(part);
+  }
+  return `/${[...parts, ...(/\/\.{0,2}$/.test(decoded) ? [''] : [])].join('/')}`;
 }
 
 /** Prefixes are compared by whole path elements: `/foo` matches `/foo/bar` but not `/foobar`. */
@@ -64,8 +83,8 @@ function isForCanary(canary: Canary, request: RequestFacts, dice: number): boole
 /** The path for the backend, including the query. */
 export function rewritePath(route: Route, path: string, query: string): string {
   const target = route.options.rewriteTarget;
-  if (target === undefined) return path + query;
-  const match = route.path.type === 'regex' ? route.path.pattern.exec(path) : undefined;
+  if (target === undefined || target === route.path.path) return path + query;
+  const match = route.path.type === 'regex' ? route.path.pattern.exec(normalPath(path)) : undefined;
   const rewritten = target.replace(/\$(\d)/g, (_, group: string) => match?.[Number(group)] ?? '');
   return (rewritten.startsWith('/') ? rewritten : `/${rewritten}`) + query;
 }

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { EndpointSlice, Ingress, IngressClass, Service } from '@kubelab/api';
 import fc from 'fast-check';
-import { compileRoutes, CONTROLLER } from './compile.ts';
+import { noticesOf } from '../ingress-events.ts';
+import { compileRoutes, CONTROLLER, isOurs, missingClassOf } from './compile.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts, rewritePath } from './match.ts';
+import { targetsOf } from './services.ts';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -147,4 +149,161 @@ suite('routes', () => {
     assert.ok(route !== undefined);
     assert.equal(rewritePath(route, '/old/page', '?a=1'), '/page?a=1');
   });
+});
+
+const nginx = (annotations: Record<string, string>) => ({
+  annotations: Object.fromEntries(
+    Object.entries(annotations).map(([name, text]) => [name.includes('/') ? name : PREFIX + name, text]),
+  ),
+});
+
+test('any rewrite makes all paths of its host regular expressions', () => {
+  const app = ingress(
+    'app',
+    'x',
+    [['/app(/|$)(.*)', 'ImplementationSpecific', 'app']],
+    nginx({ 'rewrite-target': '/' }),
+  );
+  const beside = (host: string) => ingress(host, host, [['/v[12]', 'Prefix', 'api']]);
+  const all = [app, beside('x'), beside('y')];
+  assert.deepEqual(
+    [ask(all, 'x', '/app/a'), ask(all, 'x', '/V1'), ask(all, 'y', '/v1')],
+    ['default/app:80', 'default/api:80', undefined],
+  );
+  const same = ingress('same', 'x', [['/a', 'Prefix', 'a']], nginx({ 'rewrite-target': '/a' }));
+  const route = chooseRoute(compile([same]), request('x', '/a/b')) ?? assert.fail('it has a route');
+  assert.deepEqual([ask([same], 'x', '/ab'), rewritePath(route, '/a/b', '')], [undefined, '/a/b']);
+});
+
+test('the class nginx is served until an IngressClass has that name', () => {
+  const of = (className: string) => ingress('a', 'x', [['/', 'Prefix', 'a']], { className });
+  assert.equal(ask([of('nginx')], 'x', '/'), 'default/a:80');
+  const real = { metadata: { name: 'nginx' }, spec: { controller: 'k8s.io/ingress-nginx' } } as IngressClass;
+  assert.equal(isOurs(of('nginx'), [...classes, real]), false);
+  assert.equal(isOurs(of('traefik'), classes), false);
+  assert.deepEqual(
+    [missingClassOf(of('traefik'), classes), missingClassOf(of('other'), classes)],
+    ['traefik', undefined],
+  );
+});
+
+suite('settings that are not followed', () => {
+  const open = ingress('open', 'x', [['/', 'Prefix', 'front']]);
+  const judge = (annotations: Record<string, string>) => {
+    const admin = ingress('admin', 'x', [['/admin', 'Prefix', 'admin']], nginx(annotations));
+    const isClosed = (path: string) =>
+      chooseRoute(compile([open, admin]), request('x', path))?.options.access?.isClosed === true;
+    const named = noticesOf(admin).map(({ message }) => message.split(' ')[0]);
+    assert.deepEqual(named, Object.keys(admin.metadata.annotations ?? {}).slice(0, named.length));
+    assert.ok(named.length > 0, 'an event names it');
+    return isClosed('/') ? 'host' : isClosed('/admin') ? 'path' : 'served';
+  };
+
+  test('ROUTE-3 those for access refuse', () => {
+    const cases = [
+      { 'auth-type': 'digest', 'auth-secret': 'users' },
+      { 'auth-secret': 'users' },
+      { 'auth-secret-type': 'file', 'auth-type': 'basic' },
+      { 'auth-url': 'http://login.test/check' },
+      { 'denylist-source-range': '10.0.0.0/8 192.0.2.0/24' },
+      { 'allowlist-source-range': '10.0.0.0/' },
+      { 'allow-list-source-range': '10.0.0.0/8' },
+      { 'limit-rps': 'five' },
+      { 'proxy-ssl-verify': 'on' },
+      { 'enable-modsecurity': 'true' },
+      { 'configuration-snippet': 'add_header a "b;c"; # note\ndeny all;' },
+      { 'configuration-snippet': 'if ($http_key != "k") { return 403; }' },
+      { 'ingress.kubernetes.io/auth-type': 'basic' },
+      { 'traefik.ingress.kubernetes.io/router.middlewares': 'default-login@kubernetescrd' },
+    ];
+    for (const each of cases) assert.equal(judge(each), 'path', JSON.stringify(each));
+    assert.equal(judge({ 'auth-tls-secret': 'default/ca' }), 'host');
+    assert.equal(judge({ 'server-snippet': 'deny all;' }), 'host');
+  });
+
+  test('all others are named, and the Ingress is served', () => {
+    const names =
+      'app-root server-alias from-to-www-redirect ssl-passthrough satisfy mirror-target upstream-hash-by x-forwarded-prefix unheard-of';
+    const cases = [
+      ...names.split(' ').map((name) => ({ [name]: 'true' })),
+      { 'proxy-ssl-verify': 'off' },
+      { 'auth-tls-secret': 'default/ca', 'auth-tls-verify-client': 'off' },
+      { 'configuration-snippet': 'more_set_headers "Server: a; deny";\n# deny all;\n' },
+    ];
+    for (const each of cases) assert.equal(judge(each), 'served', JSON.stringify(each));
+    const fine = nginx({
+      'cert-manager.io/cluster-issuer': 'auth',
+      'auth-type': 'Basic',
+      'allowlist-source-range': '::1, 10.0.0.0/8',
+    });
+    assert.deepEqual(noticesOf(ingress('a', 'x', [], fine)), []);
+  });
+
+  test('ROUTE-3 a guard is not passed by another spelling, a path that is left out, or a canary', () => {
+    const guard = { 'allowlist-source-range': '10.0.0.0/8' };
+    const admin = ingress('admin', 'x', [['/admin', 'Prefix', 'admin']], nginx(guard));
+    for (const path of [
+      '//admin',
+      '/%61dmin',
+      '/a/../admin/',
+      '/./admin',
+      '/a/%2e%2e%2Fadmin',
+      '/admin/x/..',
+    ])
+      assert.equal(ask([open, admin], 'x', path), 'default/admin:80', path);
+    const broken = ingress(
+      'b',
+      'x',
+      [['/admin(', 'Prefix', 'admin']],
+      nginx({ ...guard, 'use-regex': 'true' }),
+    );
+    assert.equal(
+      chooseRoute(compile([open, broken]), request('x', '/admin'))?.options.access?.isClosed,
+      true,
+    );
+    const canary = ingress(
+      'c',
+      'x',
+      [['/', 'Prefix', 'new']],
+      nginx({ ...guard, canary: 'true', 'canary-weight': '100' }),
+    );
+    assert.equal(chooseRoute(compile([open, canary]), request('x', '/'))?.canary, undefined);
+  });
+});
+
+test('an ExternalName that names a Service of the cluster leads to its pods, and to no resolver', () => {
+  const specs: Record<string, object> = {
+    'other/w2': { ports: [{ name: 'http', port: 80 }] },
+    'other/db': { clusterIP: 'None' },
+    'other/loop': { type: 'ExternalName', externalName: 'loop.other.svc.lab.test' },
+  };
+  const endpoints = ['10.244.1.5', '10.244.2.6'].map((ip, i) => ({
+    addresses: [ip],
+    hostname: `db-${i}`,
+    targetRef: { kind: 'Pod' },
+  }));
+  const targets = (externalName: string) =>
+    targetsOf(
+      {
+        place: { clusterDomain: 'lab.test', nodeIps: ['fd00::1', '192.0.2.1'] },
+        service: (key) =>
+          ({
+            spec: key === 'default/alias' ? { type: 'ExternalName', externalName } : specs[key],
+          }) as Service,
+        slices: () => [
+          {
+            addressType: 'IPv4',
+            ports: [{ name: 'http', port: 8080 }],
+            endpoints,
+          } as unknown as EndpointSlice,
+        ],
+      },
+      'default/alias',
+      80,
+    ).map(({ host, port, localAddress }) => `${host}:${port} from ${localAddress}`);
+  for (const name of ['w2.other.svc.lab.test', 'w2.other.svc.lab.test.', 'w2.other.svc'])
+    assert.deepEqual(targets(name), ['10.244.1.5:8080 from 192.0.2.1', '10.244.2.6:8080 from 192.0.2.1']);
+  assert.deepEqual(targets('db-1.db.other.svc.lab.test'), ['10.244.2.6:80 from 192.0.2.1']);
+  assert.deepEqual([targets('absent.other.svc.lab.test'), targets('loop.other.svc')], [[], []]);
+  assert.deepEqual(targets('shop.example.org'), ['shop.example.org:80 from undefined']);
 });

@@ -50,6 +50,8 @@ export interface BackendTls {
 export interface Target {
   readonly host: string;
   readonly port: number;
+  /** The address from which it is called; undefined: the kernel chooses. */
+  readonly localAddress?: string;
 }
 
 /** A second backend for some of a route's requests. A header takes precedence over a cookie, and a cookie over the weight. */
@@ -79,6 +81,8 @@ export interface RouteOptions {
   readonly readTimeoutMs: number;
   readonly bodyBytesMax: number;
   readonly access?: Access | undefined;
+  /** The authorities by which the connection must have checked the client's certificate. */
+  readonly clientAuthorities?: string | undefined;
   readonly cors?: Cors | undefined;
   /** Set in every answer. */
   readonly responseHeaders?: Readonly<Record<string, string>> | undefined;

@@ -1,10 +1,9 @@
-import { X509Certificate } from 'node:crypto';
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { BackendTls } from '../routes.ts';
-import { condition } from './listeners.ts';
-import { byAge, GATEWAY_CONTROLLER, type GatewaySources, keyOf } from './sources.ts';
+import { authoritiesIn, byAge, GATEWAY_CONTROLLER, type GatewaySources, keyOf } from './sources.ts';
 import {
+  condition,
   type BackendTlsPolicy,
   type Condition,
   GROUP,
@@ -92,8 +91,8 @@ export class BackendTlsPolicies {
       const key = `${policy.metadata.namespace}/${name}`;
       if (group !== '' || kind !== 'ConfigMap')
         return refuse('InvalidKind', `${kind} "${name}" is not a ConfigMap`);
-      const text = this.#sources.configMap?.(key)?.data?.['ca.crt'];
-      if (text === undefined || !isCertificate(text))
+      const text = authoritiesIn(this.#sources, key);
+      if (text === undefined)
         return refuse(
           'InvalidCACertificateRef',
           `ConfigMap ${key} does not exist or has no certificate in ca.crt`,
@@ -115,12 +114,4 @@ export class BackendTlsPolicies {
 
 function serviceKey(service: string, portName: string | undefined): string {
   return portName === undefined || portName === '' ? service : `${service}:${portName}`;
-}
-
-function isCertificate(text: string): boolean {
-  try {
-    return new X509Certificate(text).subject !== undefined;
-  } catch {
-    return false;
-  }
 }

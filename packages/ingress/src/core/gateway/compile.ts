@@ -3,21 +3,17 @@ import type { DeepReadonly } from '@kubelab/client';
 import type { WeightedBackend } from '../http-rules.ts';
 import type { Route } from '../routes.ts';
 import { BackendTlsPolicies } from './backend-tls.ts';
+import { tlsConditions } from './frontend-tls.ts';
 import { compareHosts, intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
-import {
-  condition,
-  isPassthrough,
-  type JudgedListener,
-  judgeListeners,
-  type ListenerOwner,
-  ownerKind,
-} from './listeners.ts';
+import { type JudgedListener, judgeListeners, type ListenerOwner, ownerKind } from './listeners.ts';
 import { parentOf, setConditions, takesSet } from './listener-sets.ts';
 import { type CompiledRoute, compileRoute } from './routes.ts';
 import { compileStream } from './stream-routes.ts';
 import { byAge, GATEWAY_CONTROLLER, type GatewaySources, isOurClass, keyOf } from './sources.ts';
 import {
+  condition,
+  isPassthrough,
   type Condition,
   type Gateway,
   type GatewayStatus,
@@ -44,6 +40,8 @@ export interface ServedListener {
   readonly routes: ReadonlyMap<string, readonly Route[]>;
   /** The Secrets with its certificates, as `namespace/name`. */
   readonly certificates: readonly string[];
+  /** If set, only clients with a certificate of one of these authorities are served. */
+  readonly clientAuthorities?: string | undefined;
 }
 
 export interface StreamListener {
@@ -130,7 +128,11 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
       for (const { listener, hostnames } of places) {
         const known = attached.get(listener) ?? [];
         const { routes, backends } = compiled;
-        attached.set(listener, [...known, { route: `${kind}/${keyOf(route)}`, hostnames, routes, backends }]);
+        const isAccepted = accepted.status === 'True';
+        attached.set(listener, [
+          ...known,
+          { route: `${kind}/${keyOf(route)}`, isAccepted, hostnames, routes, backends },
+        ]);
       }
       return {
         parentRef,
@@ -175,6 +177,7 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
 interface Attachment {
   /** `HTTPRoute/default/web` */
   readonly route: string;
+  readonly isAccepted: boolean;
   readonly hostnames: readonly string[];
   readonly routes: readonly Route[];
   readonly backends: readonly WeightedBackend[];
@@ -198,7 +201,6 @@ function attach(
     accepted: condition('Accepted', false, reason, message),
     places: [],
   });
-  if (unsupported !== undefined) return refuse('UnsupportedValue', `Not served here: ${unsupported}`);
   const named = listeners.filter(
     ({ listener }) =>
       (parent.sectionName === undefined || parent.sectionName === listener.name) &&
@@ -213,9 +215,12 @@ function attach(
     const hostnames = own.flatMap((host) => intersect(listener.hostname, host) ?? []);
     return hostnames.length === 0 ? [] : [{ listener, hostnames: [...new Set(hostnames)] }];
   });
-  return places.length === 0
-    ? refuse('NoMatchingListenerHostname', 'No listener has one of the host names')
-    : { accepted: condition('Accepted', true, 'Accepted', 'The route is attached'), places };
+  if (places.length === 0)
+    return refuse('NoMatchingListenerHostname', 'No listener has one of the host names');
+  // An unsupported route keeps its places: its requests must not go to another route, past a filter that may guard them.
+  return unsupported === undefined
+    ? { accepted: condition('Accepted', true, 'Accepted', 'The route is attached'), places }
+    : { ...refuse('UnsupportedValue', `Not served here: ${unsupported}`), places };
 }
 
 function allows(
@@ -233,16 +238,23 @@ function allows(
 }
 
 function serve(
-  { gateway, listener, isTls, hostname, certificates }: JudgedListener,
+  { gateway, listener, isTls, hostname, certificates, clientAuthorities }: JudgedListener,
   attachments: readonly Attachment[],
 ): ServedListener {
   const routes = new Map<string, Route[]>();
   for (const { hostnames, routes: own } of attachments)
     for (const host of hostnames) routes.set(host, [...(routes.get(host) ?? []), ...own]);
   // Sorting is stable, so the older route stays first, and within a route the earlier rule.
-  for (const [host, list] of routes) routes.set(host, list.toSorted(comparePrecedence));
+  for (const [host, list] of routes)
+    routes.set(
+      host,
+      list
+        .toSorted(comparePrecedence)
+        .map((route) => ({ ...route, options: { ...route.options, clientAuthorities } })),
+    );
   return {
     ...{ gateway: keyOf(gateway), port: listener.port, isTls, hostname, certificates, routes },
+    clientAuthorities,
     stream: streamOf(listener, attachments),
   };
 }
@@ -309,7 +321,7 @@ function statusOf(
       type: /^[\d.]+$|:/.test(value) ? 'IPAddress' : 'Hostname',
       value,
     })),
-    conditions: [accepted, programmed].map((each) => observed(each, gateway)),
+    conditions: [accepted, programmed, ...tlsConditions(gateway)].map((each) => observed(each, gateway)),
     listeners: listenerStatuses(listeners, attached),
   };
 }
@@ -321,7 +333,9 @@ function listenerStatuses(
   return listeners.map((each) => ({
     name: each.listener.name,
     supportedKinds: each.supportedKinds,
-    attachedRoutes: new Set((attached.get(each) ?? []).map(({ route }) => route)).size,
+    attachedRoutes: new Set(
+      (attached.get(each) ?? []).filter(({ isAccepted }) => isAccepted).map(({ route }) => route),
+    ).size,
     conditions: each.conditions.map((one) => observed(one, each.owner)),
   }));
 }

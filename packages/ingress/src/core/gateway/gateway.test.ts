@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import type { EndpointSlice, Secret, Service } from '@kubelab/api';
+import type { ConfigMap, EndpointSlice, Secret, Service } from '@kubelab/api';
+import { createAuthority } from '@kubelab/pki';
 import fc from 'fast-check';
 import { changeHeaders, changePath, corsHeaders, pickBackend, redirectLocation } from '../http-rules.ts';
 import type { RequestFacts } from '../match.ts';
@@ -369,4 +370,57 @@ test('a status is written only when something but its times differs, and times s
   assert.deepEqual(keepTimes(known, changed, 'now'), {
     conditions: [{ ...changed.conditions[0], lastTransitionTime: 'now' }],
   });
+});
+
+test('requests for a route with an unknown filter get an error, and not the next route', () => {
+  const guarded = {
+    matches: [{ path: { value: '/admin' } }],
+    filters: [{ type: 'ExternalAuth' }],
+    ...to('web'),
+  };
+  const plan = compileGateways(sources({ routes: [route('open', [to('web')]), route('admin', [guarded])] }));
+  assert.deepEqual([ask(plan, facts('x', '/')), ask(plan, facts('x', '/admin'))], ['web', undefined]);
+  assert.equal(plan.gatewayStatus.get('default/gw')?.listeners?.[0]?.attachedRoutes, 1);
+});
+
+test('GATEWAY-3 a listener demands the certificates that its Gateway names, or serves nobody', async () => {
+  const { cert, key } = await createAuthority('clients', Date.now());
+  const data = { 'tls.crt': btoa(cert), 'tls.key': btoa(key) };
+  const judge = (
+    frontend: NonNullable<NonNullable<Gateway['spec']['tls']>['frontend']>,
+    protocol = 'HTTPS',
+  ) => {
+    const { metadata, spec } = gateway('gw', [
+      { name: 'tls', port: 443, protocol, tls: { certificateRefs: [{ name: 'own' }] } },
+    ]);
+    const plan = compileGateways(
+      sources({
+        gateways: [{ metadata, spec: { ...spec, tls: { frontend } } } as Gateway],
+        routes: [route('r', [to('web')])],
+        secret: () => ({ data }) as unknown as Secret,
+        configMap: (name) =>
+          name.endsWith('/ca') ? ({ data: { 'ca.crt': cert } } as unknown as ConfigMap) : undefined,
+      }),
+    );
+    const { Accepted, ResolvedRefs } = reasons(
+      plan.gatewayStatus.get('default/gw')?.listeners?.[0]?.conditions,
+    );
+    const found = chooseGatewayRoute(plan.listeners, 443, facts('x', '/'));
+    const served =
+      found === undefined ? 'nobody' : found.options.clientAuthorities === cert ? 'checked' : 'everybody';
+    return `${served}, ${Accepted}, ${ResolvedRefs}`;
+  };
+  const by = (more: object = {}, mode = 'AllowValidOnly') => ({
+    validation: { mode, caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca', ...more }] },
+  });
+  const fine = 'True Accepted, True ResolvedRefs';
+  assert.equal(judge({ default: by() }), `checked, ${fine}`);
+  assert.equal(judge({ default: {}, perPort: [{ port: 443, tls: by() }] }), `checked, ${fine}`);
+  assert.equal(judge({ default: by(), perPort: [{ port: 443, tls: {} }] }), `everybody, ${fine}`);
+  assert.equal(judge({ default: by({}, 'AllowInsecureFallback') }), `everybody, ${fine}`);
+  const refused = 'nobody, False NoValidCACertificate, False';
+  assert.equal(judge({ default: by({ name: 'absent' }) }), `${refused} InvalidCACertificateRef`);
+  assert.equal(judge({ default: by({ kind: 'Secret' }) }), `${refused} InvalidCACertificateKind`);
+  assert.equal(judge({ default: by({ namespace: 'else' }) }), `${refused} RefNotPermitted`);
+  assert.match(judge({ default: by() }, 'TLS'), /^nobody, False UnsupportedValue/);
 });

@@ -1,8 +1,8 @@
 import { labelSelectorMatcher } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { condition, type JudgedListener } from './listeners.ts';
+import { type JudgedListener } from './listeners.ts';
 import { type GatewaySources, keyOf } from './sources.ts';
-import { type Condition, type Gateway, GROUP, type ListenerSet } from './types.ts';
+import { condition, type Condition, type Gateway, GROUP, type ListenerSet } from './types.ts';
 
 /** The Gateway to which a ListenerSet adds its listeners, as `namespace/name`. */
 export function parentOf({ metadata, spec }: DeepReadonly<ListenerSet>): string | undefined {

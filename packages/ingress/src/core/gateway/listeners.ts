@@ -1,8 +1,11 @@
 import type { Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { clientCheckOf } from './frontend-tls.ts';
 import { type GatewaySources, isGranted, keyOf } from './sources.ts';
 import {
   type Condition,
+  condition,
+  isPassthrough,
   type Gateway,
   GROUP,
   type Listener,
@@ -23,6 +26,7 @@ export interface JudgedListener {
   readonly supportedKinds: readonly { readonly group: string; readonly kind: string }[];
   /** The Secrets of its certificates, as `namespace/name`. */
   readonly certificates: readonly string[];
+  readonly clientAuthorities: string | undefined;
   readonly conditions: readonly Condition[];
 }
 
@@ -54,7 +58,8 @@ export function judgeListeners(
   const all = owners.flatMap((owner) => owner.spec.listeners.map((listener) => ({ owner, listener })));
   return all.map(({ owner, listener }, index) => {
     const isTls = listener.protocol === 'HTTPS' || listener.protocol === 'TLS';
-    const accepted = judgeProtocol(listener, sources);
+    const clients = clientCheckOf(gateway, listener, sources);
+    const accepted = clients.refusal ?? judgeProtocol(listener, sources);
     const inTheWay = all.filter(
       (other, i) => other.listener !== listener && (other.owner === owner || i < index),
     );
@@ -77,25 +82,17 @@ export function judgeListeners(
       isServed,
       supportedKinds,
       certificates,
+      clientAuthorities: clients.authorities,
       conditions: [
         accepted,
         conflict,
-        resolved,
+        clients.failure ?? resolved,
         isServed
           ? condition('Programmed', true, 'Programmed', 'The listener takes connections')
           : condition('Programmed', false, 'Invalid', 'The listener is not valid'),
       ],
     };
   });
-}
-
-export function condition(type: string, isTrue: boolean, reason: string, message: string): Condition {
-  return { type, status: isTrue ? 'True' : 'False', reason, message };
-}
-
-/** The backend decrypts the connection. */
-export function isPassthrough({ protocol, tls }: DeepReadonly<Listener>): boolean {
-  return protocol === 'TLS' && tls?.mode === 'Passthrough';
 }
 
 function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources: GatewaySources): Condition {

@@ -1,29 +1,29 @@
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { endpointsOf } from '../compile.ts';
 import type { HeaderChange, HttpRules, PathChange, ValueMatch, WeightedBackend } from '../http-rules.ts';
 import type { PathMatch, Route, RouteOptions, Upstream } from '../routes.ts';
-import { condition } from './listeners.ts';
+import { targetsOf } from '../services.ts';
 import { type GatewaySources, isGranted, keyOf } from './sources.ts';
-import type {
-  BackendReference,
-  Condition,
-  HeaderModifier,
-  HttpFilter,
-  HttpMatch,
-  HttpRoute,
-  HttpRule,
-  ParentReference,
-  PathModifier,
-  RouteKind,
-  TextMatch,
+import {
+  condition,
+  type BackendReference,
+  type Condition,
+  type HeaderModifier,
+  type HttpFilter,
+  type HttpMatch,
+  type HttpRoute,
+  type HttpRule,
+  type ParentReference,
+  type PathModifier,
+  type RouteKind,
+  type TextMatch,
 } from './types.ts';
 
 /** The compiled rules of one HTTPRoute, and the errors in its references. */
 export interface CompiledRoute {
   readonly routes: readonly Route[];
   readonly resolved: Condition;
-  /** Set if the route requires an unsupported feature. The route is then not accepted. */
+  /** Set if the route requires an unsupported feature. The route is then not accepted, and its requests get an error. */
   readonly unsupported: string | undefined;
 }
 
@@ -74,8 +74,12 @@ export function compileRoute(
           ];
     });
   });
+  const nowhere = { backends: [], mirrors: [], redirect: undefined };
   return {
-    routes,
+    routes:
+      unsupported === undefined
+        ? routes
+        : routes.map((each) => ({ ...each, http: { ...each.http, ...nowhere } })),
     resolved: resolvedCondition(failures),
     unsupported,
   };
@@ -237,11 +241,7 @@ export function findUpstream(
   // Nothing is sent if it is unknown which certificates to trust.
   if (tls === 'broken') return { upstream: { id, targets: [] } };
   const shared = { id, tls, ...(appProtocol === 'kubernetes.io/h2c' ? { speaksHttp2: true } : {}) };
-  if (service.spec.type === 'ExternalName')
-    return {
-      upstream: { ...shared, targets: [{ host: service.spec.externalName ?? '', port: found.port }] },
-    };
-  return { upstream: { ...shared, targets: endpointsOf(sources.slices(key), found.name ?? '') } };
+  return { upstream: { ...shared, targets: targetsOf(sources, key, found.port) } };
 }
 
 const UNITS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 };

@@ -1,5 +1,7 @@
-import type { ConfigMap, EndpointSlice, KubeObject, Secret, Service } from '@kubelab/api';
+import { X509Certificate } from 'node:crypto';
+import type { ConfigMap, KubeObject, Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import type { ServiceSources } from '../services.ts';
 import type { BackendTlsPolicies } from './backend-tls.ts';
 import {
   type BackendTlsPolicy,
@@ -18,7 +20,7 @@ import {
 export const GATEWAY_CONTROLLER = 'kubelab.io/gateway';
 
 /** The current objects of the API. */
-export interface GatewaySources {
+export interface GatewaySources extends ServiceSources {
   readonly classes: readonly DeepReadonly<GatewayClass>[];
   readonly gateways: readonly DeepReadonly<Gateway>[];
   readonly listenerSets?: readonly DeepReadonly<ListenerSet>[];
@@ -29,8 +31,6 @@ export interface GatewaySources {
   readonly grants: readonly DeepReadonly<ReferenceGrant>[];
   /** Returns undefined if the namespace is not known. */
   namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
-  service(key: string): DeepReadonly<Service> | undefined;
-  slices(key: string): readonly DeepReadonly<EndpointSlice>[];
   secret(key: string): DeepReadonly<Secret> | undefined;
   configMap?(key: string): DeepReadonly<ConfigMap> | undefined;
   /** Asked for each Service that a route leads to. */
@@ -70,6 +70,16 @@ export function isGranted(
           group === to.group && kind === to.kind && (name === undefined || name === '' || name === to.name),
       ),
   );
+}
+
+/** The certificates in `ca.crt` of a ConfigMap; undefined if it has none. */
+export function authoritiesIn(sources: GatewaySources, key: string): string | undefined {
+  const text = sources.configMap?.(key)?.data?.['ca.crt'] ?? '';
+  try {
+    return new X509Certificate(text).subject === undefined ? undefined : text;
+  } catch {
+    return undefined;
+  }
 }
 
 export function keyOf({ metadata }: DeepReadonly<KubeObject>): string {

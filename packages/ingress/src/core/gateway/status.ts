@@ -1,6 +1,5 @@
 import type { DeepReadonly } from '@kubelab/client';
-import { condition } from './listeners.ts';
-import type { Condition, GatewayClass } from './types.ts';
+import { condition, type Condition, type GatewayClass } from './types.ts';
 
 /** The names of supported features, as defined by upstream's conformance tests. */
 const FEATURES = [
@@ -10,6 +9,7 @@ const FEATURES = [
   'GRPCRouteNamedRouteRule',
   'GRPCRouteRequestHeaderModifier',
   'Gateway',
+  'GatewayFrontendClientCertificateValidation',
   'GatewayHTTPListenerIsolation',
   'GatewayPort8080',
   'HTTPRoute',

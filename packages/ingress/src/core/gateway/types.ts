@@ -38,7 +38,12 @@ export interface Listener {
   readonly hostname?: string;
   readonly port: number;
   readonly protocol: string;
-  readonly tls?: { readonly mode?: string; readonly certificateRefs?: readonly ObjectReference[] };
+  readonly tls?: {
+    readonly mode?: string;
+    readonly certificateRefs?: readonly ObjectReference[];
+    /** What experimental releases before 1.4 had in the place of the Gateway's `tls.frontend`. */
+    readonly frontendValidation?: unknown;
+  };
   readonly allowedRoutes?: {
     readonly namespaces?: { readonly from?: string; readonly selector?: LabelSelector };
     readonly kinds?: readonly { readonly group?: string; readonly kind: string }[];
@@ -59,10 +64,22 @@ export interface GatewayStatus {
   readonly attachedListenerSets?: number;
 }
 
+/** How the certificates of clients are checked. */
+interface FrontendTls {
+  readonly validation?: { readonly caCertificateRefs?: readonly ObjectReference[]; readonly mode?: string };
+}
+
 export interface Gateway extends KubeObject {
   spec: {
     gatewayClassName: string;
     listeners: Listener[];
+    tls?: {
+      readonly frontend?: {
+        readonly default?: FrontendTls;
+        readonly perPort?: readonly { readonly port: number; readonly tls: FrontendTls }[];
+      };
+      readonly backend?: { readonly clientCertificateRef?: ObjectReference };
+    };
     addresses?: { type?: string; value?: string }[];
     infrastructure?: { parametersRef?: unknown };
     /** The namespaces whose ListenerSets may add listeners; by default none. */
@@ -224,6 +241,15 @@ export interface ReferenceGrant extends KubeObject {
     from: { group: string; kind: string; namespace: string }[];
     to: { group: string; kind: string; name?: string }[];
   };
+}
+
+export function condition(type: string, isTrue: boolean, reason: string, message: string): Condition {
+  return { type, status: isTrue ? 'True' : 'False', reason, message };
+}
+
+/** The backend decrypts the connection. */
+export function isPassthrough({ protocol, tls }: Listener): boolean {
+  return protocol === 'TLS' && tls?.mode === 'Passthrough';
 }
 
 export const GatewayClass: ResourceType<GatewayClass> = resourceType(

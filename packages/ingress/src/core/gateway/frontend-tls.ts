@@ -1,0 +1,86 @@
+/** What a Gateway's `spec.tls` demands of clients. */
+import type { DeepReadonly } from '@kubelab/client';
+import { authoritiesIn, type GatewaySources, isGranted } from './sources.ts';
+import { type Condition, condition, type Gateway, isPassthrough, type Listener } from './types.ts';
+
+const INSECURE_MODE = 'AllowInsecureFallback';
+
+export interface ClientCheck {
+  /** The authorities of which one must have issued a client's certificate; undefined: every client is served. */
+  readonly authorities?: string | undefined;
+  /** The listener's `Accepted`, if it must not serve. */
+  readonly refusal?: Condition | undefined;
+  /** The listener's `ResolvedRefs`, if a reference is wrong. */
+  readonly failure?: Condition | undefined;
+}
+
+/** GATEWAY-3: a listener that demands certificates of clients serves nobody without one, and nobody at all if it cannot check them. */
+export function clientCheckOf(
+  { metadata, spec }: DeepReadonly<Gateway>,
+  listener: DeepReadonly<Listener>,
+  sources: GatewaySources,
+): ClientCheck {
+  if ((listener.protocol !== 'HTTPS' && listener.protocol !== 'TLS') || isPassthrough(listener)) return {};
+  const refuse = (reason: string, message: string) => condition('Accepted', false, reason, message);
+  if (listener.tls?.frontendValidation !== undefined)
+    return { refusal: refuse('UnsupportedValue', "Clients are checked by the Gateway's tls.frontend only") };
+  const frontend = spec.tls?.frontend;
+  const { validation } =
+    frontend?.perPort?.find(({ port }) => port === listener.port)?.tls ?? frontend?.default ?? {};
+  if (validation === undefined) return {};
+  const isDemanded = validation.mode !== INSECURE_MODE;
+  if (isDemanded && listener.protocol === 'TLS')
+    return { refusal: refuse('UnsupportedValue', 'Only listeners for HTTPS check certificates of clients') };
+
+  const own = metadata.namespace ?? '';
+  const authorities: string[] = [];
+  let failure: Condition | undefined;
+  const fail = (reason: string, message: string) =>
+    (failure ??= condition('ResolvedRefs', false, reason, message));
+  for (const { group = '', kind = '', name, namespace = own } of validation.caCertificateRefs ?? []) {
+    const text = authoritiesIn(sources, `${namespace}/${name}`);
+    if (group !== '' || kind !== 'ConfigMap')
+      fail('InvalidCACertificateKind', `${kind} "${name}" is not a ConfigMap`);
+    else if (
+      !isGranted(sources.grants, { kind: 'Gateway', namespace: own }, { group, kind, namespace, name })
+    )
+      fail(
+        'RefNotPermitted',
+        `No ReferenceGrant in "${namespace}" lets Gateways of "${own}" use ConfigMap "${name}"`,
+      );
+    else if (text === undefined)
+      fail(
+        'InvalidCACertificateRef',
+        `ConfigMap ${namespace}/${name} does not exist or has no certificate in ca.crt`,
+      );
+    else authorities.push(text);
+  }
+  if (authorities.length === 0)
+    return { failure, refusal: refuse('NoValidCACertificate', 'There is no authority to check clients by') };
+  return { failure, authorities: isDemanded ? authorities.join('\n') : undefined };
+}
+
+/** The conditions that a Gateway has because of its `spec.tls`. */
+export function tlsConditions({ spec: { tls } }: DeepReadonly<Gateway>): Condition[] {
+  const settings = [tls?.frontend?.default, ...(tls?.frontend?.perPort ?? []).map((each) => each.tls)];
+  const conditions: Condition[] = [];
+  if (settings.some((each) => each?.validation?.mode === INSECURE_MODE))
+    conditions.push(
+      condition(
+        'InsecureFrontendValidationMode',
+        true,
+        'ConfigurationChanged',
+        'Clients without a valid certificate are served',
+      ),
+    );
+  if (tls?.backend?.clientCertificateRef !== undefined)
+    conditions.push(
+      condition(
+        'ResolvedRefs',
+        false,
+        'InvalidClientCertificateRef',
+        'No certificate is shown to backends here',
+      ),
+    );
+  return conditions;
+}

@@ -1,0 +1,80 @@
+import type { EndpointSlice, Service } from '@kubelab/api';
+import type { DeepReadonly } from '@kubelab/client';
+import { ipFamilyOf } from '@kubelab/component-base/ip';
+import type { Target } from './routes.ts';
+
+export interface ServiceSources {
+  service(key: string): DeepReadonly<Service> | undefined;
+  slices(key: string): readonly DeepReadonly<EndpointSlice>[];
+  readonly place?: Place | undefined;
+}
+
+/** Where this controller runs. */
+export interface Place {
+  readonly clusterDomain: string;
+  /** The node's addresses. Pods are called from them, by which NetworkPolicies tell the controller from the kubelet. */
+  readonly nodeIps: readonly string[];
+}
+
+/** ExternalName Services may name each other in a circle. */
+const ALIASES_MAX = 8;
+
+/**
+ * The endpoints behind a port of a Service, which is given by its name or number. An ExternalName that names a Service of the cluster is
+ * followed here, because the node's resolver does not know such names.
+ */
+export function targetsOf(
+  sources: ServiceSources,
+  key: string,
+  wanted: string | number | undefined,
+  { aliasCount, hostname }: { readonly aliasCount: number; readonly hostname?: string | undefined } = {
+    aliasCount: 0,
+  },
+): Target[] {
+  const spec = sources.service(key)?.spec;
+  const port = spec?.ports?.find(({ name, port: number }) => name === wanted || number === wanted);
+  if (spec?.type !== 'ExternalName') {
+    // The name of a headless Service leads to the pods themselves, with the port as it is.
+    if (aliasCount > 0 && spec?.clusterIP === 'None')
+      return endpointsOf(sources, key, () => Number(wanted), hostname);
+    if (port === undefined) return [];
+    return endpointsOf(
+      sources,
+      key,
+      ({ ports }) => ports?.find(({ name }) => (name ?? '') === (port.name ?? ''))?.port,
+    );
+  }
+  const number = port?.port ?? Number(wanted ?? 80);
+  if (Number.isNaN(number) || aliasCount === ALIASES_MAX) return [];
+  const host = spec.externalName ?? '';
+  const domain = `.${sources.place?.clusterDomain ?? 'cluster.local'}`;
+  const whole = host.replace(/\.$/, '');
+  const short = whole.endsWith(domain) ? whole.slice(0, -domain.length) : whole;
+  const [, pod, name, namespace] = /^(?:([^.]+)\.)?([^.]+)\.([^.]+)\.svc$/.exec(short) ?? [];
+  if (name === undefined) return [{ host, port: number }];
+  return targetsOf(sources, `${namespace}/${name}`, number, { aliasCount: aliasCount + 1, hostname: pod });
+}
+
+/** The ready endpoints. If none is ready, the terminating ones that still serve. */
+function endpointsOf(
+  sources: ServiceSources,
+  key: string,
+  portOf: (slice: DeepReadonly<EndpointSlice>) => number | undefined,
+  hostname?: string,
+): Target[] {
+  const candidates = sources.slices(key).flatMap((slice) => {
+    const port = portOf(slice);
+    if (port === undefined || slice.addressType === 'FQDN') return [];
+    const localAddress = sources.place?.nodeIps.find((ip) => ipFamilyOf(ip) === slice.addressType);
+    return (slice.endpoints ?? []).flatMap(({ addresses: [host], conditions, targetRef, hostname: own }) => {
+      if (host === undefined || (hostname !== undefined && hostname !== own)) return [];
+      const from = localAddress !== undefined && targetRef?.kind === 'Pod' ? { localAddress } : {};
+      return [{ target: { host, port, ...from }, conditions }];
+    });
+  });
+  const ready = candidates.filter(({ conditions }) => conditions?.ready !== false);
+  const serving = candidates.filter(({ conditions }) => conditions?.serving === true);
+  return (ready.length > 0 ? ready : serving)
+    .map(({ target }) => target)
+    .toSorted((a, b) => `${a.host}:${a.port}`.localeCompare(`${b.host}:${b.port}`));
+}

@@ -1,0 +1,90 @@
+/** Finds the annotations that have no effect here. Those that might keep clients out close the Ingress instead. */
+import { parseIp, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import { type Annotations, isCanary, PREFIX, value, wholeNumber } from './annotations.ts';
+
+export interface Unsupported {
+  /** The whole name of the annotation. */
+  readonly name: string;
+  readonly problem: string;
+  /** What is refused because of it: the paths of its Ingress, or all paths of their hosts. */
+  readonly closes: 'nothing' | 'paths' | 'hosts';
+}
+
+const words = (text: string) => text.trim().split(/\s+/);
+const isNumber = (text: string) => wholeNumber(text) !== undefined;
+const isRanges = (text: string) =>
+  splitList(text).every((range) => (parseNetwork(range.trim()) ?? parseIp(range.trim())) !== undefined);
+
+const CANARY = new Set(
+  words(`canary canary-weight canary-weight-total canary-by-header canary-by-header-value canary-by-header-pattern
+    canary-by-cookie`),
+);
+const SUPPORTED = new Set(
+  words(`rewrite-target use-regex ssl-redirect force-ssl-redirect permanent-redirect permanent-redirect-code temporal-redirect
+    affinity session-cookie-name backend-protocol upstream-vhost proxy-read-timeout proxy-body-size auth-realm enable-cors
+    cors-allow-origin cors-allow-credentials cors-allow-methods cors-allow-headers cors-expose-headers cors-max-age
+    custom-headers default-backend`),
+);
+/** The supported annotations for access, with the values that are understood. */
+const ACCESS = new Map<string, (text: string, all: Annotations) => boolean>([
+  ['auth-type', (text) => text.toLowerCase() === 'basic'],
+  ['auth-secret', (_, all) => value(all, 'auth-type') !== undefined],
+  ['auth-secret-type', (text) => text === 'auth-file' || text === 'auth-map'],
+  ...words(
+    'allowlist-source-range whitelist-source-range denylist-source-range limit-allowlist limit-whitelist',
+  ).map((name) => [name, isRanges] as const),
+  ...words('limit-rps limit-rpm limit-connections limit-burst-multiplier').map(
+    (name) => [name, isNumber] as const,
+  ),
+]);
+
+/** The prefixes of ingress controllers. Annotations of other tools, such as cert-manager's, are not judged. */
+const CONTROLLERS =
+  /^(?:(?:[^/]+\.)?(?:ingress\.kubernetes\.io|nginx\.(?:org|com)|haproxy\.(?:org|com)|konghq\.com)|haproxy-ingress\.github\.io)\//;
+/** Names of settings that can keep clients out, or that check who the backend is. */
+const GUARDS = new RegExp(
+  words(`auth jwt oidc (allow|white|deny|black|block)-?list source-range cidrs rate-limit modsecurity owasp waf ssl-verify$
+    snippet middlewares plugins policies`).join('|'),
+);
+/** In ingress-nginx these hold for a whole host, whichever Ingress has them. */
+const OF_HOSTS = /^(auth-tls-|server-snippet)/;
+/** Directives of nginx that only change headers, buffers, times or logs. */
+const HARMLESS_DIRECTIVE =
+  /^(more_(set|clear)_headers|add_header|proxy_(set|hide)_header|expires|charset|access_log|\w*(gzip|buffer|timeout|sub_filter)\w*)(\s|$)/;
+
+export function unsupportedIn(annotations: Annotations): Unsupported[] {
+  return Object.entries(annotations).flatMap(([name, given = '']): Unsupported[] => {
+    const text = given.trim();
+    if (!CONTROLLERS.test(name) || text === '') return [];
+    const short = name.slice(name.indexOf('/') + 1);
+    if (name.startsWith(PREFIX)) {
+      const isUnderstood = ACCESS.get(short)?.(text, annotations);
+      if (isUnderstood === false)
+        return [
+          { name, problem: `cannot be followed as ${JSON.stringify(text.slice(0, 100))}`, closes: 'paths' },
+        ];
+      if (CANARY.has(short)) return [];
+      if (isUnderstood === true || SUPPORTED.has(short))
+        return isCanary(annotations)
+          ? [
+              {
+                name,
+                problem: 'has no effect on a canary, which has the settings of the main Ingress',
+                closes: 'nothing',
+              },
+            ]
+          : [];
+    }
+    if (!isGuard(short, text, annotations))
+      return [{ name, problem: "has no effect here: this lab's ingress is not nginx", closes: 'nothing' }];
+    return [{ name, problem: 'is not supported here', closes: OF_HOSTS.test(short) ? 'hosts' : 'paths' }];
+  });
+}
+
+function isGuard(name: string, text: string, annotations: Annotations): boolean {
+  if (!GUARDS.test(name) || /^(false|off|none)$/i.test(text) || name === 'enable-global-auth') return false;
+  if (name.startsWith('auth-tls-')) return value(annotations, 'auth-tls-verify-client') !== 'off';
+  if (!name.includes('snippet')) return true;
+  const directives = text.replace(/"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?<!\S)#.*/g, '').split(/[;{}]/);
+  return directives.some((each) => each.trim() !== '' && !HARMLESS_DIRECTIVE.test(each.trim()));
+}

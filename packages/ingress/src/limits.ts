@@ -1,0 +1,20 @@
+import { IDLE_CONNECTION } from '@kubelab/component-base/http';
+
+/** For the first line and the headers of a request or an answer together, as in Go's servers. */
+export const HEADER_BYTES_MAX = 1024 * 1024;
+export const CONNECT_TIMEOUT_MS = 3000;
+
+/** An upload may take any time: only its pauses are limited, by the route's timeout. */
+export const HTTP1_LIMITS = {
+  ...IDLE_CONNECTION,
+  maxHeaderSize: HEADER_BYTES_MAX,
+  headersTimeout: 60_000,
+  requestTimeout: 0,
+} as const;
+
+export const HTTP2_LIMITS = {
+  settings: { maxHeaderListSize: HEADER_BYTES_MAX },
+  maxSendHeaderBlockLength: HEADER_BYTES_MAX,
+  // Browsers send each cookie as a header of its own.
+  maxHeaderListPairs: 2000,
+} as const;
