@@ -1,0 +1,7 @@
+// npm runs scripts with cmd on Windows, which would only complain about the "." in "./kubelab".
+if (process.platform === 'win32') {
+  process.stderr.write(
+    'kubelab needs a POSIX shell: run this command in WSL2 ("wsl --install"), or use "docker compose up" here (docs/machines.md).\n',
+  );
+  process.exit(1);
+}
