@@ -1,8 +1,8 @@
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
-import { globSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
-import { resolve } from 'node:path';
+import { globSync, mkdtempSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 
 /**
  * Runs the tests: `unit` (fast, nothing installed), `e2e` (real processes, kernels, containers), `all` (both of these), or `long` (the
@@ -13,7 +13,12 @@ const ROOT = resolve(import.meta.dirname, '..');
 const [lane = 'all', filter = ''] = process.argv.slice(2);
 
 const all = globSync(
-  ['packages/*/src/**/*.test.ts', 'tests/**/*.test.ts', 'scripts/**/*.test.ts', 'bench/**/*.test.ts'],
+  [
+    'packages/*/src/**/*.test.ts',
+    'tests/**/*.test.ts',
+    '{scripts,images}/**/*.test.ts',
+    'bench/**/*.test.ts',
+  ],
   {
     cwd: ROOT,
   },
@@ -66,6 +71,11 @@ async function runLane(files: readonly string[], concurrency: number): Promise<v
     printed.once('end', done);
   });
 }
+
+// The members' image is built once for all files that start an engine (tests/support/engine.ts).
+const images = mkdtempSync(join(tmpdir(), 'kubelab-images-'));
+process.env.KUBELAB_TEST_IMAGES = images;
+process.once('exit', () => rmSync(images, { recursive: true, force: true }));
 
 if (lane === 'unit' || lane === 'all') await runLane(lanes.unit, availableParallelism());
 // One after the other, because they measure times and share the machine's engine and network.

@@ -26,6 +26,7 @@ export async function startEngine(): Promise<() => Promise<void>> {
   if (await runs('docker', ['version'])) return () => Promise.resolve();
   const hadBridge = existsSync('/sys/class/net/docker0');
   const forward = readFileSync(IP_FORWARD, 'utf8');
+  const firewall = await saveFirewall();
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-engine-'));
   const log = join(folder, 'log');
   const output = openSync(log, 'a');
@@ -33,6 +34,7 @@ export async function startEngine(): Promise<() => Promise<void>> {
   const ended = new Promise((done) => daemon.once('exit', done));
   process.env.DOCKER_HOST = `unix://${join(folder, 'docker.sock')}`;
   const stop = async () => {
+    await removeContainers();
     daemon.kill('SIGTERM');
     await ended;
     delete process.env.DOCKER_HOST;
@@ -40,6 +42,7 @@ export async function startEngine(): Promise<() => Promise<void>> {
     await execute('umount', [join(folder, 'exec/netns/default')]).catch(() => undefined);
     await rm(folder, { recursive: true, force: true });
     if (!hadBridge) await execute('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
+    await restoreFirewall(firewall);
     writeFileSync(IP_FORWARD, forward);
   };
   try {
@@ -52,16 +55,42 @@ export async function startEngine(): Promise<() => Promise<void>> {
   return stop;
 }
 
-/** Without firewall rules: containers in one network need none, and published ports use the engine's proxy. */
+/**
+ * The engine has its firewall rules, as users' engines do. `KUBELAB_TEST_IMAGES` names a folder in which the engines of a whole run keep
+ * their images and the cache of their builds.
+ */
 function daemonFlags(folder: string): string[] {
   return [
     `--host=unix://${join(folder, 'docker.sock')}`,
-    `--data-root=${join(folder, 'data')}`,
+    `--data-root=${process.env.KUBELAB_TEST_IMAGES ?? join(folder, 'data')}`,
     `--exec-root=${join(folder, 'exec')}`,
     `--pidfile=${join(folder, 'pid')}`,
-    '--iptables=false',
-    '--ip-masq=false',
   ];
+}
+
+/** The next engine would start the containers that a failed test has left. */
+async function removeContainers(): Promise<void> {
+  const list = async (...words: string[]) =>
+    (await execute('docker', [...words, '--quiet'])).stdout.split('\n').filter(Boolean);
+  await execute('docker', ['rm', '--force', ...(await list('ps', '--all'))]);
+  await execute('docker', ['volume', 'rm', ...(await list('volume', 'ls'))]);
+  await execute('docker', ['network', 'prune', '--force']);
+}
+
+async function saveFirewall(): Promise<string> {
+  return (await execute('iptables-save', []).catch(() => undefined))?.stdout ?? '';
+}
+
+/** An engine leaves its chains and the policy DROP behind. Rules that others have added in the meantime stay. */
+async function restoreFirewall(before: string): Promise<void> {
+  if (before.includes(':DOCKER ')) return;
+  const policy = /^:FORWARD DROP/m.test(before) ? 'DROP' : 'ACCEPT';
+  const input = (await saveFirewall())
+    .split('\n')
+    .filter((line) => !/DOCKER|docker0/.test(line))
+    .map((line) => line.replace(/^:FORWARD DROP/, `:FORWARD ${policy}`))
+    .join('\n');
+  await execute('iptables-restore', [], { input }).catch(() => undefined);
 }
 
 async function runs(command: string, args: readonly string[]): Promise<boolean> {
