@@ -2,15 +2,24 @@
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
 # KUBELAB_PORT=16443 docker-compose up: where another program has the port 6443.
 # docker push localhost:5001/web:1 puts an image where all nodes find it; KUBELAB_REGISTRY_PORT is for another port.
-# Without a registry run "npm run images" first: it makes the base image from this machine's files.
+# After an update of the sources: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
 services:
   init:
     image: kubelab:latest
+    pull_policy: never
     build:
       context: .
       dockerfile: images/Dockerfile
       args:
-        NODE_BASE: ${NODE_BASE:-node:24-bookworm-slim}
+        NODE_BASE: ${NODE_BASE:-node:24-trixie-slim}
+        HTTP_PROXY: null
+        http_proxy: null
+        HTTPS_PROXY: null
+        https_proxy: null
+        NO_PROXY: null
+        no_proxy: null
+        NPM_CONFIG_REGISTRY: null
+        npm_config_registry: null
     command:
       - compose-init
       - --owner-of=/project/docker-compose.yml
@@ -20,6 +29,7 @@ services:
       - ./docker-compose.yml:/project/docker-compose.yml:ro
   etcd-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: etcd-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -53,6 +63,7 @@ services:
       - etcd-1:/var/lib/kubelab
   etcd-2:
     image: kubelab:latest
+    pull_policy: never
     hostname: etcd-2
     restart: unless-stopped
     stop_grace_period: 20s
@@ -86,6 +97,7 @@ services:
       - etcd-2:/var/lib/kubelab
   etcd-3:
     image: kubelab:latest
+    pull_policy: never
     hostname: etcd-3
     restart: unless-stopped
     stop_grace_period: 20s
@@ -119,6 +131,7 @@ services:
       - etcd-3:/var/lib/kubelab
   apiserver-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: apiserver-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -162,6 +175,7 @@ services:
       - ./lab/members/apiserver-1:/etc/kubelab:ro
   apiserver-2:
     image: kubelab:latest
+    pull_policy: never
     hostname: apiserver-2
     restart: unless-stopped
     stop_grace_period: 20s
@@ -205,6 +219,7 @@ services:
       - ./lab/members/apiserver-2:/etc/kubelab:ro
   lb-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: lb-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -227,6 +242,7 @@ services:
       - ./lab/members/lb-1:/etc/kubelab:ro
   images-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: images-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -253,6 +269,7 @@ services:
       - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
   node-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: node-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -264,6 +281,13 @@ services:
       - /kubelab/packages/cli/src/node/reap.sh
       - sh
       - /kubelab/images/member.sh
+    environment:
+      HTTP_PROXY: null
+      http_proxy: null
+      HTTPS_PROXY: null
+      https_proxy: null
+      NO_PROXY: null
+      no_proxy: null
     command:
       - node
       - --name=node-1
@@ -301,6 +325,7 @@ services:
       - shared:/var/lib/shared-volumes
   node-2:
     image: kubelab:latest
+    pull_policy: never
     hostname: node-2
     restart: unless-stopped
     stop_grace_period: 20s
@@ -312,6 +337,13 @@ services:
       - /kubelab/packages/cli/src/node/reap.sh
       - sh
       - /kubelab/images/member.sh
+    environment:
+      HTTP_PROXY: null
+      http_proxy: null
+      HTTPS_PROXY: null
+      https_proxy: null
+      NO_PROXY: null
+      no_proxy: null
     command:
       - node
       - --name=node-2
@@ -349,6 +381,7 @@ services:
       - shared:/var/lib/shared-volumes
   node-3:
     image: kubelab:latest
+    pull_policy: never
     hostname: node-3
     restart: unless-stopped
     stop_grace_period: 20s
@@ -360,6 +393,13 @@ services:
       - /kubelab/packages/cli/src/node/reap.sh
       - sh
       - /kubelab/images/member.sh
+    environment:
+      HTTP_PROXY: null
+      http_proxy: null
+      HTTPS_PROXY: null
+      https_proxy: null
+      NO_PROXY: null
+      no_proxy: null
     command:
       - node
       - --name=node-3
@@ -397,6 +437,7 @@ services:
       - shared:/var/lib/shared-volumes
   controller-manager-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: controller-manager-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -434,6 +475,7 @@ services:
       - ./lab/members/controller-manager-1:/etc/kubelab:ro
   controller-manager-2:
     image: kubelab:latest
+    pull_policy: never
     hostname: controller-manager-2
     restart: unless-stopped
     stop_grace_period: 20s
@@ -471,6 +513,7 @@ services:
       - ./lab/members/controller-manager-2:/etc/kubelab:ro
   scheduler-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: scheduler-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -491,6 +534,7 @@ services:
       - ./lab/members/scheduler-1:/etc/kubelab:ro
   scheduler-2:
     image: kubelab:latest
+    pull_policy: never
     hostname: scheduler-2
     restart: unless-stopped
     stop_grace_period: 20s
@@ -511,6 +555,7 @@ services:
       - ./lab/members/scheduler-2:/etc/kubelab:ro
   dashboard-1:
     image: kubelab:latest
+    pull_policy: never
     hostname: dashboard-1
     restart: unless-stopped
     stop_grace_period: 20s
@@ -536,6 +581,7 @@ services:
       - ./lab/members/dashboard-1:/etc/kubelab:ro
   kubectl:
     image: kubelab:latest
+    pull_policy: never
     profiles:
       - tools
     entrypoint:

@@ -1,49 +1,52 @@
 # Every member of a lab runs from this image: control plane, and nodes with an engine inside.
 # Classic-builder subset only, so that docker build, BuildKit and both generations of Compose take it.
-ARG NODE_BASE=node:24-bookworm-slim
+ARG NODE_BASE=node:24-trixie-slim
 
-# What npm has to know of the packages, and nothing else: so that an edited source does not install everything anew.
-FROM ${NODE_BASE} AS manifests
-LABEL kubelab.image=manifests
+# Sorts the context into small folders, so that an edited source does not install everything anew. Only this stage reads the context,
+# because a fresh clone lacks files that "npm run images" adds.
+FROM ${NODE_BASE} AS context
+LABEL kubelab.image=context
 WORKDIR /kubelab
-COPY package.json package-lock.json ./
-COPY packages ./packages
-RUN mkdir /manifests && cp package.json package-lock.json /manifests \
-  && for file in packages/*/package.json; do \
-       mkdir -p "/manifests/${file%/*}" && cp "$file" "/manifests/$file" || exit 1; \
-     done
+COPY . ./
+RUN node images/sort-context.ts /sorted
 
-# The dashboard's page, unless the sources bring it built, as those of "npm run images" do. Without a registry a lab is a lab still.
-FROM ${NODE_BASE} AS page
-LABEL kubelab.image=page
+# npm's settings may hold a token, so npm runs in stages that do not become part of the image.
+FROM ${NODE_BASE} AS npm
+LABEL kubelab.image=npm
 WORKDIR /kubelab
-COPY --from=manifests /manifests ./
-COPY tsconfig.json ./
-COPY packages ./packages
-RUN test -f packages/dashboard/dist/index.html \
-  || ( npm ci --ignore-scripts --no-audit --no-fund && node packages/dashboard/page/build.ts ) \
-  || mkdir -p packages/dashboard/dist
+COPY --from=context /sorted/manifests ./
+COPY --from=context /sorted/machine /machine
+ENV NODE_EXTRA_CA_CERTS=/machine/authorities.pem npm_config_userconfig=/machine/npmrc
+
+# Without what is optional: that is Node, which is here already.
+FROM npm AS dependencies
+ARG NPM_CONFIG_REGISTRY
+ARG npm_config_registry
+RUN test -d node_modules || npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
+
+# The dashboard's page and the members' bundles, unless the context brings them.
+FROM npm AS compiled
+ARG NPM_CONFIG_REGISTRY
+ARG npm_config_registry
+COPY --from=context /sorted/steps /steps
+RUN test ! -f /steps/compile || npm ci --workspaces --include=dev --ignore-scripts --no-audit --no-fund
+COPY --from=context /kubelab ./
+RUN test ! -f /steps/compile || node images/compile.ts
 
 FROM ${NODE_BASE}
 LABEL kubelab.image=lab
-
-# The engine and the network tools of a node, unless the base brings them (images/base.ts).
-RUN command -v dockerd >/dev/null || ( \
-      apt-get update \
-      && apt-get install -y --no-install-recommends docker.io nftables iptables iproute2 procps conntrack \
-      && rm -rf /var/lib/apt/lists/* )
+COPY --from=context /kubelab/images/install-packages.sh /tmp/
+RUN sh /tmp/install-packages.sh
+COPY --from=context /sorted/machine/authorities.pem /tmp/
+RUN cat /tmp/authorities.pem >>/etc/ssl/certs/ca-certificates.crt && rm /tmp/authorities.pem /tmp/install-packages.sh
 
 WORKDIR /kubelab
-# Without what is optional: that is Node, which is here already.
-COPY --from=manifests /manifests ./
-RUN test -d node_modules || npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
-
-COPY proto ./proto
-COPY packages ./packages
-COPY --from=page /kubelab/packages/dashboard/dist ./packages/dashboard/dist
-COPY images/warm.ts images/member.sh ./images/
-# The bundles that "npm run images" makes; a pattern, as there may be none.
-COPY images/member.sh .cache/members/imag[e] ./.cache/members/current/
+COPY --from=dependencies /kubelab ./
+COPY --from=context /kubelab/proto ./proto
+COPY --from=context /kubelab/packages ./packages
+COPY --from=context /kubelab/images/warm.ts /kubelab/images/member.sh ./images/
+COPY --from=compiled /kubelab/packages/dashboard/dist ./packages/dashboard/dist
+COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
 # Sources are TypeScript: stripped and compiled once here, not at every start.
 ENV NODE_COMPILE_CACHE=/kubelab/.cache
 # One arena for all threads: glibc keeps what each of several freed.

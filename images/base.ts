@@ -1,187 +1,109 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { join } from 'node:path';
+import { PUBLIC_BASE } from '../packages/cli/src/drivers/docker/image.ts';
+import { run, tryRun } from '../packages/cli/src/drivers/run.ts';
+import { copyMachineFiles, LOCK_FILE } from './copied-base.ts';
+import { writeDebianBase } from './debian-base.ts';
 
-const run = promisify(execFile);
-const ROOT = resolve(import.meta.dirname, '..');
-const LOCK_FILE = join(ROOT, 'package-lock.json');
-const PUBLIC_BASE = 'node:24-bookworm-slim';
-/** A pull that has not begun to answer by then will not. */
-const PULL_TIMEOUT_MS = 120_000;
+/** A pull that has not begun to answer by then will not. One that has begun may take as long as the line needs. */
+const PULL_ANSWER_MS = 120_000;
+const PATH = 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** Programs of a node; what is missing on this machine is missing in the image, but for these the engine needs. */
-const REQUIRED = [
-  'busybox',
-  'dockerd',
-  'containerd',
-  'containerd-shim-runc-v2',
-  'runc',
-  'docker',
-  'ip',
-  'nft',
-  'mount',
-  'umount',
-  'nsenter',
-  'unshare',
-];
-const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ctr'];
-const LINKS: Readonly<Record<string, string>> = {
-  iptables: 'xtables-nft-multi',
-  'iptables-restore': 'xtables-nft-multi',
-  'iptables-save': 'xtables-nft-multi',
+/** The ways to a base image. Each throws an error with its reason. */
+export interface BaseSources {
+  readonly platform: string;
+  has(image: string): Promise<boolean>;
+  pull(image: string): Promise<void>;
+  /** Makes the same from Debian's archive as the public image has. */
+  bootstrap(image: string): Promise<void>;
+  copy(image: string): Promise<void>;
+}
+
+/** The name of the best base image that this machine can get. The engine has it afterwards. */
+export async function baseImage(tell: (line: string) => void, sources = MACHINE): Promise<string> {
+  const debian = `kubelab-base:debian13-${process.versions.node}`;
+  for (const image of [PUBLIC_BASE, debian]) if (await sources.has(image)) return image;
+  tell(`pulling ${PUBLIC_BASE}`);
+  const notPulled = await failureOf(sources.pull(PUBLIC_BASE));
+  if (notPulled === undefined) return PUBLIC_BASE;
+  const reasons = [`${PUBLIC_BASE} was not pulled: ${notPulled}`];
+  // The other ways put this machine's Node into the image.
+  if (sources.platform === 'linux') {
+    tell(`${reasons[0]}; making the same from Debian's archive`);
+    const notMade = await failureOf(sources.bootstrap(debian));
+    if (notMade === undefined) return debian;
+    reasons.push(`No base was made from Debian's archive: ${notMade}`);
+    const copied = `kubelab-base:${copiedFilesHash()}`;
+    tell(`${reasons[1]}; using this machine's own programs`);
+    const notCopied = (await sources.has(copied)) ? undefined : await failureOf(sources.copy(copied));
+    if (notCopied === undefined) return copied;
+    reasons.push(`No base was made from this machine's programs: ${notCopied}`);
+  }
+  const ways = `Make "docker pull ${PUBLIC_BASE}" work ("docker login" raises the limit of pulls), or set NODE_BASE to a mirror's name of that image.`;
+  throw new Error([...reasons, ways].join('\n'));
+}
+
+function failureOf(attempt: Promise<void>): Promise<string | undefined> {
+  return attempt.then(
+    () => undefined,
+    (error: Error) => error.message.trim().split('\n').at(-1),
+  );
+}
+
+const MACHINE: BaseSources = {
+  platform: process.platform,
+  has: async (image) => (await tryRun(['docker', 'image', 'inspect', image])) !== undefined,
+  pull,
+  bootstrap: (image) => importBase(image, writeDebianBase),
+  copy: (image) =>
+    importBase(image, async (archive, folder) => {
+      await copyMachineFiles(join(folder, 'root'));
+      await run(['tar', '-C', join(folder, 'root'), '--owner=0', '--group=0', '-cf', archive, '.']);
+    }),
 };
 
-/** Undefined where Node's public image can be used; else the name of a base made from this machine's files. */
-export async function baseImage(): Promise<string | undefined> {
-  if (await succeeds(['docker', 'image', 'inspect', PUBLIC_BASE])) return undefined;
-  const name = `kubelab-base:${await inputsHash()}`;
-  if (await succeeds(['docker', 'image', 'inspect', name])) return name;
-  if (await succeeds(['docker', 'pull', '--quiet', PUBLIC_BASE])) return undefined;
+function pull(image: string): Promise<void> {
+  return new Promise((done, reject) => {
+    const child = spawn('docker', ['pull', image], { stdio: ['ignore', 'pipe', 'pipe'] });
+    let said = '';
+    const timer = setTimeout(() => {
+      said = `the registry has not answered for ${PULL_ANSWER_MS / 1000} s`;
+      child.kill('SIGKILL');
+    }, PULL_ANSWER_MS);
+    child.stdout.on('data', () => clearTimeout(timer));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (said += text));
+    child.once('error', (error) => (said = error.message));
+    child.once('close', (code) => {
+      clearTimeout(timer);
+      if (code === 0) done();
+      else reject(new Error(said.replace('Error response from daemon: ', '')));
+    });
+  });
+}
+
+/** `write` makes the archive of a root file system, and may use the folder for that. */
+async function importBase(
+  image: string,
+  write: (archive: string, folder: string) => Promise<void>,
+): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-base-'));
   try {
-    await assemble(folder);
-    await importFolder(folder, name);
+    const archive = join(folder, 'root.tar');
+    await write(archive, folder);
+    await run(['docker', 'import', '--change', PATH, archive, image]);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
-  return name;
-}
-
-async function succeeds([command = '', ...args]: readonly string[]): Promise<boolean> {
-  try {
-    await run(command, args, { timeout: PULL_TIMEOUT_MS });
-    return true;
-  } catch {
-    // The exit code is the answer.
-    return false;
-  }
-}
-
-/** A root file system: busybox, Node, the engine, the network tools, and the packages of production. */
-async function assemble(folder: string): Promise<void> {
-  for (const path of [
-    'bin',
-    'etc/ssl/certs',
-    'usr/local/bin',
-    'usr/sbin',
-    'tmp',
-    'run',
-    'var/lib',
-    'root',
-    'proc',
-    'sys',
-    'dev',
-    'kubelab',
-  ]) {
-    await mkdir(join(folder, path), { recursive: true });
-  }
-  await symlink('/run', join(folder, 'var/run'));
-  const programs = new Map<string, string>([['node', process.execPath]]);
-  for (const name of [...REQUIRED, ...OPTIONAL]) {
-    const path = await findProgram(name);
-    if (path !== undefined) programs.set(name, path);
-    else if (REQUIRED.includes(name))
-      throw new Error(`${name} is needed to make a base image, and is not installed here`);
-  }
-  const plugins = `/usr/lib/${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-linux-gnu/xtables`;
-  await cp(plugins, join(folder, plugins), { recursive: true }).catch(() => undefined);
-  for (const [name, path] of programs) {
-    await cp(path, join(folder, name === 'busybox' ? 'bin' : 'usr/local/bin', name), { dereference: true });
-    for (const library of await librariesOf(path)) await copyLibrary(library, folder);
-  }
-  for (const [link, program] of Object.entries(LINKS)) {
-    if (programs.has(program)) await symlink(program, join(folder, 'usr/local/bin', link));
-  }
-  const { stdout: applets } = await run('busybox', ['--list']);
-  for (const applet of applets.trim().split('\n')) {
-    // Busybox lists itself; and where the real program is there, it is wanted.
-    if (applet !== 'busybox' && !programs.has(applet) && !(applet in LINKS))
-      await symlink('busybox', join(folder, 'bin', applet));
-  }
-  await writeFile(join(folder, 'etc/passwd'), 'root:x:0:0:root:/root:/bin/sh\n');
-  await writeFile(join(folder, 'etc/group'), 'root:x:0:\ndocker:x:999:\n');
-  await writeFile(join(folder, 'etc/os-release'), 'ID=kubelab\nNAME=kubelab\nPRETTY_NAME="kubelab node"\n');
-  await writeFile(join(folder, 'etc/nsswitch.conf'), 'hosts: files dns\n');
-  await cp('/etc/ssl/certs/ca-certificates.crt', join(folder, 'etc/ssl/certs/ca-certificates.crt')).catch(
-    () => undefined,
-  );
-  // An installed package brings its own into the image.
-  if (existsSync(LOCK_FILE)) await copyPackages(join(folder, 'kubelab'));
-}
-
-async function findProgram(name: string): Promise<string | undefined> {
-  for (const folder of [...(process.env.PATH ?? '').split(':'), '/usr/sbin', '/sbin', '/usr/bin', '/bin']) {
-    const path = await realpath(join(folder, name)).catch(() => undefined);
-    if (path !== undefined) return path;
-  }
-  return undefined;
-}
-
-async function librariesOf(program: string): Promise<string[]> {
-  const { stdout } = await run('ldd', [program]).catch(() => ({ stdout: '' }));
-  return [...stdout.matchAll(/(?:=> )?(\/[^\s]+) \(0x/g)].map(([, path]) => path ?? '');
-}
-
-async function copyLibrary(path: string, folder: string): Promise<void> {
-  // The loader looks where the program says: /lib64 and the folders of /lib.
-  const target = join(folder, path);
-  await mkdir(dirname(target), { recursive: true });
-  await cp(path, target, { dereference: true });
-}
-
-interface LockFile {
-  readonly packages: Readonly<
-    Record<string, { readonly dev?: boolean; readonly link?: boolean; readonly resolved?: string }>
-  >;
-}
-
-/** Whatever the lock file does not call a tool of development, but Node itself, which is there already. */
-async function copyPackages(target: string): Promise<void> {
-  const lock = JSON.parse(await readFile(LOCK_FILE, 'utf8')) as LockFile;
-  for (const [path, { dev, link, resolved }] of Object.entries(lock.packages)) {
-    if (
-      !path.startsWith('node_modules/') ||
-      dev === true ||
-      /^node-(bin-)?(linux|darwin)-/.test(basename(path))
-    )
-      continue;
-    const to = join(target, path);
-    await mkdir(dirname(to), { recursive: true });
-    if (link === true) await symlink(join('../'.repeat(path.split('/').length - 1), resolved ?? ''), to);
-    else
-      await cp(join(ROOT, path), to, {
-        recursive: true,
-        filter: (from) => !/\.(md|map|markdown|d\.[cm]?ts)$|\/\.bin$/.test(from),
-      }).catch(ignoreMissing);
-  }
-}
-
-/** Packages for other platforms are in the lock file, but not here. */
-function ignoreMissing(error: unknown): void {
-  if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
-}
-
-async function importFolder(folder: string, name: string): Promise<void> {
-  const path = 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-  const tar = spawn('tar', ['-C', folder, '--owner=0', '--group=0', '-cf', '-', '.'], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const load = spawn('docker', ['import', '--change', path, '-', name], {
-    stdio: ['pipe', 'ignore', 'inherit'],
-  });
-  tar.stdout.pipe(load.stdin);
-  const code = await new Promise<number | null>((done) => load.once('exit', done));
-  if (code !== 0) throw new Error('the engine did not take the base image');
 }
 
 /** A new lock file, or another Node, makes another base. */
-async function inputsHash(): Promise<string> {
+function copiedFilesHash(): string {
   const hash = createHash('sha256');
-  for (const file of [LOCK_FILE, join(ROOT, 'images/base.ts'), join(ROOT, 'package.json')])
-    if (existsSync(file)) hash.update(await readFile(file));
+  const files = [LOCK_FILE, join(LOCK_FILE, '../package.json'), join(LOCK_FILE, '../images/copied-base.ts')];
+  for (const file of files) if (existsSync(file)) hash.update(readFileSync(file));
   return hash.update(process.version).digest('hex').slice(0, 12);
 }

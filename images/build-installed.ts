@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve, sep } from 'node:path';
+import { privateAuthorities } from '../packages/cli/src/lab/authorities.ts';
 import { baseImage } from './base.ts';
 import { buildImage } from './docker-build.ts';
 
@@ -19,10 +20,12 @@ interface Manifest {
 const context = await mkdtemp(join(tmpdir(), 'kubelab-image-'));
 try {
   await stage(context);
-  const base = await baseImage();
-  const { code, output } = await buildImage(context, 'Dockerfile', image, base);
-  if (code !== 0) process.stderr.write(output);
-  process.exitCode = code;
+  await writeFile(join(context, 'authorities.pem'), privateAuthorities().join(''));
+  const base = process.env['NODE_BASE'] || (await baseImage((line) => process.stdout.write(`${line}\n`)));
+  if (!(await buildImage(context, { dockerfile: 'Dockerfile', image, base }))) process.exitCode = 1;
+} catch (error) {
+  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.exitCode = 1;
 } finally {
   await rm(context, { recursive: true, force: true });
 }

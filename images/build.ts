@@ -1,69 +1,69 @@
-import { execFile } from 'node:child_process';
-import { cp, readFile, readlink, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
-import { bundleMembers } from '../packages/cli/src/drivers/bundle-members.ts';
-import { BUNDLES } from '../packages/cli/src/main-file.ts';
-import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
+import { PUBLIC_BASE } from '../packages/cli/src/drivers/docker/image.ts';
+import { tryRun } from '../packages/cli/src/drivers/run.ts';
+import { privateAuthorities } from '../packages/cli/src/lab/authorities.ts';
 import { baseImage } from './base.ts';
+import { compile } from './compile.ts';
 import { buildImage } from './docker-build.ts';
+import { readNpmSettings } from './npm-settings.ts';
 
 /**
- * `npm run images`: builds the members' image. Where the engine cannot pull Node's image, a base is made from this machine's own files
- * and noted in `.env`, where `docker-compose` finds it.
+ * `npm run images`: builds the members' image with this machine's proxies, certificate authorities and npm registry. Where the engine
+ * cannot pull Node's image, a base is made here and noted in `.env`, where Compose finds it.
  */
 const ROOT = resolve(import.meta.dirname, '..');
+const ENV_FILE = join(ROOT, '.env');
+const OWN_BASE_LINE = /^NODE_BASE=kubelab-base:/;
 const [image = 'kubelab:latest'] = process.argv.slice(2);
+const tell = (line: string) => process.stdout.write(`${line}\n`);
 
-// The image has no bundler: it gets the dashboard's page built.
-const page = await new PageBuild().finished();
-if (typeof page === 'object') process.stderr.write(`the dashboard's page was not built: ${page.error}\n`);
-await stageBundles();
-const base = await baseImage();
-await noteBase(base);
-const { code, output } = await buildImage(ROOT, 'images/Dockerfile', image, base);
-// What a builder says is of interest only when it fails.
-if (code !== 0) process.stderr.write(output);
-else process.stdout.write(`${image} built${base === undefined ? '' : ` on ${base}`}\n`);
-await removeSuperseded();
-process.exitCode = code;
-
-/** The members' bundles, as labs of processes have them: they start with half the CPU. An image without them runs its sources. */
-async function stageBundles(): Promise<void> {
-  await bundleMembers();
-  const target = join(BUNDLES, 'image');
-  const name = await readlink(join(BUNDLES, 'current')).catch(() => undefined);
-  const isStaged = (await readFile(join(target, 'name'), 'utf8').catch(() => '')) === name;
-  // Another build may be reading them.
-  if (isStaged) return;
-  await rm(target, { recursive: true, force: true });
-  if (name === undefined || process.env['KUBELAB_SOURCES'] !== undefined) return;
-  await cp(join(BUNDLES, name), target, { recursive: true });
-  await writeFile(join(target, 'name'), name);
+try {
+  // The build makes up for what fails here.
+  for (const failure of await compile()) process.stderr.write(`${failure}\n`);
+  const registry = await writeMachineSettings();
+  const base = await chooseBase();
+  tell(`building ${image} on ${base}; the first time this takes a few minutes`);
+  const isBuilt = await buildImage(ROOT, { dockerfile: 'images/Dockerfile', image, base, registry });
+  if (isBuilt) {
+    tell(`${image} built on ${base}`);
+    await removeSuperseded(base);
+  } else process.exitCode = 1;
+} catch (error) {
+  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.exitCode = 1;
 }
 
-/** What earlier builds left without a name, and bases of other sources; the engine keeps what containers or images still need. */
-async function removeSuperseded(): Promise<void> {
-  await docker('image', 'prune', '--force', '--filter', 'label=kubelab.image');
-  const bases = await docker('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab-base');
-  for (const name of bases.split('\n')) if (name !== '' && name !== base) await docker('rmi', name);
+/** They stay in the checkout, so that Compose builds with them too. Returns the URL of npm's registry. */
+async function writeMachineSettings(): Promise<string | undefined> {
+  const folder = join(ROOT, '.cache/machine');
+  const { npmrc, registry, authorities } = await readNpmSettings();
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await writeFile(join(folder, 'npmrc'), npmrc, { mode: 0o600 });
+  await writeFile(join(folder, 'authorities.pem'), privateAuthorities(authorities).join(''));
+  return registry;
 }
 
-/** Stdout; empty when the engine refuses, as it does for what is in use. */
-async function docker(...words: readonly string[]): Promise<string> {
-  try {
-    return (await promisify(execFile)('docker', words)).stdout;
-  } catch {
-    return '';
-  }
+/** The user's `NODE_BASE` of the shell or of `.env` comes first. Only our own line of `.env` is changed. */
+async function chooseBase(): Promise<string> {
+  const text = await readFile(ENV_FILE, 'utf8').catch(() => '');
+  const lines = text.split('\n').filter((line) => !OWN_BASE_LINE.test(line));
+  const others = lines.join('\n').trimEnd();
+  const given = process.env['NODE_BASE'] || /^\s*NODE_BASE=["']?([^\s"']+)/m.exec(others)?.[1];
+  if (given !== undefined) return given;
+  const base = await baseImage(tell);
+  const wanted = [others, base === PUBLIC_BASE ? '' : `NODE_BASE=${base}`].filter(Boolean).join('\n');
+  if (wanted === '') await rm(ENV_FILE, { force: true });
+  else if (wanted !== text.trimEnd()) await writeFile(ENV_FILE, `${wanted}\n`);
+  return base;
 }
 
-/** Our own line of `.env`; others stay. */
-async function noteBase(name: string | undefined): Promise<void> {
-  const file = join(ROOT, '.env');
-  const text = await readFile(file, 'utf8').catch(() => '');
-  const others = text.split('\n').filter((line) => line !== '' && !line.startsWith('NODE_BASE='));
-  const lines = name === undefined ? others : [...others, `NODE_BASE=${name}`];
-  if (lines.length > 0) await writeFile(file, `${lines.join('\n')}\n`);
-  else await rm(file, { force: true });
+/** Removes the bases of other sources, and unnamed images of earlier days. The engine keeps what containers or images still need. */
+async function removeSuperseded(base: string): Promise<void> {
+  // The classic builder's cache of today's stages consists of such images.
+  const filters = ['--filter', 'label=kubelab.image', '--filter', 'until=24h'];
+  await tryRun(['docker', 'image', 'prune', '--force', ...filters]);
+  const bases = await tryRun(['docker', 'images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab-base']);
+  for (const name of bases?.split('\n') ?? [])
+    if (name !== '' && name !== base) await tryRun(['docker', 'rmi', name]);
 }

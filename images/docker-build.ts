@@ -1,32 +1,56 @@
-import { execFile, spawn } from 'node:child_process';
-import { promisify } from 'node:util';
+import { spawn } from 'node:child_process';
+import { isLoopbackUrl, proxiesOf, proxyVariables } from '../packages/cli/src/core/proxies.ts';
+import { tryRun } from '../packages/cli/src/drivers/run.ts';
 
-/** Runs `docker build` in a folder; what it printed, and its exit code. `base` takes the place of Node's public image. */
-export async function buildImage(
-  context: string,
-  dockerfile: string,
-  image: string,
-  base: string | undefined,
-): Promise<{ readonly code: number; readonly output: string }> {
-  const args = base === undefined ? [] : ['--build-arg', `NODE_BASE=${base}`];
-  const words = ['build', '--force-rm', '--file', dockerfile, '--tag', image, ...args, '.'];
-  const builder = await builderSettings();
+export interface ImageBuild {
+  readonly dockerfile: string;
+  readonly image: string;
+  readonly base: string;
+  /** The URL of npm's registry, if the build needs one. */
+  readonly registry?: string | undefined;
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Runs `docker build` in a folder. What it says goes to stderr only if it fails. Returns whether it has succeeded. */
+export async function buildImage(context: string, build: ImageBuild): Promise<boolean> {
+  // BuildKit needs a plugin that may be missing; the classic builder is everywhere still.
+  const hasBuildKit =
+    process.env['DOCKER_BUILDKIT'] !== '0' && (await tryRun(['docker', 'buildx', 'version'])) !== undefined;
+  const { words, env } = buildCommand(build, hasBuildKit, process.env);
   return new Promise((done, reject) => {
-    const child = spawn('docker', words, { cwd: context, env: { ...process.env, ...builder } });
+    const child = spawn('docker', words, { cwd: context, env: { ...process.env, ...env } });
     let output = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (output += text));
     child.once('error', reject);
-    child.once('close', (exitCode) => done({ code: exitCode ?? 1, output }));
+    child.once('close', (code) => {
+      if (code !== 0) process.stderr.write(output);
+      done(code === 0);
+    });
   });
 }
 
-/** BuildKit needs a plugin that may be missing; the classic builder is everywhere still. */
-async function builderSettings(): Promise<Readonly<Record<string, string>>> {
-  try {
-    await promisify(execFile)('docker', ['buildx', 'version']);
-    return {};
-  } catch {
-    return { DOCKER_BUILDKIT: '0' };
-  }
+/** Proxies go by variables, because their passwords would be visible among the words of a process. Pure. */
+export function buildCommand(
+  { dockerfile, image, base, registry }: ImageBuild,
+  hasBuildKit: boolean,
+  shell: Environment,
+): { readonly words: string[]; readonly env: Record<string, string> } {
+  const proxies = proxiesOf(shell);
+  // apt reads the names in small letters only.
+  const variables = Object.entries(proxyVariables(proxies)).flatMap(([name, value]) => [
+    [name, value] as const,
+    [name.toLowerCase(), value] as const,
+  ]);
+  const needsMachine = [proxies.httpProxy, proxies.httpsProxy, registry].some(isLoopbackUrl);
+  const words = [
+    ...['build', '--file', dockerfile, '--tag', image, '--build-arg', `NODE_BASE=${base}`],
+    // A builder that runs in a container keeps the image to itself unless it is told to load it.
+    hasBuildKit ? '--load' : '--force-rm',
+    ...variables.flatMap(([name]) => ['--build-arg', name]),
+    ...(needsMachine ? ['--network', 'host'] : []),
+    '.',
+  ];
+  return { words, env: { ...Object.fromEntries(variables), DOCKER_BUILDKIT: hasBuildKit ? '1' : '0' } };
 }

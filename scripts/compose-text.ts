@@ -5,7 +5,7 @@ const HEADER = `# A lab as containers: docker-compose up, then kubectl --kubecon
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
 # KUBELAB_PORT=16443 docker-compose up: where another program has the port 6443.
 # docker push localhost:5001/web:1 puts an image where all nodes find it; KUBELAB_REGISTRY_PORT is for another port.
-# Without a registry run "npm run images" first: it makes the base image from this machine's files.
+# After an update of the sources: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
 `;
 
 const overlayHeader = (family: string, what: string) => `# The same lab with ${what}:

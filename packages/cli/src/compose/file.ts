@@ -1,6 +1,7 @@
 import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { PROXY_VARIABLES } from '../core/proxies.ts';
 import {
   CONTAINER_PATHS,
   IPV6_SYSCTLS,
@@ -9,6 +10,7 @@ import {
   nodeLimits,
   SHARED_VOLUMES,
 } from '../drivers/docker/containers.ts';
+import { PUBLIC_BASE } from '../drivers/docker/image.ts';
 import {
   API_PORT_VARIABLE,
   composePlan,
@@ -60,11 +62,15 @@ export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string,
 function initService() {
   return {
     image: IMAGE,
+    pull_policy: 'never',
     build: {
       context: '.',
       dockerfile: 'images/Dockerfile',
-      // `npm run images` builds a base image where there is no registry, and writes its name to .env
-      args: { NODE_BASE: `\${NODE_BASE:-node:24-bookworm-slim}` },
+      args: {
+        // `npm run images` builds a base image where there is no registry, and writes its name to .env
+        NODE_BASE: `\${NODE_BASE:-${PUBLIC_BASE}}`,
+        ...fromShell([...PROXY_VARIABLES, 'NPM_CONFIG_REGISTRY', 'npm_config_registry']),
+      },
     },
     command: ['compose-init', '--owner-of=/project/docker-compose.yml', `--api-port=${API_PORT_VARIABLE}`],
     volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro'],
@@ -79,6 +85,7 @@ function kubectlService(plan: LabPlan): Service {
   const servers = membersOf(plan, 'lb').map((balancer) => `--server=https://${inside(balancer, 'rest')}`);
   return {
     image: IMAGE,
+    pull_policy: 'never',
     profiles: ['tools'],
     entrypoint: ['kubectl', ...servers],
     // Compose passes the machine's proxy on to containers, and the lab is not reached through it.
@@ -88,6 +95,11 @@ function kubectlService(plan: LabPlan): Service {
     // With SELinux the alternative is to relabel the whole project.
     security_opt: ['label=disable'],
   };
+}
+
+/** Compose fills a variable without a value from the user's shell or `.env`, and leaves it out if it is set in neither. */
+function fromShell(names: readonly string[]): Record<string, null> {
+  return Object.fromEntries(names.map((name) => [name, null]));
 }
 
 /** Nodes reach the registry under the same name as the machine does. */
@@ -106,6 +118,8 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
   const command = commandOf(plan, member);
   const common = {
     image: IMAGE,
+    // The service `init` builds the image; no registry has it.
+    pull_policy: 'never',
     hostname: member.name,
     restart: 'unless-stopped',
     stop_grace_period: '20s',
@@ -138,6 +152,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
       return {
         ...common,
         entrypoint: [...NODE_ENTRY],
+        environment: fromShell(PROXY_VARIABLES),
         command,
         cap_add: [...NODE_PRIVILEGES.capabilities],
         security_opt: [...NODE_PRIVILEGES.securityOptions],

@@ -31,7 +31,8 @@ export async function bundleMembers(): Promise<void> {
   }
 }
 
-function sourcesHash(): string {
+/** The name of the bundles that are made of the present sources. */
+export function sourcesHash(): string {
   const hash = createHash('sha256');
   const files = globSync(SOURCES, { cwd: CHECKOUT }).filter((file) => !file.endsWith('.test.ts'));
   for (const file of files.toSorted()) hash.update(`${file}\0`).update(readFileSync(join(CHECKOUT, file)));

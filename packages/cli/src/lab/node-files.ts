@@ -1,47 +1,62 @@
-import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type EngineRegistryInfo, mergeRegistries, registriesOfEngine } from '../core/engine-registries.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { proxiesOf, proxyVariables, withoutLoopback } from '../core/proxies.ts';
+import type { RegistrySettings } from '../core/settings.ts';
 import type { DriverLab } from '../drivers/driver.ts';
-import type { EngineSettings } from '../node/engine-config.ts';
+import { tryRun } from '../drivers/run.ts';
+import { type EngineSettings, proxiesOfDaemon, readMachineConfig } from '../node/engine-config.ts';
+import { privateAuthorities, readCertificates } from './authorities.ts';
 
 /** The folder of CA certificates on a machine and in the members' image. */
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
 
-/** Writes the settings of each node's engine beside the node's certificates: `node.json`, and private CAs in `certs/`. */
+/**
+ * Writes the settings of each node's engine beside the node's certificates: `node.json`, and private CAs in `certs/`. Those of the lab's
+ * file come first, then those that the machine has at this start.
+ */
 export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void> {
+  const hasEngines = plan.driver !== 'hollow';
+  const own = plan.registries ?? {};
+  const registries = mergeRegistries([own, ...(hasEngines ? await machineRegistries(plan) : [])]);
+  const authorities = hasEngines
+    ? [...(own.certificates ?? []).flatMap(readCertificates), ...privateAuthorities()]
+    : [];
   for (const node of membersOf(plan, 'node')) {
     const config = folder.config(node.name);
-    await mkdir(config, { recursive: true });
     const certs = join(config, 'certs');
     await rm(certs, { recursive: true, force: true });
-    for (const certificate of plan.registries?.certificates ?? []) {
-      await mkdir(certs, { recursive: true });
-      await copyFile(certificate, join(certs, basename(certificate)));
-    }
+    await mkdir(certs, { recursive: true });
+    await writeFile(join(certs, 'authorities.pem'), authorities.join(''));
     const inside = plan.driver === 'docker' ? '/etc/kubelab/certs' : certs;
-    await writeFile(
-      join(config, 'node.json'),
-      JSON.stringify(engineSettings(plan, node, inside), undefined, 2),
-    );
+    const settings = engineSettings(plan, node, registries, inside);
+    // A proxy's URL may hold a password.
+    await writeFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
   }
 }
 
+async function machineRegistries({ driver }: LabPlan): Promise<RegistrySettings[]> {
+  const info = driver === 'docker' ? await tryRun(['docker', 'info', '--format', '{{json .}}']) : undefined;
+  return [
+    withoutLoopback(proxiesOf(process.env)),
+    withoutLoopback(proxiesOfDaemon(await readMachineConfig())),
+    registriesOfEngine(JSON.parse(info ?? '{}') as EngineRegistryInfo),
+  ];
+}
+
 /** Go programs read all certificates in the folders that `SSL_CERT_DIR` names. Pure. */
-export function engineSettings(plan: LabPlan, node: MemberPlan, certs: string): EngineSettings {
-  const { registries = {} } = plan;
-  const { httpProxy, httpsProxy, noProxy = [] } = registries;
-  const hasProxy = httpProxy !== undefined || httpsProxy !== undefined;
-  const except = [...noProxy, 'localhost', '127.0.0.1', plan.memberCidr, plan.clusterCidr, plan.serviceCidr];
-  const env = {
-    ...(httpProxy === undefined ? {} : { HTTP_PROXY: httpProxy }),
-    ...(httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy }),
-    ...(hasProxy ? { NO_PROXY: except.join(',') } : {}),
-    ...(registries.certificates === undefined ? {} : { SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` }),
-  };
+export function engineSettings(
+  plan: LabPlan,
+  node: MemberPlan,
+  registries: RegistrySettings,
+  certs: string,
+): EngineSettings {
+  const noProxy = [...(registries.noProxy ?? []), plan.memberCidr];
   return {
     registryMirrors: registries.mirrors,
     insecureRegistries: registries.insecure,
-    env,
+    env: { ...proxyVariables({ ...registries, noProxy }), SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` },
     // For a node in a container, the machine's engine mounts the folders.
     mounts: plan.driver === 'netns' ? node.node?.mounts : undefined,
   };

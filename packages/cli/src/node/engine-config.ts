@@ -1,5 +1,13 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import {
+  hasProxy,
+  type Proxies,
+  PROXY_VARIABLES,
+  proxiesOf,
+  proxyVariables,
+  withoutLoopback,
+} from '../core/proxies.ts';
 import type { NodeMount } from '../core/settings.ts';
 import { readText } from '@kubelab/component-base/text';
 
@@ -15,7 +23,7 @@ export interface EngineSettings {
 /** The configuration file of the node's own engine. */
 export const DAEMON_CONFIG = '/run/kubelab/daemon.json';
 /** Settings that a node copies from the machine's engine. They are about access to registries, not about how that engine runs. */
-const SHARED_KEYS = ['registry-mirrors', 'insecure-registries', 'proxies', 'dns', 'dns-opts', 'dns-search'];
+const SHARED_KEYS = ['registry-mirrors', 'insecure-registries', 'dns', 'dns-opts', 'dns-search'];
 
 /** The content of `daemon.json` for a node. Pure. */
 export function daemonConfig(host: unknown, settings: EngineSettings): Record<string, unknown> {
@@ -33,27 +41,39 @@ export function daemonConfig(host: unknown, settings: EngineSettings): Record<st
   };
 }
 
-interface Proxies {
-  readonly 'http-proxy'?: string;
-  readonly 'https-proxy'?: string;
-  readonly 'no-proxy'?: string;
+/** The proxies in an engine's `daemon.json`. Pure. */
+export function proxiesOfDaemon(host: unknown): Proxies {
+  const { proxies } = (host ?? {}) as { readonly proxies?: Readonly<Record<string, string>> };
+  return proxiesOf({
+    HTTP_PROXY: proxies?.['http-proxy'],
+    HTTPS_PROXY: proxies?.['https-proxy'],
+    NO_PROXY: proxies?.['no-proxy'],
+  });
 }
 
-/** The same settings for containerd, which has no `daemon.json`. Pure. */
+/** The same lists for containerd, which has no `daemon.json`. Pure. */
 export function withMachineSettings(host: unknown, settings: EngineSettings): EngineSettings {
   const merged = daemonConfig(host, settings);
-  const proxies = (merged['proxies'] ?? {}) as Proxies;
-  const env = Object.entries({
-    HTTP_PROXY: proxies['http-proxy'],
-    HTTPS_PROXY: proxies['https-proxy'],
-    NO_PROXY: proxies['no-proxy'],
-  }).flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
   return {
     ...settings,
     registryMirrors: merged['registry-mirrors'] as readonly string[] | undefined,
     insecureRegistries: merged['insecure-registries'] as readonly string[] | undefined,
-    env: { ...Object.fromEntries(env), ...settings.env },
   };
+}
+
+/**
+ * The variables of the node's engine. Its proxies are those of the settings, or else those that the node was started with, as under
+ * Compose. `ownNetworks` are reached without them. Pure.
+ */
+export function engineEnvironment(
+  { env = {} }: EngineSettings,
+  inherited: Readonly<Record<string, string | undefined>>,
+  ownNetworks: readonly string[],
+): Record<string, string> {
+  const proxies = [env, inherited].map((each) => withoutLoopback(proxiesOf(each))).find(hasProxy) ?? {};
+  const noProxy = [...(proxies.noProxy ?? []), 'localhost', '127.0.0.1', ...ownNetworks];
+  const unset = Object.fromEntries(PROXY_VARIABLES.map((name) => [name, '']));
+  return { ...env, ...unset, ...proxyVariables({ ...proxies, noProxy }) };
 }
 
 export async function readEngineSettings(configDir: string): Promise<EngineSettings> {

@@ -17,6 +17,7 @@ import {
 } from './children.ts';
 import { prepareContainerd } from './containerd.ts';
 import {
+  engineEnvironment,
   readEngineSettings,
   readMachineConfig,
   withMachineSettings,
@@ -41,7 +42,9 @@ export function main(argv: readonly string[]): Promise<void> {
         const isHollow = flags.runtime === 'hollow';
         // 1. Prepare the engine's environment: writable cgroups, no stale sockets, IP forwarding.
         if (!isHollow) await prepareNode(flags, log);
-        const engine = isHollow ? {} : await readEngineSettings(flags['config-dir']);
+        const settings = isHollow ? {} : await readEngineSettings(flags['config-dir']);
+        const networks = [flags['cluster-cidr'], flags['service-cluster-ip-range']];
+        const engine = { ...settings, env: engineEnvironment(settings, process.env, networks) };
         if (!isHollow) {
           await writeDaemonConfig(engine);
           await mountFolders(engine.mounts ?? [], flags['data-dir'], log);

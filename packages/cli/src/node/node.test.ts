@@ -6,7 +6,7 @@ import { suite, test } from 'node:test';
 import { dockerdCommand, type NodeFlags } from './children.ts';
 import { silentLogger } from '@kubelab/component-base';
 import { registryHosts } from './containerd.ts';
-import { daemonConfig, withMachineSettings } from './engine-config.ts';
+import { daemonConfig, engineEnvironment, proxiesOfDaemon, withMachineSettings } from './engine-config.ts';
 import { limitFiles } from './limits.ts';
 import { delegateUnified } from './prepare.ts';
 
@@ -36,11 +36,8 @@ suite('the surroundings of a node', () => {
     const host = {
       'registry-mirrors': ['https://mirror.example'],
       'insecure-registries': ['registry.lan:5000', '10.0.0.0/8'],
-      proxies: { 'https-proxy': 'http://proxy:3128' },
     };
-    const settings = withMachineSettings(host, { env: { NO_PROXY: 'localhost' } });
-    assert.deepEqual(settings.env, { HTTPS_PROXY: 'http://proxy:3128', NO_PROXY: 'localhost' });
-    const files = registryHosts(settings);
+    const files = registryHosts(withMachineSettings(host, {}));
     assert.deepEqual([...files.keys()], ['docker.io', 'registry.lan:5000']);
     assert.match(
       files.get('docker.io') ?? '',
@@ -50,6 +47,22 @@ suite('the surroundings of a node', () => {
       files.get('registry.lan:5000') ?? '',
       /\[host."http:\/\/registry.lan:5000"\]\n.*\n {2}skip_verify = true/,
     );
+  });
+
+  test('an engine gets the proxy of the lab, or else of its surroundings, but none on a loopback', () => {
+    const set = (settings: Record<string, string>, inherited: Record<string, string>) =>
+      Object.entries(engineEnvironment({ env: settings }, inherited, ['10.244.0.0/16']))
+        .filter(([, value]) => value !== '')
+        .map(([name, value]) => `${name}=${value}`);
+    assert.deepEqual(set({}, { https_proxy: 'http://shell:3128', no_proxy: '.corp, intranet' }), [
+      'HTTPS_PROXY=http://shell:3128',
+      'NO_PROXY=.corp,intranet,localhost,127.0.0.1,10.244.0.0/16',
+    ]);
+    assert.equal(set({ HTTP_PROXY: 'lab:1' }, { HTTPS_PROXY: 'shell:1' })[0], 'HTTP_PROXY=lab:1');
+    assert.deepEqual(set({}, { http_proxy: 'localhost:3128', HTTPS_PROXY: 'http://127.0.0.1:3128' }), []);
+    // An empty variable hides the one that the engine would inherit.
+    assert.equal(engineEnvironment({}, { http_proxy: 'localhost:3128' }, []).http_proxy, '');
+    assert.equal(proxiesOfDaemon({ proxies: { 'https-proxy': 'http://a:1' } }).httpsProxy, 'http://a:1');
   });
 
   test('with cgroup v2 the node’s processes leave the root group before it hands controllers down', async (t) => {

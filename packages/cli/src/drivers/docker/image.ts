@@ -1,12 +1,18 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { CommandError, run } from '../run.ts';
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { privateAuthorities } from '../../lab/authorities.ts';
 import { docker, tryDocker } from './engine.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../../../..');
 const REPOSITORY = 'kubelab';
+/** The image on which the members' image is built. Both Dockerfiles name it too. */
+export const PUBLIC_BASE = 'node:24-trixie-slim';
 /** A checkout has a lock file, an installed package has bundles. */
 const IS_CHECKOUT = existsSync(join(ROOT, 'package-lock.json'));
 /** The sources of the image. Any change in them makes a new tag. */
@@ -16,7 +22,7 @@ const BUILD = IS_CHECKOUT ? 'images/build.ts' : 'dist/build-image.js';
 const LEFT_OUT = /\.test\.ts$|\.md$/;
 /** The tag of an image that was built for a lab. */
 const BUILT_TAG = /^kubelab:[0-9a-f]{12}$/;
-const LINES_SHOWN = 12;
+const LINES_SHOWN = 30;
 
 /** The folders of kubelab in the image: the one with everything that it imports, and its own folder beside npm's packages. */
 export const IMAGE_PROGRAM = IS_CHECKOUT
@@ -35,24 +41,21 @@ async function build(tell: (line: string) => void): Promise<string> {
   const image = `${REPOSITORY}:${await sourceHash()}`;
   if ((await tryDocker('image', 'inspect', image)) !== undefined) return image;
   tell(`building the image ${image}`);
-  await buildImage(image);
+  await buildImage(image, tell);
   // Images of earlier sources are removed. The engine keeps those that a container uses.
   const older = (await ownImages()).filter((name) => BUILT_TAG.test(name) && name !== image);
   if (older.length > 0) await tryDocker('rmi', ...older);
   return image;
 }
 
-async function buildImage(image: string): Promise<void> {
-  try {
-    await run([process.execPath, join(ROOT, BUILD), image]);
-  } catch (error) {
-    if (!(error instanceof CommandError)) throw error;
-    // A build prints a lot, and the reason for its failure is at the end.
-    const end = error.stderr.trim().split('\n').slice(-LINES_SHOWN).join('\n');
-    throw new Error(`the image was not built; "npm run images" shows all of it. Its last lines:\n${end}`, {
-      cause: error,
-    });
-  }
+async function buildImage(image: string, tell: (line: string) => void): Promise<void> {
+  const build = spawn(process.execPath, [join(ROOT, BUILD), image], { stdio: ['ignore', 'pipe', 'pipe'] });
+  createInterface({ input: build.stdout }).on('line', tell);
+  const [said] = await Promise.all([text(build.stderr), once(build, 'close')]);
+  if (build.exitCode === 0) return;
+  // A build prints a lot, and the reason for its failure is at the end.
+  const end = said.trim().split('\n').slice(-LINES_SHOWN).join('\n');
+  throw new Error(`the image was not built; "npm run images" shows all of it. Its last lines:\n${end}`);
 }
 
 /** Removes the images that `images/build.ts` made, except those that containers of another lab use. */
@@ -69,9 +72,9 @@ async function ownImages(): Promise<string[]> {
   return [...(await list(REPOSITORY)), ...(await list(`${REPOSITORY}-base`))];
 }
 
-/** A hash of the names and contents of all sources, so that an edited checkout never runs from an old image. */
+/** A hash of all sources with their names, and of the machine's certificate authorities, so that no lab runs from an old image. */
 async function sourceHash(): Promise<string> {
-  const hash = createHash('sha256');
+  const hash = createHash('sha256').update(privateAuthorities().join(''));
   for (const source of SOURCES) {
     for (const path of await filesOf(join(ROOT, source)))
       hash.update(path.slice(ROOT.length)).update(await readFile(path));

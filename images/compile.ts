@@ -1,0 +1,41 @@
+import { cp, readFile, readlink, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { bundleMembers } from '../packages/cli/src/drivers/bundle-members.ts';
+import { BUNDLES } from '../packages/cli/src/main-file.ts';
+import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
+
+/** The bundles that go into the image, with a file `name` that tells of which sources they were made. */
+export const IMAGE_BUNDLES = join(BUNDLES, 'image');
+
+/**
+ * Makes the parts of the image that need a bundler: the dashboard's page, and the members' bundles, which start with half the CPU. It
+ * runs on the machine for `npm run images`, and otherwise in a stage of the build. Returns what was not built, and why.
+ */
+export async function compile(): Promise<string[]> {
+  const page = await new PageBuild().finished();
+  return [
+    ...(typeof page === 'object' ? [`the dashboard's page was not built: ${page.error}`] : []),
+    ...((await stageBundles()) ? [] : ["the members' bundles were not built"]),
+  ];
+}
+
+async function stageBundles(): Promise<boolean> {
+  await bundleMembers();
+  const name = await readlink(join(BUNDLES, 'current')).catch(() => undefined);
+  if (name === undefined || process.env['KUBELAB_SOURCES'] !== undefined) return false;
+  // Another build may be reading them.
+  if ((await stagedName()) === name) return true;
+  await rm(IMAGE_BUNDLES, { recursive: true, force: true });
+  await cp(join(BUNDLES, name), IMAGE_BUNDLES, { recursive: true });
+  await writeFile(join(IMAGE_BUNDLES, 'name'), name);
+  return true;
+}
+
+export function stagedName(): Promise<string | undefined> {
+  return readFile(join(IMAGE_BUNDLES, 'name'), 'utf8').catch(() => undefined);
+}
+
+if (import.meta.main) {
+  const failures = await compile();
+  if (failures.length > 0) throw new Error(failures.join('\n'));
+}

@@ -1,0 +1,71 @@
+import { existsSync } from 'node:fs';
+import { chmod, copyFile, mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { run, tryRun } from '../packages/cli/src/drivers/run.ts';
+
+/**
+ * The base image of a machine that reaches Debian's archive and npm's registry, but no registry of images. Like Node's public image it
+ * is a minimal Debian 13 with Node and npm, so the rest of the build is the same as on any other machine.
+ */
+const SUITE = 'trixie';
+const NPM = 'npm@11';
+const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
+const NPM_MS = 120_000;
+
+export async function writeDebianBase(archive: string, folder: string): Promise<void> {
+  const own = join(folder, 'own');
+  await addNode(join(own, 'usr/local'), folder);
+  // Packages must not start their services while the image is built.
+  await mkdir(join(own, 'usr/sbin'));
+  await writeFile(join(own, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
+  await run([
+    ...[await findMmdebstrap(folder), '--quiet', '--variant=minbase', `--keyring=${KEYRING}`],
+    // As in Debian's own slim image.
+    '--dpkgopt=force-unsafe-io',
+    ...['doc', 'man', 'info', 'locale'].map((name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`),
+    '--dpkgopt=path-include=/usr/share/doc/*/copyright',
+    ...[SUITE, archive, ...(await sources())],
+  ]);
+  const modes = ['--owner=0', '--group=0', '--mode=a+rX'];
+  // The engine refuses an archive that has a folder twice.
+  const added = ['local/bin/node', 'local/bin/npm', 'local/lib/node_modules', 'sbin/policy-rc.d'];
+  await run(['tar', '-rf', archive, ...modes, '-C', own, ...added.map((path) => `./usr/${path}`)]);
+}
+
+async function addNode(prefix: string, folder: string): Promise<void> {
+  const npm = join(prefix, 'lib/node_modules/npm');
+  await mkdir(npm, { recursive: true });
+  await mkdir(join(prefix, 'bin'));
+  // The machine's own npm may need the rest of its distribution.
+  const words = ['npm', 'pack', NPM, '--pack-destination', folder, '--fetch-retries=0', '--silent'];
+  const packed = await tryRun(['timeout', String(NPM_MS / 1000), ...words]);
+  if (packed === undefined) throw new Error("npm's registry does not answer");
+  await run(['tar', '-xzf', join(folder, packed.trim()), '--strip-components=1', '-C', npm]);
+  await chmod(join(npm, 'bin/npm-cli.js'), 0o755);
+  await symlink('../lib/node_modules/npm/bin/npm-cli.js', join(prefix, 'bin/npm'));
+  await copyFile(process.execPath, join(prefix, 'bin/node'));
+}
+
+/** Where it is not installed, its package is unpacked into the folder, which changes nothing on the machine. */
+async function findMmdebstrap(folder: string): Promise<string> {
+  if (!existsSync(KEYRING)) throw new Error('mmdebstrap and debian-archive-keyring are not installed');
+  if ((await tryRun(['mmdebstrap', '--version'])) !== undefined) return 'mmdebstrap';
+  await tryRun(['env', '-C', folder, 'apt-get', 'download', 'mmdebstrap']);
+  const file = (await readdir(folder)).find((name) => name.endsWith('.deb'));
+  if (file === undefined) throw new Error('mmdebstrap is not installed');
+  await run(['dpkg-deb', '--extract', join(folder, file), join(folder, 'tool')]);
+  return join(folder, 'tool/usr/bin/mmdebstrap');
+}
+
+/** The mirrors that this machine's apt uses. Without any, mmdebstrap takes Debian's own. */
+async function sources(): Promise<string[]> {
+  const [main, security] = await Promise.all(
+    ['Debian', 'Debian-Security'].map(async (label) => {
+      const words = ['apt-get', 'indextargets', '--format', '$(REPO_URI)', `Label: ${label}`];
+      return (await tryRun(words))?.split('\n').find((uri) => /^https?:/.test(uri));
+    }),
+  );
+  if (main === undefined) return [];
+  const updates = security === undefined ? [] : [`deb ${security} ${SUITE}-security main`];
+  return [`deb ${main} ${SUITE} main`, ...updates];
+}

@@ -1,0 +1,52 @@
+import { readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { tryRun } from '../packages/cli/src/drivers/run.ts';
+
+/** What npm needs inside the image's build in order to reach the same registry as on this machine. */
+export interface NpmSettings {
+  /** The text of an `.npmrc`. */
+  readonly npmrc: string;
+  readonly registry: string | undefined;
+  /** The certificate authorities of the settings `ca` and `cafile`, in PEM format. */
+  readonly authorities: string;
+}
+
+const TAKEN = /^(registry|@[^:]+:registry|proxy|https-proxy|noproxy|strict-ssl)$/;
+
+export async function readNpmSettings(): Promise<NpmSettings> {
+  const listed = await tryRun(['npm', 'config', 'list', '--json']);
+  const config = JSON.parse(listed ?? '{}') as Record<string, unknown>;
+  const textOf = (key: string) => {
+    const path = config[key];
+    return typeof path === 'string' ? readFile(path.replace(/^~/, homedir()), 'utf8').catch(() => '') : '';
+  };
+  // npm does not list logins.
+  const files = await Promise.all(['globalconfig', 'userconfig'].map(async (key) => textOf(key)));
+  const project = await readFile('.npmrc', 'utf8').catch(() => '');
+  return {
+    npmrc: npmrcForBuild(config, [...files, project], process.env),
+    registry: typeof config['registry'] === 'string' ? config['registry'] : undefined,
+    authorities: [await textOf('cafile'), config['ca']]
+      .flat()
+      .filter((text) => typeof text === 'string')
+      .join('\n'),
+  };
+}
+
+/** The settings of registries and proxies, with the logins of these registries and no others. Pure. */
+export function npmrcForBuild(
+  config: Readonly<Record<string, unknown>>,
+  files: readonly string[],
+  env: Readonly<Record<string, string | undefined>>,
+): string {
+  const settings = Object.entries(config)
+    .filter(([key, value]) => TAKEN.test(key) && value !== null)
+    .map(([key, value]) => `${key}=${[value].flat().join(',')}`);
+  const hosts = settings.flatMap((line) => /registry=https?:(\/\/[^/]+)/.exec(line)?.[1] ?? []);
+  const logins = files
+    .flatMap((text) => text.split('\n'))
+    .map((line) => line.trim())
+    .filter((line) => hosts.some((host) => line.startsWith(`${host}/`)))
+    .map((line) => line.replaceAll(/\$\{(\w+)\??\}/g, (_, name: string) => env[name] ?? ''));
+  return `${[...settings, ...logins].join('\n')}\n`;
+}

@@ -1,0 +1,45 @@
+import { hasProxy, type Proxies } from './proxies.ts';
+import type { RegistrySettings } from './settings.ts';
+
+/** The part of an engine's `/info` that tells how it reaches registries. */
+export interface EngineRegistryInfo {
+  readonly HttpProxy?: string;
+  readonly HttpsProxy?: string;
+  readonly NoProxy?: string;
+  readonly RegistryConfig?: {
+    readonly Mirrors?: readonly string[] | null;
+    readonly InsecureRegistryCIDRs?: readonly string[] | null;
+    readonly IndexConfigs?: Readonly<Record<string, { readonly Secure?: boolean }>> | null;
+  } | null;
+}
+
+/** Docker Desktop passes the traffic of all containers through its own proxy and mirror anyway. */
+const OF_DESKTOP = /\.docker\.internal\b/;
+/** An engine hides the login in a proxy's URL behind these letters. */
+const HIDDEN_LOGIN = 'xxxxx:xxxxx@';
+
+/** How the machine's engine reaches registries, wherever that was set: in its file, by its flags or by systemd. */
+export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
+  const { Mirrors, InsecureRegistryCIDRs, IndexConfigs } = info.RegistryConfig ?? {};
+  const usable = (url = '') =>
+    url === '' || OF_DESKTOP.test(url) || url.includes(HIDDEN_LOGIN) ? undefined : url;
+  const hosts = Object.entries(IndexConfigs ?? {}).flatMap(([host, { Secure }]) =>
+    Secure === false && !OF_DESKTOP.test(host) ? [host] : [],
+  );
+  // Every engine has its own loopback in this list.
+  const networks = (InsecureRegistryCIDRs ?? []).filter((cidr) => !/^(127\.|::1\/)/.test(cidr));
+  return {
+    mirrors: Mirrors ?? [],
+    insecure: [...hosts, ...networks],
+    httpProxy: usable(info.HttpProxy),
+    httpsProxy: usable(info.HttpsProxy),
+    noProxy: info.NoProxy?.split(/[\s,]+/).filter(Boolean),
+  };
+}
+
+/** The lists of all sources are joined. The proxies are those of the first source that has any. */
+export function mergeRegistries(sources: readonly RegistrySettings[]): RegistrySettings {
+  const { httpProxy, httpsProxy, noProxy }: Proxies = sources.find(hasProxy) ?? {};
+  const all = (key: 'mirrors' | 'insecure') => [...new Set(sources.flatMap((source) => source[key] ?? []))];
+  return { mirrors: all('mirrors'), insecure: all('insecure'), httpProxy, httpsProxy, noProxy };
+}

@@ -1,0 +1,50 @@
+/** The proxies through which a machine reaches the internet. */
+export interface Proxies {
+  readonly httpProxy?: string | undefined;
+  readonly httpsProxy?: string | undefined;
+  /** Names and networks that are reached without a proxy. */
+  readonly noProxy?: readonly string[] | undefined;
+}
+
+/** Programs differ in which spelling they read, so people set either. */
+export const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [
+  name,
+  name.toLowerCase(),
+]);
+
+export function proxiesOf(env: Readonly<Record<string, string | undefined>>): Proxies {
+  const valueOf = (name: string) => env[name] || env[name.toLowerCase()] || undefined;
+  return {
+    httpProxy: valueOf('HTTP_PROXY'),
+    httpsProxy: valueOf('HTTPS_PROXY'),
+    noProxy: valueOf('NO_PROXY')
+      ?.split(/[\s,]+/)
+      .filter(Boolean),
+  };
+}
+
+export function hasProxy({ httpProxy, httpsProxy }: Proxies): boolean {
+  return httpProxy !== undefined || httpsProxy !== undefined;
+}
+
+/** The variables that tell a program of these proxies; none if there is no proxy. */
+export function proxyVariables(proxies: Proxies): Record<string, string> {
+  const { httpProxy, httpsProxy, noProxy = [] } = proxies;
+  return {
+    ...(httpProxy === undefined ? {} : { HTTP_PROXY: httpProxy }),
+    ...(httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy }),
+    ...(hasProxy(proxies) && noProxy.length > 0 ? { NO_PROXY: noProxy.join(',') } : {}),
+  };
+}
+
+/** A node has a loopback of its own, so a proxy on the machine's is out of its reach. */
+export function withoutLoopback({ httpProxy, httpsProxy, noProxy }: Proxies): Proxies {
+  const reachable = (url: string | undefined) => (isLoopbackUrl(url) ? undefined : url);
+  return { httpProxy: reachable(httpProxy), httpsProxy: reachable(httpsProxy), noProxy };
+}
+
+/** A proxy may be given without a scheme. */
+export function isLoopbackUrl(url: string | undefined): boolean {
+  const host = URL.parse(url?.includes('://') === true ? url : `http://${url}`)?.hostname ?? '';
+  return url !== undefined && /^(localhost|127\.[\d.]+|\[::1\])$/.test(host);
+}

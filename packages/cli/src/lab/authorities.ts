@@ -1,0 +1,47 @@
+import { X509Certificate } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { getCACertificates } from 'node:tls';
+
+// The image's build loads this file before any package is installed, so it imports nothing but Node's own modules.
+
+/** People who have only Docker put their company's certificates here. */
+const CHECKOUT_FOLDER = resolve(import.meta.dirname, '../../../../images/certs');
+const PEM = /-----BEGIN CERTIFICATE-----[\s\w+/=]+-----END CERTIFICATE-----/g;
+
+/**
+ * The certificate authorities that this machine trusts beyond the public ones, each in PEM format: those of the system's store, of
+ * `NODE_EXTRA_CA_CERTS`, of `images/certs` and of the given text.
+ */
+export function privateAuthorities(more = ''): string[] {
+  const trusted = [...getCACertificates('system'), ...getCACertificates('extra'), more].join('\n');
+  const known = new Set(certificatesIn(getCACertificates('bundled').join('\n')));
+  const all = new Set([...certificatesIn(trusted), ...authoritiesOfCheckout()]);
+  return [...all].filter((certificate) => !known.has(certificate)).toSorted();
+}
+
+export function authoritiesOfCheckout(folder = CHECKOUT_FOLDER): string[] {
+  if (!existsSync(folder)) return [];
+  const names = readdirSync(folder).filter((name) => /\.(crt|pem|cer|der)$/i.test(name));
+  return names.toSorted().flatMap((name) => readCertificates(join(folder, name)));
+}
+
+/** The certificates of a file in PEM format, however the file has them: as text in any encoding, or in binary. */
+export function readCertificates(path: string): string[] {
+  const bytes = readFileSync(path);
+  // UTF-16 has a zero beside each letter.
+  const found = certificatesIn(bytes.toString('latin1').replaceAll('\0', ''));
+  try {
+    return found.length > 0 ? found : [new X509Certificate(bytes).toString()];
+  } catch (error) {
+    throw new Error(`${path} holds no certificate, neither in PEM nor in DER format`, { cause: error });
+  }
+}
+
+/** Lines are broken alike in all of them, so that equal certificates are equal texts. */
+function certificatesIn(text: string): string[] {
+  return [...text.matchAll(PEM)].map(([block]) => {
+    const lines = block.replaceAll(/-----[A-Z ]+-----|\s/g, '').match(/.{1,64}/g) ?? [];
+    return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`;
+  });
+}
