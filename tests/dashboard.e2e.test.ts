@@ -214,4 +214,34 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await soon('pods are shown again', async () => (await page.locator('.node .cell').count()) > 0);
     assert.deepEqual(problems, []);
   });
+
+  test("the empty board starts the demo, whose page shows the death of the counter's node and the recovery", async () => {
+    await lab.kubectlOk(['delete', 'deployments,services,pods', '--all', '--now', '--wait=false']);
+    await go('#/');
+    await page.click('button:has-text("Start the demo")');
+    const url = await page.getAttribute('a:has-text("Open its page")', 'href', { timeout: 2 * WAIT_MS });
+    const said = await lab.ok(['demo']);
+    assert.ok(said.includes(`  ${url}\n`), said);
+    const [, victim = ''] = /the front on node-1, node-2, node-3, the counter on (\S+)\./.exec(said) ?? [];
+    await page.goto(url ?? '');
+    const count = async () => Number(await page.innerText('#count'));
+    const lanes = (text: string) => page.locator('.lane', { hasText: text }).count();
+    await soon(
+      'three pods have answered',
+      async () => (await lanes('on node-')) === 3 && (await count()) > 20,
+    );
+    const before = await count();
+    await lab.ok(['kill', victim]);
+    await page.waitForSelector('.track .failed');
+    await page.waitForSelector('.track .partial');
+    await page.waitForSelector('text=answered again', { timeout: 2 * WAIT_MS });
+    assert.match(await page.innerText('#counter'), new RegExp(`^counted on (?!${victim})`));
+    const { counter } = await page.evaluate<{ counter: { count: number } }>(
+      "fetch('visit').then((answer) => answer.json())",
+    );
+    assert.ok(counter.count > before, `${counter.count} follows ${before}`);
+    // The dead node's pods must not keep the namespace.
+    await lab.ok(['demo', '--remove']);
+    assert.deepEqual(problems, []);
+  });
 });

@@ -5,6 +5,7 @@ import { after, before, suite, test, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { checkControl } from './support/control.ts';
 import { engineUnavailable, startEngine } from './support/engine.ts';
+import { checkKubectlOfImage } from './support/kubectl-command.ts';
 import { execute, installedKubectls, must, reach, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
@@ -105,6 +106,15 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
       'the Service answers by name',
       async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
     );
+  });
+
+  test('the demo answers without a registry, and kubelab kubectl works without an installed kubectl', async () => {
+    assert.match(
+      await lab.ok(['demo']),
+      /the front on node-1, node-2,[^]*http:\/\/demo\.kubelab\.localhost:\d+\//,
+    );
+    await checkKubectlOfImage(lab);
+    await lab.ok(['demo', '--remove']);
   });
 
   test('members are pods in kube-system, whose logs kubectl shows', async () => {

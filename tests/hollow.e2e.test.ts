@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
+import { findProgram } from '../packages/cli/src/lab/tools.ts';
 import { Operator, testClientPrograms } from './support/clients.ts';
+import { checkFetchedKubectl, checkInstalledKubectl } from './support/kubectl-command.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 import { labTraces } from './support/traces.ts';
@@ -15,6 +17,8 @@ import { repeatSession, sessionsOf } from './support/transcript.ts';
 /** Tests the command line, and especially its errors, in a lab that needs nothing but Node. */
 const kubectls = installedKubectls(['1.33', '1.32', '1.31', '1.30', '1.29', '1.28', '1.27']);
 const kubectl = [...kubectls.values()][0];
+
+const isOnPath = (await findProgram('kubectl')) !== undefined;
 
 suite('a hollow lab', { timeout: 540_000 }, () => {
   const lab = new TestLab('hollow');
@@ -82,6 +86,28 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     await core.createNamespacedConfigMap({ namespace: place.namespace, body });
     assert.deepEqual((await core.readNamespacedConfigMap(place)).data, { a: 'b' });
     await core.deleteNamespacedConfigMap(place);
+  });
+
+  test(
+    "kubelab kubectl runs the machine's kubectl",
+    { skip: isOnPath ? false : 'no kubectl is on PATH' },
+    () => checkInstalledKubectl(lab),
+  );
+
+  test('kubelab kubectl fetches kubectl where there is none', () => checkFetchedKubectl(lab));
+
+  test('the demo says what hollow nodes cannot show, sets back what was changed, and goes without a trace', {
+    skip: kubectl === undefined ? 'no kubectl is installed' : false,
+  }, async () => {
+    // A learner may apply what is printed, and change it.
+    await lab.kubectlOk(['apply', '-f', '-'], { input: await lab.ok(['demo', '--print']) });
+    await lab.kubectlOk(['scale', '-n', 'kubelab-demo', 'deployment/front', '--replicas=0']);
+    const said = await lab.ok(['demo']);
+    assert.match(said, /the front on node-1, node-2, node-3,[^]*Hollow nodes run no containers/);
+    assert.doesNotMatch(said, /http:/);
+    assert.match(await lab.ok(['demo', '--remove']), /is removed/);
+    assert.doesNotMatch(await lab.kubectlOk(['get', 'namespaces']), /demo/);
+    assert.match(await lab.ok(['demo', '--remove']), /has no demo/);
   });
 
   test('pods run, hollow', { skip: kubectl === undefined ? 'no kubectl is installed' : false }, async () => {

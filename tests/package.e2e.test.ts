@@ -56,6 +56,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
     const command = join('node_modules', '.bin', 'kubelab');
     assert.match(await run(command, ['etcd-lite', '--help']), /^Usage: kubelab etcd-lite/);
     assert.match(await run(command, ['labs']), /no labs/);
+    assert.match(await run(command, ['demo', '--print']), /kind: Ingress[^]*front\.mjs: \|[^]*<\/html>/);
     // A component receives the words after its name.
     await assert.rejects(run(command, ['lb', '--lisen=x']), /unknown flag: --lisen/);
   });

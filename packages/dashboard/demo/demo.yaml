@@ -26,6 +26,8 @@ spec:
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: {app: front}
+          # In an update the new pods are spread without regard to the old ones.
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: front
           # The lab makes this image itself, without a registry. It has Node.js, and the ConfigMap at the end has the program.

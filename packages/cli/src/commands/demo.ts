@@ -34,9 +34,7 @@ export const demo = defineCommand({
   async run({ flags }) {
     if (flags.remove && flags.print) throw new UsageError('--remove and --print exclude each other');
     if (flags.print) {
-      const text = await demoText();
-      // The process ends with this command, so a slow reader has to have everything by then.
-      await new Promise((done) => process.stdout.write(text, done));
+      process.stdout.write(await demoText());
       return 0;
     }
     const lab = await openLab(flags.name);

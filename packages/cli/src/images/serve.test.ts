@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { serveImages } from './serve.ts';
 import { ImageStore } from './store.ts';
+import { TOOLBOX_IMAGE } from './toolbox.ts';
 
 const NAME = 'kubelab-test/serve:1';
 
@@ -35,6 +36,10 @@ suite('image server', () => {
   test('a node gets the id and the archive of a stored image', async () => {
     assert.deepEqual(await (await get(`/v1/images/inspect?name=${NAME}`)).json(), { id: 'sha256:ab' });
     assert.equal(await (await get(`/v1/images/save?name=${NAME}`)).text(), 'the archive');
+  });
+
+  test('the toolbox is there without being stored, with an id that fits whatever a node has of it', async () => {
+    assert.deepEqual(await (await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}`)).json(), { id: 'any' });
   });
 
   test('what nobody has is not found, what makes no sense is refused', async () => {

@@ -102,7 +102,7 @@ suite('the dashboard server', () => {
   }
 
   test('DASH-1 without a key the API, the members and the session are closed', async () => {
-    for (const path of ['/k8s/api/v1/pods', '/control/v1/lab', '/session']) {
+    for (const path of ['/k8s/api/v1/pods', '/control/v1/lab', '/session', '/demo']) {
       const response = await fetch(`${base}${path}`, { headers: { cookie: 'kubelab-80=abc' } });
       assert.equal(response.status, 401, path);
     }

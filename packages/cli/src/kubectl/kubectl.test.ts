@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import { type AddressInfo, connect, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { setDefaultCACertificates } from 'node:tls';
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { download, kubectlUrl } from './download.ts';
+import { divideWords } from './words.ts';
+
+suite('the words of kubelab kubectl', () => {
+  for (const [typed, own, theirs] of [
+    ['get nodes', '', 'get nodes'],
+    ['-- get nodes', '', 'get nodes'],
+    ['--name shop -y exec web -- sh -c ls', '--name shop -y', 'exec web -- sh -c ls'],
+    ['--name=shop -- exec web -- ls', '--name=shop', 'exec web -- ls'],
+    ['expose pod web --name front', '', 'expose pod web --name front'],
+    ['-n shop apply -f web.yaml', '', '-n shop apply -f web.yaml'],
+    ['--help', '--help', ''],
+    ['-- --help', '', '--help'],
+    ['get --help', '', 'get --help'],
+  ] as const)
+    test(`"${typed}" gives kubectl "${theirs}"`, () => {
+      const divided = divideWords(typed.split(' '));
+      assert.deepEqual([divided.own.join(' '), divided.theirs.join(' ')], [own, theirs]);
+    });
+
+  test('--name without a value is refused', () => {
+    assert.throws(() => divideWords(['--name', '--', 'get', 'nodes']), /needs the name of a lab/);
+  });
+});
+
+test("kubectl's address has the release and Go's names of the platform", () => {
+  assert.equal(
+    kubectlUrl({}, { platform: 'darwin', arch: 'arm64' }),
+    'https://dl.k8s.io/release/v1.36.0/bin/darwin/arm64/kubectl',
+  );
+  assert.equal(
+    kubectlUrl({ KUBELAB_KUBECTL_MIRROR: 'https://mirror.example/k8s/' }, { platform: 'linux', arch: 'x64' }),
+    'https://mirror.example/k8s/v1.36.0/bin/linux/amd64/kubectl',
+  );
+});
+
+suite('fetching kubectl', () => {
+  const PROGRAM = 'the bytes of a program';
+  const SUM = createHash('sha256').update(PROGRAM).digest('hex');
+  let [folder, file, plain, secure, proxyAddress] = ['', '', '', '', ''];
+  const servers: Server[] = [];
+  const tunnels: string[] = [];
+
+  /** The first part of the path says how the site behaves. */
+  const site: RequestListener = ({ url = '' }, response) => {
+    const [, how, name] = url.split('/');
+    const redirect = (location: string) => response.writeHead(302, { location }).end();
+    if (how === 'moved') redirect(`/good/${name}`);
+    else if (how === 'to-plain') redirect(`${plain}/good/${name}`);
+    else if (how === 'missing') response.writeHead(404).end();
+    else if (how === 'portal') response.end('<html>Please log in</html>');
+    else response.end(name === 'kubectl.sha256' ? SUM : how === 'good' ? PROGRAM : 'other bytes');
+  };
+  const listen = async (server: Server) => {
+    servers.push(server);
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  };
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'kubelab-kubectl-'));
+    file = join(folder, 'kubectl');
+    const authority = await createAuthority('test', Date.now());
+    const wanted = { commonName: 'site', ipAddresses: ['127.0.0.1'], usages: ['server'] } as const;
+    setDefaultCACertificates([authority.cert]);
+    plain = `http://${await listen(createServer(site))}`;
+    secure = `https://${await listen(createTlsServer(await issueCertificate(authority, wanted, Date.now()), site))}`;
+    const proxy = createServer().on('connect', ({ url = '' }, client) => {
+      tunnels.push(url);
+      client.write('HTTP/1.1 200 OK\r\n\r\n');
+      const server = connect(Number(new URL(secure).port), '127.0.0.1');
+      for (const end of [client, server]) end.on('error', () => undefined);
+      client.pipe(server).pipe(client);
+    });
+    proxyAddress = await listen(proxy);
+  });
+  after(async () => {
+    for (const server of servers) server.close();
+    await rm(folder, { recursive: true });
+  });
+
+  test('a file with the published sum is taken, also after a redirect', async () => {
+    await download(`${secure}/moved/kubectl`, file, {});
+    assert.equal(await readFile(file, 'utf8'), PROGRAM);
+  });
+
+  for (const [how, message] of [
+    ['altered', new RegExp(`is not used: its SHA-256 is [0-9a-f]{64}, but ${SUM} is published`)],
+    ['missing', /was not fetched: 127.0.0.1:\d+ answers 404/],
+    ['portal', /holds no SHA-256/],
+    ['to-plain', /leads to an address without TLS/],
+  ] as const)
+    test(`the site "${how}" is refused with the cause`, () =>
+      assert.rejects(download(`${secure}/${how}/kubectl`, file, {}), message));
+
+  test('the proxy variables are honoured in both cases of letters, and without a scheme', async () => {
+    const url = `${secure}/good/kubectl`;
+    await download(url, file, { HTTPS_PROXY: `http://${proxyAddress}`, no_proxy: '127.0.0.1' });
+    assert.deepEqual(tunnels, []);
+    await download(url, file, { HTTPS_PROXY: `http://${proxyAddress}` });
+    await download(url, file, { https_proxy: proxyAddress });
+    assert.deepEqual(tunnels, Array(4).fill(new URL(secure).host));
+  });
+});
