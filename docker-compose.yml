@@ -20,6 +20,10 @@ services:
         no_proxy: null
         NPM_CONFIG_REGISTRY: null
         npm_config_registry: null
+    security_opt:
+      - label=disable
+    environment:
+      KUBELAB_ANY_ENGINE: null
     command:
       - compose-init
       - --owner-of=/project/docker-compose.yml
@@ -32,6 +36,8 @@ services:
     pull_policy: never
     hostname: etcd-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -66,6 +72,8 @@ services:
     pull_policy: never
     hostname: etcd-2
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -100,6 +108,8 @@ services:
     pull_policy: never
     hostname: etcd-3
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -134,6 +144,8 @@ services:
     pull_policy: never
     hostname: apiserver-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -178,6 +190,8 @@ services:
     pull_policy: never
     hostname: apiserver-2
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -222,6 +236,8 @@ services:
     pull_policy: never
     hostname: lb-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -245,6 +261,8 @@ services:
     pull_policy: never
     hostname: images-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -272,6 +290,10 @@ services:
     pull_policy: never
     hostname: node-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
+      - seccomp=unconfined
+      - apparmor=unconfined
     stop_grace_period: 20s
     depends_on:
       init:
@@ -309,9 +331,6 @@ services:
     cap_add:
       - SYS_ADMIN
       - NET_ADMIN
-    security_opt:
-      - seccomp=unconfined
-      - apparmor=unconfined
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000
@@ -328,6 +347,10 @@ services:
     pull_policy: never
     hostname: node-2
     restart: unless-stopped
+    security_opt:
+      - label=disable
+      - seccomp=unconfined
+      - apparmor=unconfined
     stop_grace_period: 20s
     depends_on:
       init:
@@ -365,9 +388,6 @@ services:
     cap_add:
       - SYS_ADMIN
       - NET_ADMIN
-    security_opt:
-      - seccomp=unconfined
-      - apparmor=unconfined
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000
@@ -384,6 +404,10 @@ services:
     pull_policy: never
     hostname: node-3
     restart: unless-stopped
+    security_opt:
+      - label=disable
+      - seccomp=unconfined
+      - apparmor=unconfined
     stop_grace_period: 20s
     depends_on:
       init:
@@ -421,9 +445,6 @@ services:
     cap_add:
       - SYS_ADMIN
       - NET_ADMIN
-    security_opt:
-      - seccomp=unconfined
-      - apparmor=unconfined
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000
@@ -440,6 +461,8 @@ services:
     pull_policy: never
     hostname: controller-manager-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -478,6 +501,8 @@ services:
     pull_policy: never
     hostname: controller-manager-2
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -516,6 +541,8 @@ services:
     pull_policy: never
     hostname: scheduler-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -537,6 +564,8 @@ services:
     pull_policy: never
     hostname: scheduler-2
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:
@@ -558,6 +587,8 @@ services:
     pull_policy: never
     hostname: dashboard-1
     restart: unless-stopped
+    security_opt:
+      - label=disable
     stop_grace_period: 20s
     depends_on:
       init:

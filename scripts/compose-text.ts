@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { composeFile, composeOverlay } from '../packages/cli/src/compose/file.ts';
+import { composeFile, composeMtuOverlay, composeOverlay } from '../packages/cli/src/compose/file.ts';
 
 const HEADER = `# A lab as containers: docker-compose up, then kubectl --kubeconfig lab/kubeconfig get nodes
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
@@ -21,5 +21,6 @@ export function composeTexts(): Readonly<Record<string, string>> {
     'docker-compose.yml': `${HEADER}${yaml(composeFile())}`,
     'docker-compose.dual.yml': `${overlayHeader('dual', 'IPv4 and IPv6')}${yaml(composeOverlay('dual'))}`,
     'docker-compose.ipv6.yml': `${overlayHeader('ipv6', 'IPv6 for pods and Services')}${yaml(composeOverlay('ipv6'))}`,
+    'docker-compose.mtu.yml': `${overlayHeader('mtu', 'smaller packets, for a VPN (KUBELAB_MTU, 1280 unless set)')}${yaml(composeMtuOverlay())}`,
   };
 }

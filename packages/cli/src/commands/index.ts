@@ -113,6 +113,10 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     summary: 'print what kubectl and etcdctl need, for eval',
     load: async () => (await import('./env.ts')).env,
   },
+  doctor: {
+    summary: 'what this machine has, what is wrong with it, and what mends that',
+    load: async () => (await import('./doctor.ts')).doctor,
+  },
   version: {
     summary: 'print the versions of kubelab and of its Kubernetes',
     load: async () => (await import('./version.ts')).version,

@@ -110,8 +110,11 @@ export const up = defineCommand({
     const runtime = wanted.runtime ?? (isNew ? await chooseRuntime(driver, tell) : undefined);
     const request = { ...wanted, driver, runtime, historyMs: history(flags.history) };
     await folder.requireOwn();
+    const fallback = driver === 'hollow' && wanted.driver === undefined ? { isFallback: true } : {};
     const plan = await claimPlan(folder, state?.plan, request, (allocate) =>
-      state === undefined ? planLab(request, allocate) : extendPlan(state.plan, request, allocate),
+      state === undefined
+        ? { ...planLab(request, allocate), ...fallback }
+        : extendPlan(state.plan, request, allocate),
     );
     const next = { version: 1, plan, down: [] } as const;
     await folder.create(next);

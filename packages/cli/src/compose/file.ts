@@ -2,6 +2,7 @@ import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { PROXY_VARIABLES } from '../core/proxies.ts';
+import { ANY_ENGINE } from '../doctor/core/engine.ts';
 import {
   CONTAINER_PATHS,
   IPV6_SYSCTLS,
@@ -9,8 +10,10 @@ import {
   NODE_PRIVILEGES,
   nodeLimits,
   SHARED_VOLUMES,
+  WITHOUT_SELINUX_LABEL,
 } from '../drivers/docker/containers.ts';
 import { PUBLIC_BASE } from '../drivers/docker/image.ts';
+import { MTU_OPTION } from '../drivers/docker/network.ts';
 import {
   API_PORT_VARIABLE,
   composePlan,
@@ -59,6 +62,11 @@ export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string,
   };
 }
 
+/** Smaller packets for the lab's network. It is a file of its own, because Compose refuses an existing network whose options differ. */
+export function composeMtuOverlay(): Readonly<Record<string, unknown>> {
+  return { networks: { default: { driver_opts: { [MTU_OPTION]: `\${KUBELAB_MTU:-1280}` } } } };
+}
+
 function initService() {
   return {
     image: IMAGE,
@@ -72,6 +80,8 @@ function initService() {
         ...fromShell([...PROXY_VARIABLES, 'NPM_CONFIG_REGISTRY', 'npm_config_registry']),
       },
     },
+    security_opt: [WITHOUT_SELINUX_LABEL],
+    environment: fromShell([ANY_ENGINE]),
     command: ['compose-init', '--owner-of=/project/docker-compose.yml', `--api-port=${API_PORT_VARIABLE}`],
     volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro'],
   };
@@ -122,6 +132,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     pull_policy: 'never',
     hostname: member.name,
     restart: 'unless-stopped',
+    security_opt: [WITHOUT_SELINUX_LABEL],
     stop_grace_period: '20s',
     depends_on: dependencies(plan, member),
     ...ports(member),
@@ -155,7 +166,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
         environment: fromShell(PROXY_VARIABLES),
         command,
         cap_add: [...NODE_PRIVILEGES.capabilities],
-        security_opt: [...NODE_PRIVILEGES.securityOptions],
+        security_opt: [...common.security_opt, ...NODE_PRIVILEGES.securityOptions],
         device_cgroup_rules: ['a *:* rwm'],
         cpu_period: cpuPeriodUs,
         cpu_quota: cpuQuotaUs,

@@ -5,6 +5,7 @@ import { IP_FAMILIES } from '../core/ip-family.ts';
 import { giveToOwnerOf } from '../lab/owners.ts';
 import { labPkiPlan } from '../lab/pki-plan.ts';
 import { composePlan } from './plan.ts';
+import { requireEngine } from './require-engine.ts';
 
 const flags = {
   folder: {
@@ -25,6 +26,7 @@ export function main(argv: readonly string[]): Promise<void> {
       summary: 'Makes the certificates and kubeconfigs of the compose lab, then ends.',
       flags,
       async start({ flags, log, clock }) {
+        await requireEngine();
         const { ensureLabPki } = await import('@kubelab/pki');
         const family = IP_FAMILIES.find((name) => name === flags['ip-family']);
         if (family === undefined)

@@ -20,6 +20,14 @@ export const WEB_PORT_VARIABLE = `\${KUBELAB_WEB_PORT:-${WEB_PORTS.web}}`;
 export const WEB_TLS_PORT_VARIABLE = `\${KUBELAB_WEB_TLS_PORT:-${WEB_PORTS.webTls}}`;
 const FIRST_STORE_PORT = 12_379;
 
+/** All host ports of the Compose lab, with the variables that move them. */
+export const COMPOSE_PORTS: readonly { readonly port: number; readonly variable?: string }[] = [
+  ...[API_PORT_VARIABLE, PAGE_PORT_VARIABLE, REGISTRY_PORT_VARIABLE, WEB_PORT_VARIABLE, WEB_TLS_PORT_VARIABLE]
+    .map((text) => text.slice(2, -1).split(':-'))
+    .map(([variable = '', port]) => ({ port: Number(port), variable })),
+  ...[0, 1, 2].map((index) => ({ port: FIRST_STORE_PORT + index })),
+];
+
 /** The plan of the lab that `docker-compose.yml` describes: the default lab, whose members find one another by name. */
 export function composePlan(apiPort = API_PORT, ipFamily: LabIpFamily = 'ipv4'): LabPlan {
   const ports = [FIRST_STORE_PORT, FIRST_STORE_PORT + 1, FIRST_STORE_PORT + 2].values();

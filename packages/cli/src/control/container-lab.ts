@@ -208,7 +208,7 @@ export function kindOf(member: string): MemberKind | undefined {
 /** Finds this container's lab. The container's id is part of the paths of files that the engine mounts into it. */
 export async function findOwnLab(): Promise<OwnContainer> {
   const mounts = await readFile('/proc/self/mountinfo', 'utf8');
-  const id = /\/containers\/([0-9a-f]{64})\//.exec(mounts)?.[1];
+  const id = /[/-]containers\/([0-9a-f]{64})\//.exec(mounts)?.[1];
   if (id === undefined) throw new Error('this process does not run in a container of the lab');
   const format = '[{{json .Config.Labels}},{{json .Image}}]';
   const text = await docker('inspect', '--type', 'container', '--format', format, id);

@@ -10,12 +10,22 @@ export function lastError(lines: readonly string[]): string {
   for (const line of said.toReversed()) {
     const parsed = parseLine(line);
     if (parsed?.level !== 'error' && parsed?.level !== 'fatal') continue;
-    const cause = typeof parsed.err === 'string' ? parsed.err : parsed.err?.message;
-    return cause === undefined ? (parsed.msg ?? line) : `${parsed.msg}: ${cause}`;
+    return sentenceOf(parsed, line);
   }
   // Until it has a logger, a process prints errors as a command does.
   const plain = said.findLast((line) => /^(\w*Error|error)( \[\w+\])?: /.test(line)) ?? said.at(-1);
   return plain?.trim() ?? 'it said nothing';
+}
+
+/** A line of a member's log as its level and its sentence, without the other fields. */
+export function readableLine(line: string): string {
+  const parsed = parseLine(line);
+  return parsed?.msg === undefined ? line.trimEnd() : `${parsed.level}: ${sentenceOf(parsed, line)}`;
+}
+
+function sentenceOf({ msg, err }: LogLine, line: string): string {
+  const cause = typeof err === 'string' ? err : err?.message;
+  return cause === undefined ? (msg ?? line) : `${msg}: ${cause}`;
 }
 
 function parseLine(line: string): LogLine | undefined {

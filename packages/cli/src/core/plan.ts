@@ -40,6 +40,8 @@ export interface LabPlan {
   /** The lab's name in everything that labs of all homes share, if another lab of this machine has its own name there. */
   readonly nameOnMachine?: string | undefined;
   readonly driver: DriverName;
+  /** True if the nodes are hollow only because no other driver worked when the lab was made. */
+  readonly isFallback?: boolean | undefined;
   readonly timings: Timings;
   /** The members' network, `10.89.N.0/24`. Not used by `hollow`. */
   readonly memberCidr: string;

@@ -9,7 +9,9 @@ import { withoutStandby } from '../core/standby.ts';
 import { KUBELAB } from '../main-file.ts';
 import { canListen } from './allocate.ts';
 import { claimOf, writeClaim } from './claims.ts';
+import { explainFailure } from './explain-failure.ts';
 import { FailingMembers } from './failing.ts';
+import { hollowNotice } from './hollow-notice.ts';
 import { tellIfInterrupted } from './interrupt.ts';
 import { labelNodes } from './label-nodes.ts';
 import { writeNodeFiles } from './node-files.ts';
@@ -46,7 +48,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   const started = new Set(
     wanted.map(({ name }) => name).filter((name) => ['down', 'restarting'].includes(stateOf(name))),
   );
-  const sinceMs = Date.now();
+  const sinceMs = (await open.driver.now?.()) ?? Date.now();
   const failing = new FailingMembers(open, before);
   const waiter = (step: { output: string }): Waiter => ({
     lab: open,
@@ -64,7 +66,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
         title: 'Certificates',
         enabled: () => open.plan.compose === undefined,
         task: async () => {
-          await ensurePki(open);
+          await ensurePki(open, sinceMs);
           await writeNodeFiles(open);
         },
       },
@@ -93,9 +95,13 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     ],
     { renderer: options.quiet ? 'silent' : process.stdout.isTTY ? 'default' : 'simple' },
   );
-  await tellIfInterrupted(open.plan, () => steps.run());
+  await tellIfInterrupted(open.plan, () => steps.run()).catch(async (error: unknown) => {
+    if (!options.quiet) process.stderr.write(await explainFailure(open, failing));
+    throw error;
+  });
   if (!options.quiet)
     process.stdout.write(nextSteps(open, performance.now() - startMs, await pageAddress(open)));
+  if (!options.quiet) process.stdout.write(await hollowNotice(open.plan));
   return 0;
 }
 

@@ -1,5 +1,6 @@
 import { nameFlag } from '../core/name-flag.ts';
 import { lastError } from '../core/last-error.ts';
+import type { MemberPlan } from '../core/plan.ts';
 import type { MemberStatus } from '../drivers/driver.ts';
 import type { OpenLab } from './open.ts';
 
@@ -10,21 +11,32 @@ const ENDS_MAX = 5;
 export class FailingMembers {
   readonly #lab: OpenLab;
   readonly #before: ReadonlyMap<string, MemberStatus>;
+  /** The members that the start is waiting for. */
+  awaited: readonly MemberPlan[] = [];
 
   constructor(lab: OpenLab, before: ReadonlyMap<string, MemberStatus>) {
     this.#lab = lab;
     this.#before = before;
   }
 
-  /** A line about the member that fails most, with its last error. Throws an error when the member will not recover. */
-  async describe(): Promise<string | undefined> {
+  /** The member whose log most likely tells why the start has failed. */
+  async suspect(): Promise<MemberPlan | undefined> {
+    return (await this.#worst())?.member ?? this.awaited[0];
+  }
+
+  async #worst(): Promise<{ readonly member: MemberPlan; readonly ends: number } | undefined> {
     const states = await this.#lab.driver.status(this.#lab);
     const counts = this.#lab.plan.members.map((member) => {
       const since = this.#before.get(member.name)?.restarts ?? 0;
       return { member, ends: (states.get(member.name)?.restarts ?? 0) - since };
     });
-    const worst = counts.toSorted((a, b) => b.ends - a.ends)[0];
-    if (worst === undefined || worst.ends <= 0) return undefined;
+    return counts.filter(({ ends }) => ends > 0).toSorted((a, b) => b.ends - a.ends)[0];
+  }
+
+  /** A line about the member that fails most, with its last error. Throws an error when the member will not recover. */
+  async describe(): Promise<string | undefined> {
+    const worst = await this.#worst();
+    if (worst === undefined) return undefined;
     const reason = lastError(await this.#lab.driver.lastLines(this.#lab, worst.member));
     const text = `${worst.member.name} has ended ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
     // On a busy machine a leader often renews its lease too late. It starts again, and there is nothing to repair.

@@ -159,7 +159,7 @@ function controlPlanePods(name: string, text: string | undefined, current: LabPl
   return hasPods;
 }
 
-function driverName(text: string | undefined): DriverName | undefined {
+export function driverName(text: string | undefined): DriverName | undefined {
   if (text === undefined || text === 'docker' || text === 'netns' || text === 'hollow') return text;
   throw new UsageError(`invalid argument "${text}" for "--driver" flag`, 'docker, netns or hollow');
 }

@@ -55,6 +55,7 @@ function connectionError(text: string): string {
 /** Waits until the store has a leader. */
 export async function storeReady(waiter: Waiter): Promise<void> {
   const client = await storeClient(waiter.lab);
+  waiter.failing.awaited = membersOf(waiter.lab.plan, 'etcd');
   try {
     await until('the store was ready', waiter, () =>
       client.range({ key: Buffer.from('/registry/health') }).then(
@@ -81,6 +82,7 @@ export async function nodesReady(
   const expected = expectedNodes(lab);
   try {
     await until('all nodes were Ready', waiter, async () => {
+      waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
       const nodes = await client.list(Node);
       const ready = new Set(
         nodes.items
@@ -88,6 +90,7 @@ export async function nodesReady(
           .map((node) => node.metadata.name),
       );
       const missing = expected.filter(({ name }) => !ready.has(name));
+      waiter.failing.awaited = missing;
       return missing.length === 0 ? undefined : `waiting for ${missing.map(({ name }) => name).join(', ')}`;
     });
   } finally {
@@ -109,12 +112,15 @@ export async function dnsReady(waiter: Waiter): Promise<void> {
   const name = `kubernetes.default.svc.${lab.plan.clusterDomain}`;
   await until('DNS answered', waiter, async () => {
     const answers = await Promise.all(nodes.map((node) => lab.driver.resolves(lab, node, name)));
-    const silent = nodes.flatMap((node, i) => (answers[i] === true ? [] : [node.name]));
-    return silent.length === 0 ? undefined : `waiting for DNS on ${silent.join(', ')}`;
+    const silent = nodes.filter((_, i) => answers[i] !== true);
+    waiter.failing.awaited = silent;
+    return silent.length === 0
+      ? undefined
+      : `waiting for DNS on ${silent.map((node) => node.name).join(', ')}`;
   });
 }
 
-/** Heartbeat times have whole seconds, and a node's clock may be that of another machine. */
+/** Heartbeat times have whole seconds. `sinceMs` is a time of the members' clock. */
 const CLOCK_SLACK_MS = 2000;
 
 function isReady(node: Node, sinceMs: number): boolean {

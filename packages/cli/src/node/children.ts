@@ -231,6 +231,7 @@ export function dockerdCommand(
   flags: NodeFlags,
   podCidr: string,
   env: Readonly<Record<string, string>> = {},
+  mtu = 1500,
 ): ChildCommand {
   const parent = flags['cgroup-parent'];
   const words = {
@@ -240,6 +241,7 @@ export function dockerdCommand(
     'exec-root': '/run/docker',
     pidfile: '/run/docker.pid',
     ...bridgeNetworks(podCidr),
+    mtu,
     iptables: 'false',
     // Since version 27 the rules for IPv6 are on, whatever `iptables` says.
     ip6tables: 'false',

@@ -85,8 +85,10 @@ case $CNI_COMMAND in
     [ -n "$own" ] || fail "no free address in $subnet"
     echo $last >"$state/last"
     echo "$own" >"$state/pods/$CNI_CONTAINERID"
+    # Pods send no larger packets than their node does. The bridge follows its ports.
+    { read -r mtu </sys/class/net/eth0/mtu && [ "$mtu" -lt 1500 ]; } 2>/dev/null || mtu=1500
     ip -batch - <<END || { release; fail "the pod's interface cannot be made"; }
-link add $host_end type veth peer name $CNI_IFNAME netns $namespace
+link add $host_end mtu $mtu type veth peer name $CNI_IFNAME mtu $mtu netns $namespace
 link set $host_end master $bridge up
 link set $host_end type bridge_slave hairpin on
 END

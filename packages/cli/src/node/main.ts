@@ -71,7 +71,7 @@ export function main(argv: readonly string[]): Promise<void> {
         keep(
           isContainerd
             ? await prepareContainerd(flags, podCidr, withMachineSettings(await readMachineConfig(), engine))
-            : dockerdCommand(flags, podCidr, engine.env),
+            : dockerdCommand(flags, podCidr, engine.env, await podMtu()),
         );
         keep(proxyCommand(flags, own));
         keep(dnsCommand(flags, own));
@@ -92,6 +92,12 @@ async function forwardRegistry(forward: string, log: Logger): Promise<() => Prom
   const balancer = new Balancer({ listen: [listen], backends: [backend], connectTimeoutMs: 1000, log });
   await balancer.start();
   return () => balancer.stop();
+}
+
+/** Pods send no larger packets than their node does. `cni-bridge.sh` has the same rule. */
+async function podMtu(): Promise<number> {
+  const own = Number(await readFile('/sys/class/net/eth0/mtu', 'utf8').catch(() => ''));
+  return own > 0 && own < 1500 ? own : 1500;
 }
 
 async function waitForFile(path: string, clock: Clock, signal: AbortSignal): Promise<string> {

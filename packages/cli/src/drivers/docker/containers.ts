@@ -64,6 +64,12 @@ export const NODE_PRIVILEGES = {
 } as const;
 
 /**
+ * With SELinux a container may use neither the machine's folders nor the engine's socket. Relabelling would change the user's files, and
+ * does not help with the socket. Engines without SELinux pass over this option.
+ */
+export const WITHOUT_SELINUX_LABEL = 'label=disable';
+
+/**
  * The arguments of `docker run --detach` for a container, and a hash of them that shows whether an existing container is outdated. Pure.
  */
 export function containerSpec(
@@ -86,6 +92,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     ...['--restart', 'unless-stopped', '--stop-timeout', '20'],
     ...['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
     ...['--volume', `${context.config(member.name)}:${CONTAINER_PATHS.config}:ro`],
+    ...['--security-opt', WITHOUT_SELINUX_LABEL],
     ...publishedPorts(member),
     ...apiPublish(plan, member),
   ];

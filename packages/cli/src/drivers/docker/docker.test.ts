@@ -61,6 +61,11 @@ suite('containers of a lab', () => {
     assert.ok(!text.includes('--privileged'));
   });
 
+  test('every container may read its certificates under SELinux', () => {
+    for (const { name } of plan.members)
+      assert.match(spec(name).words.join(' '), /--security-opt label=disable /, name);
+  });
+
   test("only the image server holds the engine's socket", () => {
     const holders = plan.members.filter(({ name }) => spec(name).words.join(' ').includes('docker.sock'));
     assert.deepEqual(
@@ -91,6 +96,7 @@ suite('containers of a lab', () => {
 suite('what the engine says', () => {
   const cases = [
     ['Cannot connect to the Docker daemon at unix:///x. Is the docker daemon running?', /start it/, true],
+    ['failed to connect to the docker API at unix:///x; check if the path is correct', /start it/, true],
     ['permission denied while trying to connect to the Docker daemon socket', /group "docker"/, true],
     [
       'docker: Error response from daemon: driver failed: Bind for 127.0.0.1:6443 failed: port is already allocated.',

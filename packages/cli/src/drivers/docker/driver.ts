@@ -2,7 +2,6 @@ import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { controlPlaneNodes, hostedBy, manifestName } from '../../core/control-plane-pods.ts';
-import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { moveManifestAway, nodeConfigFolder } from '../manifest-files.ts';
 import { tryRun } from '../run.ts';
@@ -24,11 +23,13 @@ import {
 } from './containers.ts';
 import { cutContainer, reconnectContainer } from './cable.ts';
 import { CutMarks } from './cut-marks.ts';
-import { docker, engineSocket, tryDocker } from './engine.ts';
+import { docker, tryDocker } from './engine.ts';
 import { hostedLog, placeManifest, prepareHosts } from './hosted.ts';
 import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
 import { ensureImage, removeImages } from './image.ts';
+import { ensureNetwork } from './network.ts';
 import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
+import { engineSocket } from './probe.ts';
 import { takeFilesBack } from './take-back.ts';
 
 /** Maps the engine's container states to member states. */
@@ -53,12 +54,11 @@ export class DockerDriver implements Driver {
     await refuseOtherLabs(lab);
     await ensureImage(tell);
     await prepareHosts(lab);
-    const network = networkName(lab.plan);
-    if ((await tryDocker('network', 'inspect', network)) !== undefined) return;
-    const labels = await labLabels(lab);
-    // The engine chooses the IPv4 network. It has none of IPv6 by itself unless it is a recent one.
-    const ipv6 = hasIpv6(lab.plan) ? ['--ipv6', '--subnet', memberCidrIpv6(lab.plan)] : [];
-    await docker('network', 'create', ...ipv6, ...labels.flatMap((label) => ['--label', label]), network);
+    await ensureNetwork(lab);
+  }
+
+  async now(): Promise<number> {
+    return Date.parse((await docker('info', '--format', '{{.SystemTime}}')).trim()) || Date.now();
   }
 
   async start(lab: DriverLab, wanted: readonly MemberPlan[]): Promise<void> {
@@ -83,7 +83,7 @@ export class DockerDriver implements Driver {
       config: (member) => folder.config(member),
       manifests: (node) => nodeConfigFolder(lab, node),
       images: folder.images,
-      socket: engineSocket(),
+      socket: await engineSocket(),
     };
     const containers = await containersOf(plan);
     // All members start at once, because they wait for one another.

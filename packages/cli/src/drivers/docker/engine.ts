@@ -39,12 +39,12 @@ const AGAIN = 'then run the command again';
 /** Messages of the engine that people often meet, each with a sentence that helps. */
 const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?: boolean])[] = [
   [
-    /permission denied.*(docker\.sock|daemon socket)/s,
+    /permission denied.*(docker\.sock|daemon socket|docker API)/s,
     `this user may not use the Docker engine: join the group "docker" or become root, ${AGAIN}`,
     true,
   ],
   [
-    /cannot connect to the docker daemon|error during connect|connection refused/i,
+    /cannot connect to the docker daemon|failed to connect to the docker api|error during connect|connection refused/i,
     `no Docker engine answers: start it ("systemctl start docker", or Docker Desktop), ${AGAIN}`,
     true,
   ],
@@ -73,13 +73,4 @@ export function explain(words: readonly string[], error: CommandError): EngineEr
   }
   const said = error.stderr.replace(/^(docker: )?Error response from daemon: /gm, '').trim();
   return new EngineError(`docker ${words[0]}: ${said || `exit ${error.code}`}`, false, error);
-}
-
-/** The engine's socket for the image server, as the path is on the engine's own machine. */
-export function engineSocket(): string {
-  const host = process.env.DOCKER_HOST ?? '';
-  // On other systems the engine runs in a virtual machine, where the socket is at its default path.
-  return process.platform === 'linux' && host.startsWith('unix://')
-    ? host.slice('unix://'.length)
-    : '/var/run/docker.sock';
 }

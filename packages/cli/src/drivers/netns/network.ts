@@ -136,6 +136,13 @@ export function hostRules(plan: LabPlan): string {
     '    type nat hook postrouting priority 100;',
     `    ${family} saddr ${cidr} ${family} daddr != ${cidr} masquerade`,
     '  }',
+    // Both ends of a connection learn the size that the way out takes, because a tunnel drops larger packets without a word.
+    '  chain forward {',
+    '    type filter hook forward priority -150;',
+    ...['saddr', 'daddr'].map(
+      (end) => `    ${family} ${end} ${cidr} tcp flags syn tcp option maxseg size set rt mtu`,
+    ),
+    '  }',
     '}',
     '',
   ];

@@ -1,0 +1,43 @@
+import { UsageError } from '@kubelab/component-base';
+import { asCalled } from '../as-called.ts';
+import { judge } from '../doctor/core/judge.ts';
+import { renderRows } from '../doctor/core/render.ts';
+import { gatherFacts } from '../doctor/gather.ts';
+import { LabFolder } from '../lab/folder.ts';
+import { driverName } from '../lab/request.ts';
+import { defineCommand } from './command.ts';
+
+export const doctor = defineCommand({
+  usage: 'doctor [flags]',
+  summary:
+    'Says what this machine has, what is wrong with it for a lab, and what mends that. Ends with 1 if something is wrong.',
+  flags: {
+    driver: {
+      type: 'string',
+      description: "docker, netns or hollow; default: the lab's, or the first that works here",
+    },
+    output: {
+      type: 'string',
+      default: 'text',
+      description: 'text, or json: {ok, rows: [{name, level, found, problem, mend}]}',
+    },
+    json: { type: 'boolean', default: false, description: 'the same as --output json' },
+  },
+  async run({ flags }) {
+    if (flags.output !== 'text' && flags.output !== 'json')
+      throw new UsageError(`invalid argument "${flags.output}" for "--output" flag`, 'text or json');
+    const driver = driverName(flags.driver);
+    const folder = new LabFolder(flags.name);
+    // A damaged lab is no reason to say nothing of the machine.
+    const state = await folder.read().catch(() => undefined);
+    const rows = judge(await gatherFacts({ folder, plan: state?.plan, driver }));
+    const wrong = rows.filter(({ level }) => level === 'wrong').map(({ name }) => name);
+    const ok = wrong.length === 0;
+    const summary = ok ? 'Nothing keeps a lab from working here.' : `To be mended: ${wrong.join(', ')}.`;
+    const isJson = flags.json || flags.output === 'json';
+    process.stdout.write(
+      asCalled(isJson ? `${JSON.stringify({ ok, rows })}\n` : `${renderRows(rows)}\n${summary}\n`),
+    );
+    return ok ? 0 : 1;
+  },
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { composeFile } from './file.ts';
+import { refusalInside } from './require-engine.ts';
+
+const ROOT = '         0          0 4294967295\n';
+const USER = '         0       1000          1\n         1     100000      65536\n';
+
+test('a container tells podman and a rootless engine from one that can run nodes', () => {
+  assert.equal(refusalInside({ hasContainerEnv: false, uidMap: ROOT }), undefined);
+  assert.equal(refusalInside({ hasContainerEnv: false, uidMap: '' }), undefined);
+  assert.match(
+    refusalInside({ hasContainerEnv: false, uidMap: USER }) ?? '',
+    /rootless.*docker context use default/,
+  );
+  assert.match(refusalInside({ hasContainerEnv: true, uidMap: ROOT }) ?? '', /podman.*install Docker/);
+});
+
+test('every service that mounts a path of the machine may read it under SELinux', () => {
+  const services = composeFile()['services'] as Record<
+    string,
+    { volumes?: string[]; security_opt?: string[] }
+  >;
+  const mounting = Object.entries(services).filter(([, { volumes }]) =>
+    volumes?.some((text) => /^[./$]/.test(text)),
+  );
+  assert.ok(mounting.length > 0);
+  for (const [name, service] of mounting) assert.ok(service.security_opt?.includes('label=disable'), name);
+});

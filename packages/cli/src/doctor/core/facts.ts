@@ -1,0 +1,90 @@
+import type { DriverName } from '../../core/plan.ts';
+import type { Probe } from '../../drivers/driver.ts';
+import type { Engine, Host } from './engine.ts';
+
+/** What is known of a machine. A fact that could not be learnt is absent. */
+export interface Facts {
+  readonly host: Host;
+  readonly engine: Engine;
+  /** Whether the user wants to try an engine that would be refused. */
+  readonly triesAnyEngine?: boolean | undefined;
+  /** `missing` lists the tools that `up` would install. */
+  readonly netns: Probe & { readonly missing?: readonly string[] | undefined };
+  /** The driver that was asked for, or that of the lab. Absent means the first that works. */
+  readonly driver?: DriverName | undefined;
+  /** Whether the lab has hollow nodes only because nothing else worked when it was made. */
+  readonly isFallback?: boolean | undefined;
+  /** The folder with the labs. */
+  readonly home: string;
+  readonly compose?: string | undefined;
+  readonly buildx?: string | undefined;
+  readonly kubectl?: string | undefined;
+  /** Of the kernel on which nodes run: this machine's, or that of the engine's virtual machine. */
+  readonly kernel: KernelFacts;
+  /** The ports of the Compose lab that other programs than labs listen on. */
+  readonly takenPorts: readonly number[];
+  readonly firewall: FirewallFacts;
+  readonly selinux?: 'enforcing' | 'permissive' | undefined;
+  /** The shell's variables for proxies, as they are. */
+  readonly proxies: Readonly<Record<string, string>>;
+  /** How far the engine's clock is ahead of this machine's. */
+  readonly clockSkewMs?: number | undefined;
+  readonly wayOut?: { readonly device: string; readonly mtu: number } | undefined;
+  /** Of the engine's default network, and of the lab's own. */
+  readonly engineMtu?: number | undefined;
+  readonly labMtu?: number | undefined;
+}
+
+export interface KernelFacts {
+  readonly cgroupVersion?: string | undefined;
+  readonly controllers?: readonly string[] | undefined;
+  readonly memoryBytes?: number | undefined;
+  readonly availableBytes?: number | undefined;
+  readonly diskFreeBytes?: number | undefined;
+  readonly inotifyInstances?: number | undefined;
+  readonly inotifyWatches?: number | undefined;
+  /** Whether frames on bridges pass the kernel's rules (module br_netfilter). */
+  readonly filtersBridges?: boolean | undefined;
+  /** Those of `MODULES` that are neither part of the kernel nor installed. */
+  readonly missingModules?: readonly string[] | undefined;
+}
+
+export interface FirewallFacts {
+  /** `ufw`, `firewalld` */
+  readonly active: readonly string[];
+  /** The output of `iptables -S FORWARD`, which only root gets. */
+  readonly forward?: string | undefined;
+}
+
+export const USUAL_MTU = 1500;
+
+/** The kernel's modules that nodes use. The kernel loads them when they are first needed. */
+export const MODULES = [
+  'overlay',
+  'bridge',
+  'veth',
+  'nf_conntrack',
+  'nf_tables',
+  'nft_nat',
+  'nft_masq',
+  'nft_numgen',
+  'nft_fib_ipv4',
+];
+
+/** `wrong` keeps a lab from working, `warning` a part of it, and `note` is worth knowing. */
+export type Level = 'ok' | 'note' | 'warning' | 'wrong';
+
+export interface Row {
+  readonly name: string;
+  readonly level: Level;
+  readonly found: string;
+  readonly problem?: string;
+  readonly mend?: string;
+}
+
+/** A row without its name. */
+export type Verdict = Omit<Row, 'name'>;
+
+export function fine(found: string): Verdict {
+  return { level: 'ok', found };
+}

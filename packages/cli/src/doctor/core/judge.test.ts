@@ -1,0 +1,292 @@
+import assert from 'node:assert/strict';
+import { suite, test } from 'node:test';
+import { answers, ENGINES, FEDORA, failing, GIB, MAC, UBUNTU, WSL2 } from '../testing/machines.ts';
+import { type EngineAnswers, hidePassword, type Host, readEngine, socketOf } from './engine.ts';
+import type { Facts, KernelFacts, Level } from './facts.ts';
+import { judge } from './judge.ts';
+import { renderRows } from './render.ts';
+
+const KERNEL: KernelFacts = {
+  cgroupVersion: '2',
+  controllers: ['cpuset', 'cpu', 'io', 'memory', 'pids'],
+  memoryBytes: 16 * GIB,
+  availableBytes: 8 * GIB,
+  diskFreeBytes: 50 * GIB,
+  inotifyInstances: 1024,
+  inotifyWatches: 65_536,
+  filtersBridges: true,
+  missingModules: [],
+};
+
+function machine(said: EngineAnswers, host: Host = UBUNTU, more: Partial<Facts> = {}): Facts {
+  return {
+    ...{
+      host,
+      engine: readEngine(said, host),
+      home: '/home/me/.kubelab',
+      compose: 'v2.39.1',
+      kubectl: 'v1.35.2',
+    },
+    ...{ netns: { ok: false, why: 'network namespaces need root' }, firewall: { active: [] } },
+    ...{ takenPorts: [], proxies: {}, clockSkewMs: -200 },
+    ...more,
+    kernel: { ...KERNEL, ...more.kernel },
+  };
+}
+
+const ubuntu = (more: Partial<Facts>) => machine(ENGINES.rootful, UBUNTU, more);
+const STOPPED =
+  'Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?';
+const NO_ENGINE = { nodes: 'wrong', engine: 'wrong' } as const;
+
+/** The machine, all its rows that are not `ok`, and what has to be said. */
+const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>, RegExp])[] = [
+  ['Ubuntu with Docker has no fault', ubuntu({}), {}, /Docker 28\.3\.3, rootful/],
+  ['Docker 29.2 takes the client of the image', machine(ENGINES.docker29), {}, /Docker 29\.2\.1/],
+  [
+    'an engine that wants a newer client is named',
+    machine(answers({}, undefined, { MinAPIVersion: '1.50' })),
+    { engine: 'warning' },
+    /min-api-version/,
+  ],
+  [
+    'Docker 19 is too old',
+    machine(answers({}, undefined, { Version: '19.03.9' })),
+    { engine: 'wrong' },
+    /update Docker/,
+  ],
+  [
+    'a Mac has no routes into Docker Desktop',
+    machine(ENGINES.desktopOnMac, MAC),
+    { routes: 'note' },
+    /kubelab open/,
+  ],
+  [
+    'Linux has no routes into Docker Desktop',
+    machine(ENGINES.desktopOnLinux),
+    { routes: 'note' },
+    /Docker Desktop/,
+  ],
+  [
+    'WSL 2 has no routes into Docker Desktop, though it has the same kernel',
+    machine(ENGINES.desktopInWsl, WSL2),
+    { routes: 'note' },
+    /ok +wsl +WSL 2/,
+  ],
+  [
+    'WSL 2 with an engine of its own is like any Linux',
+    machine(answers({ KernelVersion: WSL2.release }), WSL2),
+    {},
+    /rootful/,
+  ],
+  [
+    'labs on a drive of Windows are warned of',
+    machine(ENGINES.desktopInWsl, WSL2, { home: '/mnt/c/labs' }),
+    { routes: 'note', wsl: 'warning' },
+    /KUBELAB_HOME/,
+  ],
+  ['WSL without the command is sent to the integration', machine({}, WSL2), NO_ENGINE, /WSL integration/],
+  [
+    'WSL 1 has no kernel',
+    machine({}, { platform: 'linux', release: '4.4.0-19041-Microsoft' }),
+    { ...NO_ENGINE, wsl: 'wrong' },
+    /--set-version/,
+  ],
+  [
+    'colima as it comes is short of memory, and its clock falls behind in sleep',
+    machine(ENGINES.colima, MAC, {
+      kernel: { memoryBytes: 1.9 * GIB, filtersBridges: false },
+      clockSkewMs: -900_000,
+    }),
+    { memory: 'warning', modules: 'warning', clock: 'warning', routes: 'note' },
+    /colima start --memory 4.*colima ssh -- sudo modprobe br_netfilter.*900 s behind.*colima restart/s,
+  ],
+  [
+    'Fedora with SELinux and firewalld works without labels',
+    machine(ENGINES.fedora, FEDORA, { selinux: 'enforcing', firewall: { active: ['firewalld'] } }),
+    { selinux: 'note' },
+    /firewalld.*enforcing.*label=disable/s,
+  ],
+  [
+    'rootless Docker is refused',
+    machine(ENGINES.rootless),
+    NO_ENGINE,
+    /rootless.*docker context use default/s,
+  ],
+  [
+    'rootless Docker is tried on request',
+    machine(ENGINES.rootless, UBUNTU, { triesAnyEngine: true }),
+    { engine: 'warning' },
+    /rootless/,
+  ],
+  ['remapped users are refused', machine(ENGINES.remapped), NO_ENGINE, /userns-remap/],
+  [
+    'a remote engine is refused',
+    machine(ENGINES.remote),
+    { ...NO_ENGINE, routes: 'note' },
+    /another machine \(ssh:\/\/\*\*\*@build/,
+  ],
+  [
+    'an engine on a port of loopback is not remote',
+    machine(answers({}, 'tcp://127.0.0.1:2375')),
+    {},
+    /rootful/,
+  ],
+  [
+    'podman behind a script is refused',
+    machine(ENGINES.podmanScript, FEDORA),
+    NO_ENGINE,
+    /the engine is podman/,
+  ],
+  ['podman behind a link is refused', machine(ENGINES.podmanLink, FEDORA), NO_ENGINE, /the engine is podman/],
+  [
+    "podman behind Docker's command is refused",
+    machine(ENGINES.podmanSocket),
+    NO_ENGINE,
+    /the engine is podman/,
+  ],
+  [
+    'podman alone gives hollow nodes',
+    machine({ hasPodman: true }, FEDORA),
+    NO_ENGINE,
+    /only hollow.*do not run in podman/s,
+  ],
+  ['a stopped engine is to be started', machine(failing(STOPPED)), NO_ENGINE, /sudo systemctl start docker/],
+  [
+    'a stopped colima is to be started, in the words of Docker 29',
+    machine(failing('failed to connect to the docker API at unix:///x', ENGINES.colima.endpoint), MAC),
+    NO_ENGINE,
+    /colima start/,
+  ],
+  [
+    'a paused Docker Desktop is to be resumed',
+    machine(failing('Docker Desktop is manually paused.'), MAC),
+    NO_ENGINE,
+    /resume/,
+  ],
+  [
+    'a user outside the group is to join it',
+    machine(
+      failing('permission denied while trying to connect to the docker API at unix:///var/run/docker.sock'),
+    ),
+    NO_ENGINE,
+    /usermod -aG docker/,
+  ],
+  [
+    'root needs no engine',
+    machine(failing(STOPPED), UBUNTU, { netns: { ok: true } }),
+    { engine: 'note' },
+    /netns driver/,
+  ],
+  [
+    'hollow nodes that were asked for need nothing',
+    machine({}, MAC, { driver: 'hollow', kernel: { memoryBytes: GIB } }),
+    { engine: 'note' },
+    /as asked for/,
+  ],
+  [
+    'a lab that fell back is wrong once an engine answers',
+    ubuntu({ isFallback: true }),
+    { nodes: 'wrong' },
+    /kubelab down/,
+  ],
+  [
+    'a kernel without the memory controller is wrong',
+    ubuntu({ kernel: { controllers: ['cpu', 'pids'] } }),
+    { cgroups: 'wrong' },
+    /cgroup_enable=memory/,
+  ],
+  ['one GiB is too little', ubuntu({ kernel: { memoryBytes: GIB } }), { memory: 'wrong' }, /--nodes 1/],
+  [
+    'memory that others use is warned of',
+    ubuntu({ kernel: { availableBytes: GIB } }),
+    { memory: 'warning' },
+    /end other programs/,
+  ],
+  ['a full disk is wrong', ubuntu({ kernel: { diskFreeBytes: GIB } }), { disk: 'wrong' }, /docker system df/],
+  [
+    'the usual limit of inotify is worth a note, and watches are not lowered',
+    ubuntu({ kernel: { inotifyInstances: 128 } }),
+    { inotify: 'note' },
+    /sudo sysctl -w fs\.inotify\.max_user_instances=512"/,
+  ],
+  [
+    'a missing module is wrong',
+    ubuntu({ kernel: { missingModules: ['nft_numgen'] } }),
+    { modules: 'wrong' },
+    /lacks nft_numgen/,
+  ],
+  [
+    'a taken port is moved',
+    ubuntu({ takenPorts: [6443] }),
+    { ports: 'note' },
+    /KUBELAB_PORT=16443 docker compose up/,
+  ],
+  [
+    "DROP is fine with the engine's rules",
+    ubuntu({ firewall: { active: ['ufw'], forward: '-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n' } }),
+    {},
+    /ufw; FORWARD policy DROP/,
+  ],
+  [
+    'DROP is wrong without them',
+    ubuntu({ firewall: { active: [], forward: '-P FORWARD DROP\n' } }),
+    { firewall: 'wrong' },
+    /-P FORWARD ACCEPT/,
+  ],
+  [
+    'a proxy that only the shell has is warned of',
+    ubuntu({ proxies: { https_proxy: 'http://me:secret@proxy:3128' } }),
+    { proxy: 'warning' },
+    /https_proxy=http:\/\/\*\*\*@proxy:3128/,
+  ],
+  [
+    'a VPN gives Compose its MTU',
+    ubuntu({ wayOut: { device: 'wg0', mtu: 1420 } }),
+    { mtu: 'note' },
+    /1420 on wg0.*KUBELAB_MTU=1420/s,
+  ],
+  [
+    'a lab from before the VPN is to be started again',
+    ubuntu({ wayOut: { device: 'wg0', mtu: 1420 }, labMtu: 1500 }),
+    { mtu: 'warning' },
+    /kubelab stop/,
+  ],
+  [
+    'a proxy on loopback is warned of',
+    ubuntu({ proxies: { HTTP_PROXY: 'localhost:3128' } }),
+    { proxy: 'warning' },
+    /loopback/,
+  ],
+  ['large frames are no fault', ubuntu({ wayOut: { device: 'ens5', mtu: 9001 } }), {}, /9001 on ens5/],
+  ['an old kubectl is worth a note', ubuntu({ kubectl: 'v1.20.2' }), { kubectl: 'note' }, /install kubectl/],
+];
+
+suite('machines, as their documents describe them', () => {
+  for (const [title, facts, levels, said] of cases) {
+    test(title, () => {
+      const rows = judge(facts);
+      const notable = rows.filter(({ level }) => level !== 'ok');
+      assert.deepEqual(Object.fromEntries(notable.map(({ name, level }) => [name, level])), levels);
+      assert.match(renderRows(rows), said);
+      assert.doesNotMatch(JSON.stringify(rows), /secret|undefined/);
+      for (const row of notable.filter(({ level }) => level !== 'note'))
+        assert.ok(row.problem && row.mend, row.name);
+    });
+  }
+});
+
+test("the engine's socket is the context's on this machine, and the usual one in a virtual machine", () => {
+  const socket = (said: EngineAnswers, host = UBUNTU) => socketOf(readEngine(said, host));
+  assert.equal(socket(ENGINES.rootless), '/run/user/1000/docker.sock');
+  assert.equal(socket(ENGINES.desktopOnLinux), '/var/run/docker.sock');
+  assert.equal(socket(ENGINES.colima, MAC), '/var/run/docker.sock');
+  assert.equal(socket(ENGINES.colima, FEDORA), '/var/run/docker.sock');
+});
+
+test('a login is hidden, whatever it contains', () => {
+  assert.equal(hidePassword('http://me:p@ss/w:rd@proxy:3128/'), 'http://***@proxy:3128/');
+  assert.equal(hidePassword('me:a://b@proxy:3128'), '***@proxy:3128');
+  assert.equal(hidePassword('socks5h://token@proxy'), 'socks5h://***@proxy');
+  assert.equal(hidePassword('http://proxy:3128'), 'http://proxy:3128');
+});

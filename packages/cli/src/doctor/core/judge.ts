@@ -1,0 +1,74 @@
+import type { DriverName } from '../../core/plan.ts';
+import { type Obstacle, refusalOf } from './engine.ts';
+import { type Facts, fine, type Row, type Verdict } from './facts.ts';
+import { cgroups, disk, inotify, memory, modules, selinux, wsl } from './kernel-rows.ts';
+import { firewall, mtu, ports, proxy, routes } from './network-rows.ts';
+import { buildx, clock, compose, engine, kubectl } from './tool-rows.ts';
+
+/** A check returns nothing if its subject does not concern this machine. */
+type Check = (facts: Facts, driver: DriverName) => Verdict | undefined;
+
+const FOR_ALL: Readonly<Record<string, Check>> = { nodes, engine, compose, buildx, kubectl, ports };
+const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
+  cgroups,
+  memory,
+  disk,
+  inotify,
+  modules,
+  firewall,
+  selinux,
+  proxy,
+  clock,
+  mtu,
+  routes,
+  wsl,
+};
+
+/** What the machine has, what is wrong with it and what mends that. Pure. */
+export function judge(facts: Facts): Row[] {
+  const driver = facts.driver ?? bestDriver(facts);
+  const checks = { ...FOR_ALL, ...(facts.driver === 'hollow' ? {} : FOR_REAL_NODES) };
+  return Object.entries(checks).flatMap(([name, check]) => {
+    const verdict = check(facts, driver);
+    return verdict === undefined ? [] : [{ name, ...verdict }];
+  });
+}
+
+function refusal({ engine, triesAnyEngine }: Facts): Obstacle | undefined {
+  return triesAnyEngine === true ? undefined : refusalOf(engine);
+}
+
+/** The driver that `up` chooses. It does not pass over an engine that it refuses. */
+function bestDriver({ engine, netns }: Facts): DriverName {
+  if (engine.state === 'running' || engine.state === 'podman') return 'docker';
+  return netns.ok || netns.missing !== undefined ? 'netns' : 'hollow';
+}
+
+function nodes(facts: Facts, driver: DriverName): Verdict {
+  const { engine, netns, isFallback } = facts;
+  if (facts.driver === 'hollow') return fine('hollow, as asked for');
+  const found =
+    driver === 'docker' ? 'containers of the engine (docker driver)' : 'Linux namespaces (netns driver)';
+  const isUsable = (engine.state === 'running' || engine.state === 'podman') && refusal(facts) === undefined;
+  if (driver === 'hollow' || (driver === 'docker' && !isUsable)) {
+    const asRoot = facts.host.platform === 'linux' ? ', or as root run "kubelab up --driver netns"' : '';
+    return {
+      level: 'wrong',
+      found: driver === 'hollow' ? 'only hollow ones, which run no containers' : 'none',
+      problem: `the engine cannot be used${netns.ok ? '' : `; ${netns.why}`}`,
+      mend: `see to the engine${asRoot}`,
+    };
+  }
+  if (driver === 'netns' && !netns.ok) {
+    return netns.missing === undefined
+      ? { level: 'wrong', found: 'none', problem: netns.why, mend: 'run "kubelab up --driver docker"' }
+      : { level: 'note', found, problem: netns.why, mend: '"kubelab up" installs them' };
+  }
+  if (isFallback !== true) return fine(found);
+  return {
+    level: 'wrong',
+    found: `hollow, though they could now be ${found}`,
+    problem: 'the lab was made when real nodes were not possible, and keeps its driver',
+    mend: '"kubelab down" deletes the lab, and "kubelab up" makes one with real nodes',
+  };
+}

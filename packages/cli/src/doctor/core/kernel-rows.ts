@@ -1,0 +1,158 @@
+/** The rows about the kernel on which nodes run, which may be that of the engine's virtual machine. Pure. */
+import type { DriverName } from '../../core/plan.ts';
+import { hasSecurityOption, isWsl } from './engine.ts';
+import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
+
+const GIB = 2 ** 30;
+/** The usual lab takes 1.2 GB at rest. A machine of 4 GiB reports somewhat less than that. */
+const MEMORY_MIN_BYTES = 1.5 * GIB;
+const MEMORY_GOOD_BYTES = 3.5 * GIB;
+const DISK_MIN_BYTES = 2 * GIB;
+const DISK_GOOD_BYTES = 6 * GIB;
+/** The kernel's default of instances. All nodes and their pods share these limits, as they run as the same user. */
+const INOTIFY_INSTANCES_MIN = 128;
+const INOTIFY_WATCHES_MIN = 8192;
+const INOTIFY_INSTANCES_GOOD = 512;
+const CONTROLLERS = ['cpu', 'memory', 'pids'];
+
+function gib(bytes: number): string {
+  return `${(bytes / GIB).toFixed(1)} GiB`;
+}
+
+/** The kind of virtual machine in which nodes run, if it is not the machine of this process. */
+export function vmOf({ engine }: Facts, driver: DriverName): string | undefined {
+  return driver === 'docker' && engine.state === 'running' && !engine.isHere ? engine.mode : undefined;
+}
+
+function asRoot(command: string, facts: Facts, driver: DriverName): string {
+  const vm = vmOf(facts, driver);
+  if (vm === 'colima') return `run "colima ssh -- sudo ${command}"`;
+  // Under WSL, Docker Desktop has the kernel of this distribution.
+  return vm === undefined || isWsl(facts.host)
+    ? `run "sudo ${command}"`
+    : `run "${command}" as root in the engine's virtual machine`;
+}
+
+export function cgroups({ kernel: { cgroupVersion, controllers } }: Facts): Verdict | undefined {
+  if (cgroupVersion === undefined || controllers === undefined) return undefined;
+  const missing = CONTROLLERS.filter((name) => !controllers.includes(name));
+  if (missing.length === 0) return fine(`v${cgroupVersion} with ${CONTROLLERS.join(', ')}`);
+  return {
+    level: 'wrong',
+    found: `v${cgroupVersion} without ${missing.join(', ')}`,
+    problem: 'nodes and pods cannot be held to their limits, nor measured',
+    mend: `add "${missing.map((name) => `cgroup_enable=${name}`).join(' ')}" to the kernel's command line and restart the machine`,
+  };
+}
+
+export function memory(facts: Facts, driver: DriverName): Verdict | undefined {
+  const { memoryBytes, availableBytes } = facts.kernel;
+  if (memoryBytes === undefined) return undefined;
+  const vm = vmOf(facts, driver);
+  const free = availableBytes === undefined ? '' : `, ${gib(availableBytes)} available`;
+  const found = `${gib(memoryBytes)}${vm === undefined ? '' : " in the engine's virtual machine"}${free}`;
+  const smaller = '"kubelab up --nodes 1 --etcd 1 --apiservers 1" makes a smaller lab';
+  const problem = 'the usual lab takes 1.2 GB before it has any pod';
+  if (memoryBytes >= MEMORY_GOOD_BYTES) {
+    const isShort = availableBytes !== undefined && availableBytes < MEMORY_MIN_BYTES;
+    return isShort
+      ? { level: 'warning', found, problem, mend: `end other programs; ${smaller}` }
+      : fine(found);
+  }
+  const more = moreMemory(facts, vm);
+  const level = memoryBytes < MEMORY_MIN_BYTES ? 'wrong' : 'warning';
+  return { level, found, problem, mend: more === undefined ? smaller : `${more}; ${smaller}` };
+}
+
+function moreMemory({ host }: Facts, vm: string | undefined): string | undefined {
+  if (isWsl(host)) return 'set "memory=4GB" under [wsl2] in .wslconfig and run "wsl --shutdown"';
+  if (vm === 'colima') return 'run "colima stop" and "colima start --memory 4"';
+  if (vm === 'desktop') return 'give Docker Desktop 4 GB under Settings, Resources';
+  return vm === undefined ? undefined : 'give the virtual machine 4 GB';
+}
+
+export function disk({ kernel: { diskFreeBytes } }: Facts, driver: DriverName): Verdict | undefined {
+  if (diskFreeBytes === undefined) return undefined;
+  const found = `${gib(diskFreeBytes)} free`;
+  if (diskFreeBytes >= DISK_GOOD_BYTES) return fine(found);
+  return {
+    level: diskFreeBytes < DISK_MIN_BYTES ? 'wrong' : 'warning',
+    found,
+    problem: 'each node keeps its own copy of every image, and the store stops on a full disk',
+    mend:
+      driver === 'docker'
+        ? 'make room; "docker system df" shows what the engine keeps'
+        : 'make room, or set KUBELAB_HOME to a folder on another disk',
+  };
+}
+
+export function inotify(facts: Facts, driver: DriverName): Verdict | undefined {
+  const { inotifyInstances: instances, inotifyWatches: watches } = facts.kernel;
+  if (instances === undefined || watches === undefined) return undefined;
+  const found = `${instances} instances, ${watches} watches`;
+  const isTooLow = instances < INOTIFY_INSTANCES_MIN || watches < INOTIFY_WATCHES_MIN;
+  if (!isTooLow && instances >= INOTIFY_INSTANCES_GOOD) return fine(found);
+  const settings = [
+    ...(instances < INOTIFY_INSTANCES_GOOD
+      ? [`fs.inotify.max_user_instances=${INOTIFY_INSTANCES_GOOD}`]
+      : []),
+    ...(watches < INOTIFY_WATCHES_MIN ? ['fs.inotify.max_user_watches=524288'] : []),
+  ];
+  return {
+    level: isTooLow ? 'warning' : 'note',
+    found,
+    problem: 'all nodes and pods share them, and many pods can fail with "too many open files"',
+    mend: asRoot(`sysctl -w ${settings.join(' ')}`, facts, driver),
+  };
+}
+
+export function modules(facts: Facts, driver: DriverName): Verdict | undefined {
+  const { missingModules, filtersBridges } = facts.kernel;
+  if (missingModules !== undefined && missingModules.length > 0) {
+    return {
+      level: 'wrong',
+      found: `this kernel lacks ${missingModules.join(', ')}`,
+      problem: 'nodes need them for containers, the network of pods, and Services',
+      mend: isWsl(facts.host)
+        ? 'run "wsl --update" in Windows'
+        : 'install all modules of the kernel; on Ubuntu "sudo apt-get install linux-modules-extra-$(uname -r)"',
+    };
+  }
+  if (filtersBridges === undefined) return undefined;
+  if (filtersBridges)
+    return fine(['br_netfilter', ...(missingModules === undefined ? [] : MODULES)].join(', '));
+  return {
+    level: 'warning',
+    found: 'br_netfilter is not loaded',
+    problem: 'NetworkPolicies do not hold between pods of the same node',
+    mend: asRoot('modprobe br_netfilter', facts, driver),
+  };
+}
+
+export function selinux({ selinux, engine }: Facts, driver: DriverName): Verdict | undefined {
+  const labels =
+    driver === 'docker' && engine.state === 'running' && hasSecurityOption(engine.info, 'selinux');
+  if (!labels) return selinux === undefined ? undefined : fine(selinux);
+  return {
+    level: 'note',
+    found: selinux ?? 'on in the engine',
+    problem:
+      "the lab's containers run with label=disable, so that they can read its folder and the engine's socket",
+  };
+}
+
+export function wsl({ host, home }: Facts): Verdict | undefined {
+  if (!isWsl(host)) return undefined;
+  // The first WSL has no Linux kernel, and calls what it has "4.4.0-19041-Microsoft".
+  if (host.release.endsWith('-Microsoft')) {
+    const mend = 'run "wsl --set-version <distribution> 2" in Windows';
+    return { level: 'wrong', found: 'WSL 1', problem: 'it has no Linux kernel for nodes', mend };
+  }
+  if (!/^\/mnt\/[a-z]\//.test(home)) return fine('WSL 2');
+  return {
+    level: 'warning',
+    found: `WSL 2, with labs in ${home}`,
+    problem: 'a drive of Windows is slow, and holds neither sockets nor the modes of keys',
+    mend: 'run "export KUBELAB_HOME=~/.kubelab"',
+  };
+}

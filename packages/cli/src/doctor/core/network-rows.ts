@@ -1,0 +1,102 @@
+/** The rows about ports, firewalls and the way out. Pure. */
+import { COMPOSE_PORTS } from '../../compose/plan.ts';
+import type { DriverName } from '../../core/plan.ts';
+import { hasProxy, isLoopbackUrl, proxiesOf } from '../../core/proxies.ts';
+import { hidePassword } from './engine.ts';
+import { type Facts, fine, USUAL_MTU, type Verdict } from './facts.ts';
+import { vmOf } from './kernel-rows.ts';
+
+export function ports({ takenPorts }: Facts): Verdict {
+  const taken = COMPOSE_PORTS.filter(({ port }) => takenPorts.includes(port));
+  if (taken.length === 0)
+    return fine(`no other program has ${COMPOSE_PORTS.map(({ port }) => port).join(', ')}`);
+  const moves = taken.flatMap(({ port, variable }) =>
+    variable === undefined ? [] : [`${variable}=${port + 10_000}`],
+  );
+  return {
+    level: 'note',
+    found: `in use: ${taken.map(({ port }) => port).join(', ')}`,
+    problem: '"docker compose up" needs them; a new lab of "kubelab up" takes others',
+    mend: moves.length === taken.length ? `run "${moves.join(' ')} docker compose up"` : 'end what uses them',
+  };
+}
+
+export function firewall(facts: Facts, driver: DriverName): Verdict | undefined {
+  const { engine, host } = facts;
+  if (host.platform !== 'linux' || vmOf(facts, driver) !== undefined) return undefined;
+  const { active, forward = '' } = facts.firewall;
+  const policy = /^-P FORWARD (\w+)/m.exec(forward)?.[1];
+  const programs = active.length === 0 ? 'neither ufw nor firewalld' : active.join(' and ');
+  const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is not known' : `FORWARD policy ${policy}`}`;
+  // The netns driver adds the rules that it needs.
+  if (driver !== 'docker' || engine.state !== 'running') return fine(found);
+  if (policy === 'DROP' && !/-j (DOCKER|ACCEPT)/.test(forward)) {
+    return {
+      level: 'wrong',
+      found,
+      problem: 'the engine has no rules of its own there, so its containers do not reach one another',
+      mend: 'run "sudo systemctl restart docker"; if the engine is set to make no iptables rules, "sudo iptables -P FORWARD ACCEPT"',
+    };
+  }
+  if (engine.info.IPv4Forwarding !== false) return fine(found);
+  const problem = 'the kernel forwards no packets, so nodes reach no registry';
+  return { level: 'wrong', found, problem, mend: 'run "sudo sysctl -w net.ipv4.ip_forward=1"' };
+}
+
+export function proxy({ proxies, engine }: Facts, driver: DriverName): Verdict {
+  const info = engine.state === 'running' ? engine.info : {};
+  const ofEngine = info.HttpsProxy || info.HttpProxy || undefined;
+  const ofShell = Object.entries(proxies).map(([name, value]) => `${name}=${hidePassword(value)}`);
+  const found = [
+    ...ofShell,
+    ...(ofEngine === undefined ? [] : [`the engine's is ${hidePassword(ofEngine)}`]),
+  ].join(', ');
+  const set = proxiesOf(proxies);
+  if (isLoopbackUrl(set.httpProxy) || isLoopbackUrl(set.httpsProxy)) {
+    return {
+      level: 'warning',
+      found,
+      problem: "nodes do not reach a proxy on this machine's loopback, and pull without it",
+      mend: 'let the proxy listen on another address of this machine, and name that one',
+    };
+  }
+  if (!hasProxy(set) || ofEngine !== undefined || driver !== 'docker' || engine.state !== 'running')
+    return fine(found || 'none');
+  return {
+    level: 'warning',
+    found,
+    problem: "the engine itself has no proxy, so it may not reach the base of kubelab's image",
+    mend: 'give it one (https://docs.docker.com/engine/daemon/proxy/)',
+  };
+}
+
+export function mtu(
+  { wayOut, engineMtu = USUAL_MTU, labMtu }: Facts,
+  driver: DriverName,
+): Verdict | undefined {
+  const smallest = Math.min(wayOut?.mtu ?? USUAL_MTU, engineMtu);
+  const ofEngine = smallest < (wayOut?.mtu ?? USUAL_MTU) && smallest < USUAL_MTU;
+  const found = ofEngine ? `${engineMtu} in the engine` : wayOut && `${wayOut.mtu} on ${wayOut.device}`;
+  if (found === undefined) return undefined;
+  if (smallest >= USUAL_MTU || driver !== 'docker') return fine(found);
+  if (labMtu !== undefined && labMtu > smallest) {
+    const problem = `the lab's network has ${labMtu}, so pulls and downloads can stall`;
+    return { level: 'warning', found, problem, mend: 'run "kubelab stop" and "kubelab start"' };
+  }
+  return {
+    level: 'note',
+    found,
+    problem: '"kubelab up" follows it, but Compose has to be told',
+    mend: `run "KUBELAB_MTU=${smallest} docker compose -f docker-compose.yml -f docker-compose.mtu.yml up"`,
+  };
+}
+
+export function routes(facts: Facts, driver: DriverName): Verdict | undefined {
+  if (vmOf(facts, driver) === undefined) return undefined;
+  return {
+    level: 'note',
+    found: "the engine's networks are not this machine's",
+    problem: 'addresses of pods, Services and nodes cannot be reached from here',
+    mend: 'use an Ingress, or "kubelab open svc/<name>"',
+  };
+}

@@ -1,0 +1,97 @@
+/** The rows about the engine and the programs around it. Pure. */
+import { KUBERNETES_VERSION } from '@kubelab/component-base';
+import type { DriverName } from '../../core/plan.ts';
+import { type EngineMode, refusalOf } from './engine.ts';
+import { type Facts, fine, type Verdict } from './facts.ts';
+
+const MODES: Readonly<Record<EngineMode, string>> = {
+  rootful: 'rootful',
+  rootless: 'rootless',
+  remapped: 'with remapped users',
+  desktop: 'Docker Desktop',
+  colima: 'colima',
+  vm: 'in a virtual machine',
+  remote: 'remote',
+  windows: 'for Windows containers',
+};
+/** The first engine that knows cgroup v2. */
+const ENGINE_MIN = '20.10';
+/** The newest API that the client in kubelab's image speaks: that of Docker 26.1 in Debian 13. */
+const IMAGE_CLIENT_API = '1.45';
+/** The first Compose that waits for a service to complete. */
+const COMPOSE_MIN = '1.29';
+const CLOCK_SKEW_MAX_MS = 30_000;
+
+/** The first two numbers of a version, as one that can be compared. */
+function rank(version: string): number {
+  const [, major = 0, minor = 0] = /(\d+)\.(\d+)/.exec(version) ?? [];
+  return Number(major) * 1000 + Number(minor);
+}
+
+export function engine(facts: Facts, driver: DriverName): Verdict {
+  const { engine } = facts;
+  // Labs of the other drivers do without an engine.
+  const isNeeded = driver !== 'netns' && facts.driver !== 'hollow';
+  const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
+  const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';
+  if (engine.state !== 'running')
+    return {
+      level,
+      found: engine.state === 'podman' ? 'podman' : 'none',
+      problem: engine.why,
+      mend: engine.mend,
+    };
+  const found = `Docker ${engine.version}, ${MODES[engine.mode]}, at ${engine.endpoint}`;
+  const refusal = refusalOf(engine);
+  if (refusal !== undefined) return { level, found, problem: refusal.why, mend: refusal.mend };
+  if (rank(engine.version) < rank(ENGINE_MIN))
+    return { level, found, problem: `engines before ${ENGINE_MIN} are not supported`, mend: 'update Docker' };
+  if (rank(engine.oldestApi ?? '') <= rank(IMAGE_CLIENT_API)) return fine(found);
+  return {
+    level: isNeeded ? 'warning' : 'note',
+    found,
+    problem: `it asks for API ${engine.oldestApi}, and the lab's client speaks ${IMAGE_CLIENT_API}: the dashboard cannot control members`,
+    mend: `put "min-api-version": "${IMAGE_CLIENT_API}" into the engine's daemon.json and restart it`,
+  };
+}
+
+export function compose({ compose, engine }: Facts): Verdict | undefined {
+  if (engine.state === 'absent') return undefined;
+  if (compose !== undefined && rank(compose) >= rank(COMPOSE_MIN)) return fine(compose);
+  return {
+    level: 'note',
+    found: compose ?? 'not installed',
+    problem: `"docker compose up" needs Compose ${COMPOSE_MIN} or newer; "kubelab up" needs none`,
+    mend: 'install the package docker-compose-plugin, or docker-compose',
+  };
+}
+
+export function buildx({ buildx, engine }: Facts): Verdict | undefined {
+  return engine.state === 'absent'
+    ? undefined
+    : fine(buildx ?? 'not installed; the classic builder makes the image');
+}
+
+export function kubectl({ kubectl }: Facts): Verdict {
+  const mend = '"kubelab kubectl -- get nodes" works without one';
+  if (kubectl === undefined) return { level: 'note', found: 'not installed', mend };
+  if (Math.abs(rank(kubectl) - rank(KUBERNETES_VERSION)) <= 1) return fine(kubectl);
+  const ours = KUBERNETES_VERSION.split('.').slice(0, 2).join('.');
+  return {
+    level: 'note',
+    found: kubectl,
+    problem: `kubectl supports servers one minor version from its own, and labs are ${ours}`,
+    mend: `install kubectl ${ours} (https://kubernetes.io/docs/tasks/tools/)`,
+  };
+}
+
+export function clock({ clockSkewMs, engine }: Facts, driver: DriverName): Verdict | undefined {
+  if (clockSkewMs === undefined || driver !== 'docker' || engine.state !== 'running') return undefined;
+  if (Math.abs(clockSkewMs) <= CLOCK_SKEW_MAX_MS) return fine("the engine's agrees with this machine's");
+  return {
+    level: 'warning',
+    found: `the engine's is ${Math.round(Math.abs(clockSkewMs) / 1000)} s ${clockSkewMs < 0 ? 'behind' : 'ahead'}`,
+    problem: 'ages of objects are wrong, and new certificates and tokens may be refused',
+    mend: engine.mode === 'colima' ? 'run "colima restart"' : "restart the engine's virtual machine",
+  };
+}

@@ -1,0 +1,112 @@
+import { readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { COMPOSE_PORTS } from '../compose/plan.ts';
+import type { DriverName, LabPlan } from '../core/plan.ts';
+import { PROXY_VARIABLES } from '../core/proxies.ts';
+import { networkName } from '../drivers/docker/containers.ts';
+import { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
+import { findEngine, obstacleOf, THIS_HOST } from '../drivers/docker/probe.ts';
+import { probeNetns } from '../drivers/netns/driver.ts';
+import { checkKernel } from '../drivers/netns/kernel.ts';
+import { run, tryRun } from '../drivers/run.ts';
+import { canListen } from '../lab/allocate.ts';
+import { otherClaims } from '../lab/claims.ts';
+import type { LabFolder } from '../lab/folder.ts';
+import { ANY_ENGINE, type RunningEngine } from './core/engine.ts';
+import type { Facts, FirewallFacts } from './core/facts.ts';
+import { engineKernel, ownKernel } from './kernel.ts';
+
+const ANSWER_MS = 15_000;
+
+interface Subject {
+  readonly folder: LabFolder;
+  /** The lab in that folder, if there is one. */
+  readonly plan: LabPlan | undefined;
+  readonly driver?: DriverName | undefined;
+}
+
+/** Looks at the machine and changes nothing on it. */
+export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<Facts> {
+  const engine = await findEngine(ANSWER_MS);
+  const engineMs = engine.state === 'running' ? Date.parse(engine.info.SystemTime ?? '') : Number.NaN;
+  const clockSkewMs = Number.isNaN(engineMs) ? undefined : engineMs - Date.now();
+  const driver = asked.driver ?? (plan?.isFallback === true ? undefined : plan?.driver);
+  const isUsed =
+    engine.state === 'running' && obstacleOf(engine) === undefined && (driver ?? 'docker') === 'docker';
+  const used = isUsed ? engine : undefined;
+  const home = dirname(folder.path);
+  const [compose, buildx, kubectl, netns, kernel, takenPorts, firewall, wayOut] = await Promise.all([
+    versionOf('docker', 'compose', 'version').then(
+      (found) => found ?? versionOf('docker-compose', 'version'),
+    ),
+    versionOf('docker', 'buildx', 'version'),
+    versionOf('kubectl', 'version', '--client'),
+    netnsFacts(),
+    kernelFacts(used, home),
+    portsOfOthers(used),
+    firewallFacts(),
+    wayOutMtu(),
+  ]);
+  const enforces = await readText('/sys/fs/selinux/enforce');
+  const proxies = Object.entries(process.env).flatMap(([name, value]) =>
+    PROXY_VARIABLES.includes(name) && value ? [[name, value] as const] : [],
+  );
+  return {
+    ...{ host: THIS_HOST, home, engine, netns, driver, clockSkewMs },
+    ...{ compose, buildx, kubectl, kernel, takenPorts, firewall, wayOut },
+    isFallback: plan?.isFallback,
+    triesAnyEngine: process.env[ANY_ENGINE] === '1',
+    selinux: enforces === '' ? undefined : enforces === '1' ? 'enforcing' : 'permissive',
+    proxies: Object.fromEntries(proxies),
+    engineMtu: used && (await networkMtu('bridge')),
+    labMtu: used && plan && plan.compose === undefined ? await networkMtu(networkName(plan)) : undefined,
+  };
+}
+
+async function readText(path: string): Promise<string> {
+  return (await readFile(path, 'utf8').catch(() => '')).trim();
+}
+
+/** The output of a program, or undefined if it is missing, fails or hangs. */
+function ask(...words: readonly string[]): Promise<string | undefined> {
+  return run(words, undefined, ANSWER_MS).catch(() => undefined);
+}
+
+async function versionOf(...words: readonly string[]): Promise<string | undefined> {
+  return /v?\d+\.\d+\.\d+/.exec((await ask(...words)) ?? '')?.[0];
+}
+
+async function netnsFacts(): Promise<Facts['netns']> {
+  const probe = await probeNetns();
+  if (probe.ok) return checkKernel();
+  // Only apt's packages are installed by `up`.
+  return (await tryRun(['apt-get', '--version'])) === undefined ? { ok: false, why: probe.why } : probe;
+}
+
+function kernelFacts(engine: RunningEngine | undefined, home: string): Promise<Facts['kernel']> {
+  if (engine?.isHere === false) return engineKernel(engine);
+  if (THIS_HOST.platform !== 'linux') return Promise.resolve({});
+  return ownKernel(engine?.info.DockerRootDir ?? home, THIS_HOST.release);
+}
+
+async function portsOfOthers(engine: RunningEngine | undefined): Promise<number[]> {
+  const ofLabs = (await otherClaims('')).flatMap(({ ports }) => ports);
+  const containers = (engine && (await ask('docker', 'ps', '--format', '{{.Image}} {{.Ports}}'))) ?? '';
+  const ofCompose = containers.split('\n').filter((line) => line.startsWith('kubelab:'));
+  const taken: number[] = [];
+  for (const { port } of COMPOSE_PORTS) {
+    const isOfLab = ofLabs.includes(port) || ofCompose.some((line) => line.includes(`:${port}->`));
+    if (!isOfLab && !(await canListen(port))) taken.push(port);
+  }
+  return taken;
+}
+
+async function firewallFacts(): Promise<FirewallFacts> {
+  const hasUfw = /^ENABLED=yes/m.test(await readText('/etc/ufw/ufw.conf'));
+  // firewall-cmd may ask a user for a password, and systemctl does not.
+  const hasFirewalld = (await ask('systemctl', 'is-active', 'firewalld')) !== undefined;
+  return {
+    active: [...(hasUfw ? ['ufw'] : []), ...(hasFirewalld ? ['firewalld'] : [])],
+    forward: await ask('iptables', '-S', 'FORWARD'),
+  };
+}

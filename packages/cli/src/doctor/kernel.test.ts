@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { release, tmpdir, totalmem } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { readEngine } from './core/engine.ts';
+import { MODULES } from './core/facts.ts';
+import { engineKernel, missingModules, ownKernel } from './kernel.ts';
+import { answers, GIB, MAC } from './testing/machines.ts';
+import { onlyPrograms } from './testing/programs.ts';
+
+test('this kernel is read, with the disk of a folder that is not there yet', {
+  skip: process.platform !== 'linux',
+}, async () => {
+  const kernel = await ownKernel(join(tmpdir(), 'not yet', 'there'), release());
+  assert.equal(kernel.memoryBytes, totalmem());
+  assert.match(kernel.cgroupVersion ?? '', /^[12]$/);
+  assert.ok((kernel.diskFreeBytes ?? 0) > 0);
+  assert.ok((kernel.inotifyWatches ?? 0) > 0);
+});
+
+test("without an image, a virtual machine is known by the engine's word", async (t) => {
+  onlyPrograms(t, { docker: '[ "$1" = images ]' });
+  const engine = readEngine(answers({ MemTotal: 2 * GIB, MemoryLimit: false }), MAC);
+  assert.equal(engine.state, 'running');
+  assert.deepEqual(await engineKernel(engine), {
+    cgroupVersion: '2',
+    controllers: ['cpu', 'pids'],
+    memoryBytes: 2 * GIB,
+  });
+});
+
+test('a module counts if it is built in or installed, and none is missed without lists', async (t) => {
+  const folder = onlyPrograms(t, {});
+  assert.equal(await missingModules(folder), undefined);
+  const installed = MODULES.filter((name) => name !== 'overlay' && name !== 'veth');
+  writeFileSync(join(folder, 'modules.builtin'), 'kernel/fs/overlayfs/overlay.ko\n');
+  writeFileSync(
+    join(folder, 'modules.dep'),
+    installed.map((name) => `kernel/net/${name}.ko.zst:\n`).join(''),
+  );
+  assert.deepEqual(await missingModules(folder), ['veth']);
+});

@@ -1,0 +1,65 @@
+import { readFile } from 'node:fs/promises';
+import { tryDocker } from '../drivers/docker/engine.ts';
+import { tryRun } from '../drivers/run.ts';
+import type { RunningEngine } from './core/engine.ts';
+import { type KernelFacts, MODULES } from './core/facts.ts';
+
+/** Prints one fact a line, on this machine or in a container. `$1` is a folder on the disk that matters, which need not exist yet. */
+const SCRIPT = `
+if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo cgroup 2 $(cat /sys/fs/cgroup/cgroup.controllers)
+elif [ -d /sys/fs/cgroup ]; then echo cgroup 1 $(ls /sys/fs/cgroup | tr , ' '); fi
+cat /proc/meminfo
+cd /proc/sys/fs/inotify && echo inotify $(cat max_user_instances max_user_watches)
+[ -d /proc/sys/net/bridge ] && echo bridges 1 || echo bridges 0
+folder=$1; until [ -e "$folder" ]; do folder=$(dirname "$folder"); done
+stat -f -c 'disk %a %S' "$folder"; true`;
+
+function parseKernel(text: string): KernelFacts {
+  const lines = new Map(
+    text
+      .split('\n')
+      .map((line) => line.split(/:?\s+/))
+      .map(([key, ...words]) => [key, words]),
+  );
+  const number = (key: string, index = 0, unit = 1) => {
+    const value = Number(lines.get(key)?.[index]) * unit;
+    return Number.isNaN(value) ? undefined : value;
+  };
+  return {
+    cgroupVersion: lines.get('cgroup')?.[0],
+    controllers: lines.get('cgroup')?.slice(1),
+    memoryBytes: number('MemTotal', 0, 1024),
+    availableBytes: number('MemAvailable', 0, 1024),
+    diskFreeBytes: number('disk', 0, number('disk', 1)),
+    inotifyInstances: number('inotify', 0),
+    inotifyWatches: number('inotify', 1),
+    filtersBridges: lines.has('bridges') ? number('bridges') === 1 : undefined,
+  };
+}
+
+/** The facts of this machine's kernel, with the free space for this folder. */
+export async function ownKernel(folder: string, release: string): Promise<KernelFacts> {
+  const text = await tryRun(['sh', '-c', SCRIPT, 'sh', folder]);
+  return { ...parseKernel(text ?? ''), missingModules: await missingModules(`/lib/modules/${release}`) };
+}
+
+/** The facts of the engine's virtual machine. Most of them need a container, and so are known once kubelab's image is there. */
+export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts> {
+  const [image] = (await tryDocker('images', '--quiet', 'kubelab'))?.split('\n') ?? [];
+  const options = ['--rm', '--network', 'none', '--entrypoint', 'sh'];
+  const text = image ? await tryDocker('run', ...options, image, '-c', SCRIPT, 'sh', '/') : undefined;
+  if (text !== undefined) return parseKernel(text);
+  const limits = Object.entries({ cpu: info.CpuCfsQuota, memory: info.MemoryLimit, pids: info.PidsLimit });
+  return {
+    cgroupVersion: info.CgroupVersion,
+    controllers: limits.flatMap(([name, isThere]) => (isThere === false ? [] : [name])),
+    memoryBytes: info.MemTotal,
+  };
+}
+
+/** Undefined if the kernel's lists are not there, as in a container. */
+export async function missingModules(folder: string): Promise<string[] | undefined> {
+  const read = (name: string) => readFile(`${folder}/${name}`, 'utf8');
+  const lists = await Promise.all([read('modules.builtin'), read('modules.dep')]).catch(() => undefined);
+  return lists && MODULES.filter((name) => !lists.some((list) => list.includes(`/${name}.ko`)));
+}

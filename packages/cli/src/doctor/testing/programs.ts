@@ -1,0 +1,31 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import type { EngineAnswers } from '../core/engine.ts';
+
+const VARIABLES = ['PATH', 'DOCKER_HOST', 'DOCKER_SOCKET', 'KUBELAB_ANY_ENGINE'];
+
+/** For the time of the test, this process finds no other programs than these shell scripts. They may keep files in the returned folder. */
+export function onlyPrograms(t: TestContext, scripts: Readonly<Record<string, string>>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(join(folder, name), `#!/bin/sh\nPATH=/usr/bin:/bin\ncd '${folder}'\n${script}\n`, {
+      mode: 0o755,
+    });
+  const before = { ...process.env };
+  for (const name of VARIABLES) delete process.env[name];
+  process.env.PATH = folder;
+  t.after(() => {
+    for (const name of VARIABLES) delete process.env[name];
+    Object.assign(process.env, before);
+    rmSync(folder, { recursive: true });
+  });
+  return folder;
+}
+
+/** A command `docker` that gives these answers. */
+export function dockerScript({ client, endpoint = '', version = '', info = '' }: EngineAnswers): string {
+  const cases = Object.entries({ '--version': client, context: endpoint, version, info });
+  return `case $1 in ${cases.map(([word, text]) => `${word}) echo '${text}';;`).join(' ')} esac`;
+}
