@@ -1,7 +1,7 @@
 /** The manifests of members that run as static pods. They are kept in the lab's folder, which a node has as `/etc/kubernetes`. */
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { manifestName } from '../core/control-plane-pods.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import type { DriverLab } from './driver.ts';
@@ -11,6 +11,31 @@ const MANIFESTS = 'manifests';
 /** The folder on this machine that is `/etc/kubernetes` on the node. */
 export function nodeConfigFolder(lab: DriverLab, node: string): string {
   return join(lab.folder.data(node), 'etc/kubernetes');
+}
+
+/**
+ * The text with which a member starts: the lab's manifest, unless the user has edited the one on the node. The lab's last one is kept to
+ * tell the two apart.
+ */
+export async function manifestToPlace(lab: DriverLab, member: MemberPlan, manifest: object): Promise<string> {
+  const read = (path: string) => readFile(path, 'utf8').catch(() => undefined);
+  const folder = nodeConfigFolder(lab, member.host ?? '');
+  const name = `${manifestName(lab.plan, member)}.json`;
+  const record = join(lab.folder.config(member.name), 'manifest.json');
+  const own = `${JSON.stringify(manifest, undefined, 2)}\n`;
+  const [last, found = own] = [
+    await read(record),
+    (await read(join(folder, MANIFESTS, name))) ?? (await read(join(folder, name))),
+  ];
+  const isEdited = found !== own && found !== last;
+  if (isEdited && own !== last)
+    process.stderr.write(
+      `${member.name} keeps its manifest, which differs from the lab's: remove /etc/kubernetes/${MANIFESTS}/${name} on ${member.host} ` +
+        'and start it again to take the settings of the lab\n',
+    );
+  await mkdir(dirname(record), { recursive: true });
+  await writeFile(record, own);
+  return isEdited ? found : own;
 }
 
 /** Puts a member's manifest where its node looks for them. */

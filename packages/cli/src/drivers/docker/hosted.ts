@@ -4,7 +4,7 @@ import { memberCommand } from '../../core/member-command.ts';
 import type { MemberPlan } from '../../core/plan.ts';
 import { writeEmptyImage } from '../../images/empty-image.ts';
 import type { DriverLab } from '../driver.ts';
-import { writeManifest } from '../manifest-files.ts';
+import { manifestToPlace, writeManifest } from '../manifest-files.ts';
 import { newestLog } from '../newest-log.ts';
 import { HOSTED_PATHS } from './containers.ts';
 import { IMAGE_PROGRAM } from './image.ts';
@@ -33,7 +33,7 @@ export async function placeManifest(lab: DriverLab, member: MemberPlan): Promise
     folders: [...SYSTEM_FOLDERS, IMAGE_PROGRAM.folder, config],
     writable: member.kind === 'etcd' ? [HOSTED_PATHS.data] : [],
   });
-  await writeManifest(lab, member, `${JSON.stringify(manifest, undefined, 2)}\n`);
+  await writeManifest(lab, member, await manifestToPlace(lab, member, manifest));
 }
 
 /** The words that show the log of a member's newest container, which its node's engine keeps. */

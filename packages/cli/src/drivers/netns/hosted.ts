@@ -12,7 +12,7 @@ import type { MemberPlan } from '../../core/plan.ts';
 import { writeEmptyImage } from '../../images/empty-image.ts';
 import { kubelabCommand } from '../../self.ts';
 import type { DriverLab, MemberStatus } from '../driver.ts';
-import { moveManifestAway, writeManifest } from '../manifest-files.ts';
+import { manifestToPlace, moveManifestAway, writeManifest } from '../manifest-files.ts';
 import { newestLog } from '../newest-log.ts';
 import { run } from '../run.ts';
 
@@ -30,20 +30,18 @@ export type OnNode = (words: readonly string[]) => readonly string[];
 
 /** Moves a member's manifest into the folder that its kubelet watches. */
 export async function placeManifest(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
-  const text = `${JSON.stringify(manifestOf(lab, member), undefined, 2)}\n`;
-  if (onNode !== undefined) {
-    const place = `/${MANIFESTS}/${manifestName(lab.plan, member)}.json`;
-    const write = `mkdir -p /${MANIFESTS} && cat > /etc/kubernetes/.new && mv /etc/kubernetes/.new ${place}`;
-    await run(onNode(['sh', '-c', write]), text);
-    return;
-  }
-  await writeManifest(lab, member, text);
+  const text = await manifestToPlace(lab, member, manifestOf(lab, member));
+  if (onNode === undefined) return writeManifest(lab, member, text);
+  const file = `${manifestName(lab.plan, member)}.json`;
+  const write = `mkdir -p /${MANIFESTS} && cd /etc/kubernetes && cat > .new && mv .new manifests/${file} && rm -f ${file}`;
+  await run(onNode(['sh', '-c', write]), text);
 }
 
-/** Removes the manifest, so that the node's kubelet ends the pod. */
+/** Moves the manifest away, so that the node's kubelet ends the pod. */
 export async function removeManifest(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
-  if (onNode === undefined) await moveManifestAway(lab, member);
-  else await run(onNode(['rm', '-f', `/${MANIFESTS}/${manifestName(lab.plan, member)}.json`]));
+  if (onNode === undefined) return moveManifestAway(lab, member);
+  const file = `/${MANIFESTS}/${manifestName(lab.plan, member)}.json`;
+  await run(onNode(['sh', '-c', `[ ! -e ${file} ] || mv ${file} /etc/kubernetes/`]));
 }
 
 function manifestOf(lab: DriverLab, member: MemberPlan): object {
