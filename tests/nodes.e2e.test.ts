@@ -117,6 +117,16 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(await lab.kubectlOk(['exec', 'collector', '--', ...find]), '');
   });
 
+  test("what a pod or a shell writes on a node stays there, and is not the machine's", async () => {
+    const file = join(lab.home, 'written');
+    await lab.kubectlOk(['exec', 'collector', '--', 'sh', '-c', `echo pod > /machine${file}`]);
+    assert.equal(
+      await lab.ok(['shell', 'node-1', '--', 'sh', '-c', `echo shell >> ${file}; cat ${file}`]),
+      'pod\nshell\n',
+    );
+    assert.equal(existsSync(file), false);
+  });
+
   test('the nodes run containerd without being asked to', async () => {
     const version = '{.items[0].status.nodeInfo.containerRuntimeVersion}';
     assert.match(await lab.kubectlOk(['get', 'nodes', '-o', `jsonpath=${version}`]), /^containerd:\/\//);

@@ -23,7 +23,7 @@ import {
   withMachineSettings,
   writeDaemonConfig,
 } from './engine-config.ts';
-import { mountFolders, prepareNode } from './prepare.ts';
+import { placeMounts, prepareNode } from './prepare.ts';
 
 const CIDR_POLL_MS = 50;
 
@@ -47,7 +47,7 @@ export function main(argv: readonly string[]): Promise<void> {
         const engine = { ...settings, env: engineEnvironment(settings, process.env, networks) };
         if (!isHollow) {
           await writeDaemonConfig(engine);
-          await mountFolders(engine.mounts ?? [], flags['data-dir'], log);
+          await placeMounts(engine.mounts ?? []);
         }
         const own =
           flags['node-ip'] === undefined

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
-import { appendFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { NodeMount } from '../core/settings.ts';
@@ -32,7 +33,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   ])
     await rm(stale, { recursive: true, force: true });
   await makeWritable(log);
-  // Each node has its own logs, which survive a restart, even if it shares the machine's file system.
+  // Each node has its own logs, which survive a restart.
   await mkdir(join(flags['data-dir'], 'log'), { recursive: true });
   await run('mount', ['--bind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
     log.warn('the node has no log folder of its own', { err: errorMessage(error) });
@@ -40,13 +41,9 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   // Volume drivers expect the kubelet's folder at its usual path.
   const plugins = join(flags['data-dir'], 'plugins');
   await mkdir(plugins, { recursive: true });
-  await mountFolders(
-    [{ hostPath: plugins, containerPath: PLUGIN_DIR, readOnly: false }],
-    flags['data-dir'],
-    log,
-  );
-  // All nodes of the machine share the folder below that mount, and the last one to be removed deletes it.
-  await appendFile(join(flags['data-dir'], MADE_FOLDERS), `${PLUGIN_DIR}\t${PLUGIN_DIR}\n`);
+  await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
+    log.error('volume drivers do not find the kubelet', { err: errorMessage(error) });
+  });
   // Makes mounts propagate to pods that ask for it. This is limited to the node.
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
     log.debug('mounts are not shared with pods', { err: errorMessage(error) });
@@ -66,30 +63,34 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   }
 }
 
-/** A file in a node's data that lists the folders which had to be created, with the topmost and the lowest folder of each. */
-export const MADE_FOLDERS = 'made-folders';
+/** Where the first process of a node in namespaces has left the configured folders and files of the machine, by their numbers. */
+const WAITING_MOUNTS = '/run/kubelab/mounts';
 
-/** Mounts the configured folders of the machine. A node in namespaces sees all other folders at their usual paths. */
-export async function mountFolders(
-  mounts: readonly NodeMount[],
-  dataDir: string,
-  log: Logger,
-): Promise<void> {
-  for (const { hostPath, containerPath, readOnly } of mounts) {
+/** Puts them in their places. A node does not start without one, because pods would write to its own files instead. */
+export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
+  // A mount inside another one comes after it.
+  const inOrder = [...mounts.entries()].toSorted(
+    ([, a], [, b]) => a.containerPath.length - b.containerPath.length,
+  );
+  for (const [index, { hostPath, containerPath, readOnly }] of inOrder) {
+    const waiting = join(WAITING_MOUNTS, String(index));
     try {
-      const made = await mkdir(containerPath, { recursive: true });
-      // Outside of /etc these are folders of the machine, so they are removed together with the node.
-      if (made !== undefined) await appendFile(join(dataDir, MADE_FOLDERS), `${made}\t${containerPath}\n`);
-      await run('mount', ['--bind', hostPath, containerPath]);
+      await bind(waiting, containerPath);
       if (readOnly) await run('mount', ['-o', 'remount,bind,ro', containerPath]);
+      await run('umount', [waiting]);
     } catch (error) {
-      log.error('a folder of the machine was not mounted', {
-        hostPath,
-        containerPath,
-        err: errorMessage(error),
+      throw new Error(`${hostPath} cannot be mounted at ${containerPath}: ${errorMessage(error)}`, {
+        cause: error,
       });
     }
   }
+}
+
+async function bind(source: string, target: string): Promise<void> {
+  const isFolder = (await stat(source)).isDirectory();
+  await mkdir(isFolder ? target : dirname(target), { recursive: true });
+  if (!existsSync(target)) await writeFile(target, '');
+  await run('mount', ['--bind', source, target]);
 }
 
 const CGROUPS = '/sys/fs/cgroup';

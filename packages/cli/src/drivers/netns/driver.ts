@@ -1,12 +1,10 @@
 import { Resolver } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
-import { access, constants, readdir, readFile, readlink, rm, rmdir, writeFile } from 'node:fs/promises';
+import { access, constants, readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
 import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
-import { MADE_FOLDERS } from '../../node/prepare.ts';
-import { detachLoops } from '@kubelab/kubelet/loop-devices';
 import { removeCgroup } from '../../supervisor/cgroups.ts';
 import { nameOf, otherClaims } from '../../lab/claims.ts';
 import { askSupervisor } from '../../supervisor/protocol.ts';
@@ -299,13 +297,21 @@ async function ensureAll(commands: readonly (readonly string[])[]): Promise<void
 
 /** The machine keeps the devices of a node's block volumes until they are taken from their files. */
 async function letDevicesGo(lab: DriverLab, node: MemberPlan): Promise<void> {
-  const folder = `${lab.folder.data(node.name)}/`;
-  await detachLoops((file) => file.startsWith(folder)).catch(() => undefined);
+  const data = lab.folder.data(node.name);
+  const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
+  const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
+  for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
+    // Once the node has ended, the kernel only knows a file's path from the root of its mount.
+    const paths = [data, join(data, 'plugins'), ...own].map((folder) => join(folder, file));
+    const found = await Promise.all(paths.map((path) => stat(path, { bigint: true }).catch(() => undefined)));
+    if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
+      await tryRun(['losetup', '--detach', device]);
+  }
 }
 
-/** Removes mount points that a node had to create on the machine. Folders that are in use or not empty are kept. */
+/** Removes mount points that a node of an earlier version made on the machine. Folders that are in use or not empty are kept. */
 async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void> {
-  const list = await readFile(join(lab.folder.data(node.name), MADE_FOLDERS), 'utf8').catch(() => '');
+  const list = await readFile(join(lab.folder.data(node.name), 'made-folders'), 'utf8').catch(() => '');
   for (const line of list.split('\n').filter(Boolean)) {
     const [top = '', lowest = ''] = line.split('\t');
     for (let path = lowest; path.length >= top.length; path = dirname(path)) {

@@ -1,14 +1,10 @@
 #!/bin/sh
 # First process of a node in namespaces: sets up what is the node's own, goes on as the node's reaper.
-# Usage: init.sh NAME CGROUP DATA LAB COMMAND...
-name=$1; cgroup=$2; data=$3; lab=$4; shift 4
+# Usage: init.sh NAME CGROUP DATA HIDDEN COMMAND...
+name=$1; cgroup=$2; data=$3; hidden=$4; shift 4
 
 hostname "$name"
 mount --make-rprivate /
-
-# An /etc of its own above the machine's: what is written there is kept with the node's data. Not everywhere can a folder carry that.
-mkdir -p "$data/etc" "$data/etc.work"
-mount -t overlay -o "lowerdir=/etc,upperdir=$data/etc,workdir=$data/etc.work" kubelab-etc /etc 2>/dev/null || true
 
 # Name servers of the machine. systemd-resolved's own address answers on the machine only; it keeps the real ones beside.
 names=/etc/resolv.conf
@@ -18,23 +14,7 @@ fi
 servers=$(cat "$names" 2>/dev/null)
 target=$(readlink -f /etc/resolv.conf)
 
-# A /run of its own: sockets and state of the engine go with the node.
-mount -t tmpfs -o mode=755 tmpfs /run
-mkdir -p /run/lock
-
-# The lab's folder has the keys of all members, which a pod could read through a hostPath. A node only has its own part of the folder.
-if [ -n "$lab" ]; then
-  kept=/run/kubelab-kept
-  for part in "members/$name" "data/$name" data/shared-volumes; do
-    mkdir -p "$lab/$part" "$kept/$part"
-    mount --bind "$lab/$part" "$kept/$part"
-  done
-  mount -t tmpfs -o mode=700,size=1m tmpfs "$lab"
-  for part in "members/$name" "data/$name" data/shared-volumes; do
-    mkdir -p "$lab/$part"
-    mount --move "$kept/$part" "$lab/$part"
-  done
-fi
+. "$(dirname "$0")/own-files.sh"
 
 # /etc/resolv.conf often leads below /run, which is empty now.
 case "$target" in

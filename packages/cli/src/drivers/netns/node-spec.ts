@@ -13,8 +13,8 @@ export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
 }
 
 /**
- * A node as a set of namespaces: network (created before), process, mount and host name. When its first process dies, the kernel ends all
- * the others.
+ * A node as a set of namespaces: network (created before), process, mount and host name, with a root of its own. When its first process dies, the
+ * kernel ends all the others.
  */
 export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const { folder, plan } = lab;
@@ -32,6 +32,11 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
       ...['sh', init, node.name, cgroup, folder.data(node.name), hidden],
       ...[entry.command, ...entry.args],
     ],
+    env: {
+      KUBELAB_MOUNTS: (node.node?.mounts ?? []).map(({ hostPath }) => hostPath).join('\n'),
+      KUBELAB_BUNDLES:
+        entry.args.flatMap((word) => /^\/.*\/\.cache\/members(?=\/)/.exec(word) ?? [])[0] ?? '',
+    },
     logFile: folder.log(node.name),
     cgroup,
     stopTimeoutMs: 20_000,

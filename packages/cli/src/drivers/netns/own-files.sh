@@ -1,0 +1,103 @@
+#!/bin/sh
+# Part of init.sh, in a mount namespace of the node: gives it a root of its own. That shows the machine's files, and keeps what is written
+# to them with the node's data. Needs $name and $data; $hidden is empty for a node that may see the whole folder of its lab.
+# $KUBELAB_MOUNTS has the paths of the machine that the node may write to, one a line. They wait in /run/kubelab/mounts for their places.
+# $KUBELAB_BUNDLES is a folder that the machine changes while the node runs, which an overlay would not show.
+
+must() { "$@" || { echo "error: the node gets no files of its own: $* failed" >&2; exit 1; }; }
+
+must mkdir -p "$data/stage" "$data/files" "$data/etc/kubernetes"
+lab=$(readlink -f "$data/../..")
+# The machine's file systems as "type path", parents first. Those of the kernel and of engines' containers are no files to show.
+file_systems=$(
+  sed -E 's/^([^ ]+ ){4}([^ ]+) .* - ([^ ]+) .*/\3 \2/; s/\\/\\0/g' /proc/self/mountinfo |
+    grep -Ev '^(autofs|nsfs) | /(etc)?$| /(proc|sys|dev|run|var/lib/(docker|containerd|containers|kubelet))(/|$)' |
+    LC_ALL=C sort -u -k 2
+)
+
+# Overlays are made from this folder, because their options cannot hold paths with a comma or a colon.
+started_in=$PWD
+must mount -t tmpfs -o mode=700 tmpfs "$data/stage"
+must cd -P "$data/stage"
+must mkdir root lower kept
+must mount --bind .. kept
+
+overlay() { # folder of the machine, folder for what is written, place
+  if [ ! -d "kept/$2" ]; then
+    mkdir -p "kept/$2" && chmod --reference="$1/" "kept/$2" && chown --reference="$1/" "kept/$2" || return
+  fi
+  mkdir -p "kept/$2.work" && mount --bind "$1" lower || return
+  mount -t overlay -o "lowerdir=lower,upperdir=kept/$2,workdir=kept/$2.work,index=off" kubelab-node "$3"
+  code=$?
+  umount lower
+  return $code
+}
+bind_read_only() { mount --bind "$1" "root$1" && mount -o remount,bind,ro "root$1"; }
+
+# Some file systems cannot keep the changes of an overlay: NFS, or the overlay that a container's files are.
+in_memory=
+if overlay / files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
+  rmdir root/.kubelab-probe
+else
+  echo "warning: $data cannot hold an overlay: what is written to the node's own files only lasts until it stops" >&2
+  in_memory=yes
+  umount root 2>/dev/null
+  must umount kept
+  must overlay / files/root root
+fi
+must overlay /etc etc root/etc
+# Manifests of static pods are also written while the node is down.
+[ -z "$in_memory" ] || { must mkdir -p root/etc/kubernetes; must mount --bind ../etc/kubernetes root/etc/kubernetes; }
+
+while read -r type escaped; do
+  path=$(printf '%b' "$escaped")
+  # The mount may be covered by another one, or the node has removed its place.
+  [ -n "$path" ] && [ -e "root$path" ] && [ -e "$path" ] || continue
+  if [ -d "$path" ] && [ "$type" != squashfs ]; then
+    key=$(printf %s "$path" | sha256sum | cut -c 1-12)
+    overlay "$path" "files/$key" "root$path" 2>/dev/null && continue
+  fi
+  # A single file, or a file system that no overlay can lie on, such as vfat.
+  bind_read_only "$path" || umount "root$path" 2>/dev/null
+done <<END
+$file_systems
+END
+
+# Devices and the kernel are the machine's. Sockets and state of the engine go with the node.
+for part in proc sys dev; do must mount --rbind "/$part" "root/$part"; done
+[ ! -d /dev/shm ] || must mount -t tmpfs -o mode=1777,nosuid,nodev tmpfs root/dev/shm
+must mount -t tmpfs -o mode=755 tmpfs root/run
+must mkdir -p root/run/lock root/run/kubelab/mounts root/run/machine
+[ ! -d "$KUBELAB_BUNDLES" ] || must bind_read_only "$(readlink -f "$KUBELAB_BUNDLES")"
+
+index=0
+while IFS= read -r path; do
+  [ -n "$path" ] || continue
+  [ -e "$path" ] || must mkdir -p "$path"
+  if [ -d "$path" ]; then must mkdir "root/run/kubelab/mounts/$index"; else must touch "root/run/kubelab/mounts/$index"; fi
+  must mount --bind "$path" "root/run/kubelab/mounts/$index"
+  index=$((index + 1))
+done <<END
+$KUBELAB_MOUNTS
+END
+
+# The lab's folder has the keys of all members, which a pod could read through a hostPath. A node only has its own part of the folder.
+if [ -n "$hidden" ]; then
+  must mkdir -p "root$lab"
+  must mount -t tmpfs -o mode=700,size=1m tmpfs "root$lab"
+  parts="members/$name data/$name data/shared-volumes"
+else
+  parts='members data'
+fi
+for part in $parts; do
+  must mkdir -p "$lab/$part" "root$lab/$part"
+  must mount --bind "$lab/$part" "root$lab/$part"
+done
+
+must cd root
+must env PATH="$PATH:/usr/sbin:/sbin" pivot_root . run/machine
+must cd /
+must umount --lazy /run/machine
+rmdir /run/machine
+cd "$started_in" 2>/dev/null || true
+unset KUBELAB_MOUNTS KUBELAB_BUNDLES

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { suite, test } from 'node:test';
+
+const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'mount namespaces need root';
+
+/** A machine with a file system of its own at "my, home", and `node NAME SCRIPT`, which runs a script on a node that starts for it. */
+const MACHINE = `
+set -e
+mkdir "my, home" given && mount -t tmpfs -o mode=1777 tmpfs "my, home"
+echo machine | tee old > "my, home/old"
+node() {
+  name=$1 data=$PWD/$home/lab/data/$1 hidden=yes KUBELAB_MOUNTS=$(printf '%s\\n' "$PWD/given" "$PWD/new") \\
+    unshare --mount sh -c '. "$0"; eval "$1"' "$script" "$2"
+}
+home=. script=$0
+`;
+
+function onMachine(script: string): string {
+  const cwd = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
+  const words = ['--mount', 'sh', '-c', MACHINE + script, join(import.meta.dirname, 'own-files.sh')];
+  try {
+    return execFileSync('unshare', words, { cwd, encoding: 'utf8', stdio: 'pipe' });
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
+
+suite('the files of a node in namespaces', { skip }, () => {
+  test("start as the machine's, and what is written stays with the node, on every file system", () => {
+    const seen = onMachine(`
+      node a 'echo a | tee -a old >> "my, home/old"; stat -c %a "my, home"'
+      node b 'rm old; cat "my, home/old"'
+      node a 'cat old "my, home/old"' | xargs
+      cat old "my, home/old" | xargs`);
+    assert.equal(seen, '1777\nmachine\nmachine a machine a\nmachine machine\n');
+  });
+
+  test('reach the machine through mounts, whose folder is made when it is missing', () => {
+    const write = 'echo one > /run/kubelab/mounts/0/f; echo two > /run/kubelab/mounts/1/f';
+    assert.equal(onMachine(`node a '${write}'; cat given/f new/f`), 'one\ntwo\n');
+  });
+
+  test("are kept in memory where the lab's folder cannot hold them", () => {
+    const seen = onMachine(`
+      mkdir l u w box && mount -t overlay -o lowerdir=l,upperdir=u,workdir=w overlay box
+      home=box node a 'echo a > old; cat old' 2>&1 | tail -n 2
+      cat old`);
+    assert.match(seen, /only lasts until it stops\na\nmachine\n$/);
+  });
+});
