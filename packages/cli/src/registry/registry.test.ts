@@ -61,6 +61,21 @@ suite("the lab's registry", () => {
     assert.equal((await call(`${place}?digest=${digestOf('a')}`, 'PUT', 'b')).status, 400);
     assert.equal((await call(`/v2/web/blobs/${digestOf('a')}`)).status, 404);
     assert.equal((await call('/v2/web/manifests/none')).status, 404);
-    assert.equal((await call('/v2/%2e%2e/manifests/x')).status, 400);
+    assert.equal((await call('/v2/..%2f/manifests/x')).status, 400);
+  });
+
+  test('signatures have tags of their own, and nothing replaces or deletes an image under its digest', async () => {
+    const [digest, at] = [digestOf('image'), '/v2/team/tags/signed'];
+    const tag = digest.replace(':', '-');
+    await call(`${at}/manifests/1`, 'PUT', 'image');
+    assert.equal((await call(`${at}/referrers/${digest}`)).status, 404);
+    for (const name of [tag, `${tag}.sig`]) await call(`${at}/manifests/${name}`, 'PUT', 'signatures');
+    assert.equal((await call(`${at}/manifests/${digest}`, 'PUT', 'other')).status, 400);
+    for (const kind of ['manifests', 'blobs'])
+      assert.equal((await call(`${at}/${kind}/${digest}`, 'DELETE')).status, 405);
+    assert.equal(await (await call(`${at}/manifests/${digest}`)).text(), 'image');
+    assert.equal(await (await call(`${at}/manifests/${tag}`)).text(), 'signatures');
+    const { tags } = (await (await call(`${at}/tags/list`)).json()) as { tags: string[] };
+    assert.deepEqual(tags, ['1', tag, `${tag}.sig`]);
   });
 });

@@ -3,6 +3,14 @@ import { pipeline } from 'node:stream/promises';
 import { RegistryStore } from './store.ts';
 
 const MANIFEST_BYTES_MAX = 4 << 20;
+const PATH = /^\/v2\/(.+?)\/(blobs\/uploads|blobs|manifests|tags)\/([^/]*)$/;
+/** Nothing is deleted, except with the lab. */
+const METHODS: Readonly<Record<string, readonly string[]>> = {
+  'blobs/uploads': ['POST', 'PATCH', 'PUT', 'GET'],
+  blobs: ['GET', 'HEAD'],
+  manifests: ['GET', 'HEAD', 'PUT'],
+  tags: ['GET', 'HEAD'],
+};
 
 /**
  * Serves `docker push` and `docker pull` by the OCI distribution specification: blobs in one or many parts, and manifests by tag and
@@ -14,10 +22,13 @@ export function serveRegistry(store: RegistryStore) {
     response.setHeader('docker-distribution-api-version', 'registry/2.0');
     if (url.pathname === '/v2/' || url.pathname === '/v2') return void response.end('{}');
     if (url.pathname === '/v2/_catalog') return json(response, { repositories: await store.repositories() });
-    const [, repository = '', kind = '', rest = ''] =
-      /^\/v2\/(.+?)\/(blobs|manifests|tags)\/(.*)$/.exec(url.pathname) ?? [];
+    const [, repository = '', kind, rest = ''] = PATH.exec(url.pathname) ?? [];
+    // Clients take this answer to mean that there is no API for referrers, and keep signatures under tags.
+    if (kind === undefined) return refuse(response, 404, 'UNSUPPORTED', 'the registry has no such path');
     if (!RegistryStore.isName(repository))
       return refuse(response, 400, 'NAME_INVALID', 'no such repository name');
+    if (!METHODS[kind]?.includes(request.method ?? ''))
+      return refuse(response, 405, 'UNSUPPORTED', `the registry takes no ${request.method} here`);
     switch (kind) {
       case 'tags': {
         const tags = await store.tags(repository);
@@ -27,10 +38,10 @@ export function serveRegistry(store: RegistryStore) {
       }
       case 'manifests':
         return manifests(request, response, repository, rest);
+      case 'blobs':
+        return blob(request, response, rest);
       default:
-        return rest.startsWith('uploads/')
-          ? upload(request, response, repository, rest.slice('uploads/'.length), url)
-          : blob(request, response, rest);
+        return upload(request, response, repository, rest, url);
     }
   };
 
@@ -46,6 +57,8 @@ export function serveRegistry(store: RegistryStore) {
       if (content === undefined) return refuse(response, 413, 'SIZE_INVALID', 'the manifest is too large');
       const mediaType = request.headers['content-type'] ?? 'application/vnd.oci.image.manifest.v1+json';
       const digest = await store.putManifest(repository, reference, mediaType, content);
+      if (digest === undefined)
+        return refuse(response, 400, 'DIGEST_INVALID', 'the manifest does not have this digest');
       response.writeHead(201, {
         location: `/v2/${repository}/manifests/${digest}`,
         'docker-content-digest': digest,

@@ -6,6 +6,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
+const DIGEST_FILE = /^sha256-[0-9a-f]{64}$/;
 /**
  * A repository's name such as `library/web`, as the distribution specification defines it. It cannot contain a path that leaves the folder.
  */
@@ -77,13 +78,15 @@ export class RegistryStore {
     return true;
   }
 
+  /** Returns the manifest's digest, or undefined if it was to be stored under another one. */
   async putManifest(
     repository: string,
     reference: string,
     mediaType: string,
     content: Buffer,
-  ): Promise<string> {
+  ): Promise<string | undefined> {
     const digest = `sha256:${createHash('sha256').update(content).digest('hex')}`;
+    if (DIGEST.test(reference) && reference !== digest) return undefined;
     await mkdir(dirname(this.#blob(digest)), { recursive: true });
     await writeFile(this.#blob(digest), content);
     await mkdir(this.#repository(repository), { recursive: true });
@@ -105,7 +108,10 @@ export class RegistryStore {
 
   async tags(repository: string): Promise<string[] | undefined> {
     const files = await readdir(this.#repository(repository)).catch(() => undefined);
-    return files?.filter((file) => !file.startsWith('sha256-')).sort();
+    return files
+      ?.filter((file) => !DIGEST_FILE.test(file))
+      .map((file) => file.replace(/^\+/, ''))
+      .sort();
   }
 
   async repositories(): Promise<string[]> {
@@ -125,6 +131,7 @@ export class RegistryStore {
   }
 }
 
+/** The tag that lists an image's signatures looks like the file of the image's digest, so it gets a sign that no tag has. */
 function fileName(reference: string): string {
-  return reference.replace('sha256:', 'sha256-');
+  return DIGEST_FILE.test(reference) ? `+${reference}` : reference.replace('sha256:', 'sha256-');
 }
