@@ -39,6 +39,11 @@ export const restore = defineCommand({
       const lab = await makeLab(folder, header, scratch);
       if (header.plan.insecurePort !== undefined)
         tell('the port without credentials is not taken over: "kubelab up --insecure-port" opens one');
+      const [images] = membersOf(lab.plan, 'images');
+      for (const port of lab.plan.driver === 'hollow' ? [] : (images?.formerRegistryPorts ?? []))
+        tell(
+          `the registry is now localhost:${images?.published.registry}; nodes also know it as localhost:${port}`,
+        );
       return await bringUp(lab, { quiet: false });
     } finally {
       await rm(scratch, { recursive: true, force: true });

@@ -249,12 +249,12 @@ function publishedWebPorts(plan: LabPlan): string | undefined {
   return web === undefined || webTls === undefined ? undefined : `${web}:${webTls}`;
 }
 
-/** The address of the lab's registry as nodes reach it, and the loopback port in the names of its images. */
+/** The address of the lab's registry as nodes reach it, and the loopback ports in the names of its images. */
 export function registryForward(images: MemberPlan | undefined): string | undefined {
   const port = images?.published.registry;
-  return images === undefined || port === undefined
-    ? undefined
-    : `127.0.0.1:${port}=${inside(images, 'registry')}`;
+  if (images === undefined || port === undefined) return undefined;
+  const names = [port, ...(images.formerRegistryPorts ?? [])].map((each) => `127.0.0.1:${each}`);
+  return `${names.join(',')}=${inside(images, 'registry')}`;
 }
 
 function imagesFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {

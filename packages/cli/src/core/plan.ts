@@ -104,6 +104,8 @@ export interface MemberPlan {
   readonly published: Readonly<Record<string, number>>;
   /** The node that runs the member as a static pod. Absent if it is a process or a container of its own. */
   readonly host?: string | undefined;
+  /** Ports that the lab's registry had before it was restored. The names of images keep them. */
+  readonly formerRegistryPorts?: readonly number[] | undefined;
   /** Additional settings of a node. */
   readonly node?: NodeSettings | undefined;
 }

@@ -5,10 +5,17 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   const { insecurePort: _, nameOnMachine: __, ...kept } = plan;
   const subnet = plan.driver === 'hollow' ? 0 : allocate.subnet();
   const moved: LabPlan = { ...kept, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
-  const move = ({ kind, index, host, node }: MemberPlan): MemberPlan => ({
-    ...planMember(moved, kind, index, allocate),
-    ...(host === undefined ? {} : { host }),
-    ...(node === undefined ? {} : { node }),
-  });
+  const move = ({ kind, index, host, node, published, formerRegistryPorts = [] }: MemberPlan): MemberPlan => {
+    const member = planMember(moved, kind, index, allocate);
+    const former = [...formerRegistryPorts, published.registry ?? []]
+      .flat()
+      .filter((port) => port !== member.published.registry);
+    return {
+      ...member,
+      ...(host === undefined ? {} : { host }),
+      ...(node === undefined ? {} : { node }),
+      ...(former.length === 0 ? {} : { formerRegistryPorts: former }),
+    };
+  };
   return { ...moved, members: plan.members.map(move) };
 }

@@ -59,7 +59,8 @@ export const nodeFlags = {
   },
   'registry-forward': {
     type: 'string',
-    description: "host:port=host:port: the lab's registry under the name that it has on the machine",
+    description:
+      "host:port,…=host:port: the lab's registry under the names that it has and had on the machine",
   },
   'bootstrap-kubeconfig': {
     type: 'string',

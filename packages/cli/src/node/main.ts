@@ -86,10 +86,12 @@ export function main(argv: readonly string[]): Promise<void> {
 /** `localhost:5000/web` has to mean the same image on the machine, where it was pushed, and on the node, whose engine pulls it. */
 async function forwardRegistry(forward: string, log: Logger): Promise<() => Promise<void>> {
   const { Balancer, parseAddress } = await import('@kubelab/lb');
-  const [listen, backend] = forward.split('=').map((text) => parseAddress(text));
-  if (listen === undefined || backend === undefined)
+  const [names = '', target = ''] = forward.split('=');
+  const listen = names.split(',').flatMap((text) => parseAddress(text) ?? []);
+  const backend = parseAddress(target);
+  if (listen.length === 0 || backend === undefined)
     throw new Error(`"${forward}" is not host:port=host:port`);
-  const balancer = new Balancer({ listen: [listen], backends: [backend], connectTimeoutMs: 1000, log });
+  const balancer = new Balancer({ listen, backends: [backend], connectTimeoutMs: 1000, log });
   await balancer.start();
   return () => balancer.stop();
 }

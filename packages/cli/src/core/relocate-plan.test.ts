@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { registryForward } from './member-command.ts';
+import { type Allocator, type LabPlan, type LabRequest, membersOf, planLab } from './plan.ts';
+import { relocatePlan } from './relocate-plan.ts';
+
+const request: LabRequest = {
+  name: 'lab',
+  driver: 'netns',
+  timings: 'lab',
+  nodes: 1,
+  etcd: 1,
+  apiservers: 1,
+  nodeCpu: '1',
+  nodeMemory: '1Gi',
+};
+const withRegistryAt = (port: number): Allocator => ({
+  port: () => 20_000,
+  apiPort: () => 6443,
+  pagePort: () => 8000,
+  webPorts: () => ({ web: 6080, webTls: 6043 }),
+  subnet: () => 1,
+  registryPort: () => port,
+});
+const namesOf = (plan: LabPlan) => registryForward(membersOf(plan, 'images')[0])?.split('=')[0];
+
+test('nodes of a restored lab know its registry under every port that it had', () => {
+  const moved = relocatePlan(planLab(request, withRegistryAt(5000)), 'copy', withRegistryAt(6000));
+  assert.equal(namesOf(moved), '127.0.0.1:6000,127.0.0.1:5000');
+  assert.equal(namesOf(relocatePlan(moved, 'again', withRegistryAt(5000))), '127.0.0.1:5000,127.0.0.1:6000');
+});
