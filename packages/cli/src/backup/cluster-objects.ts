@@ -1,4 +1,4 @@
-import type { Manifest } from './manifest.ts';
+import { isMarked, type Manifest } from './manifest.ts';
 
 /**
  * Decides which objects of a cluster were made by its users. The others appear by themselves in any cluster: facts about its machines,
@@ -24,7 +24,6 @@ const FACTS: ReadonlySet<string> = new Set([
 
 /** Objects that every cluster has, as `Kind namespace/name`. */
 const DEFAULTS: ReadonlySet<string> = new Set([
-  ...['default', 'kube-system', 'kube-public', 'kube-node-lease'].map((name) => `Namespace ${name}`),
   ...['Service', 'Endpoints', 'EndpointSlice'].flatMap((kind) => [
     `${kind} default/kubernetes`,
     `${kind} kube-system/kube-dns`,
@@ -36,6 +35,14 @@ const DEFAULTS: ReadonlySet<string> = new Set([
   'IngressClass kubelab',
   'GatewayClass kubelab',
 ]);
+
+/** Every cluster has these namespaces, and a default account in each. They count once users have changed them. */
+const NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
+const ACCOUNT_FIELDS = ['imagePullSecrets', 'automountServiceAccountToken'];
+const LAB_CLASSES: Readonly<Record<string, string>> = {
+  standard: 'node.storage.kubelab.dev',
+  shared: 'shared.storage.kubelab.dev',
+};
 
 /** Labels that API servers and controllers put on objects that they make and keep up to date. */
 const LABELS_OF_MADE = [
@@ -71,9 +78,11 @@ export function isUsersObject(object: Manifest): boolean {
     case 'Secret':
       return object.type !== 'kubernetes.io/service-account-token';
     case 'ServiceAccount':
-      return name !== 'default' || object.imagePullSecrets !== undefined;
+      return name !== 'default' || isMarked(object) || ACCOUNT_FIELDS.some((field) => field in object);
+    case 'Namespace':
+      return !NAMESPACES.includes(name) || isMarked(object);
     case 'StorageClass':
-      return !String(object.provisioner).endsWith('.storage.kubelab.dev');
+      return object.provisioner !== LAB_CLASSES[name];
     default:
       return true;
   }

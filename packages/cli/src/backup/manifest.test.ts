@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import { parse } from 'yaml';
 import { isUsersObject, withoutMadeEndpoints, withoutUnusedGateways } from './cluster-objects.ts';
 import { fileOf } from './export-layout.ts';
-import { type Manifest, portable } from './manifest.ts';
+import { boundToLab, type Manifest, portable } from './manifest.ts';
 import { manifestText } from './manifest-text.ts';
 
 const LAB = { storageClass: 'standard', tolerationSeconds: [30] };
@@ -69,6 +69,31 @@ suite('objects as manifests for another cluster', () => {
     const spec = { clusterIP: 'mine', nodeName: null };
     const own = manifest('Service', { spec, status: {} }, 'example.com/v1');
     assert.deepEqual(portable(own, LAB), manifest('Service', { spec }, 'example.com/v1'));
+  });
+
+  test("an Ingress loses the lab's class, and what users changed of defaults is taken", () => {
+    const classOf = (ingressClassName: string) =>
+      portable(manifest('Ingress', { spec: { ingressClassName } }, 'networking.k8s.io/v1'), LAB).spec;
+    assert.deepEqual([classOf('kubelab'), classOf('nginx')], [{}, { ingressClassName: 'nginx' }]);
+    const namespace = (labels: object) =>
+      manifest('Namespace', {
+        metadata: { name: 'default', labels: { 'kubernetes.io/metadata.name': 'default', ...labels } },
+      });
+    const storageClass = (name: string) =>
+      manifest('StorageClass', { metadata: { name }, provisioner: 'node.storage.kubelab.dev' });
+    const account = manifest('ServiceAccount', {
+      metadata: { name: 'default' },
+      automountServiceAccountToken: false,
+    });
+    const objects = [
+      namespace({}),
+      storageClass('standard'),
+      namespace({ a: 'b' }),
+      storageClass('fast'),
+      account,
+    ];
+    assert.deepEqual(objects.map(isUsersObject), [false, false, true, true, true]);
+    assert.match(boundToLab(storageClass('fast')) ?? '', /fast has the lab's provisioner/);
   });
 
   test("only users' objects are taken", () => {

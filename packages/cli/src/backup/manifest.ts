@@ -36,6 +36,7 @@ const CONTROLLERS_NOTES = [
   'volume.kubernetes.io/storage-provisioner',
   'volume.beta.kubernetes.io/storage-provisioner',
   'endpoints.kubernetes.io/last-change-trigger-time',
+  'storage.kubelab.dev/classes-installed',
 ];
 const PROTECTIONS = ['kubernetes.io/pvc-protection', 'kubernetes.io/pv-protection'];
 const JOB_LABELS = [
@@ -65,6 +66,21 @@ export function portable(object: Manifest, defaults: LabDefaults): Manifest {
   }) as Manifest;
 }
 
+/** Whether users have given the object labels or annotations. */
+export function isMarked({ metadata: { labels = {}, annotations = {} } }: Manifest): boolean {
+  const keys = Object.keys({ ...labels, ...annotations });
+  return keys.some((key) => key !== 'kubernetes.io/metadata.name' && !CONTROLLERS_NOTES.includes(key));
+}
+
+/** Says what of the object only works in a lab, and has to be changed for another cluster. */
+export function boundToLab({ kind, metadata: { name }, spec, provisioner }: Manifest): string | undefined {
+  if (kind === 'StorageClass' && String(provisioner).endsWith('.storage.kubelab.dev'))
+    return `StorageClass ${name} has the lab's provisioner: give it one of the other cluster`;
+  if (kind === 'Gateway' && spec?.gatewayClassName === 'kubelab')
+    return `Gateway ${name} has the lab's class: give it one of the other cluster`;
+  return undefined;
+}
+
 function specOf(object: Manifest & { readonly spec: Fields }, defaults: LabDefaults): Fields | undefined {
   const { spec, metadata } = object;
   // A kind of the same name from a CustomResourceDefinition is not changed.
@@ -79,6 +95,9 @@ function specOf(object: Manifest & { readonly spec: Fields }, defaults: LabDefau
       return claimSpec(spec, metadata.annotations, defaults);
     case 'v1 PersistentVolume':
       return volumeSpec(spec, metadata.annotations);
+    case 'networking.k8s.io/v1 Ingress':
+      // Without a class it takes the default class of the other cluster.
+      return spec.ingressClassName === 'kubelab' ? omit(spec, ['ingressClassName']) : spec;
     case 'batch/v1 Job':
       return spec.manualSelector === true ? spec : jobSpec(spec);
     default:

@@ -2,7 +2,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { DEFINITIONS, fileOf } from '../backup/export-layout.ts';
-import { type LabDefaults, type Manifest, portable } from '../backup/manifest.ts';
+import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup/manifest.ts';
 import { manifestText } from '../backup/manifest-text.ts';
 import { readUsersObjects } from '../backup/read-objects.ts';
 import { clocksOf } from '../core/timings.ts';
@@ -33,6 +33,8 @@ export const exportObjects = defineCommand({
       for (const { object, resource } of wanted)
         await write(join(folder, fileOf(object, resource)), portable(object, defaults));
       for (const failure of failures) process.stderr.write(`left out: ${failure}\n`);
+      for (const notice of wanted.flatMap(({ object }) => boundToLab(object) ?? []))
+        process.stderr.write(`${notice}\n`);
       const hasDefinitions = wanted.some(({ object }) => object.kind === 'CustomResourceDefinition');
       process.stdout.write(
         [
