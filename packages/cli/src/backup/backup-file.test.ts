@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
@@ -38,6 +38,18 @@ suite('the file of a backup', () => {
     await unpackBackup(path, target);
     assert.equal(await readFile(join(target, 'pki/ca.key'), 'utf8'), 'a key');
     assert.equal(await readFile(join(target, SNAPSHOT), 'utf8'), 'keys and values');
+  });
+
+  test('keeps the holes of a file', { skip: process.platform !== 'linux' }, async () => {
+    const disk = join(folder, 'lab/images/disk.img');
+    await mkdir(join(folder, 'lab/images'), { recursive: true });
+    await writeFile(disk, 'start');
+    await truncate(disk, 500e6);
+    const target = await mkdtemp(join(folder, 'target-'));
+    await unpackBackup(await written('sparse'), target);
+    await rm(disk);
+    const { size, blocks } = await stat(join(target, 'images/disk.img'));
+    assert.deepEqual([size, blocks * 512 < 1e6], [500e6, true]);
   });
 
   test('is not there when it could not be written whole', async () => {

@@ -1,12 +1,13 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { extract } from 'tar-stream';
-import { type LabPlan, MEMBER_KINDS } from '../core/plan.ts';
+import { CONTROL_PLANE_MAX, type LabPlan, MEMBER_KINDS, NODES_MAX } from '../core/plan.ts';
+import { checkTar, freeBytes, TarRefusal, type TarRules } from './check-tar.ts';
 
 /**
  * A backup of a lab in one file: a tar packed with gzip, whose checksum reveals damage. It starts with a header that names its format,
@@ -24,6 +25,10 @@ export const SNAPSHOT = 'store.db';
 /** Archives of the engine's volumes, where claims have their data in such. */
 export const VOLUMES = 'volumes';
 const HEADER_BYTES_MAX = 4 << 20;
+const ENTRIES_MAX = 10_000_000;
+const XATTRS = ['--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
+/** With these words GNU tar keeps holes and extended attributes. Labels of SELinux belong to the machine. */
+export const EXACT = { create: ['--format=posix', '--sparse', ...XATTRS], extract: XATTRS } as const;
 /** Pods keep writing while their data is read. */
 const HARMLESS = /changed as we read it|removed before we read it|socket ignored/;
 
@@ -43,11 +48,19 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
   const { header, scratch, scratchFolders = [], labFolder, folders } = contents;
   await writeFile(join(scratch, HEADER), JSON.stringify(header, undefined, 2));
   const present = folders.filter((folder) => existsSync(join(labFolder, folder)));
-  const unfinished = `${path}.new`;
-  await rm(unfinished, { force: true });
+  const unfinished = `${path}.${randomUUID()}`;
   try {
     const own = ['-C', scratch, HEADER, SNAPSHOT, ...scratchFolders];
-    const words = ['--create', '--file', '-', ...own, '-C', labFolder, ...present];
+    const words = [
+      '--create',
+      ...(isGnuTar() ? EXACT.create : []),
+      '--file',
+      '-',
+      ...own,
+      '-C',
+      labFolder,
+      ...present,
+    ];
     const tar = runTar(words);
     const output = createWriteStream(unfinished, { flags: 'wx', mode: 0o600, flush: true });
     const [, { code, lines }] = await Promise.all([
@@ -108,23 +121,26 @@ function parseHeader(text: string): { format?: unknown; version?: unknown; plan?
   }
 }
 
-/** The names of folders are derived from kinds and numbers, so both have to be valid. */
+/** The names of folders are derived from kinds, numbers and hosts, so all have to be valid. */
 function isPlan(plan: unknown): plan is LabPlan {
   const { name, driver, members } = (plan ?? {}) as Partial<LabPlan>;
   return (
     typeof name === 'string' &&
     ['docker', 'netns', 'hollow'].includes(String(driver)) &&
     Array.isArray(members) &&
+    members.length <= NODES_MAX + MEMBER_KINDS.length * CONTROL_PLANE_MAX &&
     members.every(
-      ({ kind, index }) => MEMBER_KINDS.includes(kind) && Number.isSafeInteger(index) && index > 0,
+      ({ kind, index, host = 'node-1' }) =>
+        MEMBER_KINDS.includes(kind) && Number.isSafeInteger(index) && index > 0 && /^node-\d+$/.test(host),
     )
   );
 }
 
-/** Unpacks the whole backup into an empty folder. Nothing is unpacked from a damaged file. */
+/** Unpacks the whole backup into an empty folder. Nothing is unpacked from a file that is damaged, too large, or leads out of it. */
 export async function unpackBackup(path: string, folder: string): Promise<void> {
-  await requireWhole(path);
-  const tar = runTar(['--extract', '--preserve-permissions', '--file', '-', '-C', folder]);
+  await requireSound(path, folder);
+  const exact = isGnuTar() ? EXACT.extract : [];
+  const tar = runTar(['--extract', ...exact, '--preserve-permissions', '--file', '-', '-C', folder]);
   const [, { code, lines }] = await Promise.all([
     // tar ends at the archive's end mark and may leave the padding after it unread, so only tar's own exit code counts.
     pipeline(createReadStream(path), createGunzip(), tar.child.stdin).catch(() => undefined),
@@ -135,17 +151,35 @@ export async function unpackBackup(path: string, folder: string): Promise<void> 
     throw new Error(`${path} is damaged: it has no snapshot of the store`);
 }
 
-/** Reads to the end of the file, where the checksum is. */
-async function requireWhole(path: string): Promise<void> {
-  const nowhere = new Writable({ write: (_part, _encoding, done) => done() });
+/** Checks every entry, and reads to the end of the file, where the checksum is. */
+async function requireSound(path: string, folder: string): Promise<void> {
+  const limits = { file: path, entriesMax: ENTRIES_MAX, bytesMax: await freeBytes(folder) };
+  const rules: TarRules = {
+    ...limits,
+    isOfPods: (name) => /^data\/(shared-volumes|[^/]+\/kubelet\/volumes)\/[^/]+\/./s.test(name),
+    inner(archive) {
+      if (!archive.startsWith(`${VOLUMES}/`)) return undefined;
+      const claims = archive === `${VOLUMES}/shared.tar` ? /^[^/]+\/./s : /^kubelet\/volumes\/[^/]+\/./s;
+      return { ...limits, isOfPods: (name) => claims.test(name) };
+    },
+  };
+  const unpacked = createGunzip();
   try {
-    await pipeline(createReadStream(path), createGunzip(), nowhere);
+    // The check ends the pipeline when it refuses, and meets the errors of reading itself.
+    const reading = pipeline(createReadStream(path), unpacked).catch(() => undefined);
+    await Promise.all([checkTar(unpacked, rules), reading]);
   } catch (error) {
+    if (error instanceof TarRefusal) throw error;
     throw new Error(`${path} is damaged: it cannot be read to its end`, { cause: error });
   }
 }
 
-/** The machine's tar preserves owners, links and holes of sparse files in volumes. */
+/** Where tar is not GNU's, as on a Mac, the data of claims is in volumes of the engine, whose containers have that one. */
+function isGnuTar(): boolean {
+  return spawnSync('tar', ['--version'], { encoding: 'utf8' }).stdout?.includes('GNU tar');
+}
+
+/** The machine's tar preserves owners and links of files in volumes. */
 function runTar(words: readonly string[]) {
   const child = spawn('tar', ['--numeric-owner', ...words], {
     stdio: ['pipe', 'pipe', 'pipe'],

@@ -4,9 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
+import { leftOutOfBackup } from '../backup/left-out.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
-import { openLab, refuseCompose } from '../lab/open.ts';
+import { adminClient } from '../lab/clients.ts';
+import { type OpenLab, openLab, refuseCompose } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
 export const backup = defineCommand({
@@ -40,6 +42,7 @@ export const backup = defineCommand({
         folders: ['pki', 'images', ...(isInVolumes ? [] : volumeFolders(lab.plan))],
       });
       for (const notice of notices) process.stderr.write(`${notice}\n`);
+      for (const line of await leftOut(lab)) process.stderr.write(`left out: ${line}\n`);
       const kilobytes = Math.ceil((await stat(file)).size / 1000);
       process.stdout.write(
         `lab "${lab.plan.name}" is in ${file} (${kilobytes} kB), with its keys and Secrets: keep it to yourself\n`,
@@ -50,3 +53,15 @@ export const backup = defineCommand({
     }
   },
 });
+
+/** A backup only needs the store, so it is made also while the API is down. */
+async function leftOut(lab: OpenLab): Promise<string[]> {
+  const client = await adminClient(lab);
+  try {
+    return await leftOutOfBackup(client);
+  } catch {
+    return ['static pods and the data of volumes of your own, if there are any: the API does not answer'];
+  } finally {
+    client.close();
+  }
+}

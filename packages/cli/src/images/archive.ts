@@ -3,8 +3,10 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { errorMessage } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { extract, pack } from 'tar-stream';
+import { checkTar, freeBytes, leadsOut, TarRefusal } from '../backup/check-tar.ts';
 
 /** An image of an archive. */
 export interface ArchivedImage {
@@ -42,6 +44,10 @@ interface ImageManifest {
 
 /** Manifests and indexes are small, so a bigger file is something else. */
 const MANIFEST_BYTES_MAX = 4 << 20;
+const ARCHIVE_BYTES_MAX = 64 * 2 ** 30;
+const ENTRIES_MAX = 100_000;
+/** The tar is read again for each image of an OCI layout. */
+const LAYOUT_IMAGES_MAX = 100;
 /** Annotations in which builders write an image's full name. The OCI layout's own annotation often has only the tag. */
 const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
 
@@ -61,6 +67,7 @@ export async function readArchive(path: string, scratch: string, name?: string):
   );
   const manifest = found.get('manifest.json');
   const entries = await manifestOf(found, unpacked, path);
+  requireInside(entries, path);
   const named = name === undefined ? entries : entries.map((entry) => ({ ...entry, RepoTags: [name] }));
   const images = named.map(({ Config, RepoTags }) => ({
     id: `sha256:${/[0-9a-f]{64}/.exec(Config)?.[0] ?? ''}`,
@@ -73,6 +80,15 @@ export async function readArchive(path: string, scratch: string, name?: string):
   const rewritten = `${scratch}/engine.tar`;
   await rewrite(unpacked, rewritten, named);
   return { path: rewritten, images };
+}
+
+function requireInside(entries: readonly ManifestEntry[], path: string): void {
+  const files = [entries].flat().flatMap((entry) => [entry?.Config, entry?.Layers ?? []].flat());
+  if (!Array.isArray(entries) || files.some((file) => typeof file !== 'string'))
+    throw new Error(`${path} is damaged: its manifest is no list of images`);
+  const outside = files.find(leadsOut);
+  if (outside !== undefined)
+    throw new Error(`${path} is refused: ${JSON.stringify(outside)} in its manifest leads out of its folder`);
 }
 
 async function manifestOf(
@@ -88,6 +104,8 @@ async function manifestOf(
       `${path} is not an image archive: it has neither a manifest.json nor an index.json ("docker save" makes one)`,
     );
   const { manifests = [] } = parse(index, path) as ImageManifest;
+  if (manifests.length > LAYOUT_IMAGES_MAX)
+    throw new Error(`${path} is refused: it has more than ${LAYOUT_IMAGES_MAX} images`);
   return Promise.all(manifests.map((descriptor) => fromLayout(descriptor, unpacked, path)));
 }
 
@@ -133,30 +151,52 @@ function parse(bytes: Buffer, path: string): unknown {
   }
 }
 
-const MAGIC: readonly (readonly [hex: string, kind: 'gzip' | 'xz' | 'zstd' | 'bzip2'])[] = [
+type Packing = 'gzip' | 'xz' | 'zstd' | 'bzip2';
+
+const MAGIC: readonly (readonly [hex: string, kind: Packing])[] = [
   ['1f8b', 'gzip'],
   ['fd377a585a00', 'xz'],
   ['28b52ffd', 'zstd'],
   ['425a68', 'bzip2'],
 ];
 
-/** The path of the plain tar, which is in `scratch` if the archive was packed. */
+/** Checks the archive, and returns the path of the plain tar, which is in `scratch` if the archive was packed. */
 async function unpack(path: string, scratch: string): Promise<string> {
   const start = await firstBytes(path, 6);
   const kind = MAGIC.find(([hex]) => start.startsWith(hex))?.[1];
-  if (kind === undefined) return path;
-  const target = `${scratch}/unpacked.tar`;
-  try {
-    if (kind === 'gzip') await pipeline(createReadStream(path), createGunzip(), createWriteStream(target));
-    else if (kind === 'zstd')
-      await pipeline(createReadStream(path), createZstdDecompress(), createWriteStream(target));
-    else await unpackBy(kind, path, target);
-  } catch (error) {
-    throw new Error(`${path} cannot be unpacked: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    });
-  }
+  const target = kind === undefined ? path : `${scratch}/unpacked.tar`;
+  const bytesMax = Math.min(ARCHIVE_BYTES_MAX, kind === undefined ? Infinity : await freeBytes(scratch));
+  const parts = kind === undefined ? createReadStream(path) : unpackTo(target, kind, path);
+  await checkTar(parts, { file: path, entriesMax: ENTRIES_MAX, bytesMax, mayLinkInside: true }).catch(
+    (error: unknown) => {
+      throw error instanceof TarRefusal ? error : tarProblem(path, error);
+    },
+  );
   return target;
+}
+
+/** Yields the plain tar while it is written, so that a refusal ends the writing. */
+async function* unpackTo(target: string, kind: Packing, path: string): AsyncGenerator<Buffer> {
+  const file = await open(target, 'w');
+  try {
+    for await (const part of kind === 'gzip' || kind === 'zstd'
+      ? unpackHere(kind, path)
+      : unpackBy(kind, path)) {
+      await file.writeFile(part);
+      yield part;
+    }
+  } catch (error) {
+    throw new TarRefusal(`${path} cannot be unpacked: ${errorMessage(error)}`, { cause: error });
+  } finally {
+    await file.close();
+  }
+}
+
+function unpackHere(kind: 'gzip' | 'zstd', path: string): AsyncIterable<Buffer> {
+  const plain = kind === 'gzip' ? createGunzip() : createZstdDecompress();
+  // The reader of the plain stream meets the error.
+  pipeline(createReadStream(path), plain).catch(() => undefined);
+  return plain;
 }
 
 /** The first bytes of the file, in hexadecimal. */
@@ -171,17 +211,27 @@ async function firstBytes(path: string, count: number): Promise<string> {
 }
 
 /** Node cannot unpack these formats, so the machine's own program does. */
-async function unpackBy(program: 'xz' | 'bzip2', path: string, target: string): Promise<void> {
-  const child = spawn(program, ['--decompress', '--stdout', path], { stdio: ['ignore', 'pipe', 'ignore'] });
-  const ended = new Promise<void>((resolve, reject) => {
-    child.once('error', () =>
-      reject(new Error(`it was packed with ${program}, which is not installed here`)),
-    );
-    child.once('exit', (code) =>
-      code === 0 ? resolve() : reject(new Error(`${program} says that it is damaged`)),
-    );
+async function* unpackBy(program: 'xz' | 'bzip2', path: string): AsyncGenerator<Buffer> {
+  const child = spawn(program, ['--decompress', '--stdout', '--', path], {
+    stdio: ['ignore', 'pipe', 'ignore'],
   });
-  await Promise.all([pipeline(child.stdout, createWriteStream(target)), ended]);
+  const problem = new Promise<string | undefined>((resolve) => {
+    child.once('error', () => resolve(`it was packed with ${program}, which is not installed here`));
+    child.once('exit', (code) => resolve(code === 0 ? undefined : `${program} says that it is damaged`));
+  });
+  yield* child.stdout;
+  const why = await problem;
+  if (why !== undefined) throw new Error(why);
+}
+
+function tarProblem(path: string, error: unknown): Error {
+  const why = errorMessage(error);
+  return new Error(
+    /end of data/i.test(why)
+      ? `${path} is cut off: save or download it again`
+      : `${path} is not an image archive: ${why}`,
+    { cause: error },
+  );
 }
 
 /** Reads these entries of a tar by their names, without a leading `./`. */
@@ -197,10 +247,8 @@ async function readEntries(
     stream.on('end', next);
     // A truncated tar fails both here and in the pipeline, which reports the error.
     stream.on('error', () => undefined);
-    if (!isWanted(name) || (header.size ?? 0) > MANIFEST_BYTES_MAX) {
-      stream.resume();
-      return;
-    }
+    if (!isWanted(name)) return void stream.resume();
+    if ((header.size ?? 0) > MANIFEST_BYTES_MAX) return next(new Error(`its ${name} is larger than 4 MiB`));
     const parts: Buffer[] = [];
     stream.on('data', (part) => parts.push(part as Buffer));
     stream.on('end', () => found.set(name, Buffer.concat(parts)));
@@ -208,13 +256,7 @@ async function readEntries(
   try {
     await pipeline(createReadStream(tar), archive);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new Error(
-      /end of data/i.test(why)
-        ? `${path} is cut off: save or download it again`
-        : `${path} is not an image archive: ${why}`,
-      { cause: error },
-    );
+    throw tarProblem(path, error);
   }
   return found;
 }

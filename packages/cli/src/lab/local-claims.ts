@@ -81,7 +81,7 @@ export async function claimsWithData(lab: DriverLab): Promise<string[]> {
   }
 }
 
-function isOfLab({ metadata }: PersistentVolume): boolean {
+export function isOfLab({ metadata }: PersistentVolume): boolean {
   const provisioner = metadata.annotations?.['pv.kubernetes.io/provisioned-by'] ?? '';
   return provisioner.endsWith(LAB_PROVISIONERS);
 }

@@ -4,6 +4,7 @@ import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { EXACT } from '../../backup/backup-file.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../../core/plan.ts';
 import type { DriverLab } from '../driver.ts';
 import { dataVolumeName, sharedVolumeName, volumeMount } from './containers.ts';
@@ -38,8 +39,8 @@ export async function saveClaims(lab: DriverLab, folder: string): Promise<void> 
   await mkdir(folder, { recursive: true });
   for (const { archive, volume, part } of claimData(lab.plan)) {
     // A node that never had a claim has no such folder.
-    const pack = 'cd /data && mkdir -p "$0" && tar -cf - "$0"';
-    const tar = await onVolume(lab, volume, ['sh', '-c', pack, part]);
+    const pack = 'cd /data && mkdir -p "$0" && tar "$@" -cf - "$0"';
+    const tar = await onVolume(lab, volume, ['sh', '-c', pack, part, ...EXACT.create]);
     await Promise.all([
       pipeline(tar.child.stdout, createWriteStream(join(folder, archive), { mode: 0o600 })),
       tar.ended,
@@ -62,7 +63,7 @@ export async function loadStoreData(lab: DriverLab, member: MemberPlan, folder: 
 }
 
 async function unpackInto(lab: DriverLab, volume: string, archive: NodeJS.ReadableStream): Promise<void> {
-  const tar = await onVolume(lab, volume, ['tar', '-C', '/data', '-xpf', '-']);
+  const tar = await onVolume(lab, volume, ['tar', '-C', '/data', ...EXACT.extract, '-xpf', '-']);
   await Promise.all([
     // tar may leave the padding at the end unread, so only its own exit code counts.
     pipeline(archive, tar.child.stdin).catch(() => undefined),

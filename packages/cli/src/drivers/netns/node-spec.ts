@@ -13,8 +13,8 @@ export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
 }
 
 /**
- * A node as a set of namespaces: network (created before), process, mount and host name, with a root of its own. When its first process dies, the
- * kernel ends all the others.
+ * A node as a set of namespaces: network (created before), process, mount and host name, with a root of its own. When its first process
+ * dies, the kernel ends all the others.
  */
 export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const { folder, plan } = lab;

@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { after, before, suite, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { type Header, pack } from 'tar-stream';
+import { readArchive } from '../images/archive.ts';
+import { unpackBackup } from './backup-file.ts';
+
+type Entry = Header & { readonly content?: Buffer | string; readonly pax?: object };
+
+function tarOf(entries: readonly Entry[]): Promise<Buffer> {
+  const tar = pack();
+  for (const { content = '', ...header } of entries) tar.entry(header, content);
+  tar.finalize();
+  return buffer(tar);
+}
+
+/** The header of a file, without its content. */
+const huge = async (size: number) =>
+  (await tarOf([{ name: 'big', pax: { size: String(size) } }])).subarray(0, 1536);
+const symlink = (name: string, linkname: string): Entry => ({ name, linkname, type: 'symlink' });
+const hardLink = (name: string, linkname: string): Entry => ({ name, linkname, type: 'link' });
+const CLAIM = 'data/shared-volumes/pvc-1';
+
+suite('archives of others', () => {
+  let [folder, path] = ['', ''];
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
+    path = join(folder, 'archive');
+  });
+  after(() => rm(folder, { recursive: true }));
+
+  const restore = async (tar: Buffer) => {
+    await writeFile(path, gzipSync(tar));
+    const target = await mkdtemp(join(folder, 'target-'));
+    await unpackBackup(path, target).catch(async (error: unknown) => {
+      assert.deepEqual(await readdir(target), []);
+      throw error;
+    });
+    return target;
+  };
+  const load = async (tar: Buffer) => {
+    await writeFile(path, tar);
+    return readArchive(path, folder);
+  };
+  const manifest = (layer: string): Entry => ({
+    name: 'manifest.json',
+    content: JSON.stringify([{ Config: 'c.json', RepoTags: ['web:1'], Layers: [layer] }]),
+  });
+
+  test('a backup whose names or links lead out is refused before anything is written', async () => {
+    for (const entries of [
+      [{ name: '../out' }],
+      [{ name: join(folder, 'out') }],
+      [{ name: 'pki/a', pax: { 'GNU.sparse.name': '../out' } }],
+      [symlink('pki', folder)],
+      [symlink('data', '..')],
+      [symlink(CLAIM, folder)],
+      [symlink(`${CLAIM}/a`, folder), { name: `./${CLAIM}//a/out` }],
+      [symlink(`${CLAIM}/a`, folder), hardLink('pki/a', `${CLAIM}/a`)],
+      [symlink(`${CLAIM}/a`, folder), hardLink(`${CLAIM}/b`, `${CLAIM}/a`), { name: `${CLAIM}/b/out` }],
+      [hardLink(`${CLAIM}/a`, '../archive')],
+      [{ name: 'volumes/shared.tar', content: await tarOf([{ name: '../out' }]) }],
+    ])
+      await assert.rejects(
+        restore(await tarOf([{ name: 'store.db' }, ...entries])),
+        /is refused: .* leads out of its folder/,
+      );
+  });
+
+  test('links that pods made in their claims are restored, wherever they point', async () => {
+    const inner = await tarOf([symlink('kubelet/volumes/pvc-1/a', '/etc')]);
+    const entries = [
+      symlink(`${CLAIM}/a`, '/etc'),
+      { name: `${CLAIM}/b` },
+      hardLink(`${CLAIM}/c`, `${CLAIM}/b`),
+    ];
+    const target = await restore(
+      await tarOf([{ name: 'store.db' }, ...entries, { name: 'volumes/node-1.tar', content: inner }]),
+    );
+    assert.deepEqual(await readdir(join(target, CLAIM)), ['a', 'b', 'c']);
+  });
+
+  test('an image archive may link inside itself, and not out', async () => {
+    const good = [{ name: 'a/layer.tar' }, symlink('b/layer.tar', '../a/layer.tar'), manifest('b/layer.tar')];
+    assert.deepEqual((await load(await tarOf(good))).images[0]?.tags, ['web:1']);
+    for (const entry of [
+      { name: '../out' },
+      symlink('c', '/etc'),
+      symlink('a/c', '../../x'),
+      symlink('c', 'b/..'),
+      manifest('../x'),
+    ]) {
+      const tar = await tarOf([...good, entry]);
+      for (const bytes of [tar, gzipSync(tar)])
+        await assert.rejects(load(bytes), /is refused: .* leads out of its folder/);
+    }
+  });
+
+  test('what is too large is refused at its header, and so is mere filling', async () => {
+    await assert.rejects(restore(await huge(2 ** 50)), /unpacked it is larger than/);
+    await assert.rejects(load(gzipSync(await huge(65 * 2 ** 30))), /unpacked it is larger than/);
+    await assert.rejects(load(gzipSync(Buffer.alloc(16 << 20))), /filled with bytes of no entry/);
+  });
+});

@@ -1,0 +1,137 @@
+/** Reads a tar that somebody else made before anything unpacks it: its entries must stay in their folder, and within limits. */
+import { statfs } from 'node:fs/promises';
+import { posix } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { extract, type Header } from 'tar-stream';
+
+export interface TarRules {
+  /** The archive's name in messages. */
+  readonly file: string;
+  readonly entriesMax: number;
+  readonly bytesMax: number;
+  /** Whether the entry is data of pods, which may be a device or a link to anywhere. Only pods follow such a link. */
+  readonly isOfPods?: (name: string) => boolean;
+  /** Whether other entries may be symbolic links to places inside the archive. */
+  readonly mayLinkInside?: boolean;
+  /** The rules for an entry that is a tar itself. */
+  readonly inner?: (name: string) => TarRules | undefined;
+}
+
+/** The archive can be read, but breaks a rule. */
+export class TarRefusal extends Error {}
+
+const NAME_BYTES_MAX = 4096;
+/** The names of symbolic links are kept in memory. */
+const LINK_NAMES_BYTES_MAX = 64 << 20;
+/** Room for headers, padding and what is read ahead. More than this beside an entry's content is filling. */
+const SLACK_BYTES = 8 << 20;
+
+/** The bytes that still fit on the disk of this folder. */
+export async function freeBytes(folder: string): Promise<number> {
+  const { bavail, bsize } = await statfs(folder);
+  return bavail * bsize;
+}
+
+/** Reads the tar to its end. Throws a `TarRefusal` at the header of the first entry that breaks a rule. */
+export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules): Promise<void> {
+  const check = new EntryCheck(rules);
+  const entries = extract();
+  let bytesLeft = SLACK_BYTES;
+  entries.on('entry', (header, content, next) => {
+    // A truncated tar fails both here and in the pipeline, which reports the error.
+    content.on('error', () => undefined);
+    bytesLeft = (header.size ?? 0) + SLACK_BYTES;
+    const read = async () => {
+      const name = check.take(header);
+      const inner = rules.inner?.(name);
+      if (inner !== undefined) await checkTar(content, inner);
+      else await new Promise((resolve) => content.on('end', resolve).resume());
+    };
+    read().then(() => next(), next);
+  });
+  async function* counted(): AsyncGenerator<Uint8Array> {
+    for await (const part of parts) {
+      bytesLeft -= part.length;
+      if (bytesLeft < 0)
+        throw new TarRefusal(`${rules.file} is refused: it is filled with bytes of no entry`);
+      yield part;
+    }
+  }
+  await pipeline(counted, entries);
+}
+
+/** Whether a path starts at the root or goes up anywhere. */
+export function leadsOut(path: string): boolean {
+  return path.startsWith('/') || path.split('/').includes('..');
+}
+
+class EntryCheck {
+  readonly #rules: TarRules;
+  readonly #links = new Set<string>();
+  #linkNamesBytes = 0;
+  #count = 0;
+  #bytes = 0;
+
+  constructor(rules: TarRules) {
+    this.#rules = rules;
+  }
+
+  /** Returns the entry's name in its shortest form. */
+  take(header: Header & { readonly pax?: Readonly<Record<string, string>> | null }): string {
+    const { entriesMax, bytesMax, isOfPods, mayLinkInside } = this.#rules;
+    if (++this.#count > entriesMax) this.#refuse(`it has more than ${entriesMax} entries`);
+    this.#bytes += header.size ?? 0;
+    if (!(this.#bytes <= bytesMax))
+      this.#refuse(
+        `unpacked it is larger than the ${(bytesMax / 2 ** 30).toFixed(1)} GiB that there is room for`,
+      );
+    // A file with holes has its true name in an extended header.
+    const name = this.#inside(header.pax?.['GNU.sparse.name'] ?? header.name);
+    const { type, linkname } = header;
+    if (type === 'file' || type === 'directory') return name;
+    const isFree = isOfPods?.(name) === true;
+    const target = linkname ?? '';
+    const link = `the link ${JSON.stringify(name)} to ${JSON.stringify(target)}`;
+    if (type === 'link') {
+      // A further name of a symbolic link is one too.
+      const isOfLink = this.#links.has(shortest(target));
+      const first = isOfLink ? shortest(target) : this.#inside(target);
+      if (!isFree && (isOfLink || isOfPods?.(first) === true))
+        this.#refuse(`${link} leads out of its folder`);
+      if (isOfLink) this.#addLink(name);
+    } else if (type === 'symlink') {
+      // Going up after going down could pass through another link.
+      const isInside =
+        !leadsOut(target.replace(/^(\.\.\/)*/, '')) && !leadsOut(posix.join(posix.dirname(name), target));
+      if (!isFree && !(mayLinkInside === true && isInside)) this.#refuse(`${link} leads out of its folder`);
+      this.#addLink(name);
+    } else if (!isFree || !type) this.#refuse(`${JSON.stringify(name)} is neither a file nor a folder`);
+    return name;
+  }
+
+  #inside(path: string): string {
+    if (path.length > NAME_BYTES_MAX)
+      this.#refuse(`a name in it is longer than ${NAME_BYTES_MAX} characters`);
+    if (leadsOut(path)) this.#refuse(`${JSON.stringify(path)} leads out of its folder`);
+    const name = shortest(path);
+    for (let above = name; above !== '.'; above = posix.dirname(above))
+      if (this.#links.has(above))
+        this.#refuse(`${JSON.stringify(path)} leads out of its folder through a link`);
+    return name;
+  }
+
+  #addLink(name: string): void {
+    this.#links.add(name);
+    this.#linkNamesBytes += name.length;
+    if (this.#linkNamesBytes > LINK_NAMES_BYTES_MAX)
+      this.#refuse('the names of its links are longer than 64 MiB');
+  }
+
+  #refuse(why: string): never {
+    throw new TarRefusal(`${this.#rules.file} is refused: ${why}`);
+  }
+}
+
+function shortest(path: string): string {
+  return posix.normalize(path).replace(/\/$/, '');
+}

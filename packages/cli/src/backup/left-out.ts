@@ -1,0 +1,25 @@
+import { PersistentVolume, Pod } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { isOfLab } from '../lab/local-claims.ts';
+
+const ANSWER_MS = 5000;
+
+/** Names what a restored lab would seem to have, but whose files are not in a backup. */
+export async function leftOutOfBackup(client: KubeClient): Promise<string[]> {
+  const [{ items: volumes }, { items: pods }] = await Promise.all([
+    client.list(PersistentVolume, { timeoutMs: ANSWER_MS }),
+    client.list(Pod, { timeoutMs: ANSWER_MS }),
+  ]);
+  const data = volumes
+    .filter((volume) => !isOfLab(volume))
+    .map(({ metadata, spec: { hostPath, local, nfs, csi } }) => {
+      const place = (hostPath ?? local)?.path ?? nfs?.server ?? csi?.driver ?? 'not of the lab';
+      return `the data of volume ${metadata.name} (${place})`;
+    });
+  const manifests = pods
+    .filter(({ metadata: { annotations = {} } }) => {
+      return 'kubernetes.io/config.mirror' in annotations && !('kubelab.dev/member' in annotations);
+    })
+    .map(({ metadata, spec }) => `the manifest of the static pod ${metadata.name} on ${spec.nodeName}`);
+  return [...data, ...manifests];
+}
