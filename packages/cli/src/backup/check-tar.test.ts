@@ -9,7 +9,7 @@ import { type Header, pack } from 'tar-stream';
 import { readArchive } from '../images/archive.ts';
 import { unpackBackup } from './backup-file.ts';
 
-type Entry = Header & { readonly content?: Buffer | string; readonly pax?: object };
+type Entry = Partial<Header> & { readonly name: string; readonly content?: Buffer | string };
 
 function tarOf(entries: readonly Entry[]): Promise<Buffer> {
   const tar = pack();

@@ -77,7 +77,7 @@ class EntryCheck {
   }
 
   /** Returns the entry's name in its shortest form. */
-  take(header: Header & { readonly pax?: Readonly<Record<string, string>> | null }): string {
+  take(header: Header): string {
     const { entriesMax, bytesMax, isOfPods, mayLinkInside } = this.#rules;
     if (++this.#count > entriesMax) this.#refuse(`it has more than ${entriesMax} entries`);
     this.#bytes += header.size ?? 0;
@@ -86,7 +86,8 @@ class EntryCheck {
         `unpacked it is larger than the ${(bytesMax / 2 ** 30).toFixed(1)} GiB that there is room for`,
       );
     // A file with holes has its true name in an extended header.
-    const name = this.#inside(header.pax?.['GNU.sparse.name'] ?? header.name);
+    const pax = header.pax as Readonly<Record<string, string>> | null | undefined;
+    const name = this.#inside(pax?.['GNU.sparse.name'] ?? header.name);
     const { type, linkname } = header;
     if (type === 'file' || type === 'directory') return name;
     const isFree = isOfPods?.(name) === true;

@@ -37,6 +37,7 @@ const CONTROLLERS_NOTES = [
   'volume.beta.kubernetes.io/storage-provisioner',
   'endpoints.kubernetes.io/last-change-trigger-time',
   'storage.kubelab.dev/classes-installed',
+  'gateway.kubelab.dev/definitions-installed',
 ];
 const PROTECTIONS = ['kubernetes.io/pvc-protection', 'kubernetes.io/pv-protection'];
 const JOB_LABELS = [
