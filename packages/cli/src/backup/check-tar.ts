@@ -44,8 +44,8 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
     const read = async () => {
       const name = check.take(header);
       const inner = rules.inner?.(name);
-      if (inner !== undefined) await checkTar(content, inner);
-      else await new Promise((resolve) => content.on('end', resolve).resume());
+      if (inner !== undefined) await checkTar(content as AsyncIterable<Uint8Array>, inner);
+      else await new Promise<void>((resolve) => content.on('end', resolve).resume());
     };
     read().then(() => next(), next);
   });

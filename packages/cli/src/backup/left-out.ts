@@ -2,13 +2,11 @@ import { PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { isOfLab } from '../lab/local-claims.ts';
 
-const ANSWER_MS = 5000;
-
 /** Names what a restored lab would seem to have, but whose files are not in a backup. */
 export async function leftOutOfBackup(client: KubeClient): Promise<string[]> {
   const [{ items: volumes }, { items: pods }] = await Promise.all([
-    client.list(PersistentVolume, { timeoutMs: ANSWER_MS }),
-    client.list(Pod, { timeoutMs: ANSWER_MS }),
+    client.list(PersistentVolume),
+    client.list(Pod),
   ]);
   const data = volumes
     .filter((volume) => !isOfLab(volume))

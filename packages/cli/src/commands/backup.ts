@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
 import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
 import { leftOutOfBackup } from '../backup/left-out.ts';
@@ -10,6 +11,8 @@ import { volumeFolders } from '../backup/volume-folders.ts';
 import { adminClient } from '../lab/clients.ts';
 import { type OpenLab, openLab, refuseCompose } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
+
+const ANSWER_MS = 5000;
 
 export const backup = defineCommand({
   usage: 'backup <file>',
@@ -57,10 +60,10 @@ export const backup = defineCommand({
 /** A backup only needs the store, so it is made also while the API is down. */
 async function leftOut(lab: OpenLab): Promise<string[]> {
   const client = await adminClient(lab);
+  const unknown = ['static pods and the data of your own volumes, if there are any: the API does not answer'];
   try {
-    return await leftOutOfBackup(client);
-  } catch {
-    return ['static pods and the data of volumes of your own, if there are any: the API does not answer'];
+    const asked = leftOutOfBackup(client).catch(() => unknown);
+    return await Promise.race([asked, delay(ANSWER_MS, unknown, { ref: false })]);
   } finally {
     client.close();
   }
