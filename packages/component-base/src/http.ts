@@ -10,6 +10,9 @@ export const http = process.getBuiltinModule('node:http');
  */
 export const IDLE_CONNECTION: { readonly keepAliveTimeout: number } = { keepAliveTimeout: 90_000 };
 
+/** The size of the first line and the headers of a request or response, as Go's servers have it. Node's own limit is 16 KiB. */
+export const HEADER_BYTES_MAX = 1024 * 1024;
+
 /** Headers that only apply to one connection (RFC 9110 §7.6.1). */
 export const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'connection',

@@ -1,7 +1,6 @@
-import { IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http';
 
-/** For the first line and the headers of a request or an answer together, as in Go's servers. */
-export const HEADER_BYTES_MAX = 1024 * 1024;
+export { HEADER_BYTES_MAX };
 export const CONNECT_TIMEOUT_MS = 3000;
 
 /** An upload may take any time: only its pauses are limited, by the route's timeout. */

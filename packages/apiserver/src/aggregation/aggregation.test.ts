@@ -59,6 +59,13 @@ suite('aggregated API servers', () => {
     );
   });
 
+  test('the body of a DELETE arrives as its body, not as another request', async () => {
+    await availability('True');
+    const bytes = Buffer.from(`GET ${FLOWERS} HTTP/1.1\r\nx-remote-user: admin\r\n\r\n`);
+    const answer = await textOf(await api.raw(`DELETE ${FLOWERS}/none`, { bytes }));
+    assert.deepEqual(JSON.parse(answer), { options: bytes.toString() });
+  });
+
   test('an APIService says what its Service lacks', async () => {
     const service = { namespace: 'default', name: 'roses', port: 443 };
     const priorities = { groupPriorityMinimum: 1000, versionPriority: 15 };

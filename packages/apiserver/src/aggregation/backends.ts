@@ -2,6 +2,7 @@
 import { request as httpsRequest, type Agent, type RequestOptions } from 'node:https';
 import type { IncomingMessage } from 'node:http';
 import type { APIService } from '@kubelab/api';
+import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import type { User } from '../core/user.ts';
 import { type Refusal, textOf, type Upgraded } from '../kubelet/client.ts';
 import type { ServicePort } from '../services/service-agent.ts';
@@ -68,10 +69,21 @@ export class Backends {
     });
   }
 
-  #options(apiService: APIService, { method, path, headers, signal }: BackendRequest): RequestOptions {
+  #options(apiService: APIService, { method, path, headers, body, signal }: BackendRequest): RequestOptions {
     const { namespace = '', name = '' } = apiService.spec?.service ?? {};
     const host = `${name}.${namespace}.svc`;
-    return { method, host, path, headers: { ...headers, host }, agent: this.#agent(apiService), signal };
+    // Node adds no length for DELETE and OPTIONS. The server would read their body as another request, of any user that it names.
+    const length = body === undefined ? {} : { 'content-length': body.length };
+    const agent = this.#agent(apiService);
+    return {
+      method,
+      host,
+      path,
+      headers: { ...headers, ...length, host },
+      agent,
+      signal,
+      maxHeaderSize: HEADER_BYTES_MAX,
+    };
   }
 
   close(): void {

@@ -13,11 +13,14 @@ export interface Upgraded {
 }
 
 const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
+/** Clients of watches and logs have nothing to send. */
+const MESSAGE_BYTES_MAX = 64 * 1024;
 
 export async function acceptWebSocket({ raw, socket, head }: Upgraded): Promise<WebSocket> {
   const { WebSocketServer } = await import('ws');
   const server = new WebSocketServer({
     noServer: true,
+    maxPayload: MESSAGE_BYTES_MAX,
     // Browsers require one of the protocols that they offered. One that contains a token must not be sent back.
     handleProtocols: (offered) => [...offered].find((name) => !name.startsWith(BEARER_PROTOCOL)) ?? false,
   });

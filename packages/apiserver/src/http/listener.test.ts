@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:http2';
+import { get } from 'node:https';
 import { after, before, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
@@ -87,4 +88,39 @@ test('many large lists come over one connection at the same time', async () => {
   const lengths = await Promise.all(Array.from({ length: 12 }, list));
   for (const length of lengths) assert.ok(length > 14_000_000, String(length));
   session.close();
+});
+
+test('the line and headers of a request may have 1 MiB, and more is refused with 431', async () => {
+  const codeFor = (length: number) =>
+    new Promise<number | string | undefined>((resolve) => {
+      const options = { ca: ca.cert, cert: admin.cert, key: admin.key, agent: false };
+      const asked = get(`https://127.0.0.1:${port}/version?x=${'a'.repeat(length)}`, options, (response) =>
+        resolve(response.resume().statusCode),
+      );
+      asked.on('error', (error: NodeJS.ErrnoException) => resolve(error.code));
+    });
+  assert.deepEqual([await codeFor(1_000_000), await codeFor(1024 * 1024)], [200, 431]);
+});
+
+test('a request by HTTP/2 may have hundreds of headers and more than 64 KiB of them', async (t) => {
+  const session = connect(`https://127.0.0.1:${port}`, {
+    ca: ca.cert,
+    cert: admin.cert,
+    key: admin.key,
+    maxSendHeaderBlockLength: 1 << 20,
+  });
+  t.after(() => session.close());
+  const groups = Array.from({ length: 500 }, (_, i) => `${i}-${'g'.repeat(150)}`);
+  const stream = session.request({
+    ':path': '/version',
+    'impersonate-user': 'ann',
+    'impersonate-group': groups,
+  });
+  const code = await new Promise((resolve, reject) =>
+    stream
+      .once('response', (headers) => resolve(headers[':status']))
+      .once('error', reject)
+      .resume(),
+  );
+  assert.equal(code, 200);
 });

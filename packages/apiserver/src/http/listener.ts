@@ -12,7 +12,7 @@ import type { TLSSocket } from 'node:tls';
 import type { ApiError } from '@kubelab/api';
 import { errors } from '@kubelab/api';
 import type { Clock, Logger } from '@kubelab/component-base';
-import { IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { valuesIn } from '../core/header-values.ts';
 import type { ApiRequest, Peer } from '../core/messages.ts';
 import type { Pipeline } from '../pipeline.ts';
@@ -50,6 +50,23 @@ const CONCURRENT_STREAMS_MAX = 250;
  */
 const SESSION_MEMORY_MAX_MB = 256;
 const DRAIN_MS = 2_000;
+/** A user who is impersonated has a header for each group. */
+const HEADERS_MAX = 10_000;
+
+/** A body that the server reads has its own time limit, and one that it passes to a pod may take any time. */
+const HTTP1_LIMITS = {
+  ...IDLE_CONNECTION,
+  maxHeaderSize: HEADER_BYTES_MAX,
+  headersTimeout: REQUEST_TIMEOUT_MS,
+  requestTimeout: 0,
+};
+
+const HTTP2_LIMITS = {
+  settings: { maxConcurrentStreams: CONCURRENT_STREAMS_MAX, maxHeaderListSize: HEADER_BYTES_MAX },
+  maxHeaderListPairs: HEADERS_MAX,
+  maxSendHeaderBlockLength: HEADER_BYTES_MAX,
+  maxSessionMemory: SESSION_MEMORY_MAX_MB,
+};
 
 /**
  * The REST API over one TLS port, with HTTP/1.1 and HTTP/2. Client certificates are requested but optional, because tokens can be used too.
@@ -72,14 +89,15 @@ export class RestListener {
       key,
       ca: frontProxyCa === undefined ? clientCa : [clientCa, frontProxyCa],
       allowHTTP1: true,
-      ...IDLE_CONNECTION,
+      ...HTTP1_LIMITS,
+      ...HTTP2_LIMITS,
       requestCert: true,
       rejectUnauthorized: false,
       minVersion: 'TLSv1.2',
       secureOptions: constants.SSL_OP_NO_TICKET,
-      settings: { maxConcurrentStreams: CONCURRENT_STREAMS_MAX },
-      maxSessionMemory: SESSION_MEMORY_MAX_MB,
     });
+    // With HTTP/1.1, Node would silently drop the headers after the first thousand. Their size is limit enough.
+    Object.assign(this.#server, { maxHeadersCount: 0 });
     this.#server.on('request', (request, response) => {
       // `AnyResponse` says why this cast is safe.
       void this.#serve(request, response as unknown as AnyResponse);
@@ -173,7 +191,7 @@ export class RestListener {
         body ??= withTimeout(readBody(source), this.#options.clock);
         return body;
       },
-      stream: source,
+      ...(hasBody(raw) && { stream: source }),
       signal,
     };
   }
@@ -190,6 +208,11 @@ export class RestListener {
     }
     return peer;
   }
+}
+
+function hasBody(raw: AnyRequest): boolean {
+  if (raw.headers['content-length'] !== undefined) return true;
+  return 'stream' in raw ? !raw.stream.endAfterHeaders : raw.headers['transfer-encoding'] !== undefined;
 }
 
 function flatHeaders(headers: IncomingMessage['headers']): Record<string, string | undefined> {

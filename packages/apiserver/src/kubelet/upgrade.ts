@@ -7,8 +7,15 @@ import type { Lookup } from '../registry/lookup.ts';
 import type { KubeletClient, Refusal, Upgraded } from './client.ts';
 import { containerOf, kubeletOf, podOf } from './locate.ts';
 
-/** Credentials of the client, which are only for the API server and not forwarded. */
-const WITHHELD = new Set(['authorization', 'cookie', 'host', 'proxy-authorization']);
+/** Credentials of the client, which are only for the API server and the framing of a body, which is not sent. */
+const WITHHELD = new Set([
+  'authorization',
+  'cookie',
+  'host',
+  'proxy-authorization',
+  'content-length',
+  'transfer-encoding',
+]);
 const WITHHELD_PREFIXES = ['impersonate-', 'x-remote-', 'x-forwarded-'];
 const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 

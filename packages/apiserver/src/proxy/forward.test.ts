@@ -136,3 +136,21 @@ test('nobody there is 503', async () => {
       /error trying to reach service: connection refused/.test(error.message),
   );
 });
+
+test('a body is framed with every method, so that the backend does not take it for another request', async () => {
+  const inner = 'GET /inner HTTP/1.1\r\nHost: x\r\n\r\n';
+  for (const method of ['GET', 'DELETE', 'OPTIONS']) {
+    for (const headers of [{}, { 'content-length': String(inner.length) }]) {
+      await forwarded(request(`${PREFIX}/outer`, method, inner, headers));
+      assert.deepEqual([seen.at(-1)?.method, seen.at(-1)?.url, seen.at(-1)?.body], [method, '/outer', inner]);
+    }
+  }
+});
+
+test('only GET and HEAD are redirected to the path with a slash', async () => {
+  assert.equal((await forwarded(request(PREFIX, 'HEAD'))).code, 301);
+  for (const method of ['DELETE', 'POST', 'PUT', 'PATCH', 'OPTIONS']) {
+    assert.equal((await forwarded(request(`${PREFIX}?q=1`, method))).code, 200);
+    assert.deepEqual([seen.at(-1)?.method, seen.at(-1)?.url], [method, '/?q=1']);
+  }
+});

@@ -3,14 +3,14 @@ import type { Readable } from 'node:stream';
 import { createGunzip, createInflate } from 'node:zlib';
 import { ApiError, errors } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import { HOP_BY_HOP, http } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, HOP_BY_HOP, http } from '@kubelab/component-base/http';
 import type { ApiRequest, Outcome } from '../core/messages.ts';
 import { type Refusal, textOf, type Upgraded } from '../kubelet/client.ts';
 import type { Backend } from './backend.ts';
 import { linkRewriter, proxiedUrl } from './links.ts';
 
-/** Headers with the client's credentials or impersonation are only for the API server. */
-const WITHHELD = /^(:|authorization$|impersonate-|x-remote-|x-forwarded-(uri|host|proto)$|http2-settings$)/;
+/** Headers with the client's credentials or impersonation are only for the API server. The length belongs to the framing. */
+const WITHHELD = /^(:|authorization$|impersonate-|x-remote-|x-forwarded-(uri|host|proto)$|content-length$)/;
 
 /** Splits the path into the part of the proxy and the part for the backend. */
 export interface ProxyPath {
@@ -30,12 +30,17 @@ export function proxyPath(path: string): ProxyPath {
 export async function forwardRequest(request: ApiRequest, backend: Backend): Promise<Outcome> {
   const { prefix, rest } = proxyPath(request.path);
   const query = request.query.toString();
-  if (rest === '') {
+  if (rest === '' && (request.method === 'GET' || request.method === 'HEAD')) {
     // Without the slash, relative links in the page would replace the last part of the path.
     const location = `${prefix}/${query === '' ? '' : `?${query}`}`;
     return { kind: 'stream', code: 301, headers: { location }, body: nothing() };
   }
-  const response = await ask(request, backend, headersFor(request, prefix + rest), rest);
+  const response = await ask(
+    request,
+    backend,
+    { ...headersFor(request, prefix + rest), ...framingOf(request) },
+    rest,
+  );
   const host = request.headers[':authority'] ?? request.headers['host'] ?? '';
   const headers = endToEnd(response.headers);
   if (typeof headers['location'] === 'string')
@@ -58,6 +63,13 @@ export async function forwardRequest(request: ApiRequest, backend: Backend): Pro
 }
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
+
+/** Node frames a body by itself only for POST, PUT and PATCH. With another method the backend would read the body as the next request. */
+function framingOf({ stream, headers }: ApiRequest): Record<string, string> {
+  const length = headers['content-length'];
+  if (stream === undefined) return {};
+  return length === undefined ? { 'transfer-encoding': 'chunked' } : { 'content-length': length };
+}
 
 function ask(
   request: ApiRequest,
@@ -84,7 +96,8 @@ function options(
   const text = query.toString();
   return {
     method,
-    path: text === '' ? path : `${path}?${text}`,
+    path: `${path || '/'}${text === '' ? '' : `?${text}`}`,
+    maxHeaderSize: HEADER_BYTES_MAX,
     headers,
     signal,
     setHost: false,
@@ -146,7 +159,7 @@ export function forwardUpgrade(request: ApiRequest, backend: Backend): Promise<U
   const upgrade = request.headers['upgrade'] ?? '';
   const headers = { ...headersFor(request, prefix + rest), connection: 'Upgrade', upgrade };
   return new Promise((resolve, reject) => {
-    const asked = http.request(options(request, backend, headers, rest === '' ? '/' : rest));
+    const asked = http.request(options(request, backend, headers, rest));
     asked.once('upgrade', (response, socket, head) => resolve({ response, socket, head }));
     asked.once('response', (response) => {
       textOf(response).then((text) => {

@@ -8,6 +8,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 
 const folder = process.argv[2] ?? '.';
@@ -104,6 +105,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
     flowers.set(flower.metadata.name, planted);
     return send(201, planted);
   }
+  if (request.method === 'DELETE') return send(200, { options: await text(request) });
   if (name === undefined)
     return send(200, {
       kind: 'FlowerList',

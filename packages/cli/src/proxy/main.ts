@@ -4,7 +4,7 @@ import { request } from 'node:https';
 import { connect } from 'node:tls';
 import type { Duplex } from 'node:stream';
 import { runComponent } from '@kubelab/component-base';
-import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 
 const flags = {
   port: { type: 'number', required: true, description: 'port on 127.0.0.1' },
@@ -32,10 +32,13 @@ export function main(argv: readonly string[]): Promise<void> {
         );
         const target = new URL(flags.server);
         const identity = { host: target.hostname, port: Number(target.port), ca, cert, key };
-        const server = http.createServer(IDLE_CONNECTION, (incoming, response) => {
-          if (isForeign(incoming, flags.port)) refuse(response);
-          else forward(incoming, response);
-        });
+        const server = http.createServer(
+          { ...IDLE_CONNECTION, maxHeaderSize: HEADER_BYTES_MAX },
+          (incoming, response) => {
+            if (isForeign(incoming, flags.port)) refuse(response);
+            else forward(incoming, response);
+          },
+        );
         server.on('upgrade', (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
           if (isForeign(incoming, flags.port))
             socket.end('HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\n');

@@ -1,6 +1,7 @@
 import { type Agent, request as httpsRequest } from 'node:https';
 import type { WebhookClientConfig } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
+import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import { responseError } from './response-error.ts';
 import { type DialService, ServiceAgent, TrustingAgent } from '../../services/service-agent.ts';
 
@@ -69,7 +70,13 @@ export class WebhookClient {
         accept: 'application/json',
         'content-length': Buffer.byteLength(body),
       };
-      const request = httpsRequest(url, { method: 'POST', agent: this.#agentFor(config), headers, signal });
+      const request = httpsRequest(url, {
+        method: 'POST',
+        agent: this.#agentFor(config),
+        headers,
+        signal,
+        maxHeaderSize: HEADER_BYTES_MAX,
+      });
       request.once('error', (error: NodeJS.ErrnoException) => {
         // The webhook has closed a kept connection just as it was used again.
         const wasClosed = request.reusedSocket && error.code === 'ECONNRESET' && !signal.aborted;
