@@ -19,8 +19,6 @@ interface Answer {
 }
 
 const TIMEOUT_MS = 30_000;
-const ATTEMPTS_MAX = 5;
-const BACKOFF_FACTOR = 1.5;
 const ANSWERS_MAX = 1024;
 const TTL_MAX_MS = 30 * 60_000;
 const BACKOFF_MAX_MS = 5 * 60_000;
@@ -61,7 +59,10 @@ export function imagePolicyWebhook(clock: Clock, config: ImagePolicyConfig | und
     const known = answers.get(key);
     if (known !== undefined && known.untilMs > clock.monotonic()) return known.answer;
     const review = { apiVersion: 'imagepolicy.k8s.io/v1alpha1', kind: 'ImageReview', spec };
-    const answered = (await persistently(() => client.ask(TIMEOUT_MS, review), clock, config)) as {
+    const answered = (await client.askPersistently(TIMEOUT_MS, review, {
+      clock,
+      firstPauseMs: config.retryBackoffMs,
+    })) as {
       readonly status?: Answer;
     };
     const answer = answered.status ?? {};
@@ -119,19 +120,4 @@ function reviewOf(attributes: Attributes): object | undefined {
     ...(annotations.length === 0 ? {} : { annotations: Object.fromEntries(annotations) }),
     namespace,
   };
-}
-
-async function persistently(
-  ask: () => Promise<unknown>,
-  clock: Clock,
-  { retryBackoffMs }: ImagePolicyConfig,
-): Promise<unknown> {
-  for (let attempt = 1, delayMs = retryBackoffMs; ; attempt++, delayMs *= BACKOFF_FACTOR) {
-    try {
-      return await ask();
-    } catch (error) {
-      if (attempt === ATTEMPTS_MAX) throw error;
-      await clock.sleep(delayMs);
-    }
-  }
 }

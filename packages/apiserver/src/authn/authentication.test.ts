@@ -96,7 +96,7 @@ const TOKENS: [string, () => string | Promise<string>, number][] = [
   ['key confusion', confused, 401],
   ['a token of another key', () => sign((jwt) => jwt, other), 401],
   ['a token of the right key, made by hand', () => sign((jwt) => jwt), 201],
-  ['an expired token', () => sign((jwt) => jwt.setExpirationTime(Math.floor(clock.now() / 1000) - 10)), 401],
+  ['an expired token', () => sign((jwt) => jwt.setExpirationTime(Math.floor(clock.now() / 1000) - 70)), 401],
   [
     'a token from the future',
     () => sign((jwt) => jwt.setNotBefore(Math.floor(clock.now() / 1000) + 600)),
@@ -196,9 +196,9 @@ test('S3 a token bound to a pod dies with the pod, and is for its asked audience
   assert.equal(refused.code, 404);
 });
 
-test('S3 a token ends at its time', async () => {
+test('S3 a token ends a minute after its time, by which clocks may differ', async () => {
   const short = await newToken({ expirationSeconds: 600 });
-  clock.offsetMs = 601_000;
+  clock.offsetMs = 661_000;
   assert.equal(await codeWith({ token: short }), 401);
   clock.offsetMs = 0;
   assert.equal(

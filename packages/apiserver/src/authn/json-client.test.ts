@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { realClock } from '@kubelab/component-base';
 import { WebhookServer } from '../testing/webhook-server.ts';
 import { JsonClient } from './json-client.ts';
 
@@ -22,4 +23,23 @@ test('a kept connection that the other side has closed is replaced', async (t) =
   for (let i = 0; i < 3; i++) assert.deepEqual(await client.ask(10_000, {}), {});
   server.respond = () => (response) => void response.socket?.destroy();
   await assert.rejects(client.ask(10_000, {}), /socket hang up/);
+});
+
+test('a webhook is asked up to five times after 429, 500 and 504, and once after other codes', async (t) => {
+  const server = await WebhookServer.start();
+  const client = new JsonClient({
+    url: `https://127.0.0.1:${server.port}/`,
+    ca: Buffer.from(server.caBundle, 'base64'),
+  });
+  t.after(() => {
+    client.close();
+    server.close();
+  });
+  const asked = (...codes: number[]) => {
+    server.respond = () => (response) => void response.writeHead(codes.shift() ?? 200).end('{}');
+    return client.askPersistently(10_000, {}, { clock: realClock, firstPauseMs: 1 });
+  };
+  assert.deepEqual(await asked(429, 500, 504, 500), {});
+  await assert.rejects(asked(500, 500, 500, 500, 504), /unexpected status 504/);
+  await assert.rejects(asked(403), /unexpected status 403/);
 });

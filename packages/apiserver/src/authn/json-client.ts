@@ -1,5 +1,6 @@
 import { Agent, request as httpsRequest } from 'node:https';
-import { http } from '@kubelab/component-base/http';
+import type { Clock } from '@kubelab/component-base';
+import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
 import { parse } from 'yaml';
 
 /** The URL and credentials of a token or authorization webhook, from a kubeconfig's current context. */
@@ -46,6 +47,13 @@ export function remoteOf(kubeconfig: string, readFile: (path: string) => Buffer)
 }
 
 const ANSWER_BYTES_MAX = 1024 * 1024;
+const ATTEMPTS_MAX = 5;
+const FIRST_PAUSE_MS = 500;
+const PAUSE_FACTOR = 1.5;
+const PASSING_CODES = new Set([429, 500, 504]);
+
+/** An answer after which the same question may succeed. */
+class PassingError extends Error {}
 
 /** Sends and receives JSON. Connections are kept open. */
 export class JsonClient {
@@ -75,6 +83,25 @@ export class JsonClient {
     }
   }
 
+  /** Like `ask`, but up to five times within `timeoutMs` if the other side is overloaded, fails or resets the connection. */
+  async askPersistently(
+    timeoutMs: number,
+    body: unknown,
+    { clock, firstPauseMs = FIRST_PAUSE_MS }: { readonly clock: Clock; readonly firstPauseMs?: number },
+  ): Promise<unknown> {
+    const untilMs = clock.monotonic() + timeoutMs;
+    for (let attempt = 1, pauseMs = firstPauseMs; ; attempt++, pauseMs *= PAUSE_FACTOR) {
+      try {
+        return await this.ask(Math.max(1, Math.ceil(untilMs - clock.monotonic())), body);
+      } catch (error) {
+        const isPassing =
+          error instanceof PassingError || (error as NodeJS.ErrnoException).code === 'ECONNRESET';
+        if (!isPassing || attempt === ATTEMPTS_MAX || clock.monotonic() + pauseMs >= untilMs) throw error;
+        await clock.sleep(pauseMs);
+      }
+    }
+  }
+
   /** Like `ask`, for any text as the response. */
   send(timeoutMs: number, body?: unknown, url = this.#remote.url): Promise<string> {
     return new Promise((resolve, reject) => {
@@ -87,6 +114,7 @@ export class JsonClient {
           ...(this.#remote.token === undefined ? {} : { authorization: `Bearer ${this.#remote.token}` }),
         },
         signal: AbortSignal.timeout(timeoutMs),
+        maxHeaderSize: HEADER_BYTES_MAX,
       };
       const request = url.startsWith('http:')
         ? http.request(url, options)
@@ -109,7 +137,8 @@ export class JsonClient {
         response.once('end', () => {
           const code = response.statusCode ?? 0;
           if (code < 200 || code > 299) {
-            reject(new Error(`unexpected status ${code}`));
+            const isPassing = PASSING_CODES.has(code) || response.headers['retry-after'] !== undefined;
+            reject(new (isPassing ? PassingError : Error)(`unexpected status ${code}`));
             return;
           }
           resolve(Buffer.concat(chunks).toString());

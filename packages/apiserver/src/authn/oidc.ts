@@ -18,6 +18,8 @@ import type { ClaimOrExpression, JwtIssuer } from './jwt-config.ts';
 const TIMEOUT_MS = 10_000;
 /** The issuer's keys are not fetched more often than this, whatever key ids the tokens name. */
 const REFETCH_PAUSE_MS = 10_000;
+/** By this much the issuer's clock may be ahead, as in upstream. */
+const NOT_BEFORE_LEEWAY_SECONDS = 300;
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
 
 interface OidcDeps {
@@ -97,6 +99,19 @@ export class OidcTokens implements TokenAuthenticator {
   }
 
   async #verify(token: string): Promise<JWTPayload> {
+    const { errors } = await import('jose');
+    try {
+      return await this.#verifyWithKeys(token);
+    } catch (error) {
+      const mayHaveRotated =
+        error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWSSignatureVerificationFailed;
+      if (!mayHaveRotated || this.#clock.monotonic() - this.#fetchedMs < REFETCH_PAUSE_MS) throw error;
+      this.#keys = undefined;
+      return this.#verifyWithKeys(token);
+    }
+  }
+
+  async #verifyWithKeys(token: string): Promise<JWTPayload> {
     const { createLocalJWKSet, errors, jwtVerify } = await import('jose');
     const { url, audiences } = this.#config.issuer;
     const demands = {
@@ -105,15 +120,25 @@ export class OidcTokens implements TokenAuthenticator {
       algorithms: ALGORITHMS,
       requiredClaims: ['exp'],
       currentDate: new Date(this.#clock.now()),
+      clockTolerance: NOT_BEFORE_LEEWAY_SECONDS,
     };
-    try {
-      return (await jwtVerify(token, createLocalJWKSet(await this.#currentKeys()), demands)).payload;
-    } catch (error) {
-      const mayHaveRotated = error instanceof errors.JWKSNoMatchingKey;
-      if (!mayHaveRotated || this.#clock.monotonic() - this.#fetchedMs < REFETCH_PAUSE_MS) throw error;
-      this.#keys = undefined;
-      return (await jwtVerify(token, createLocalJWKSet(await this.#currentKeys()), demands)).payload;
-    }
+    const { payload } = await jwtVerify(token, createLocalJWKSet(await this.#currentKeys()), demands).catch(
+      async (error: unknown) => {
+        if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
+        // The token names no key, so each is tried.
+        for await (const key of error) {
+          try {
+            return await jwtVerify(token, key, demands);
+          } catch (refusal) {
+            if (!(refusal instanceof errors.JWSSignatureVerificationFailed)) throw refusal;
+          }
+        }
+        throw new errors.JWSSignatureVerificationFailed();
+      },
+    );
+    // The library applies the leeway to the end too, where upstream has none.
+    if ((payload.exp ?? 0) * 1000 <= this.#clock.now()) throw new ClaimError('the token has expired');
+    return payload;
   }
 
   #currentKeys(): Promise<JSONWebKeySet> {

@@ -3,6 +3,9 @@ import type { JWTPayload } from 'jose';
 
 export type Algorithm = 'RS256' | 'ES256' | 'ES384' | 'ES512';
 
+/** By this much the clock of the server that issued a token may differ, as in upstream. */
+const LEEWAY_SECONDS = 60;
+
 export interface VerificationKey {
   readonly id: string;
   readonly key: KeyObject;
@@ -44,8 +47,15 @@ export async function verifyToken(
     for (const { key, algorithm } of keys.filter(({ id }) => kid === undefined || id === kid)) {
       try {
         const currentDate = new Date(nowMs);
-        return (await jwtVerify(token, key, { issuer, requiredClaims, algorithms: [algorithm], currentDate }))
-          .payload;
+        return (
+          await jwtVerify(token, key, {
+            issuer,
+            requiredClaims,
+            algorithms: [algorithm],
+            currentDate,
+            clockTolerance: LEEWAY_SECONDS,
+          })
+        ).payload;
       } catch (error) {
         // With a key id there is only one candidate. Without it, the next key may fit.
         if (!(error instanceof errors.JOSEError)) throw error;

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
@@ -7,6 +8,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Harness, TEST_CONFIG } from '../testing/harness.ts';
 import { issuerOfFlags, authenticationOf } from './jwt-config.ts';
 import { TokenFile } from './token-file.ts';
+import { verificationKey, verifyToken } from './token-keys.ts';
 
 const whoIs = async (api: Harness, asked: object) => {
   const { code, json } = await api.ask('POST /apis/authentication.k8s.io/v1/selfsubjectreviews', {
@@ -68,11 +70,12 @@ async function startIssuer(t: TestContext) {
     Date.now(),
   );
   const keys = await generateKeyPair('ES256');
+  const spare = await exportJWK((await generateKeyPair('ES256')).publicKey);
   const server: Server = createServer(pair, (request, response) => {
     void (async () => {
       const found =
         request.url === '/keys'
-          ? { keys: [{ ...(await exportJWK(keys.publicKey)), kid: 'k' }] }
+          ? { keys: [spare, { ...(await exportJWK(keys.publicKey)), kid: 'k' }] }
           : { issuer: url, jwks_uri: `${url}/keys` };
       response.end(JSON.stringify(found));
     })();
@@ -91,11 +94,11 @@ async function startIssuer(t: TestContext) {
       .setIssuedAt()
       .setExpirationTime(life)
       .sign(key);
-  return { url, ca: ca.cert, sign };
+  return { url, ca: ca.cert, sign, key: keys.privateKey };
 }
 
 test('S1 ID tokens of an OIDC issuer are users by its claims; foreign keys, audiences and past times are 401', async (t) => {
-  const { url, ca, sign } = await startIssuer(t);
+  const { url, ca, sign, key } = await startIssuer(t);
   const issuer = issuerOfFlags({
     issuerUrl: url,
     clientId: 'lab',
@@ -116,7 +119,18 @@ test('S1 ID tokens of an OIDC issuer are users by its claims; foreign keys, audi
     groups: ['oidc:dev', 'system:authenticated'],
   });
   const other = (await generateKeyPair('ES256')).privateKey;
+  const now = Math.floor(Date.now() / 1000);
+  const withoutKeyId = (signer: typeof key) =>
+    new SignJWT({ ...claims, iss: url, aud: 'lab', exp: now + 3600 })
+      .setProtectedHeader({ alg: 'ES256' })
+      .sign(signer);
+  // The issuer's clock may be five minutes ahead, and a token need not name one of its keys.
+  for (const token of [await sign({ ...claims, nbf: now + 240 }), await withoutKeyId(key)])
+    assert.equal((await whoIs(api, { token })).username, `${url}#ann`);
   const wrong = [
+    await withoutKeyId(other),
+    await sign({ ...claims, nbf: now + 900 }),
+    await sign(claims, undefined, 'lab', '-2s'),
     await sign(claims, other),
     await sign(claims, undefined, 'elsewhere'),
     await sign(claims, undefined, 'lab', '-1h'),
@@ -195,4 +209,18 @@ test('a front proxy says who a request is from; nobody else may', async (t) => {
   assert.equal(await whoIs(api, { ...peer, frontProxyName: 'other' }), 401);
   assert.equal(await whoIs(api, { ...peer, headers: {}, frontProxyName: 'front' }), 401);
   assert.equal((await whoIs(api, { as: 'eve', headers })).username, 'eve');
+});
+
+test('the clock of the server that issued a service account token may differ by a minute', async () => {
+  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const token = await new SignJWT({ iss: 'lab', nbf: 1000, exp: 2000 })
+    .setProtectedHeader({ alg: 'ES256' })
+    .sign(privateKey);
+  const isValidAt = async (seconds: number) =>
+    (await verifyToken([verificationKey(publicKey)], token, {
+      issuer: 'lab',
+      requiredClaims: [],
+      nowMs: seconds * 1000,
+    })) !== undefined;
+  assert.deepEqual(await Promise.all([930, 950, 2050, 2070].map(isValidAt)), [false, true, true, false]);
 });

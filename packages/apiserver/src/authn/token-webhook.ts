@@ -51,7 +51,9 @@ export class TokenWebhook implements TokenAuthenticator {
     };
     let status: TokenReview['status'];
     try {
-      ({ status } = (await this.#client.ask(TIMEOUT_MS, review)) as TokenReview);
+      ({ status } = (await this.#client.askPersistently(TIMEOUT_MS, review, {
+        clock: this.#clock,
+      })) as TokenReview);
     } catch (error) {
       // Another authenticator may accept the token. If none does, it is refused.
       this.#log.warn('the token webhook could not be asked', { err: error });

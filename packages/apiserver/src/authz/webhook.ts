@@ -63,7 +63,9 @@ export class WebhookAuthorizer implements Authorizer {
     const review = reviewOf(spec, this.#config.version);
     let status: SubjectAccessReview['status'];
     try {
-      ({ status } = (await this.#client.ask(this.#config.timeoutMs, review)) as SubjectAccessReview);
+      ({ status } = (await this.#client.askPersistently(this.#config.timeoutMs, review, {
+        clock: this.#clock,
+      })) as SubjectAccessReview);
     } catch (error) {
       this.#log.warn('the authorization webhook could not be asked', {
         name: this.#config.name,
