@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { errorMessage } from '@kubelab/component-base';
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws';
-import { negotiate } from './channels.ts';
+import { CHANNEL_PROTOCOL_V1, negotiate } from './channels.ts';
 import {
   type DialPort,
   parsePorts,
@@ -35,6 +35,11 @@ sockets.on('headers', (headers, request) => {
 });
 const chosenProtocols = new WeakMap<IncomingMessage, string>();
 
+/** A client that names none gets plain binary channels. */
+function offeredProtocols(request: IncomingMessage): string[] {
+  return headerList(request.headers[PROTOCOL_HEADER]);
+}
+
 /**
  * Completes a WebSocket handshake with a protocol that the caller has chosen. The protocol header is hidden from `ws`, because it refuses
  * names that contain a slash.
@@ -45,8 +50,8 @@ function acceptWebSocket(
   head: Buffer,
   protocol: string,
 ): Promise<WebSocket | undefined> {
+  if (offeredProtocols(request).length > 0) chosenProtocols.set(request, protocol);
   delete request.headers[PROTOCOL_HEADER];
-  chosenProtocols.set(request, protocol);
   return new Promise((resolve) => {
     sockets.handleUpgrade(request, socket, head, resolve);
     // If `ws` refuses the handshake (invalid key or version), it ends the socket without a callback.
@@ -73,7 +78,8 @@ export async function acceptRemoteCommand(
       options,
     );
   }
-  const protocol = negotiate(headerList(request.headers[PROTOCOL_HEADER]));
+  const offered = offeredProtocols(request);
+  const protocol = offered.length === 0 ? CHANNEL_PROTOCOL_V1 : negotiate(offered);
   if (!isWebSocketUpgrade(request) || protocol === undefined) {
     refuseUpgrade(socket, 400, 'unable to upgrade: no channel protocol in common');
     return undefined;
@@ -102,10 +108,11 @@ export async function acceptPortForward(
     const chosen = acceptSpdy(request, socket, [PORT_FORWARD_PROTOCOL], PORT_FORWARD_PROTOCOL);
     return chosen === undefined ? undefined : serve(socket, head);
   }
-  const offered = headerList(request.headers[PROTOCOL_HEADER]);
-  const protocol = [TUNNEL_PROTOCOL, ...CHANNEL_PORT_FORWARD_PROTOCOLS].find((name) =>
-    offered.includes(name),
-  );
+  const offered = offeredProtocols(request);
+  const protocol =
+    offered.length === 0
+      ? PORT_FORWARD_PROTOCOL
+      : [TUNNEL_PROTOCOL, ...CHANNEL_PORT_FORWARD_PROTOCOLS].find((name) => offered.includes(name));
   if (!isWebSocketUpgrade(request) || protocol === undefined) {
     refuseUpgrade(socket, 400, 'unable to upgrade: no port-forward protocol in common');
     return;

@@ -1,6 +1,6 @@
 import { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, realClock } from '@kubelab/component-base';
 import type { WebSocket } from 'ws';
 import { decodeFrame, encodeFrame } from './channels.ts';
 import type { SpdyConnection, SpdyStream } from './spdy/connection.ts';
@@ -12,6 +12,8 @@ export type DialPort = (port: number) => Promise<Duplex>;
 
 const PORT_MAX = 65_535;
 const NORMAL_CLOSURE = 1000;
+/** How long the pod may send after the client has ended. kubectl signals a client that has left like one that still reads. */
+const HALF_CLOSED_MS = 3000;
 
 /** Parses `port=80&port=443` or `port=80,443`. Throws with upstream's texts. */
 export function parsePorts(values: readonly string[]): number[] {
@@ -70,13 +72,17 @@ async function forward(data: SpdyStream, error: SpdyStream, port: string, dial: 
 }
 
 /**
- * Copies bytes in both directions. Resolves when the target has sent everything. The client may end first and still read the rest. An error
- * on one side also breaks the other.
+ * Copies bytes in both directions. Resolves when the target has sent everything. The client may end first and still read for a while.
+ * An error on one side also breaks the other.
  */
 async function relay(client: Duplex, target: Duplex): Promise<void> {
   target.on('error', () => undefined);
-  void pipeline(client, target).catch(() => undefined);
-  await pipeline(target, client).catch(() => undefined);
+  const answered = pipeline(target, client).catch(() => undefined);
+  const asked = pipeline(client, target).catch(() => undefined);
+  await Promise.race([answered, asked]);
+  const limit = realClock.setTimer(HALF_CLOSED_MS, () => target.destroy());
+  await answered;
+  limit.cancel();
 }
 
 /**

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { createServer, request, type Server } from 'node:http';
 import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
+import { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { must } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
 import { WebSocket } from 'ws';
 import { acceptPortForward, acceptRemoteCommand } from './accept.ts';
 import { forwardedConnection } from './port-forward.ts';
@@ -15,6 +17,12 @@ let serve: (session: RemoteCommandSession) => Promise<void>;
 /** The server behind the pod's ports, which returns what it receives. */
 const target = createTcpServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket));
 
+/** A server that goes on sending whatever its client does. */
+const endless: Duplex = new Duplex({
+  read: () => void setTimeout(() => endless.push('tick'), 50),
+  write: (_chunk, _encoding, done) => done(),
+});
+
 before(async () => {
   server = createServer();
   server.on('upgrade', (incoming, socket, head) => {
@@ -22,6 +30,7 @@ before(async () => {
     if (pathname === '/portForward') {
       const dial = async (port: number) => {
         if (port === 81) throw new Error('nothing listens on 81');
+        if (port === 82) return endless;
         return connect({ port: (target.address() as AddressInfo).port, allowHalfOpen: true });
       };
       void acceptPortForward(incoming, socket, head, { ports: searchParams.getAll('port'), dial });
@@ -136,4 +145,29 @@ test('port-forward over plain WebSocket channels: two a port, each begins with i
   assert.deepEqual([channels.get(0)?.readUInt16LE(), channels.get(1)?.readUInt16LE()], [80, 80]);
   assert.equal(channels.get(3)?.subarray(2).toString(), 'nothing listens on 81');
   socket.close();
+});
+
+test('port-forward: the connection to the pod is closed some seconds after the client has ended its side', async () => {
+  const { connection } = await upgrade('/portForward', ['portforward.k8s.io']);
+  forwardedConnection(connection, 82, '1').end('GET /').resume();
+  await eventually('the pod’s side is closed', () => endless.destroyed, 15_000);
+  await connection.close();
+});
+
+test('a WebSocket client that names no protocol gets plain binary channels', async () => {
+  serve = async (session) => {
+    session.stdout?.write('hello');
+    await session.finish(success);
+  };
+  for (const [path, first] of [
+    ['/exec?output=1', '\x01hello'],
+    ['/portForward?port=80', '\0P\0'],
+  ]) {
+    const socket = new WebSocket(`ws://127.0.0.1:${port()}${path}`);
+    const message = await new Promise<Buffer>((resolve, reject) =>
+      socket.once('message', resolve).once('error', reject),
+    );
+    assert.deepEqual([socket.protocol, message.toString()], ['', first]);
+    socket.close();
+  }
 });
