@@ -33,7 +33,8 @@ const TABLE = {
     'request timed out, waiting for the applied index took too long',
   ],
   badLeaderTransferee: [StatusCode.FAILED_PRECONDITION, 'bad leader transferee'],
-  learnerNotSupported: [StatusCode.FAILED_PRECONDITION, 'rpc not supported for learner'],
+  // As in etcd 3.5, whose clients go on to the next endpoint only after this code.
+  learnerNotSupported: [StatusCode.UNAVAILABLE, 'rpc not supported for learner'],
   corrupt: [StatusCode.DATA_LOSS, 'corrupt cluster'],
   unhealthy: [StatusCode.UNAVAILABLE, 'unhealthy cluster'],
   memberExists: [StatusCode.FAILED_PRECONDITION, 'member ID already exist'],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { CallInfo } from '@kubelab/rpc';
+import { type CallInfo, StatusCode } from '@kubelab/rpc';
 import { learnerGuard } from './learner.ts';
 
 const call = (path: string): CallInfo => ({ path: `/etcdserverpb.${path}` }) as CallInfo;
@@ -14,6 +14,7 @@ describe('CONF-6 a learner', () => {
   test('CONF-6 answers reads of its own state, and no others', () => {
     assert.equal(guard(true)({ serializable: true }, call('KV/Range')), undefined);
     assert.throws(() => guard(true)({ serializable: false }, call('KV/Range')), {
+      code: StatusCode.UNAVAILABLE,
       details: 'etcdserver: rpc not supported for learner',
     });
   });

@@ -17,6 +17,8 @@ export interface WatchOutput {
 
 interface OpenWatch extends Watcher {
   readonly id: number;
+  /** 0 if the client named none. */
+  readonly startRevision: number;
   readonly progressNotify: boolean;
   readonly fragment: boolean;
   hadEvents: boolean;
@@ -146,6 +148,7 @@ export class WatchSession implements WatchSink {
       range,
       filters: [...request.filters],
       prevKv: request.prevKv,
+      startRevision: Number(request.startRevision),
       progressNotify: request.progressNotify,
       fragment: request.fragment,
       nextRevision: request.startRevision === 0 ? store.revision + 1 : Number(request.startRevision),
@@ -216,7 +219,13 @@ export class WatchSession implements WatchSink {
   #progressIfSynced(): void {
     if (!this.#isProgressDue || !this.#isWritable || this.#behind.size > 0) return;
     this.#isProgressDue = false;
-    this.#send({ header: header(this.#member), watchId: NO_WATCH_ID });
+    if (this.#watches.values().every((watch) => this.#hasBegun(watch)))
+      this.#send({ header: header(this.#member), watchId: NO_WATCH_ID });
+  }
+
+  /** A progress notice from before the start of a watch would take its client back in time. */
+  #hasBegun({ startRevision }: OpenWatch): boolean {
+    return startRevision <= this.#member.machine.store.revision;
   }
 
   #startProgressTimer(): void {
@@ -227,7 +236,7 @@ export class WatchSession implements WatchSink {
       for (const watch of this.#watches.values()) {
         const isDue =
           watch.progressNotify && !watch.hadEvents && !this.#behind.has(watch) && this.#isWritable;
-        if (isDue) this.#send({ header: header(this.#member), watchId: watch.id });
+        if (isDue && this.#hasBegun(watch)) this.#send({ header: header(this.#member), watchId: watch.id });
         watch.hadEvents = false;
       }
       this.#startProgressTimer();

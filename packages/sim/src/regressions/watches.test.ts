@@ -39,6 +39,19 @@ describe('regressions of watches', () => {
       assert.deepEqual([last.type, last.revision], ['progress', 4]);
     }));
 
+  test('etcd 20291: no progress notice is older than the start of its watch', () =>
+    Lab.run(async (lab) => {
+      const watch = lab.watch(lab.leader, { key: 'a', from: 6 });
+      await lab.until('created', () => watch.received.length === 1);
+      watch.session.request(PROGRESS);
+      await lab.pass(1000);
+      assert.deepEqual(watch.received.slice(1), []);
+      await write(lab, lab.leader, 'b', 5);
+      watch.session.request(PROGRESS);
+      await lab.until('progress', () => watch.received.length > 1);
+      assert.equal(watch.received[1]?.revision, 6);
+    }));
+
   // When a member that was cut off got the leader's snapshot, its watches started again at revisions that they had already delivered.
   test('etcd 15271: a watch on a member that catches up by a snapshot goes on where it was', () =>
     Lab.run(async (lab) => {
