@@ -13,3 +13,4 @@ export { DelegatedAuth, type AccessAttributes, type RequestUser } from './servin
 export { leadership, serveSecurely, servingFlags, type ServingOptions } from './serving/secure-serving.ts';
 export { resourcePath } from './requests.ts';
 export { TransportError } from './transport/transport.ts';
+export { configReader } from './component-config.ts';

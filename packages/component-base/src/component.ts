@@ -31,13 +31,22 @@ export interface ComponentOptions<S extends FlagSpecs> {
   readonly flags: S;
   /** The process's logger; default: JSON lines to stderr, with debug lines from `--v=4` on. */
   logger?(flags: Flags<S>): Logger;
+  /** Reads the text of `--config`; default: JSON with the flags' names as keys. */
+  readonly readConfig?: (text: string) => ConfigFile;
   /** Resolves once the component runs; it goes on until the signal. */
   start(context: ComponentContext<S>): Promise<void>;
 }
 
+export interface ConfigFile {
+  /** Values by the names of flags. */
+  readonly values: Readonly<Record<string, unknown>>;
+  /** The fields of an upstream configuration that have no effect here. */
+  readonly ignored: readonly string[];
+}
+
 const COMMON = {
   v: { type: 'number', default: 2, description: 'log verbosity: 4 and above log debug lines' },
-  config: { type: 'string', description: 'JSON file with the same keys as the flags' },
+  config: { type: 'string', description: 'file with the same keys as the flags' },
 } as const satisfies FlagSpecs;
 
 const STOP_TIMEOUT_MS = 30_000;
@@ -56,8 +65,9 @@ export async function runComponent<const S extends FlagSpecs>(
     process.stdout.write(helpText(usage, options.summary, specs));
     return;
   }
-  const flags = readFlagsOrExit(specs, options, argv);
+  const { flags, ignored } = readFlagsOrExit(specs, options, argv);
   const log = options.logger?.(flags) ?? createLogger(options.name, Number(flags.v) >= 4 ? 'debug' : 'info');
+  if (ignored.length > 0) log.warn('fields of the configuration file have no effect', { fields: ignored });
   const stopper = new AbortController();
   const stops: (() => Promise<void> | void)[] = [];
   const preparations: (() => Promise<void>)[] = [];
@@ -92,6 +102,8 @@ export async function runComponent<const S extends FlagSpecs>(
     });
   } catch (err) {
     if (stopper.signal.aborted) return;
+    const wrong = wrongFlag(err, flags);
+    if (wrong !== undefined) exitForUsage(options.name, wrong);
     log.error('start failed', { err });
     // People at a terminal get a sentence instead of a line of JSON.
     if (process.stderr.isTTY) process.stderr.write(`Error: ${errorMessage(err)}\n`);
@@ -101,25 +113,63 @@ export async function runComponent<const S extends FlagSpecs>(
 
 function readFlagsOrExit<S extends FlagSpecs>(
   specs: S,
-  { name, flags: own }: { readonly name: string; readonly flags: FlagSpecs },
+  {
+    name,
+    flags: own,
+    readConfig = readJson,
+  }: Pick<ComponentOptions<FlagSpecs>, 'name' | 'flags' | 'readConfig'>,
   argv: readonly string[],
-): Flags<S> {
+): { readonly flags: Flags<S>; readonly ignored: readonly string[] } {
   // A component with a `config` flag of its own reads that file itself: upstream's component configuration.
   const isOurs = !Object.hasOwn(own, 'config');
   try {
     const configAt = argv.findIndex((arg) => arg === '--config' || arg.startsWith('--config='));
-    const path = configAt < 0 ? undefined : (argv[configAt]?.split('=')[1] ?? argv[configAt + 1]);
-    const file =
-      path === undefined || !isOurs
-        ? undefined
-        : (JSON.parse(decodeText(readFileSync(path), path)) as Record<string, unknown>);
+    const path = configAt < 0 ? undefined : (argv[configAt]?.split(/=(.*)/s)[1] ?? argv[configAt + 1]);
+    const { values: file, ignored } =
+      path === undefined || !isOurs ? { values: {}, ignored: [] } : readConfigFile(path, readConfig);
     const envPrefix = `KUBELAB_${name.replaceAll('-', '_').toUpperCase()}`;
-    return parseFlags(specs, { argv, env: process.env, envPrefix, ...(file === undefined ? {} : { file }) });
+    return { flags: parseFlags(specs, { argv, env: process.env, envPrefix, file }), ignored };
   } catch (error) {
-    const hint = error instanceof UsageError && error.hint !== undefined ? ` (${error.hint})` : '';
-    process.stderr.write(`Error: ${errorMessage(error)}${hint}\nSee 'kubelab ${name} --help' for usage.\n`);
-    process.exit(2);
+    return exitForUsage(name, error);
   }
+}
+
+function readConfigFile(path: string, read: (text: string) => ConfigFile): ConfigFile {
+  try {
+    return read(decodeText(readFileSync(path), 'it'));
+  } catch (error) {
+    throw new UsageError(`--config ${path}: ${errorMessage(error)}`);
+  }
+}
+
+function readJson(text: string): ConfigFile {
+  if (!text.trimStart().startsWith('{'))
+    throw new Error('it must be a JSON object with the names of flags as keys');
+  return { values: JSON.parse(text) as ConfigFile['values'], ignored: [] };
+}
+
+/** Some values only turn out to be wrong during the start: the error begins with the flag's name, or concerns the file that it names. */
+function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Error | undefined {
+  if (!(error instanceof Error)) return undefined;
+  if (error instanceof UsageError || /^--[a-z]/.test(error.message)) return error;
+  const { path, syscall } = error as NodeJS.ErrnoException;
+  if (path === undefined || syscall !== 'open') return undefined;
+  const name = Object.keys(flags).find((one) => [flags[one]].flat().includes(path));
+  return name === undefined ? undefined : new UsageError(`--${name}: ${error.message}`);
+}
+
+/** The line that tells what is wrong with the arguments of a process. */
+export function usageLine(name: string, error: unknown): string {
+  const hint =
+    error instanceof UsageError && error.hint !== undefined ? error.hint : `see 'kubelab ${name} --help'`;
+  return `Error: ${errorMessage(error)
+    .trim()
+    .replaceAll(/\s*\n\s*/g, ' ')} (${hint})\n`;
+}
+
+function exitForUsage(name: string, error: unknown): never {
+  process.stderr.write(usageLine(name, error));
+  process.exit(2);
 }
 
 async function stopAll(

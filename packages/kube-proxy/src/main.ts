@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import {
+  configReader,
   createClient,
   createInformerFactory,
   loadKubeconfig,
@@ -46,6 +47,12 @@ export function main(argv: readonly string[]): Promise<void> {
       name: 'kube-proxy',
       summary: 'Turns Services and EndpointSlices into packet rules of this node.',
       flags,
+      readConfig: configReader({
+        kind: 'KubeProxyConfiguration',
+        flags,
+        // Upstream's `bindAddress` is the node's address, and not that of a port.
+        renamed: { 'clientConnection.kubeconfig': 'kubeconfig', mode: 'proxy-mode', bindAddress: '' },
+      }),
       async start({ flags, log, clock, random, signal, onStop }) {
         const families = splitList(flags['service-cluster-ip-range']).map(ipFamilyOf);
         const seesBridge = { IPv4: await bridgeIsSeen('IPv4'), IPv6: await bridgeIsSeen('IPv6') };

@@ -20,6 +20,7 @@ import { servingCertificate } from './certificates/serving.ts';
 import { searchesOf } from './core/dns.ts';
 import { reservedByThresholds } from './core/eviction-thresholds.ts';
 import { allocatableOf, parseCapacity, parseReserved } from './core/node-status.ts';
+import { readKubeletConfig } from './config-file.ts';
 import { kubeletConfiguration } from './configuration.ts';
 import { kubeletFlags } from './flags.ts';
 import { folderSource, type ImageSource, serverSource } from './images/image-sources.ts';
@@ -47,7 +48,13 @@ const SHUTDOWN_PERIODS = { totalMs: 15_000, criticalMs: 5_000 };
 
 export async function main(argv: readonly string[]): Promise<void> {
   await runComponent(
-    { name: 'kubelet', summary: 'The node agent: turns pods into containers.', flags: kubeletFlags, start },
+    {
+      name: 'kubelet',
+      summary: 'The node agent: turns pods into containers.',
+      flags: kubeletFlags,
+      readConfig: readKubeletConfig,
+      start,
+    },
     argv,
   );
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { createLogger, errorMessage, type Logger, type LogLevel, UsageError } from '@kubelab/component-base';
+import { createLogger, type Logger, type LogLevel, UsageError, usageLine } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { ETCD_VERSION } from '../services/maintenance.ts';
 import { TOOLS, toolsHelp } from '../tools/index.ts';
@@ -29,8 +29,7 @@ export async function settingsOf(
       settings.kind === 'version' ? versionText() : settingsHelp(`${SUMMARY}${toolsHelp(TOOLS)}`),
     );
   } catch (error) {
-    const hint = error instanceof UsageError && error.hint !== undefined ? ` (${error.hint})` : '';
-    process.stderr.write(`Error: ${errorMessage(error)}${hint}\nSee 'kubelab etcd-lite --help' for usage.\n`);
+    process.stderr.write(usageLine('etcd-lite', error));
     process.exitCode = error instanceof UsageError ? 2 : 1;
   }
   return undefined;

@@ -1,0 +1,70 @@
+/** Reads `--config` of a component for which Kubernetes has a configuration file, in YAML or JSON. */
+import { createRequire } from 'node:module';
+import type { ConfigFile, FlagSpecs } from '@kubelab/component-base';
+import type * as Yaml from 'yaml';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface ConfigKind {
+  readonly kind: string;
+  readonly flags: FlagSpecs;
+  /** The flags of fields whose names differ in more than their case, by path: `clientConnection.kubeconfig`. */
+  readonly renamed: Readonly<Record<string, string>>;
+  /** By flag: turns a value into the flag's text or words. Without an entry, a map becomes `key=value` words. */
+  readonly converted?: Readonly<Record<string, (value: never) => unknown>>;
+  /** Throws for settings that must not be ignored. */
+  readonly check?: (config: Fields) => void;
+}
+
+/** A file without a `kind` has the names of flags as its keys. Of one with a kind, the fields are read for which there are flags. */
+export function configReader({
+  kind,
+  flags,
+  renamed,
+  converted = {},
+  check,
+}: ConfigKind): (text: string) => ConfigFile {
+  return (text) => {
+    const config = parsed(text);
+    if (config['kind'] === undefined) return { values: config, ignored: [] };
+    if (config['kind'] !== kind)
+      throw new Error(`its kind is ${JSON.stringify(config['kind'])}, not ${kind}`);
+    check?.(config);
+    const values: Record<string, unknown> = {};
+    const ignored: string[] = [];
+    const take = (path: string, value: unknown): void => {
+      const flag = renamed[path] ?? path.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase();
+      const convert = converted[flag];
+      if (value === null || (convert === undefined && isUnset(value))) return;
+      if (Object.hasOwn(flags, flag))
+        values[flag] = convert === undefined ? wordsOf(value) : convert(value as never);
+      else if (isMap(value))
+        for (const [field, inner] of Object.entries(value)) take(`${path}.${field}`, inner);
+      else ignored.push(path);
+    };
+    for (const [field, value] of Object.entries(config))
+      if (field !== 'kind' && field !== 'apiVersion') take(field, value);
+    return { values, ignored };
+  };
+}
+
+function parsed(text: string): Fields {
+  // Most processes start without a file, and need not load the library.
+  const { parse } = createRequire(import.meta.url)('yaml') as typeof Yaml;
+  const config: unknown = parse(text, { logLevel: 'error' }) ?? {};
+  if (!isMap(config)) throw new Error('it must be a map of fields');
+  return config;
+}
+
+/** kubeadm writes the zero value of each field that is to have its default. */
+function isUnset(value: unknown): boolean {
+  return value === '' || value === 0 || value === '0s';
+}
+
+function isMap(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function wordsOf(value: unknown): unknown {
+  return isMap(value) ? Object.entries(value).map(([key, inner]) => `${key}=${String(inner)}`) : value;
+}

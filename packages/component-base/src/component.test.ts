@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { test } from 'node:test';
+
+const PROGRAM = `
+import { readFileSync } from 'node:fs';
+import { runComponent } from ${JSON.stringify(import.meta.resolve('./component.ts'))};
+const flags = { mode: { type: 'string', description: '' }, key: { type: 'string', description: '' } };
+const start = async ({ flags }) => {
+  if (flags.key) readFileSync(flags.key);
+  throw new Error(flags.mode ? '--mode: unknown\\nmode' : 'the store is down');
+};
+await runComponent({ name: 'x', summary: '', flags, start }, process.argv.slice(1));
+`;
+
+function run(...argv: string[]): [code: number | null, stderr: string] {
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    ['--input-type=module', '-e', PROGRAM, '--', ...argv],
+    { encoding: 'utf8' },
+  );
+  return [status, stderr];
+}
+
+test('a wrong flag gives one plain line and exit code 2, also if only the start finds it out', () => {
+  assert.deepEqual(run('--mod=a'), [2, 'Error: unknown flag: --mod (did you mean --mode?)\n']);
+  assert.deepEqual(run('--mode=a'), [2, "Error: --mode: unknown mode (see 'kubelab x --help')\n"]);
+  assert.match(run('--key=/no/such').join(), /^2,Error: --key: ENOENT[^\n]+\n$/);
+  assert.match(
+    run(`--config=${import.meta.filename}`).join(),
+    /^2,Error: --config .*: it must be a JSON object[^\n]+\n$/,
+  );
+  assert.match(run().join(), /^1,\{.*the store is down/);
+});

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseFlags } from '@kubelab/component-base';
+import { readKubeletConfig } from './config-file.ts';
+import { kubeletFlags } from './flags.ts';
+import { maintenanceSettings, parseTaints } from './node-flags.ts';
+
+test('a KubeletConfiguration gives the flags of its fields, and names the others', () => {
+  const { values, ignored } = readKubeletConfig(`
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+authentication:
+  webhook: {cacheTTL: 0s}
+  x509: {clientCAFile: /pki/ca.crt}
+cgroupDriver: systemd
+clusterDNS: [10.96.0.10]
+evictionHard: {memory.available: 200Mi}
+featureGates: {WatchList: false}
+fileCheckFrequency: 0s
+kubeReserved: {cpu: 100m, memory: 1Gi}
+maxPods: 20
+registerWithTaints: [{key: db, effect: NoSchedule}]
+resolvConf: ""
+staticPodPath: /manifests
+`);
+  const flags = parseFlags(kubeletFlags, {
+    argv: ['--kubeconfig=k', '--node-ip=10.0.0.1', '--max-pods=30'],
+    file: values,
+  });
+  assert.partialDeepStrictEqual(flags, {
+    'client-ca-file': '/pki/ca.crt',
+    'cluster-dns': ['10.96.0.10'],
+    'feature-gates': ['WatchList=false'],
+    'file-check-frequency': 20_000,
+    'kube-reserved': ['cpu=100m', 'memory=1Gi'],
+    'max-pods': 30,
+    'pod-manifest-path': '/manifests',
+    'resolv-conf': '',
+  });
+  assert.equal(maintenanceSettings(flags).thresholds.length, 1);
+  assert.deepEqual(parseTaints(flags['register-with-taints']), [{ key: 'db', effect: 'NoSchedule' }]);
+  assert.deepEqual(ignored, ['cgroupDriver']);
+});
+
+test('a file without a kind has flags as keys; another kind, and turning tokens off, are refused', () => {
+  assert.deepEqual(readKubeletConfig('max-pods: 5\r\n').values, { 'max-pods': 5 });
+  assert.throws(() => readKubeletConfig('kind: Pod'), /its kind is "Pod", not KubeletConfiguration/);
+  assert.throws(
+    () => readKubeletConfig('kind: KubeletConfiguration\nauthentication: {webhook: {enabled: false}}'),
+    /cannot be false/,
+  );
+});
