@@ -5,10 +5,11 @@
  *   node scripts/generate-api/main.ts [folder with swagger-v1.35.json] [folder with upstream's generated.proto files]
  *
  * The second folder holds those of the repositories api, apimachinery, apiextensions-apiserver and kube-aggregator.
- * Without it the table of protobuf's field numbers stays as it is.
+ * The enums are read from the Go files beside them. Without it the tables of protobuf's field numbers and of enums stay as they are.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { readEnums } from './enums.ts';
 import { shortNames } from './names.ts';
 import { readProtoFiles } from './proto-files.ts';
 import { protobufTable } from './protobuf.ts';
@@ -47,13 +48,14 @@ async function main(argv: readonly string[]): Promise<void> {
     }
   }
 
-  // 4. Write the five output files.
+  // 4. Write the output files.
   const table = schemaTable(swagger, names);
   await mkdir(OUTPUT, { recursive: true });
   await write('schema.json', jsonLines(table));
   await write('resources.json', jsonLines(resources));
   if (protoFolder !== undefined) {
     await write('protobuf.json', jsonLines(protobufTable(await readProtoFiles(protoFolder), swagger, names)));
+    await write('enums.json', jsonLines(await readEnums(protoFolder, names.keys())));
   }
   await write('types.ts', typesSource(table, new Set([...resources.map((r) => r.schema), 'Scale'])));
   await write('kinds.ts', kindsSource(table, resources));

@@ -122,7 +122,20 @@ export function commentsIn(source: string): Map<string, string> {
   return comments;
 }
 
+/** How the sentences begin that call a field alpha or beta, or ask for its gate. They were only true of the package's older version. */
+const STAGE_PHRASES = [
+  /This (field +|value )?is (an? )?(alpha|beta)\b/,
+  /To use this field, you must enable/,
+  /It can be used when the `\w+` feature gate/,
+  /(\((Alpha|Beta)\) )?(This|Using (this|the \w+) field) requires the \w+ feature gate/,
+  /The [\w ]+ field when the feature gate/,
+];
+const STAGE = new RegExp(
+  `\\s*(${STAGE_PHRASES.map(({ source }) => source).join('|')}).*?(\\.(?=\\s|$)|$)`,
+  'gim',
+);
+
 function plainText(comment: string): string {
   const lines = comment.split('\n').map((line) => line.replace(/^\s*\* ?/, ''));
-  return lines.join('\n').trim();
+  return lines.join('\n').replaceAll(STAGE, '').trim();
 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { resources } from '../scheme.ts';
-import { commentsIn } from './descriptions.ts';
+import { commentsIn, readDescriptions } from './descriptions.ts';
 import { openapiV3, openapiV3Index } from './index.ts';
+import { schemasFor } from './schemas.ts';
 
 interface Operation {
   operationId: string;
@@ -120,4 +121,24 @@ export type Other = string;
     'Bare.a': 'Of the bare one.',
     Other: 'Another.',
   });
+});
+
+test('fields and the elements of lists have their enums, and no description tells a stage that has passed', () => {
+  const schemas = schemasFor(['Service', 'PersistentVolume', 'Job'], readDescriptions());
+  const fieldOf = (definition: string, name: string) =>
+    (schemas[`io.k8s.api.${definition}`] as { properties: Record<string, Record<string, unknown>> })
+      .properties[name];
+  assert.deepEqual(fieldOf('core.v1.ServiceSpec', 'type')?.['enum'], [
+    'ClusterIP',
+    'ExternalName',
+    'LoadBalancer',
+    'NodePort',
+  ]);
+  assert.deepEqual(fieldOf('core.v1.PersistentVolumeSpec', 'accessModes')?.['items'], {
+    type: 'string',
+    enum: ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'],
+  });
+  const text = String(fieldOf('batch.v1.JobSpec', 'successPolicy')?.['description']);
+  assert.match(text, /^successPolicy /);
+  assert.doesNotMatch(text, /alpha|by default/);
 });

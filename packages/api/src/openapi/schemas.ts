@@ -1,7 +1,10 @@
+import enums from '../generated/enums.json' with { type: 'json' };
 import { type Definition, definitionOf, type Field } from '../schema/index.ts';
 import type { Descriptions } from './descriptions.ts';
 
 export type Json = Record<string, unknown>;
+
+const ENUMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = enums;
 
 const API_RESOURCE = 'io.k8s.apimachinery.pkg.api.resource';
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
@@ -144,7 +147,7 @@ function objectSchema(definition: Definition, descriptions: Descriptions): Json 
   const properties = [...fields].map(([name, field]): [string, Json] => {
     const description = described(descriptions.ofField(id, name));
     const type = fieldSchema(field, description, ID_OF_FIELD[`${id}.${name}`]);
-    return [name, { ...description, ...type, ...extensions(field) }];
+    return [name, { ...description, ...withEnum(type, ENUMS[id]?.[name]), ...extensions(field) }];
   });
   return {
     type: 'object',
@@ -154,6 +157,15 @@ function objectSchema(definition: Definition, descriptions: Descriptions): Json 
     ...(gvk === undefined ? {} : { 'x-kubernetes-group-version-kind': [gvk] }),
     ...(mapType === undefined ? {} : { 'x-kubernetes-map-type': mapType }),
   };
+}
+
+/** The values of a list or map are those of its elements. */
+function withEnum(type: Json, values: readonly string[] | undefined): Json {
+  if (values === undefined) return type;
+  const inner = ['items', 'additionalProperties'].find((key) => key in type);
+  return inner === undefined
+    ? { ...type, enum: values }
+    : { ...type, [inner]: withEnum(type[inner] as Json, values) };
 }
 
 /** The reference is inside `allOf`, because a description beside a plain `$ref` would be ignored. */
