@@ -64,7 +64,12 @@ function keepToResources(pod: Pod, old: Pod): void {
     });
   const containers = resized(pod.spec.containers, old.spec.containers) ?? [];
   const initContainers = resized(pod.spec.initContainers, old.spec.initContainers);
-  const spec = { ...old.spec, containers, ...(initContainers !== undefined && { initContainers }) };
+  const spec = {
+    ...old.spec,
+    resources: pod.spec.resources,
+    containers,
+    ...(initContainers !== undefined && { initContainers }),
+  };
   replaceAll(pod, { ...old, metadata: pod.metadata, spec });
 }
 

@@ -10,7 +10,7 @@ import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
 import { containerStatus, type WaitingReason } from './container-status.ts';
 import { podConditions } from './pod-conditions.ts';
 import type { ProbeResults } from './plan-pod.ts';
-import type { ResizeProblem } from './resize.ts';
+import type { ResizeProblem, Resources } from './resize.ts';
 import { initRestartsAfter, restartsAfter } from './restart-policy.ts';
 import {
   type ContainerStatus,
@@ -43,6 +43,8 @@ export interface PodStatusInput {
   readonly failure: { readonly reason: string; readonly message: string } | undefined;
   readonly resizeProblem?: ResizeProblem | undefined;
   readonly resizing?: { readonly error?: string } | undefined;
+  /** The resources of the pod as a whole that are in effect, if it names any. */
+  readonly appliedResources?: Resources;
 }
 
 export function podStatus(input: PodStatusInput): PodStatus {
@@ -106,7 +108,14 @@ export function podStatus(input: PodStatusInput): PodStatus {
     ...(isRefused ? {} : { containerStatuses }),
     ...(isRefused || ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
     qosClass: input.qosClass,
+    ...wholePodResources(input),
   };
+}
+
+function wholePodResources({ pod, appliedResources }: PodStatusInput): Partial<PodStatus> {
+  if (appliedResources === undefined) return {};
+  const { requests, limits } = appliedResources;
+  return { allocatedResources: pod.spec.resources?.requests, resources: { requests, limits } };
 }
 
 /** The addresses of a sandbox, that of the cluster's first family first; none while it has none. */

@@ -7,9 +7,12 @@ import type { DeepReadonly } from '@kubelab/client';
 import type { AppliedResources, ContainerRecord, ContainerResources } from '../runtime/types.ts';
 import { containerStatusesOf, type ContainerSpec, podContainers, type PodObject } from './types.ts';
 
-type Resources = DeepReadonly<ResourceRequirements> | undefined;
+export type Resources = DeepReadonly<ResourceRequirements> | undefined;
 
-/** The resources that each container has, by name. */
+/** The key of the pod's own resources in an allocation. No container has this name. */
+const WHOLE_POD = '';
+
+/** The resources that each container has, by name, and those of the pod as a whole. */
 export type Allocation = ReadonlyMap<string, Resources>;
 
 /**
@@ -17,12 +20,18 @@ export type Allocation = ReadonlyMap<string, Resources>;
  */
 export function allocationOf(pod: PodObject): Map<string, Resources> {
   const told = containerStatusesOf(pod.status);
-  return new Map(
+  return new Map<string, Resources>(
     podContainers(pod).map(({ spec }) => {
       const given = told.find(({ name, state }) => name === spec.name && state?.running !== undefined);
       return [spec.name, given?.resources ?? spec.resources];
     }),
-  );
+  ).set(WHOLE_POD, pod.status?.resources ?? pod.spec.resources);
+}
+
+/** The allocation that gives the pod what it asks for. */
+export function requestedAllocation(pod: PodObject): Allocation {
+  const ofContainers = podContainers(pod).map(({ spec }): [string, Resources] => [spec.name, spec.resources]);
+  return new Map(ofContainers).set(WHOLE_POD, pod.spec.resources);
 }
 
 export interface ResizeProblem {
@@ -32,12 +41,12 @@ export interface ResizeProblem {
 }
 
 export function isResized(pod: PodObject, allocation: Allocation): boolean {
-  return podContainers(pod).some(
-    ({ spec }) => allocation.has(spec.name) && !isSame(spec.resources, allocation.get(spec.name)),
+  return [...requestedAllocation(pod)].some(
+    ([name, resources]) => allocation.has(name) && !isSame(resources, allocation.get(name)),
   );
 }
 
-function isSame(a: Resources, b: Resources): boolean {
+export function isSame(a: Resources, b: Resources): boolean {
   const amounts = (quantities: Readonly<Record<string, string | number>> | undefined) =>
     Object.fromEntries(
       Object.entries(quantities ?? {}).map(([name, quantity]) => [name, amountOf(name, quantity)]),
@@ -84,6 +93,7 @@ export function withAllocation(pod: PodObject, allocation: Allocation): PodObjec
     ...pod,
     spec: {
       ...pod.spec,
+      resources: allocation.get(WHOLE_POD),
       containers: pod.spec.containers.map(given),
       ...(pod.spec.initContainers === undefined
         ? {}

@@ -117,6 +117,24 @@ test('in-place resize: given at once, deferred while others use the node, infeas
   await eventually('nothing is pending', () => pending() === undefined);
 });
 
+test('a resize of the pod as a whole shows in its status, unless the node cannot give it', async () => {
+  kubelet = await startTestKubelet();
+  const asks = (cpu: string) => ({ requests: { cpu }, limits: { cpu } });
+  const resizeTo = (cpu: string) =>
+    kubelet.client.mutate(Pod, 'default/p', ({ spec }) => void (spec.resources = asks(cpu)));
+  const status = () => podNamed('p')?.status;
+  await runPod(testPod('p', { resources: asks('1') }));
+  assert.deepEqual(status()?.resources, asks('1'));
+  resizeTo('2');
+  await eventually('it has two CPUs', () => status()?.resources?.limits?.['cpu'] === '2');
+  resizeTo('64');
+  await eventually(
+    'it is infeasible',
+    () => getCondition(status()?.conditions, 'PodResizePending')?.reason === 'Infeasible',
+  );
+  assert.deepEqual([status()?.resources, status()?.allocatedResources], [asks('2'), { cpu: '2' }]);
+});
+
 test('a resize that asks for it restarts the container, also with restartPolicy Never', async () => {
   kubelet = await startTestKubelet();
   const restarts = { resizePolicy: [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }] };

@@ -8,13 +8,14 @@ import {
   allocationOf,
   isResized,
   type ResizeProblem,
+  requestedAllocation,
+  type Resources,
   withAllocation,
 } from '../core/resize.ts';
 import {
   containerStatusesOf,
   isPodTerminal,
   noRuntime,
-  podContainers,
   type PodObject,
   type PodRuntime,
   type PodStatus,
@@ -31,6 +32,8 @@ export class PodView {
   /** The pod as it is in the API. */
   #asked: PodObject;
   #allocation: Allocation;
+  /** The resources of the pod as a whole that its cgroup has. */
+  appliedResources: Resources;
   /** The reason why the pod does not get its requested resources now. */
   resizeProblem: ResizeProblem | undefined;
   /** Set while containers are being changed to the allocated resources, with the last error if there was one. */
@@ -58,6 +61,7 @@ export class PodView {
     this.#asked = pod;
     this.#allocation = allocationOf(pod);
     this.pod = withAllocation(pod, this.#allocation);
+    this.appliedResources = this.pod.spec.resources;
     this.runtime = runtime;
     this.ending = new Promise((resolve) => {
       this.#end = resolve;
@@ -77,7 +81,7 @@ export class PodView {
 
   /** Allocates the requested resources. */
   allocate(): void {
-    this.#allocation = new Map(podContainers(this.#asked).map(({ spec }) => [spec.name, spec.resources]));
+    this.#allocation = requestedAllocation(this.#asked);
     this.pod = this.#asked;
   }
 
@@ -159,6 +163,7 @@ export class PodView {
       failure: this.failure,
       resizeProblem: this.resizeProblem,
       resizing: this.resizing,
+      appliedResources: this.appliedResources,
     });
     this.#status = withDeviceHealth(status, this.pod, [this.#deps.devices, this.#deps.claims]);
     statuses.set(this.pod, this.#status);

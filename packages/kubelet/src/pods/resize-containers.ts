@@ -1,5 +1,5 @@
 import { errorMessage } from '@kubelab/component-base';
-import { resizeProblem, resourceChange } from '../core/resize.ts';
+import { isSame, resizeProblem, resourceChange } from '../core/resize.ts';
 import { containerResources } from '../core/resources.ts';
 import { newestByName, podContainers, type PodRuntime } from '../core/types.ts';
 import { killContainer, type Worker } from './carry-out.ts';
@@ -35,7 +35,7 @@ export function decideResize({ deps, view, waker }: Worker): void {
   else waker.after(RETRY_MS);
 }
 
-/** Changes running containers to the allocated resources. Returns true if something has changed, so that another pass is needed. */
+/** Gives the pod and its running containers the allocated resources. Returns true after a change, which needs another pass. */
 export async function resizeContainers(worker: Worker, runtime: PodRuntime): Promise<boolean> {
   const { deps, view, waker } = worker;
   const records = newestByName(runtime.containers);
@@ -46,7 +46,8 @@ export async function resizeContainers(worker: Worker, runtime: PodRuntime): Pro
     const change = resourceChange(spec, record, wanted);
     return change === undefined ? [] : [{ spec, record, change }];
   });
-  if (changes.length === 0) {
+  const { resources } = view.pod.spec;
+  if (changes.length === 0 && isSame(resources, view.appliedResources)) {
     view.resizing = undefined;
     return false;
   }
@@ -63,6 +64,7 @@ export async function resizeContainers(worker: Worker, runtime: PodRuntime): Pro
       }
     };
     await (deps.cgroups === undefined ? resize() : deps.cgroups.resize(view.pod, resize));
+    view.appliedResources = resources;
     waker.succeeded(RESIZE);
     deps.event(view.pod, 'Normal', 'ResizeCompleted', 'Pod resize completed');
     view.resizing = undefined;
