@@ -92,6 +92,8 @@ export const ZERO_IS_A_VALUE: Readonly<Record<string, readonly string[]>> = {
     'minProperties',
     'minimum',
     'multipleOf',
+    'x-kubernetes-list-type',
+    'x-kubernetes-map-type',
     'x-kubernetes-preserve-unknown-fields',
   ],
   JobSpec: [
@@ -208,7 +210,7 @@ export const ZERO_IS_A_VALUE: Readonly<Record<string, readonly string[]>> = {
   ],
   StatefulSetOrdinals: ['start'],
   StatefulSetSpec: ['replicas', 'revisionHistoryLimit', 'serviceName'],
-  StatefulSetStatus: ['collisionCount'],
+  StatefulSetStatus: ['availableReplicas', 'collisionCount'],
   StorageClass: ['allowVolumeExpansion', 'reclaimPolicy', 'volumeBindingMode'],
   StorageV1TokenRequest: ['expirationSeconds'],
   SuccessPolicyRule: ['succeededCount', 'succeededIndexes'],

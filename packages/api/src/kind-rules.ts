@@ -20,18 +20,22 @@ export interface ValidationOptions {
 export interface KindRules {
   /** Whether `strategic` patches are supported. The schema of a custom resource does not say how to merge lists. */
   readonly hasMergeKeys: boolean;
+  /** Whether a PUT may leave out the resourceVersion. */
+  readonly allowsUnconditionalUpdate?: boolean;
   applyDefaults?(object: KubeObject): void;
   prepareForCreate?(object: KubeObject): void;
   prepareForUpdate?(object: KubeObject, old: KubeObject, subresource: string | undefined): void;
   /** Changes the object before its first DELETE is processed. */
   prepareForDelete?(object: KubeObject): void;
-  /** Validates everything except the common metadata. `warn` reports problems that are accepted. */
+  /** Validates everything except the common metadata. */
   validate?(
     object: KubeObject,
     old: KubeObject | undefined,
     subresource: string | undefined,
     options: ValidationOptions,
   ): readonly FieldError[];
+  /** Problems that are accepted. Default: finalizers without a domain. */
+  warnings?(object: KubeObject, old: KubeObject | undefined): Iterable<string>;
   /** Default: name and age. */
   readonly printer?: TablePrinter<KubeObject> | undefined;
   /** The fields that the `scale` subresource reads and writes. */

@@ -61,6 +61,7 @@ import type { Registry } from './registry/registry.ts';
 import { ServiceAllocator } from './services/allocator.ts';
 import { dialEndpoint, serviceEndpoint } from './services/dial-service.ts';
 import { PortRange } from './services/port-range.ts';
+import { repairClaims } from './services/repair-claims.ts';
 import { IpAddressRepair } from './services/repair-ip-addresses.ts';
 import { type DialService, ServiceAgent } from './services/service-agent.ts';
 import { ServiceRanges } from './services/service-ranges.ts';
@@ -94,6 +95,7 @@ export class ApiServer {
   readonly useAuthorizers: (entries: readonly AuthorizerEntry[]) => void;
   readonly #config: ApiServerConfig;
   readonly #log: Logger;
+  readonly #store: Store;
   readonly #audit: Audit | undefined;
   readonly #webhooks: WebhookClient;
   readonly #compactor: Compactor;
@@ -108,6 +110,7 @@ export class ApiServer {
     const { clock, random, log, store } = deps;
     this.#config = config;
     this.#log = log;
+    this.#store = store;
     // Storage: one cache of everything, with indexes for frequent requests.
     const features = new FeatureGates(config.featureGates);
     const gated = new GatedRules(features);
@@ -340,6 +343,7 @@ export class ApiServer {
       ...wantedPolicy(),
       ...wantedAuthentication(this.#config),
     ]);
+    await repairClaims(this.#store, this.objects);
     await this.#masterService.start(ensure);
     this.#compactor.start();
     this.#ipAddresses.start();

@@ -345,7 +345,7 @@ test('YAML that nests too deep is refused at once, and one with many keys is rea
     assert.throws(() => parseYaml(opening.repeat(300_000)), /yaml: exceeded max depth of 500/);
   const keys = Array.from({ length: 20_000 }, (_, i) => `k${i}: 1`);
   assert.deepEqual(parseYaml([...keys, 'k7: 2'].join('\n')).duplicates, [
-    'line 20001: key already set in map',
+    'line 20001: key "k7" already set in map',
   ]);
   assert.throws(() => parseYaml('a: b: c'), /yaml: .* at line 1, column 4/);
 });

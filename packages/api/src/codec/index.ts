@@ -3,7 +3,7 @@ import { errors } from '../errors.ts';
 import { groupVersion, type KubeObject } from '../meta.ts';
 import { complete, conform, DecodeError, definitionOf } from '../schema/index.ts';
 import { kindFor, type ServedResource } from '../scheme.ts';
-import { parseJson } from './json.ts';
+import { inTextOrder, parseJson } from './json.ts';
 import { decodeProtobuf, readEnvelope } from './protobuf.ts';
 import { hasProtobuf } from './protobuf-table.ts';
 import { decodeYamlText } from './text.ts';
@@ -71,7 +71,8 @@ export function conformObject(resource: ServedResource, value: unknown): Decoded
 interface ParsedBody {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly duplicates: readonly string[];
+  /** Adds the messages about duplicate fields to those about unknown ones. */
+  withDuplicates(unknown: string[]): string[];
   /** The value in the form of JSON. Some formats need the definition for that. */
   value(definitionName: string): unknown;
 }
@@ -81,13 +82,22 @@ function parseBody(body: Uint8Array, contentType: string | undefined, wanted: st
   try {
     if (type === PROTOBUF_TYPE) {
       const { apiVersion, kind, raw } = readEnvelope(body);
-      return { apiVersion, kind, duplicates: [], value: (name) => decodeProtobuf(name, raw) };
+      return {
+        apiVersion,
+        kind,
+        withDuplicates: (unknown) => unknown,
+        value: (name) => decodeProtobuf(name, raw),
+      };
     }
     if (type !== JSON_TYPE && type !== YAML_TYPE) throw errors.unsupportedMediaType(BODY_TYPES);
-    const { value, duplicates } =
-      type === YAML_TYPE ? parseYaml(decodeYamlText(body)) : parseJson(new TextDecoder().decode(body));
+    const text = type === YAML_TYPE ? decodeYamlText(body) : new TextDecoder().decode(body);
+    const { value, duplicates } = type === YAML_TYPE ? parseYaml(text) : parseJson(text);
+    const withDuplicates = (unknown: string[]) => {
+      const all = [...duplicates, ...unknown];
+      return type === YAML_TYPE || duplicates.length === 0 ? all : inTextOrder(text, all);
+    };
     const { apiVersion, kind } = typeMetaOf(value);
-    return { apiVersion, kind, duplicates, value: () => value };
+    return { apiVersion, kind, withDuplicates, value: () => value };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const why = `the object provided is unrecognized (must be of type ${wanted})`;
@@ -134,7 +144,7 @@ function finish(
   try {
     const { object, unknown } = conform(definitionName, parsed.value(definitionName));
     complete(definitionName, object);
-    return { object: typed(object, { apiVersion, kind }), unknown: [...parsed.duplicates, ...unknown] };
+    return { object: typed(object, { apiVersion, kind }), unknown: parsed.withDuplicates(unknown) };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const what = `${kind} in version ${JSON.stringify(versionOf(apiVersion))} cannot be handled as a ${kind}`;

@@ -78,9 +78,24 @@ interface Level {
   index: number;
 }
 
-/** Visits all keys of valid JSON text again. */
 function duplicateFields(text: string): string[] {
-  const found = new Set<string>();
+  const repeated = fieldsIn(text).filter(({ isRepeated }) => isRepeated);
+  return [...new Set(repeated.map(({ path }) => `duplicate field "${path}"`))].slice(0, DUPLICATES_MAX);
+}
+
+/** Messages about duplicate and unknown fields in the order of these fields in the JSON text. */
+export function inTextOrder(text: string, messages: readonly string[]): string[] {
+  const left = new Set(messages);
+  const ordered: string[] = [];
+  for (const { path, isRepeated } of fieldsIn(text)) {
+    const message = `${isRepeated ? 'duplicate' : 'unknown'} field "${path}"`;
+    if (left.delete(message)) ordered.push(message);
+  }
+  return [...ordered, ...left];
+}
+
+/** Visits all keys of valid JSON text again. */
+function* fieldsIn(text: string): Generator<{ readonly path: string; readonly isRepeated: boolean }> {
   const levels: Level[] = [];
   let lastString = '';
   for (let i = 0; i < text.length; i++) {
@@ -93,7 +108,7 @@ function duplicateFields(text: string): string[] {
     } else if (code === COLON && top?.keys !== undefined) {
       const key = JSON.parse(lastString) as string;
       top.at = top.path === '' ? key : `${top.path}.${key}`;
-      if (top.keys.has(key)) found.add(`duplicate field "${top.at}"`);
+      yield { path: top.at, isRepeated: top.keys.has(key) };
       top.keys.add(key);
     } else if (text[i] === ',' && top !== undefined && top.keys === undefined) {
       top.index += 1;
@@ -104,7 +119,6 @@ function duplicateFields(text: string): string[] {
       levels.pop();
     }
   }
-  return [...found].slice(0, DUPLICATES_MAX);
 }
 
 function levelAt(path: string, isObject: boolean): Level {

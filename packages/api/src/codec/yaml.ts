@@ -69,8 +69,10 @@ function duplicateKeys(document: Yaml.Document, lines: Yaml.LineCounter): string
       const seen = new Set<unknown>();
       for (const { key } of items) {
         if (!isScalar(key)) continue;
-        if (seen.has(key.value))
-          found.push(`line ${lines.linePos(key.range?.[0] ?? 0).line}: key already set in map`);
+        if (seen.has(key.value)) {
+          const { line } = lines.linePos(key.range?.[0] ?? 0);
+          found.push(`line ${line}: key ${JSON.stringify(key.value)} already set in map`);
+        }
         seen.add(key.value);
       }
     },

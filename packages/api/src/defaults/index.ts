@@ -23,7 +23,7 @@ import { defaultJob } from './job.ts';
 import { defaultLimitRange } from './limit-range.ts';
 import { defaultEndpoints, defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
 import { defaultPersistentVolume } from './persistent-volume.ts';
-import { defaultPersistentVolumeClaim } from './persistent-volume-claim.ts';
+import { defaultStandaloneClaim } from './persistent-volume-claim.ts';
 import { defaultPod } from './pod.ts';
 import { defaultRoleBinding } from './rbac.ts';
 import { defaultReplicaSet } from './replica-set.ts';
@@ -43,7 +43,7 @@ const DEFAULTS: Readonly<Record<string, Default>> = {
   limitranges: defaultLimitRange,
   namespaces: small.defaultNamespace,
   nodes: small.defaultNode,
-  persistentvolumeclaims: defaultPersistentVolumeClaim,
+  persistentvolumeclaims: defaultStandaloneClaim,
   persistentvolumes: defaultPersistentVolume,
   pods: defaultPod,
   podtemplates: small.defaultPodTemplateKind,

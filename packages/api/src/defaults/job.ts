@@ -16,9 +16,10 @@ export function defaultJob(job: Job): void {
   spec.suspend ??= false;
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? 'TerminatingOrFailed' : 'Failed';
   spec.manualSelector ??= false;
+  // The job shares the template's labels, so that it also gets those that are generated for it.
   const labels = spec.template?.metadata?.labels;
   if (labels !== undefined && Object.keys(job.metadata.labels ?? {}).length === 0)
-    job.metadata.labels = { ...labels };
+    job.metadata.labels = labels;
 }
 
 /** Defaults of jobs and of the job template in CronJobs. */

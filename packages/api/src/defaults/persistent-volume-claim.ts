@@ -21,3 +21,14 @@ export function defaultPersistentVolumeClaim(
   claim.status ??= {};
   claim.status.phase ||= 'Pending';
 }
+
+const DATA_SOURCES = new Set(['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']);
+
+/** Outside of templates, a `dataSource` of a kind that only `dataSourceRef` supports is dropped without an error. */
+export function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
+  const { dataSource, dataSourceRef } = claim.spec ?? {};
+  const isAlone = dataSource !== undefined && dataSourceRef === undefined;
+  if (isAlone && !DATA_SOURCES.has(`${dataSource.apiGroup ?? ''}/${dataSource.kind}`))
+    delete claim.spec.dataSource;
+  defaultPersistentVolumeClaim(claim);
+}

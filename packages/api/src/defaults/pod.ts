@@ -9,6 +9,7 @@ export function defaultPod(pod: Pod): void {
     requestWhatIsLimited(container.resources);
   }
   defaultPodLevelRequests(pod.spec);
+  if ((pod.spec.terminationGracePeriodSeconds ?? 0) < 0) pod.spec.terminationGracePeriodSeconds = 1;
   pod.spec.enableServiceLinks ??= true;
   if (pod.spec.hostNetwork === true) defaultHostPorts(pod.spec);
 }

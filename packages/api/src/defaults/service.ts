@@ -14,6 +14,7 @@ export function defaultService(service: Service): void {
   }
   const hasInside = ['ClusterIP', 'NodePort', 'LoadBalancer'].includes(spec.type);
   if (hasInside) spec.internalTrafficPolicy ??= 'Cluster';
+  if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
   if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= 'Cluster';
   if (spec.type === 'LoadBalancer') {
     spec.allocateLoadBalancerNodePorts ??= true;

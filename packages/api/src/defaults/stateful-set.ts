@@ -17,6 +17,7 @@ export function defaultStatefulSet(set: StatefulSet): void {
   spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= 'Retain';
   spec.persistentVolumeClaimRetentionPolicy.whenScaled ||= 'Retain';
   spec.replicas ??= 1;
+  spec.serviceName ??= '';
   spec.revisionHistoryLimit ??= 10;
   for (const claim of spec.volumeClaimTemplates ?? []) {
     claim.apiVersion ||= 'v1';

@@ -190,3 +190,19 @@ export function checkDeletionOptions({ propagationPolicy: policy, orphanDependen
   if (problems.length > 0)
     throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', problems);
 }
+
+/** Throws ApiError 403 for an object that the cluster cannot do without. */
+export function checkDeletable(rt: NamedResource, name: string): void {
+  const isSystemClass = name === 'system-node-critical' || name === 'system-cluster-critical';
+  if (isSystemClass && qualifiedResource(rt) === 'priorityclasses.scheduling.k8s.io')
+    throw errors.forbidden(rt, name, 'this is a system priority class and cannot be deleted');
+}
+
+export function deletionWarnings(rt: NamedResource, options: DeletionOptions): readonly string[] {
+  const hasPolicy = options.propagationPolicy !== undefined || options.orphanDependents !== undefined;
+  if (hasPolicy || qualifiedResource(rt) !== 'jobs.batch') return [];
+  const what = 'child pods are preserved by default when jobs are deleted';
+  const how =
+    'set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning';
+  return [`${what}; ${how}`];
+}

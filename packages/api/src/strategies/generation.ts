@@ -9,6 +9,7 @@ import type { KubeObject } from '../meta.ts';
 /** Paths of the fields whose changes count. */
 const COUNTED: Readonly<Record<string, readonly string[]>> = {
   pods: ['spec'],
+  podtemplates: ['template'],
   replicationcontrollers: ['spec'],
   'daemonsets.apps': ['spec'],
   // Annotations count, because they contain the information for rollbacks and change causes.

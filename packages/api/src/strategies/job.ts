@@ -18,6 +18,7 @@ export function generateJobSelector(job: Job): void {
   if (job.spec.manualSelector === true || job.spec.template === undefined) return;
   const { template } = job.spec;
   template.metadata ??= {};
+  const sharesLabels = job.metadata.labels === template.metadata.labels;
   template.metadata.labels = { ...generatedLabels(job.metadata), ...template.metadata.labels };
   job.spec.selector ??= {};
   job.spec.selector.matchLabels = {
@@ -25,6 +26,6 @@ export function generateJobSelector(job: Job): void {
     ...job.spec.selector.matchLabels,
   };
   // Labels default to those of the template. This is done here too, because defaulting has run before the template got its labels.
-  if (Object.keys(job.metadata.labels ?? {}).length === 0)
+  if (sharesLabels || Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = { ...template.metadata.labels };
 }

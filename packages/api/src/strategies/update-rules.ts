@@ -10,6 +10,7 @@ const CREATED_BY_UPDATE = new Set([
   'limitranges',
   'services',
   'leases.coordination.k8s.io',
+  'runtimeclasses.node.k8s.io',
   'clusterrolebindings.rbac.authorization.k8s.io',
   'clusterroles.rbac.authorization.k8s.io',
   'rolebindings.rbac.authorization.k8s.io',
@@ -40,6 +41,6 @@ export function allowsCreateOnUpdate(rt: NamedResource): boolean {
 
 /** If this returns false, a PUT without resourceVersion is refused with `must be specified for an update`. */
 export function allowsUnconditionalUpdate(rt: NamedResource & WithRules): boolean {
-  // Custom resources, and the kinds that define them, bring rules of their own.
-  return rt.rules === undefined && !NEEDS_RESOURCE_VERSION.has(qualifiedResource(rt));
+  if (rt.rules !== undefined) return rt.rules.allowsUnconditionalUpdate === true;
+  return !NEEDS_RESOURCE_VERSION.has(qualifiedResource(rt));
 }

@@ -208,7 +208,7 @@ export function* validateSpread(
     const at = `${path}[${index}]`;
     const { maxSkew, topologyKey, whenUnsatisfiable, minDomains } = constraint;
     if (!(maxSkew > 0)) yield invalid(`${at}.maxSkew`, maxSkew ?? 0, 'must be greater than zero');
-    yield* validateTopologyKey(topologyKey, `${at}.topologyKey`);
+    if (!topologyKey) yield required(`${at}.topologyKey`, 'can not be empty');
     yield* optionalOneOf(`${at}.whenUnsatisfiable`, whenUnsatisfiable ?? '', [
       'DoNotSchedule',
       'ScheduleAnyway',

@@ -28,6 +28,7 @@ export function* validateHorizontalPodAutoscaler(
   if (minReplicas !== undefined && maxReplicas < minReplicas)
     yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`');
   yield* validateReference(spec.scaleTargetRef, 'spec.scaleTargetRef');
+  yield* validateTargetGroup(spec.scaleTargetRef, old?.spec.scaleTargetRef);
   for (const [index, metric] of metrics.entries()) yield* validateMetric(metric, `spec.metrics[${index}]`);
   // Without pods only such a metric can show that there is work.
   const isSeenWithoutPods = metrics.some(({ type }) => type === 'Object' || type === 'External');
@@ -38,6 +39,17 @@ export function* validateHorizontalPodAutoscaler(
   for (const direction of ['scaleUp', 'scaleDown'] as const)
     if (behavior?.[direction] !== undefined)
       yield* validateRules(behavior[direction], `spec.behavior.${direction}`);
+}
+
+/** The core group has only one kind that can be scaled. A target that is older than this rule may stay. */
+function* validateTargetGroup(
+  target: CrossVersionObjectReference | undefined,
+  old: CrossVersionObjectReference | undefined,
+): Errors {
+  const { apiVersion = '', kind } = target ?? {};
+  const isKept = old !== undefined && (old.apiVersion ?? '') === apiVersion && old.kind === kind;
+  if (!isKept && kind !== 'ReplicationController' && apiVersion.indexOf('/') < 1)
+    yield invalid('spec.scaleTargetRef.apiVersion', apiVersion, 'apiVersion must specify API group');
 }
 
 function* validateReference(reference: CrossVersionObjectReference | undefined, path: string): Errors {

@@ -57,11 +57,24 @@ function* validateTimeZone(timeZone: string | undefined): Errors {
   else if (!isTimeZone(timeZone)) yield invalid('spec.timeZone', timeZone, `unknown time zone ${timeZone}`);
 }
 
-/** `+02:00` is an offset and not a time zone, because it does not follow daylight saving time. */
+/** The names of the IANA database that are not made of capitalized words. */
+const ABBREVIATED = [
+  /^(CET|EET|MET|WET|EST|HST|MST|EST5EDT|CST6CDT|MST7MDT|PST8PDT)$/,
+  /^(PRC|ROC|ROK|GB(-Eire)?|NZ(-CHAT)?|W-SU|Australia\/(ACT|LHI|NSW))$/,
+  /^(Etc\/)?(UTC|UCT|GMT([+-]?0)?)$/,
+];
+const WORDS = /^(US|[A-Z][a-z]{3,})(\/[A-Z][a-z][\w-]*)*$/;
+
+/**
+ * Whether the IANA database has a zone with exactly this name. `Intl` takes more: any case, offsets such as `+02:00`, and Java's names such
+ * as `PST`. It only tells the spelling of a zone's main name, so that of an alias is judged by its form.
+ */
 function isTimeZone(name: string): boolean {
-  if (!/^[A-Za-z]/.test(name)) return false;
+  if (!/^[A-Z]/.test(name) || name.startsWith('SystemV/')) return false;
   try {
-    return new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone !== '';
+    const main = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;
+    if (main.toLowerCase() === name.toLowerCase()) return main === name;
+    return [WORDS, ...ABBREVIATED].some((form) => form.test(name));
   } catch {
     return false;
   }

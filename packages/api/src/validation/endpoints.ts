@@ -137,17 +137,17 @@ function* validateTypedAddress(type: string, address: string, path: string, inde
   yield* reachableIp(at, address);
 }
 
+/** As in upstream, any number is accepted as a port. Readers of slices skip those that are none. */
 function* validateSlicePorts({ ports }: EndpointSlice): Errors {
   if ((ports ?? []).length > PORTS_MAX) yield tooMany('ports', ports?.length ?? 0, PORTS_MAX);
   const names = new Set<string>();
-  for (const [index, { name = '', port, protocol, appProtocol }] of (ports ?? []).entries()) {
+  for (const [index, { name = '', protocol, appProtocol }] of (ports ?? []).entries()) {
     const at = `ports[${index}]`;
     if (name !== '') yield* dnsLabel(`${at}.name`, name);
     if (names.has(name)) yield duplicate(`${at}.name`, name);
     names.add(name);
     if (protocol === undefined) yield required(`${at}.protocol`);
     else if (!PROTOCOLS.includes(protocol)) yield notSupported(`${at}.protocol`, protocol, PROTOCOLS);
-    if (port !== undefined) yield* portNumber(`${at}.port`, port);
     if (appProtocol !== undefined) yield* qualifiedName(`${at}.appProtocol`, appProtocol);
   }
 }

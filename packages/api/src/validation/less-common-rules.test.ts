@@ -109,7 +109,7 @@ const BAD: [Place, object, RegExp][] = [
   ],
   [VOLUMES, volume({ hostPath: undefined, local: { path: '/a' } }), /Local volume requires node affinity/],
   [CLAIMS, claim({ accessModes: ['ReadWriteOncePod', 'ReadWriteOnce'] }), /may not use ReadWriteOncePod/],
-  [CLAIMS, claim({ dataSource: { kind: 'Disk', name: 'd' } }), /must be 'PersistentVolumeClaim'/],
+  [CLAIMS, claim({ dataSourceRef: { kind: 'Disk', name: 'd' } }), /must be 'PersistentVolumeClaim'/],
   [
     ['node.k8s.io', 'runtimeclasses'],
     { handler: 'h', scheduling: { tolerations: [{ key: 'a', value: 'b', operator: 'Exists' }] } },

@@ -1,12 +1,19 @@
 /** Validates pods: the whole spec when they are created, and the few fields that may change afterwards. */
 import { forbidden, invalid, required } from '../field-errors.ts';
-import type { Binding, Container, Pod, PodSpec, Toleration } from '../generated/types.ts';
+import type {
+  Binding,
+  Container,
+  Pod,
+  PodSpec,
+  ResourceRequirements,
+  Toleration,
+} from '../generated/types.ts';
 import { ownValue } from '../helpers/own-value.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
 import { podQosClass } from '../helpers/pod-resources.ts';
 import { isMirrorPod, isSidecar } from '../helpers/pods.ts';
 import { validateTolerations } from './affinity.ts';
-import { type Errors, isUserId, nonNegative, USER_ID_RANGE } from './checks.ts';
+import { type Errors, isUserId, USER_ID_RANGE } from './checks.ts';
 import { changedFields } from './changed-fields.ts';
 import { isGated, validateGatedUpdate, withPlacementOf } from './gated-pod.ts';
 import {
@@ -38,7 +45,6 @@ export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors 
 function* validateWholeSpec({ metadata, spec }: Pod): Errors {
   yield* validatePodSpec(spec, 'spec', { isPod: true, podName: metadata.name });
   if (!spec.serviceAccountName) yield* validateNoTokenWithoutAccount(spec);
-  yield* nonNegative('spec.terminationGracePeriodSeconds', spec.terminationGracePeriodSeconds);
 }
 
 function* validateNoTokenWithoutAccount(spec: PodSpec): Errors {
@@ -166,6 +172,7 @@ function* validateResize(pod: Pod, old: Pod): Errors {
   const before = old.status?.qosClass ?? podQosClass(old);
   if (before !== podQosClass(pod))
     yield invalid('spec', before, 'Pod QOS Class may not change as a result of resizing');
+  yield* validateResized(pod.spec.resources, old.spec.resources, 'spec.resources');
   yield* validateResizedContainers(pod.spec.containers, old.spec.containers, 'spec.containers', false);
   yield* validateResizedContainers(
     pod.spec.initContainers ?? [],
@@ -188,21 +195,27 @@ function* validateResizedContainers(
         yield forbidden('spec', 'resources for non-sidecar init containers are immutable');
       continue;
     }
-    for (const side of ['requests', 'limits'] as const) {
-      const isRemoved = Object.keys(then?.[side] ?? {}).some(
-        (name) => ownValue(now?.[side], name) === undefined,
-      );
-      if (isRemoved)
-        yield forbidden(`${path}[${index}].resources.${side}`, `resource ${side} cannot be removed`);
-      const others = (list: Record<string, unknown> | undefined) => ({
-        ...list,
-        cpu: undefined,
-        memory: undefined,
-      });
-      if (!semanticEqual(others(now?.[side]), others(then?.[side]))) {
-        yield forbidden('spec', 'only cpu and memory resources are mutable');
-      }
-    }
+    yield* validateResized(now, then, `${path}[${index}].resources`);
+  }
+}
+
+function* validateResized(
+  now: ResourceRequirements | undefined,
+  then: ResourceRequirements | undefined,
+  path: string,
+): Errors {
+  for (const side of ['requests', 'limits'] as const) {
+    const isRemoved = Object.keys(then?.[side] ?? {}).some(
+      (name) => ownValue(now?.[side], name) === undefined,
+    );
+    if (isRemoved) yield forbidden(`${path}.${side}`, `resource ${side} cannot be removed`);
+    const others = (list: Record<string, unknown> | undefined) => ({
+      ...list,
+      cpu: undefined,
+      memory: undefined,
+    });
+    if (!semanticEqual(others(now?.[side]), others(then?.[side])))
+      yield forbidden('spec', 'only cpu and memory resources are mutable');
   }
 }
 

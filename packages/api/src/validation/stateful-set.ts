@@ -29,8 +29,13 @@ export function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): 
   }
   // These cannot change, and may be older than their rules.
   if (old === undefined) {
-    for (const [index, claim] of (spec.volumeClaimTemplates ?? []).entries())
+    for (const [index, claim] of (spec.volumeClaimTemplates ?? []).entries()) {
       yield* validateClaimSpec(claim.spec, `spec.volumeClaimTemplates[${index}].spec`);
+      // The name becomes that of a volume in each pod, and upstream reports it there.
+      const [name, path] = [claim.metadata?.name, `spec.template.spec.volumes[${index}].name`];
+      if (name) yield* dnsLabel(path, name);
+      else yield required(path);
+    }
     if (spec.serviceName) yield* dnsLabel('spec.serviceName', spec.serviceName);
   }
   yield* nonNegative('spec.replicas', spec.replicas);
@@ -77,7 +82,7 @@ function* validateRollingUpdate({ rollingUpdate }: UpdateStrategy, path: string)
 
 /** Defaults and the status of claim templates are ignored, because they do not belong to the request. */
 function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
-  const rest: Partial<StatefulSetSpec> = { ...spec };
+  const rest: Partial<StatefulSetSpec> = { ...spec, serviceName: spec.serviceName ?? '' };
   for (const field of MUTABLE) delete rest[field];
   rest.volumeClaimTemplates = spec.volumeClaimTemplates?.map((claim) => ({
     metadata: claim.metadata,

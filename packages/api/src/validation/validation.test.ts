@@ -109,7 +109,7 @@ const GOOD: [resource: Resource, fields: object][] = [
   ],
   [
     'horizontalpodautoscalers',
-    { spec: { maxReplicas: 3, scaleTargetRef: { kind: 'Deployment', name: 'web' } } },
+    { spec: { maxReplicas: 3, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' } } },
   ],
   ['leases', { spec: { leaseDurationSeconds: 4 } }],
   [
@@ -304,7 +304,13 @@ test('what is wrong is named by path and sentence', () => {
     ],
     [
       'horizontalpodautoscalers',
-      { spec: { maxReplicas: 1, minReplicas: 2, scaleTargetRef: { kind: 'Deployment', name: 'x' } } },
+      {
+        spec: {
+          maxReplicas: 1,
+          minReplicas: 2,
+          scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'x' },
+        },
+      },
       ['spec.maxReplicas: Invalid value: 1: must be greater than or equal to `minReplicas`'],
     ],
     [

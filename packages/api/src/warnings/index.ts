@@ -24,6 +24,7 @@ import { cidrWarnings, endpointsWarnings, policyWarnings, sliceWarnings } from '
 import { claimWarnings, storageWarnings } from './claims.ts';
 import { oldLabel } from './node-labels.ts';
 import { podWarnings } from './pod-template.ts';
+import { secretWarnings } from './secret.ts';
 import { serviceWarnings } from './service.ts';
 import { capacityWarnings, storageClassWarnings, volumeWarnings } from './storage.ts';
 
@@ -41,6 +42,7 @@ const WARNINGS: Readonly<Record<string, Warn>> = {
   pods: onCreate((pod: Pod) => [...hostnameWarnings(pod, "the Pod's hostname"), ...podWarnings(pod, '')]),
   podtemplates: onCreate(({ template }: PodTemplate) => podWarnings(template, 'template.')),
   replicationcontrollers: onNewSpec(namedWorkloadWarnings),
+  secrets: secretWarnings,
   serviceaccounts: accountWarnings,
   services: serviceWarnings,
   'daemonsets.apps': onNewSpec(workloadWarnings),
@@ -70,7 +72,7 @@ export function warningsFor(
   object: KubeObject,
   old?: KubeObject,
 ): Iterable<string> {
-  if (rt.rules !== undefined) return finalizerWarnings(object, old);
+  if (rt.rules !== undefined) return rt.rules.warnings?.(object, old) ?? finalizerWarnings(object, old);
   return WARNINGS[qualifiedResource(rt)]?.(object as never, old) ?? [];
 }
 

@@ -1,4 +1,5 @@
 import {
+  aggregateMessages,
   type ClusterRole,
   type ClusterRoleBinding,
   labelSelectorMatcher,
@@ -26,6 +27,7 @@ export interface RbacCaches {
 export interface BoundRules {
   readonly binding: string;
   readonly rules: readonly Rule[];
+  readonly roleRef: RoleRef;
 }
 
 /**
@@ -54,12 +56,20 @@ export class Rbac implements Authorizer {
   }
 
   authorize(request: AccessRequest): Decision {
-    for (const { binding, rules } of this.rulesFor(request.user, request.namespace)) {
+    const missing: string[] = [];
+    for (const { binding, rules, roleRef } of this.rulesFor(request.user, request.namespace)) {
       if (rules.some((rule) => ruleAllows(rule, request))) {
         return { allowed: true, reason: `RBAC: allowed by ${binding}` };
       }
+      if (rules.length === 0 && !this.#exists(roleRef, request.namespace))
+        missing.push(`${roleRef.kind.toLowerCase()}.${RBAC_GROUP} "${roleRef.name}" not found`);
     }
-    return { allowed: false, reason: '' };
+    return { allowed: false, reason: missing.length === 0 ? '' : `RBAC: ${aggregateMessages(missing)}` };
+  }
+
+  #exists({ kind, name }: RoleRef, namespace: string): boolean {
+    const { roles, clusterRoles } = this.#caches;
+    return (kind === 'Role' ? roles.get(`${namespace}/${name}`) : clusterRoles.get(name)) !== undefined;
   }
 
   listRules(user: User, namespace: string): ListedRules {
@@ -73,12 +83,12 @@ export class Rbac implements Authorizer {
     for (const key of keys) {
       for (const entry of clusterRoleBindings.byIndex(BY_SUBJECT, key)) {
         const { roleRef } = entry.object as ClusterRoleBinding;
-        yield { binding: `ClusterRoleBinding "${entry.key}"`, rules: this.rulesOf(roleRef, '') };
+        yield { binding: `ClusterRoleBinding "${entry.key}"`, rules: this.rulesOf(roleRef, ''), roleRef };
       }
       if (namespace === '') continue;
       for (const entry of roleBindings.byIndex(BY_SUBJECT, `${namespace}/${key}`)) {
         const { roleRef } = entry.object as RoleBinding;
-        yield { binding: `RoleBinding "${entry.key}"`, rules: this.rulesOf(roleRef, namespace) };
+        yield { binding: `RoleBinding "${entry.key}"`, rules: this.rulesOf(roleRef, namespace), roleRef };
       }
     }
   }

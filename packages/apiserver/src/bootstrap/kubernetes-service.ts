@@ -10,6 +10,7 @@ import { findResource } from '@kubelab/api/server';
 import { type Clock, errorMessage, type Logger, must, rfc3339, type Timer } from '@kubelab/component-base';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
 import type { Objects } from '../registry/objects.ts';
+import { hasEnvelope } from '../cache/upstream-values.ts';
 import { ClaimTakenError } from '../registry/objects.ts';
 import { served } from '../registry/lookup.ts';
 import type { ServiceAllocator } from '../services/allocator.ts';
@@ -120,7 +121,9 @@ export class MasterService {
 
   async #alive(): Promise<string[]> {
     const found = await this.#options.store.range({ key: MASTER_LEASES, rangeEnd: prefixEnd(MASTER_LEASES) });
-    return found.kvs.map((kv) => kv.key.slice(MASTER_LEASES.length)).toSorted();
+    // Upstream's servers have keys without a port, which outlast them for some seconds.
+    const own = found.kvs.filter(({ value }) => !hasEnvelope(value));
+    return own.map((kv) => kv.key.slice(MASTER_LEASES.length)).toSorted();
   }
 
   async #writeEndpoints(alive: readonly string[]): Promise<void> {

@@ -64,10 +64,23 @@ export class CacheEntry {
 
   /** `bytes` including the managed fields, in several pieces. */
   get wholeBytes(): readonly Buffer[] {
-    const { bytes } = this;
-    if (this.#managed === undefined) return [bytes];
-    const { list, at } = this.#managed;
-    return [bytes.subarray(0, at), MANAGED_KEY, list, bytes.subarray(at)];
+    return this.#piecesFrom(headOf(this.#frameType).length);
+  }
+
+  /** `wholeBytes` from the key `metadata` on, for the items of lists. `typeLength` is that of `{"kind":"Pod","apiVersion":"v1",`. */
+  untypedBytes(typeLength: number): readonly Buffer[] {
+    const head = headOf(this.#frameType).length;
+    const usual = head + typeLength;
+    const isUsual = this.#frame[usual - 1] === COMMA && this.#frame[usual + METADATA.length - 1] === BRACE;
+    return this.#piecesFrom(isUsual ? usual : head + 1);
+  }
+
+  #piecesFrom(start: number): readonly Buffer[] {
+    const frame = this.#frame;
+    const end = frame.length - TAIL.length;
+    if (this.#managed === undefined) return [frame.subarray(start, end)];
+    const at = headOf(this.#frameType).length + this.#managed.at;
+    return [frame.subarray(start, at), MANAGED_KEY, this.#managed.list, frame.subarray(at, end)];
   }
 
   /** The JSON text of `metadata.managedFields`. */
@@ -143,6 +156,8 @@ interface ManagedText {
   readonly at: number;
 }
 
+const COMMA = 0x2c;
+const BRACE = 0x7b;
 const MANAGED_KEY = Buffer.from(',"managedFields":');
 
 const HEADS = {

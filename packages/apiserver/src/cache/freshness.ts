@@ -1,8 +1,5 @@
-import type { Store } from '../store/store.ts';
 import type { WatchCache } from './watch-cache.ts';
 
-/** A key that is never written, so that reading it costs the store no more than agreeing on its revision. */
-const PROBE_KEY = '/registry/health';
 const CATCH_UP_TIMEOUT_MS = 3000;
 
 /** The reason why the cache could not be updated in time. */
@@ -21,12 +18,10 @@ export class NotFreshError extends Error {
  * Readers in one turn of the event loop share one request to the store.
  */
 export class Freshness {
-  readonly #store: Store;
   readonly #cache: WatchCache;
   #turn: Promise<number> | undefined;
 
-  constructor(store: Store, cache: WatchCache) {
-    this.#store = store;
+  constructor(cache: WatchCache) {
     this.#cache = cache;
   }
 
@@ -41,9 +36,7 @@ export class Freshness {
     this.#turn ??= new Promise((resolve, reject) => {
       setImmediate(() => {
         this.#turn = undefined;
-        this.#store
-          .range({ key: PROBE_KEY, countOnly: true })
-          .then((result) => resolve(result.revision), reject);
+        this.#cache.storeRevision().then(resolve, reject);
       });
     });
     return this.#turn;

@@ -145,7 +145,7 @@ test('a reader that is too slow is closed at a bounded buffer', async () => {
 test('E1 a fresh read sees every write acknowledged before it, even when the watch lags', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
-  const freshness = new Freshness(store, cache);
+  const freshness = new Freshness(cache);
   store.holdBack(true);
   await put(store, 'a');
   let fresh = false;
@@ -167,7 +167,7 @@ test('readers of one turn share one question to the store', async () => {
     asked++;
     return range(request);
   };
-  const freshness = new Freshness(store, cache);
+  const freshness = new Freshness(cache);
   await Promise.all([freshness.upToDate(), freshness.upToDate(), freshness.upToDate()]);
   assert.equal(asked, 1);
   cache.stop();

@@ -3,7 +3,10 @@ import { type KeyValue, prefixEnd, type Store, type StoreEvent, type StoreWatch 
 import { CacheEntry, encodeForStore } from './entry.ts';
 import { KeyMap, REGISTRY } from './key-map.ts';
 import { ResourceCache } from './resource-cache.ts';
+import { inOwnForm } from './upstream-values.ts';
 
+/** A key that is never written, so that reading it costs the store no more than agreeing on its revision. */
+const PROBE_KEY = '/registry/health';
 const PAGE_KEYS = 500;
 const RELOAD_PAUSE_MS = 500;
 const BOOKMARK_EVERY_MS = 30_000;
@@ -33,6 +36,8 @@ export class WatchCache {
   readonly #waiters = new Set<RevisionWaiter>();
   readonly #listeners: (() => void)[] = [];
   #revision = 0;
+  /** The revision that the cache had when the store was last restored from a snapshot. */
+  #lostRevision = 0;
   #synced = false;
   #watch: StoreWatch | undefined;
   #progressTimer: Timer | undefined;
@@ -54,8 +59,9 @@ export class WatchCache {
     this.#caches.add(cache);
     const entries: CacheEntry[] = [];
     const unreadable: KeyValue[] = [];
-    for (const [storeKey, kv] of this.#rest) {
+    for (const [storeKey, stored] of this.#rest) {
       if (!storeKey.startsWith(prefix)) continue;
+      const kv = inOwnForm(stored);
       this.#rest.delete(storeKey);
       if (kv.unreadable !== undefined) unreadable.push(kv);
       const key = storeKey.slice(prefix.length);
@@ -133,6 +139,28 @@ export class WatchCache {
     return [...this.#caches].reduce((sum, cache) => sum + cache.watcherCount, 0);
   }
 
+  /** The store's present revision. If that has gone back, the store was restored from a snapshot, and the cache is loaded again. */
+  async storeRevision(): Promise<number> {
+    const before = this.#revision;
+    const { revision } = await this.#store.range({ key: PROBE_KEY, countOnly: true });
+    if (this.#synced && revision < Math.min(before, this.#revision)) {
+      this.#log.warn('the store has gone back to an earlier revision, loading anew', {
+        from: before,
+        to: revision,
+      });
+      this.#lostRevision = this.#revision;
+      this.#synced = false;
+      this.#watch?.close();
+      void this.#reload();
+    }
+    return revision;
+  }
+
+  /** Whether a client can only know this revision from before the store was restored. */
+  isLost(revision: number): boolean {
+    return revision > this.#revision && revision <= this.#lostRevision;
+  }
+
   /** Resolves to true once the cache has reached `revision`, or to false after `timeoutMs`. */
   waitFor(revision: number, timeoutMs: number): Promise<boolean> {
     if (this.#synced && this.#revision >= revision) return Promise.resolve(true);
@@ -166,9 +194,13 @@ export class WatchCache {
         ...(revision === undefined ? {} : { revision }),
       });
       revision ??= page.revision;
-      for (const kv of page.kvs) {
-        if (this.#keys.find(kv.key) === undefined) this.#leave(kv);
-        else if (kv.unreadable !== undefined) unreadable.push(kv);
+      for (const stored of page.kvs) {
+        if (this.#keys.find(stored.key) === undefined) {
+          this.#leave(stored);
+          continue;
+        }
+        const kv = inOwnForm(stored);
+        if (kv.unreadable !== undefined) unreadable.push(kv);
         else this.#keep(found, kv);
       }
       const last = page.kvs.at(-1);
@@ -209,6 +241,10 @@ export class WatchCache {
           this.#reached(Math.max(revision, this.#revision));
         },
         onProgress: (revision) => this.#reached(Math.max(revision, this.#revision)),
+        onConnected: (revision) => {
+          // A member that lags is behind too, so only a linearizable read can tell. If it fails, the next reader repeats it.
+          if (revision < this.#revision) this.storeRevision().catch(() => undefined);
+        },
         onClosed: (reason, error) => {
           this.#log.warn('the watch on the store ended, loading anew', { reason, err: error?.message });
           this.#synced = false;
@@ -238,9 +274,10 @@ export class WatchCache {
       return;
     }
     const nowMs = this.#clock.monotonic();
-    if (event.type === 'delete') at.cache.delete(at.key, event.modRevision, nowMs);
-    else if (event.kv.unreadable !== undefined) this.#putUnreadable(event.kv);
-    else this.#parse(storeKey, () => at.cache.put(at.key, event.kv.modRevision, event.kv.value, nowMs));
+    if (event.type === 'delete') return at.cache.delete(at.key, event.modRevision, nowMs);
+    const kv = inOwnForm(event.kv);
+    if (kv.unreadable !== undefined) this.#putUnreadable(kv);
+    else this.#parse(storeKey, () => at.cache.put(at.key, kv.modRevision, kv.value, nowMs));
   }
 
   #putUnreadable({ key, unreadable }: KeyValue): void {

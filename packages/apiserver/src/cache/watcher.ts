@@ -4,7 +4,7 @@ import type { CacheEvent } from './history.ts';
 
 /** An event of one watch: a change as this watch has to see it, or a bookmark. */
 export type OutEvent =
-  | { readonly type: WatchEventType; readonly entry: CacheEntry }
+  | { readonly type: WatchEventType; readonly entry: CacheEntry; readonly previous?: CacheEntry }
   | { readonly type: 'BOOKMARK'; readonly revision: number; readonly initialEventsEnd: boolean }
   | { readonly type: 'ERROR'; readonly status: Status };
 
@@ -168,12 +168,15 @@ export class Watcher implements EventSource {
  * The event for a watch with selectors: an object that starts to match is ADDED, and one that stops to match is DELETED with its last
  * matching state.
  */
-function eventForFilter(event: CacheEvent, filter: WatchFilter): OutEvent | undefined {
+export function eventForFilter(
+  event: Pick<CacheEvent, 'type' | 'revision' | 'entry' | 'previous'>,
+  filter: Pick<WatchFilter, 'matches'>,
+): OutEvent | undefined {
   const { entry, previous } = event;
   const before = previous !== undefined && filter.matches(previous);
   if (event.type === 'delete') return before ? { type: 'DELETED', entry } : undefined;
   const now = filter.matches(entry);
-  if (now) return { type: before ? 'MODIFIED' : 'ADDED', entry };
+  if (now) return before ? { type: 'MODIFIED', entry, previous } : { type: 'ADDED', entry };
   if (!before) return undefined;
   return { type: 'DELETED', entry: previous.atRevision(event.revision, 'DELETED') };
 }

@@ -26,14 +26,25 @@ export interface Forms {
 
 const EVERY_FORM: Forms = { hasMessages: true, hasTable: true };
 
-/** The first acceptable format in the client's order; undefined leads to a 406. */
+/** The acceptable format that the client prefers; undefined leads to a 406. */
 export function negotiate(accept: string | undefined, forms = EVERY_FORM): Negotiated | undefined {
   if (accept === undefined || accept.trim() === '') return JSON_OBJECT;
-  for (const clause of accept.split(',').slice(0, ACCEPT_TYPES_MAX)) {
-    const found = fromClause(parseMediaType(clause));
+  for (const clause of acceptedClauses(accept)) {
+    const found = fromClause(clause);
     if (found !== undefined && isAmong(forms, found)) return found;
   }
   return undefined;
+}
+
+/** The types of an `Accept` header by falling `q`, then named ones before wildcards, then in their order. `q=0` excludes a type. */
+export function acceptedClauses(accept: string): MediaType[] {
+  const weightOf = ({ params: { q = '1' } }: MediaType) => (Number.isNaN(Number(q)) ? 1 : Number(q));
+  const wildcardsOf = ({ type }: MediaType) => type.split('*').length;
+  return accept
+    .split(',', ACCEPT_TYPES_MAX)
+    .map(parseMediaType)
+    .filter((clause) => weightOf(clause) > 0)
+    .sort((a, b) => weightOf(b) - weightOf(a) || wildcardsOf(a) - wildcardsOf(b));
 }
 
 function isAmong({ hasMessages, hasTable }: Forms, { format, as }: Negotiated): boolean {

@@ -18,7 +18,7 @@ export interface ApiRequest {
   readonly peer: Peer;
   /** Reads the body when it is called. Throws ApiError 413 if it is too large. */
   body(): Promise<Uint8Array>;
-  /** The body as a stream, to forward it; only for REST requests. */
+  /** The body as a stream, to forward it; only for REST requests that have one. */
   readonly stream?: Readable;
   /** Aborted when the client has disconnected. */
   readonly signal: AbortSignal;
@@ -99,7 +99,13 @@ export type Outcome =
       readonly printer?: TablePrinter<KubeObject> | undefined;
     }
   | { readonly kind: 'list'; readonly entries: readonly CacheEntry[]; readonly meta: ListMeta }
-  | { readonly kind: 'watch'; readonly watcher: EventSource; readonly timeoutMs: number }
+  | {
+      readonly kind: 'watch';
+      readonly watcher: EventSource;
+      /** Selects among the objects after they were converted to the requested version. */
+      readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
+      readonly timeoutMs: number;
+    }
   | {
       readonly kind: 'stream';
       readonly code: number;

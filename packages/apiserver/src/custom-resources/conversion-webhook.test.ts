@@ -73,6 +73,7 @@ suite('conversion webhooks', () => {
       name,
       served: true,
       storage: name === storage,
+      selectableFields: [{ jsonPath: `.spec.${field}` }],
       schema: {
         openAPIV3Schema: {
           type: 'object',
@@ -119,6 +120,33 @@ suite('conversion webhooks', () => {
     });
     assert.deepEqual(patched.json.spec, { address: 'y.example' });
     assert.deepEqual((await api.ask(`GET ${sites('v1')}`)).json.items[0].spec, { host: 'y.example' });
+  });
+
+  test('lists, watches and deletions select by a field of the version that is not stored', async () => {
+    const selected = `${sites('v2')}?fieldSelector=spec.address=here`;
+    const { metadata } = await api.make(sites('v2'), { metadata: { name: 'in' }, spec: { address: 'here' } });
+    await api.make(sites('v2'), { metadata: { name: 'out' }, spec: { address: 'there' } });
+    const names = async (line: string) =>
+      (await api.ask(line)).json.items.map((item: Converted) => item.metadata['name']);
+    assert.deepEqual(await names(`GET ${selected}`), ['in']);
+
+    const watch = await api.raw(`GET ${selected}&watch=1&resourceVersion=${metadata.resourceVersion}`);
+    assert.equal(watch.kind, 'watch');
+    const patch = (name: string, body: object) =>
+      api.ask(`PATCH ${sites('v1')}/${name}`, { body, type: 'application/merge-patch+json' });
+    await patch('in', { metadata: { labels: { a: 'b' } } });
+    await patch('in', { spec: { host: 'there' } });
+    await patch('out', { spec: { host: 'here' } });
+    assert.deepEqual(await names(`DELETE ${selected}`), ['out']);
+    const seen: string[] = [];
+    while (seen.length < 4) {
+      await watch.watcher.wait();
+      for (const event of watch.watcher.take())
+        seen.push(`${event.type} ${'entry' in event ? event.entry.name : ''}`);
+    }
+    assert.deepEqual(seen, ['MODIFIED in', 'DELETED in', 'ADDED out', 'DELETED out']);
+    watch.watcher.close('stopped');
+    assert.equal((await api.ask(`DELETE ${sites('v1')}/in`)).code, 200);
   });
 
   test('a webhook that fails, answers wrongly or loses objects is named with the reason', async () => {

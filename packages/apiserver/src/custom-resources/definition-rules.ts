@@ -2,6 +2,9 @@
 import { type CustomResourceDefinition, semanticEqual } from '@kubelab/api';
 import type { KindRules } from '@kubelab/api/server';
 import { CLEANUP_FINALIZER, withCondition } from './conditions.ts';
+import { isKnownFormat } from './formats.ts';
+import type { Schema } from './schema.ts';
+import { innerOf, rootPlace } from './schema-places.ts';
 import { validateDefinition } from './validate-definition.ts';
 
 export function definitionRules(now: () => string): KindRules {
@@ -11,7 +14,7 @@ export function definitionRules(now: () => string): KindRules {
     prepareForCreate: (object) => {
       const crd = object as CustomResourceDefinition;
       crd.metadata.generation = 1;
-      crd.status = { conditions: [], storedVersions: [] };
+      crd.status = { acceptedNames: { plural: '', kind: '' }, storedVersions: [] };
       rememberStorage(crd);
     },
     prepareForUpdate: (object, old, subresource) => {
@@ -40,6 +43,13 @@ export function definitionRules(now: () => string): KindRules {
         now(),
       );
     },
+    warnings: (object, old) => {
+      const before = unknownFormats(old as CustomResourceDefinition | undefined);
+      const all = unknownFormats(object as CustomResourceDefinition);
+      return [...all]
+        .filter((format) => !before.has(format))
+        .map((format) => `unrecognized format ${JSON.stringify(format)}`);
+    },
     validate: (object, old, subresource) =>
       subresource === 'status'
         ? []
@@ -50,6 +60,17 @@ export function definitionRules(now: () => string): KindRules {
             ),
           ],
   };
+}
+
+/** The formats of strings that have no effect. */
+function unknownFormats(crd: CustomResourceDefinition | undefined): Set<string> {
+  const found = new Set<string>();
+  const visit = (schema: Schema): void => {
+    if (schema.type === 'string' && schema.format && !isKnownFormat(schema.format)) found.add(schema.format);
+    for (const [inner] of innerOf(schema, rootPlace(''))) visit(inner);
+  };
+  for (const { schema } of crd?.spec.versions ?? []) visit(schema?.openAPIV3Schema ?? {});
+  return found;
 }
 
 function applyDefaults({ spec }: CustomResourceDefinition): void {

@@ -44,3 +44,16 @@ const FORMATS: Readonly<Record<string, Test>> = {
 export function formatError(format: string, value: string): boolean {
   return Object.hasOwn(FORMATS, format) && FORMATS[format]?.(value) === false;
 }
+
+/** Formats that Kubernetes knows besides those that are validated here. */
+const OTHER_FORMATS = new Set(
+  'bsonobjectid creditcard hexcolor isbn isbn10 isbn13 k8slongname k8sshortname password rgbcolor ssn'.split(
+    ' ',
+  ),
+);
+
+/** Dashes in the name do not count. */
+export function isKnownFormat(format: string): boolean {
+  const name = format.replaceAll('-', '');
+  return Object.hasOwn(FORMATS, name) || OTHER_FORMATS.has(name);
+}

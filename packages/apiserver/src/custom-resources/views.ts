@@ -3,7 +3,7 @@ import { ApiError, errors, type KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
-import type { EventSource, OutEvent, WatchEnd } from '../cache/watcher.ts';
+import { eventForFilter, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
 import type { Outcome } from '../core/messages.ts';
 
 /** The entries that needed no webhook are converted only once for each schema. */
@@ -132,7 +132,7 @@ export async function outcomeAs(resource: ServedResource, outcome: Outcome): Pro
     case 'list':
       return { ...outcome, entries: [...(await entriesAs(resource, outcome.entries))] };
     case 'watch':
-      return { ...outcome, watcher: new ConvertedWatch(resource, outcome.watcher) };
+      return { ...outcome, watcher: new ConvertedWatch(resource, outcome.watcher, outcome.matchesView) };
     default:
       return outcome;
   }
@@ -142,11 +142,13 @@ export async function outcomeAs(resource: ServedResource, outcome: Outcome): Pro
 class ConvertedWatch implements EventSource {
   readonly #resource: ServedResource;
   readonly #source: EventSource;
+  readonly #matches: ((view: CacheEntry) => boolean) | undefined;
   #ready: OutEvent[] = [];
   /** True when the source has ended and all of its events were read. */
   #isDrained = false;
 
-  constructor(resource: ServedResource, source: EventSource) {
+  constructor(resource: ServedResource, source: EventSource, matches?: (view: CacheEntry) => boolean) {
+    this.#matches = matches;
     this.#resource = resource;
     this.#source = source;
   }
@@ -186,10 +188,23 @@ class ConvertedWatch implements EventSource {
   }
 
   async #converted(events: readonly OutEvent[]): Promise<OutEvent[]> {
-    const entries = events.flatMap((event) => ('entry' in event ? [event.entry] : []));
-    const views = (await entriesAs(this.#resource, entries)).values();
-    return events.map((event) =>
-      'entry' in event ? { ...event, entry: views.next().value ?? event.entry } : event,
-    );
+    const matches = this.#matches;
+    // Only a selection needs the previous state, to tell whether an object has entered or left it.
+    const entries = events.flatMap((event) => {
+      if (!('entry' in event)) return [];
+      return matches === undefined || event.previous === undefined
+        ? [event.entry]
+        : [event.entry, event.previous];
+    });
+    const converted = await entriesAs(this.#resource, entries);
+    const views = new Map(entries.map((entry, i) => [entry, converted[i]]));
+    return events.flatMap((event): OutEvent | OutEvent[] => {
+      if (!('entry' in event)) return event;
+      const entry = views.get(event.entry) ?? event.entry;
+      if (matches === undefined) return { type: event.type, entry };
+      if (event.previous === undefined) return matches(entry) ? { type: event.type, entry } : [];
+      const previous = views.get(event.previous);
+      return eventForFilter({ type: 'put', revision: entry.revision, entry, previous }, { matches }) ?? [];
+    });
   }
 }

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api/server';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { remoteGroup, withRemoteGroups, withRemoteResources } from '../aggregation/merge.ts';
-import { type MediaType, parseMediaType } from '../core/media-type.ts';
+import { acceptedClauses } from '../core/media-type.ts';
 import type { ApiRequest, BodyResponse } from '../core/messages.ts';
 import type { Served } from '../custom-resources/served.ts';
 import { jsonBody } from '../respond/body.ts';
@@ -118,8 +118,7 @@ function withVary(response: BodyResponse): BodyResponse {
 
 /** The first supported format decides. Plain JSON means the separate lists. */
 function aggregatedVersion(accept: string | undefined): 'v2' | 'v2beta1' | undefined {
-  for (const clause of (accept ?? '').split(',').slice(0, 32)) {
-    const media: MediaType = parseMediaType(clause);
+  for (const media of acceptedClauses(accept ?? '')) {
     if (media.type !== 'application/json') continue;
     if (media.params['as'] === undefined) return undefined;
     const version = media.params['v'];

@@ -1,7 +1,7 @@
 /** `/statusz` and `/flagz`: what this process is, and the flags with which it runs. Text for people, or objects on request. */
 import { errors } from '@kubelab/api';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import { parseMediaType } from '../core/media-type.ts';
+import { acceptedClauses } from '../core/media-type.ts';
 import type { ApiRequest, BodyResponse } from '../core/messages.ts';
 import { jsonBody, textBody } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
@@ -77,7 +77,7 @@ function answer(
   lines: readonly string[],
   fields: object,
 ): BodyResponse {
-  const accepted = (headers.accept ?? '').split(',').map(parseMediaType);
+  const accepted = acceptedClauses(headers.accept ?? '');
   for (const { type, params } of accepted) {
     if (type === 'text/plain' || type === '*/*' || type === 'text/*' || type === '') break;
     const { as, v, g } = params;

@@ -52,7 +52,7 @@ export async function applyObject(call: Call, registry: Registry, patch: unknown
       const object = applied(undefined);
       if (object.metadata.uid)
         throw errors.conflict(call.resource, call.info.name, noSuchUid(object.metadata.uid));
-      if (object.metadata.resourceVersion) throw errors.conflict(call.resource, call.info.name);
+      delete (object.metadata as Partial<KubeObject['metadata']>).resourceVersion;
       const entry = await storeNew(call, registry, object, {
         dryRun: isDryRun(call.query.getAll('dryRun')),
         owners: 'applied',

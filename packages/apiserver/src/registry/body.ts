@@ -1,5 +1,12 @@
 import { type ApiError, errors, type KubeObject } from '@kubelab/api';
-import { type Decoded, decodeAs, decodeObject, type ServedResource } from '@kubelab/api/server';
+import {
+  type Decoded,
+  decodeAs,
+  decodeObject,
+  type Patch,
+  parsePatch,
+  type ServedResource,
+} from '@kubelab/api/server';
 import type { Call } from './call.ts';
 
 /**
@@ -25,6 +32,17 @@ export async function bodyAs<T extends object>(call: Call, definitionName: strin
   );
   checkUnknown(call, decoded);
   return decoded.object;
+}
+
+/** Parses the body of a PATCH. The duplicate fields of other patches than an apply are reported together with the unknown ones. */
+export async function patchOfBody(call: Call): Promise<Patch> {
+  const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);
+  if (patch.kind === 'apply') {
+    const what = 'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:';
+    const refuse = () => errors.badRequest([what, ...patch.duplicates].join('\n  '));
+    checkUnknown(call, { unknown: [...patch.duplicates] }, refuse);
+  }
+  return patch;
 }
 
 /**

@@ -25,7 +25,8 @@ const CHARGE_ATTEMPTS_MAX = 50;
 export async function createObject(call: Call, registry: Registry): Promise<Outcome> {
   const object = await objectOfBody(call, call.resource);
   checkPlace(call, object);
-  if (object.metadata.resourceVersion) {
+  // Version 0 means none. kubeadm sends it.
+  if (Number(object.metadata.resourceVersion) > 0) {
     throw errors.badRequest('resourceVersion should not be set on objects to be created');
   }
   const isGenerated = !object.metadata.name && Boolean(object.metadata.generateName);
@@ -34,6 +35,7 @@ export async function createObject(call: Call, registry: Registry): Promise<Outc
       const fresh = attempt === 1 ? object : await objectOfBody(call, call.resource);
       const metadata: Partial<KubeObject['metadata']> = fresh.metadata;
       if (isGenerated) delete metadata.name;
+      delete metadata.resourceVersion;
       const entry = await storeNew(call, registry, fresh, { dryRun: isDryRun(call.query.getAll('dryRun')) });
       return { kind: 'entry', code: 201, entry };
     } catch (error) {

@@ -7,7 +7,13 @@ import {
   queryBoolean,
   successStatus,
 } from '@kubelab/api';
-import { checkDeletionOptions, decodeAs, planDeletion } from '@kubelab/api/server';
+import {
+  checkDeletable,
+  checkDeletionOptions,
+  decodeAs,
+  deletionWarnings,
+  planDeletion,
+} from '@kubelab/api/server';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { listOptions } from '../core/list-options.ts';
 import type { Outcome } from '../core/messages.ts';
@@ -39,13 +45,19 @@ const ANSWERS_WITH_OBJECT = new Set([
   'serviceaccounts',
   'csidrivers.storage.k8s.io',
   'csinodes.storage.k8s.io',
-  'csistoragecapacities.storage.k8s.io',
   'storageclasses.storage.k8s.io',
   'volumeattachments.storage.k8s.io',
+  'volumeattributesclasses.storage.k8s.io',
+  'deviceclasses.resource.k8s.io',
+  'resourceclaims.resource.k8s.io',
+  'resourceclaimtemplates.resource.k8s.io',
+  'resourceslices.resource.k8s.io',
 ]);
 
 export async function deleteObject(call: Call, registry: Registry): Promise<Outcome> {
   const options = await deleteOptions(call);
+  checkDeletable(call.resource, call.info.name);
+  for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const { entry, type } = await deleteByKey(call, registry, keyOfCall(call), options);
   if (type !== 'delete' || ANSWERS_WITH_OBJECT.has(qualifiedResource(call.resource)))
     return { kind: 'entry', code: 200, entry };
@@ -56,7 +68,9 @@ export async function deleteObject(call: Call, registry: Registry): Promise<Outc
     kind: resource,
     uid: entry.object.metadata.uid,
   };
-  return { kind: 'object', code: 200, object: successStatus(details) };
+  // The Status of a deletion has no code.
+  const { code: _, ...status } = successStatus(details);
+  return { kind: 'object', code: 200, object: status };
 }
 
 /** DELETE of a collection: deletes each matching object separately. */
@@ -64,6 +78,7 @@ export async function deleteCollection(call: Call, registry: Registry): Promise<
   const options = await deleteOptions(call);
   checkDeletionOptions(options);
   listOptions(call.query, 'list');
+  for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const found = await listObjects(call, registry.objects);
   if (found.kind !== 'list') throw errors.internalError('a list was expected');
   for (const { key } of found.entries) {
@@ -135,7 +150,11 @@ function entryOf(current: CacheEntry, object: KubeObject): CacheEntry {
   return CacheEntry.fromStored(current.key, current.revision, encodeForStore(object, current), 'MODIFIED');
 }
 
-function checkPreconditions({ resource }: Call, object: KubeObject, { preconditions }: DeleteOptions): void {
+export function checkPreconditions(
+  { resource }: Call,
+  object: KubeObject,
+  { preconditions }: DeleteOptions,
+): void {
   const { name, uid, resourceVersion } = object.metadata;
   const refuse = (field: string, asked: string, found: string | undefined, why: string) => {
     const difference = `the ${field} in the precondition (${asked}) does not match the ${field} in record (${found})`;

@@ -4,6 +4,7 @@ import type { Clock, Logger, Random } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore, type WatchEventType } from '../cache/entry.ts';
 import { Freshness, NotFreshError } from '../cache/freshness.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
+import { inOwnForm } from '../cache/upstream-values.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import { entryAs, isStoredInOldVersion, toStored } from '../custom-resources/views.ts';
 import {
@@ -99,7 +100,7 @@ export class Objects {
     this.random = deps.random;
     this.log = deps.log;
     this.cache = new WatchCache(deps);
-    this.#freshness = new Freshness(deps.store, this.cache);
+    this.#freshness = new Freshness(this.cache);
     for (const resource of resources) {
       if (resource.isStored) this.open(resource.storagePrefix);
     }
@@ -344,7 +345,8 @@ export class Objects {
 }
 
 /** Throws ApiError 500 for a value that cannot be read, because no decision can be based on it. */
-function entryOf(key: string, kv: KeyValue, type: WatchEventType): CacheEntry {
+function entryOf(key: string, stored: KeyValue, type: WatchEventType): CacheEntry {
+  const kv = inOwnForm(stored);
   if (kv.unreadable !== undefined) throw settled(errors.internalError(kv.unreadable));
   const entry = CacheEntry.fromStored(key, kv.modRevision, kv.value, type);
   if (kv.isOutdated === true) OUTDATED.add(entry);

@@ -3,6 +3,7 @@ import type { CacheEntry } from '../cache/entry.ts';
 import { decodeContinue, encodeContinue, NEWEST_REVISION } from '../core/continue-token.ts';
 import { type ListOptions, listOptions, type VersionRule, versionOfGet } from '../core/list-options.ts';
 import type { Outcome } from '../core/messages.ts';
+import { entriesAs } from '../custom-resources/views.ts';
 import { prefixEnd, StoreError } from '../store/store.ts';
 import { type Call, keyOfCall } from './call.ts';
 import type { Objects } from './objects.ts';
@@ -69,13 +70,21 @@ interface PageRequest {
 }
 
 /** Reads a page from the cache, which must have the state of `revision`. */
-function pageNow(call: Call, objects: Objects, at: PageRequest): Outcome {
+async function pageNow(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
   const { selection, start } = at;
   refuseUnreadable(objects.of(call.resource).unreadableUnder(selection.key ?? selection.keyPrefix));
   const found = candidates(call, objects, selection).filter(
     (entry) => entry.key >= start && selection.matches(entry),
   );
-  return page(found, at);
+  return page(await selectedViews(call, selection, found), at);
+}
+
+async function selectedViews(
+  { resource }: Call,
+  { matchesView }: Selection,
+  entries: readonly CacheEntry[],
+): Promise<readonly CacheEntry[]> {
+  return matchesView === undefined ? entries : (await entriesAs(resource, entries)).filter(matchesView);
 }
 
 /** The entries that may match: one key, the pods of one node, or a namespace. */
@@ -119,10 +128,8 @@ async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Ou
       revision,
       ...(limit === undefined ? {} : { limit }),
     });
-    const outcome = page(
-      entries.filter((entry) => selection.matches(entry)),
-      at,
-    );
+    const found = entries.filter((entry) => selection.matches(entry));
+    const outcome = page(await selectedViews(call, selection, found), at);
     if (outcome.kind !== 'list' || outcome.meta.remainingItemCount === undefined) return outcome;
     return { ...outcome, meta: { ...outcome.meta, remainingItemCount: count - options.limit } };
   } catch (error) {

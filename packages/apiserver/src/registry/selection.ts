@@ -16,6 +16,8 @@ export interface Selection extends WatchFilter {
   readonly isNarrowed: boolean;
   /** The node of an exact condition `spec.nodeName=x` on pods, for which there is an index. */
   readonly nodeName: string | undefined;
+  /** The rest of the selection if it names fields of a custom resource, which only the requested version is sure to have. */
+  readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
 }
 
 /** Throws ApiError 400 for selectors that are invalid or name an unknown field. */
@@ -40,7 +42,12 @@ export function selectionOf(
   const hasNamespace = !resource.namespaced || namespace !== '';
   const key = name !== undefined && hasNamespace ? `${keyPrefix}${name}` : undefined;
   const computeFields = (object: CacheEntry['object']) => ({ ...fieldsOf(resource, object) });
+  const fieldsMatch = (entry: CacheEntry) => fields.matches(entry.fields(resource.apiVersion, computeFields));
+  const needsView = Object.keys(resource.rules?.fields ?? {}).some((field) =>
+    selectors.fieldSelector.includes(field),
+  );
   return {
+    matchesView: needsView ? fieldsMatch : undefined,
     keyPrefix,
     key,
     isNarrowed: true,
@@ -48,8 +55,7 @@ export function selectionOf(
       resource.group === '' && resource.resource === 'pods'
         ? fields.exact('spec.nodeName') || undefined
         : undefined,
-    matches: (entry) =>
-      labelsMatch(labels, entry) && fields.matches(entry.fields(resource.apiVersion, computeFields)),
+    matches: (entry) => labelsMatch(labels, entry) && (needsView || fieldsMatch(entry)),
   };
 }
 

@@ -1,8 +1,8 @@
 import { errors, type KubeObject } from '@kubelab/api';
-import { allowsCreateOnUpdate, applyPatch, invalidPatch, parsePatch } from '@kubelab/api/server';
+import { allowsCreateOnUpdate, applyPatch, invalidPatch } from '@kubelab/api/server';
 import type { Outcome } from '../core/messages.ts';
 import { applyObject } from './apply.ts';
-import { checkUnknown, isDryRun, objectOfBody, withMetadata } from './body.ts';
+import { checkUnknown, isDryRun, objectOfBody, patchOfBody, withMetadata } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { checkPlace, storeNew } from './create.ts';
 import { checkName, noSuchUid, settleVersion } from './identity.ts';
@@ -30,7 +30,7 @@ export async function updateObject(call: Call, registry: Registry): Promise<Outc
 
 /** PATCH with a json, merge or strategic patch. */
 export async function patchObject(call: Call, registry: Registry): Promise<Outcome> {
-  const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);
+  const patch = await patchOfBody(call);
   if (patch.kind === 'apply') return applyObject(call, registry, patch.value);
   // Managed fields are only added if the patch mentions them, which is rare.
   const needsWhole = patch.text.includes('managedFields');

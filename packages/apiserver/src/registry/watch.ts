@@ -22,6 +22,7 @@ export async function watchObjects(call: Call, objects: Objects): Promise<Outcom
   return {
     kind: 'watch',
     watcher: await open(call, objects, options, selection),
+    matchesView: selection.matchesView,
     timeoutMs: timeoutOf(options, objects),
   };
 }
@@ -50,6 +51,10 @@ async function open(
   const { version } = options;
   if (version.type === 'not-older') {
     if (!objects.cache.isSynced) await objects.upToDate();
+    if (objects.cache.isLost(version.revision))
+      return new RefusedWatch(
+        errors.expired(`the store was restored to before resource version ${version.revision}`),
+      );
     const watcher = cache.watchFrom(version.revision, selection, { wantsBookmarks });
     if (watcher !== undefined) return watcher;
     return new RefusedWatch(errors.expired(`too old resource version: ${version.revision} (${cache.floor})`));

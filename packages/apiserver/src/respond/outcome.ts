@@ -103,7 +103,10 @@ async function respondList(
           kind,
           apiVersion,
           metadata: meta,
-          items: entries.map((entry) => objectFor(entry, projection)),
+          items: entries.map((entry) => {
+            const object = objectFor(entry, projection);
+            return hasTypedItems(projection) ? object : { ...object, kind: undefined, apiVersion: undefined };
+          }),
         },
         projection,
         warnings,
@@ -129,13 +132,21 @@ function listBytes(
   const parts: Uint8Array[] = [
     Buffer.from(`${JSON.stringify({ kind, apiVersion, metadata: meta }).slice(0, -1)},"items":[`),
   ];
+  const isTyped = hasTypedItems(projection);
+  const typeLength = JSON.stringify({ kind: projection.resource.kind, apiVersion }).length;
   for (const [index, entry] of entries.entries()) {
-    if (index > 0) parts.push(COMMA);
-    parts.push(...bytesFor(entry, projection));
+    if (!isTyped) parts.push(index > 0 ? NEXT_ITEM : FIRST_ITEM, ...entry.untypedBytes(typeLength));
+    else if (index > 0) parts.push(COMMA, ...bytesFor(entry, projection));
+    else parts.push(...bytesFor(entry, projection));
   }
   parts.push(LIST_END);
   const all = new LargeBody(parts);
   return all.length <= ONE_PIECE_BYTES_MAX ? all.whole() : all;
+}
+
+/** As in upstream, only custom resources name their kind in a list. Kubelab's own components get it with every object. */
+function hasTypedItems({ resource, omitsManagedFields }: Projection): boolean {
+  return omitsManagedFields || resource.rules?.hasMergeKeys === false;
 }
 
 function bytesFor(entry: CacheEntry, { omitsManagedFields }: Projection): readonly Buffer[] {
@@ -152,6 +163,8 @@ function oneBuffer(parts: readonly Buffer[]): Buffer {
 }
 
 const COMMA = Buffer.from(',');
+const FIRST_ITEM = Buffer.from('{');
+const NEXT_ITEM = Buffer.from(',{');
 const LIST_END = Buffer.from(']}');
 
 async function table(

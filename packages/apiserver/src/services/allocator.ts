@@ -10,8 +10,8 @@ import { settleFamilies } from './ip-families.ts';
 import type { PortRange } from './port-range.ts';
 import type { ServiceRanges } from './service-ranges.ts';
 
-const IP_KEYS = '/registry/ranges/serviceips/';
-const PORT_KEYS = '/registry/ranges/servicenodeports/';
+export const IP_KEYS = '/registry/ranges/serviceips/';
+export const PORT_KEYS = '/registry/ranges/servicenodeports/';
 const HEADLESS = 'None';
 
 /** Name of the index by which the Services' cache finds the owner of a claim. */
@@ -56,12 +56,7 @@ export class ServiceAllocator implements Allocator {
     this.#giveAddresses(service, old as Service | undefined, before, avoid);
     this.#givePorts(service, before, avoid);
     const after = claimsOf(service.spec);
-    const value = Buffer.from(
-      JSON.stringify({
-        service: `${service.metadata.namespace}/${service.metadata.name}`,
-        uid: service.metadata.uid,
-      }),
-    );
+    const value = claimValue(service);
     const taken = [...after].filter((key) => !before.has(key));
     const deps = { clock: this.#clock, random: this.#random };
     return {
@@ -191,13 +186,17 @@ export class ServiceAllocator implements Allocator {
 }
 
 /** The store keys for a Service's addresses and ports. */
-function claimsOf(spec: ServiceSpec): Set<string> {
+export function claimsOf(spec: ServiceSpec): Set<string> {
   const keys = new Set<string>();
   const addresses = [spec.clusterIP, ...(spec.clusterIPs ?? [])];
   for (const address of addresses) if (address && address !== HEADLESS) keys.add(ipKey(address));
   for (const { nodePort } of spec.ports ?? []) if (nodePort) keys.add(PORT_KEYS + nodePort);
   if (spec.healthCheckNodePort) keys.add(PORT_KEYS + spec.healthCheckNodePort);
   return keys;
+}
+
+export function claimValue({ metadata: { namespace, name, uid } }: Service): Buffer {
+  return Buffer.from(JSON.stringify({ service: `${namespace}/${name}`, uid }));
 }
 
 /** One key for an address, however it was written. */

@@ -95,6 +95,7 @@ class EtcdStore implements Store {
       {
         onEvents: (events, revision) => handlers.onEvents(events.map(storeEvent), revision),
         onProgress: (revision) => handlers.onProgress(revision),
+        onCreated: (revision) => handlers.onConnected?.(revision),
         onEnd: (error) => {
           if (error !== undefined) handlers.onClosed(isCompacted(error) ? 'compacted' : 'failed', error);
         },

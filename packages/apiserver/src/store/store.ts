@@ -86,6 +86,8 @@ export interface StoreWatchHandlers {
   onEvents(events: readonly StoreEvent[], revision: number): void;
   /** All events up to `revision` were delivered. */
   onProgress(revision: number): void;
+  /** The watch has reached a member of the store, for the first time or again. That member is at `revision`. */
+  onConnected?(revision: number): void;
   /** The watch cannot continue, because its start was compacted or it was refused. */
   onClosed(reason: 'compacted' | 'failed', error?: Error): void;
 }

@@ -42,7 +42,6 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
       pod.metadata.annotations = { ...pod.metadata.annotations, ...binding.metadata.annotations };
     if (binding.metadata?.labels)
       pod.metadata.labels = { ...binding.metadata.labels, ...pod.metadata.labels };
-    if (pod.metadata.generation !== undefined) pod.metadata.generation += 1;
     const condition = { type: 'PodScheduled', status: 'True' };
     // The nominated node is no longer relevant.
     const { nominatedNodeName: _, ...status } = pod.status ?? {};

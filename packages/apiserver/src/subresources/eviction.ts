@@ -8,15 +8,18 @@ import {
   labelSelectorMatcher,
   Pod,
   PodDisruptionBudget,
+  semanticEqual,
+  setCondition,
   successStatus,
 } from '@kubelab/api';
+import { checkDeletionOptions } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
 import { Admission } from '../admission/plugin.ts';
 import type { Outcome } from '../core/messages.ts';
 import { bodyAs, isDryRun } from '../registry/body.ts';
 import { type Call, keyOfCall } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
-import { deleteByKey, type DeleteOptions } from '../registry/delete.ts';
+import { checkPreconditions, deleteByKey, type DeleteOptions } from '../registry/delete.ts';
 import { type Lookup, served } from '../registry/lookup.ts';
 import type { Registry } from '../registry/registry.ts';
 
@@ -43,6 +46,8 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
   await registry.admission.validate(attributes);
   const pod = await lookup.fresh(Pod, `${namespace}/${name}`);
   if (pod === undefined) throw errors.notFound(Pod, name);
+  checkDeletionOptions(options);
+  checkPreconditions(call, pod, options);
   if (!isExemptFromBudgets(pod)) {
     const budget = budgetOf(pod, lookup);
     if (budget !== undefined) {
@@ -70,14 +75,42 @@ async function deletePod(
     info: { ...call.info, subresource: '', verb: 'delete' },
   };
   try {
+    const marked = isDry ? { ...options, dryRun: ['All'] } : await markDisrupted(call, registry, options);
     // As in upstream, admission judges the eviction only, and not also the deletion.
     const admitted = { ...registry, admission: new Admission([]) };
-    await deleteByKey(asDelete, admitted, keyOfCall(call), isDry ? { ...options, dryRun: ['All'] } : options);
+    await deleteByKey(asDelete, admitted, keyOfCall(call), marked);
   } catch (error) {
     if (isStatus(error, 'Conflict'))
       throw errors.tooManyRequests('Cannot evict pod as it changed meanwhile.', RETRY_SECONDS);
     throw error;
   }
+}
+
+const EVICTED = {
+  type: 'DisruptionTarget',
+  status: 'True',
+  reason: 'EvictionByEvictionAPI',
+  message: 'Eviction API: evicting',
+};
+
+/** Sets the condition by which a Job tells an eviction from a failure. Returns the options for deleting the pod as it is then. */
+async function markDisrupted(
+  call: Call,
+  { objects }: Registry,
+  options: DeleteOptions,
+): Promise<DeleteOptions> {
+  const { entry } = await objects.update(call.resource, keyOfCall(call), (current) => {
+    if (current === undefined) throw errors.notFound(Pod, call.info.name);
+    const pod = current.copy() as Pod;
+    checkPreconditions(call, pod, options);
+    const conditions = setCondition(pod.status?.conditions, EVICTED, rfc3339(objects.clock.now()));
+    if (semanticEqual(conditions, pod.status?.conditions)) return { type: 'none' };
+    pod.status = { ...pod.status, conditions };
+    return { type: 'put', object: pod };
+  });
+  const { preconditions } = options;
+  if (preconditions?.resourceVersion === undefined) return options;
+  return { ...options, preconditions: { ...preconditions, resourceVersion: String(entry.revision) } };
 }
 
 /** Whether the pod does not count for any budget: it has ended, not started, or is being deleted. */

@@ -12,14 +12,13 @@ import {
   decodeAs,
   findResource,
   invalidPatch,
-  parsePatch,
   scalePrinter,
   type ServedResource,
 } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { Outcome } from '../core/messages.ts';
 import { applyOptions } from '../registry/apply.ts';
-import { checkUnknown, withMetadata } from '../registry/body.ts';
+import { checkUnknown, withMetadata, patchOfBody } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
 import { checkPlace } from '../registry/create.ts';
 import { checkName } from '../registry/identity.ts';
@@ -69,7 +68,7 @@ export async function putScale(call: Call, registry: Registry): Promise<Outcome>
 }
 
 export async function patchScale(call: Call, registry: Registry): Promise<Outcome> {
-  const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);
+  const patch = await patchOfBody(call);
   if (patch.kind === 'apply') return applyScale(call, registry, patch.value);
   return rescale(call, registry, (current) => {
     const decoded = applyPatch(scaleResource(), current, patch);

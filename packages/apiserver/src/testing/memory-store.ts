@@ -119,6 +119,13 @@ export class MemoryStore implements Store {
     this.#watches.clear();
   }
 
+  /** Goes back to a revision, as a store that is restored from a snapshot. Watches connect again and wait for their next revision. */
+  restore(revision: number): void {
+    this.#changes.length = this.#changes.findLastIndex((change) => change.revision <= revision) + 1;
+    this.revision = revision;
+    for (const { handlers } of this.#watches) this.#soon(() => handlers.onConnected?.(revision));
+  }
+
   /** Ends every watch, as a compaction would. */
   breakWatches(): void {
     for (const watch of this.#watches) this.#end(watch);

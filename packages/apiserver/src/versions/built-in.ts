@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '@kubelab/api';
 import {
+  allowsUnconditionalUpdate,
   applyDefaults,
   compareVersions,
   conform,
@@ -15,6 +16,7 @@ import {
   tableOf,
   validate,
   type VersionConversion,
+  warningsFor,
 } from '@kubelab/api/server';
 import { CONVERSIONS, type Conversion } from './conversions.ts';
 
@@ -28,7 +30,7 @@ export function withStoredVersions(enabled: readonly ServedResource[]): readonly
   return enabled.flatMap((resource) => {
     const stored = storedVersionOf(resource);
     if (stored === resource) return [resource];
-    const conversion = CONVERSIONS[nameOf(resource)] ?? sameShape(resource, stored);
+    const conversion = conversionOf(resource, stored);
     return [
       {
         ...resource,
@@ -37,6 +39,16 @@ export function withStoredVersions(enabled: readonly ServedResource[]): readonly
       },
     ];
   });
+}
+
+/** Converts an object of any version of a built-in kind. */
+export function toStoredVersion(resource: ServedResource, object: KubeObject): KubeObject {
+  const stored = storedVersionOf(resource);
+  return stored === resource ? object : (conversionOf(resource, stored).toStored(object) as KubeObject);
+}
+
+function conversionOf(resource: ServedResource, stored: ServedResource): Conversion {
+  return CONVERSIONS[nameOf(resource)] ?? sameShape(resource, stored);
 }
 
 /** The preferred one of all versions, whether it is served or not, because the stored version must not depend on a flag. */
@@ -87,6 +99,7 @@ function rulesThrough(stored: ServedResource, conversion: Conversion): KindRules
   };
   return {
     hasMergeKeys: true,
+    allowsUnconditionalUpdate: allowsUnconditionalUpdate(stored),
     applyDefaults: (object) => through(object, (other) => applyDefaults(stored, other)),
     prepareForCreate: (object) => through(object, (other) => prepareForCreate(stored, other)),
     prepareForUpdate: (object, old, subresource) =>
@@ -101,6 +114,7 @@ function rulesThrough(stored: ServedResource, conversion: Conversion): KindRules
         options,
       ),
     ],
+    warnings: (object, old) => warningsFor(stored, toStored(object), old && toStored(old)),
     printer: {
       columns: tableOf(stored, [], { nowMs: 0 }).columnDefinitions,
       cells: (object, nowMs) => tableOf(stored, [toStored(object)], { nowMs }).rows[0]?.cells ?? [],

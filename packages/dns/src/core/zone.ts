@@ -161,7 +161,7 @@ function answerPorts(
   const { ttl } = options;
   const targets = isHeadless(service)
     ? endpointsOf(context)
-        .filter(({ port }) => port > 0)
+        .filter(({ port }) => port > 0 && port <= 65_535)
         .map((each) => ({ ...each, host: `${each.label}.${base}` }))
     : (service.spec.ports ?? []).map((port) => ({
         host: base,

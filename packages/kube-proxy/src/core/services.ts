@@ -190,7 +190,8 @@ function endpointsOf(
   for (const slice of slices) {
     if (slice.addressType !== family) continue;
     const port = slice.ports?.find(({ name }) => (name ?? '') === portName)?.port;
-    if (port === undefined) continue;
+    // The API accepts any number, but the kernel would refuse all rules for one that is no port.
+    if (port === undefined || port < 1 || port > 65_535) continue;
     for (const { addresses, conditions, hints, nodeName: node } of slice.endpoints ?? []) {
       const address = addresses[0];
       if (address === undefined) continue;

@@ -229,7 +229,7 @@ suite('admission policies', () => {
         body: {
           metadata: { name },
           spec: {
-            scaleTargetRef: { kind: 'Deployment', name },
+            scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
             maxReplicas: 3,
             targetCPUUtilizationPercentage,
           },

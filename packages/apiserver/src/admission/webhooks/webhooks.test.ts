@@ -249,7 +249,7 @@ suite('admission webhooks', () => {
     const autoscaler = (name: string) => ({
       metadata: { name },
       spec: {
-        scaleTargetRef: { kind: 'Deployment', name },
+        scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
         maxReplicas: 3,
         targetCPUUtilizationPercentage: 50,
       },

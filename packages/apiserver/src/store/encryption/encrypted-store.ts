@@ -96,6 +96,7 @@ export class EncryptedStore implements Store {
         inOrder(() => handlers.onEvents(events.map(read), revision), this.#transformer.prepare(puts));
       },
       onProgress: (revision) => inOrder(() => handlers.onProgress(revision)),
+      onConnected: (revision) => handlers.onConnected?.(revision),
       onClosed: (reason, error) => inOrder(() => closed(reason, error)),
     });
     const opened: StoreWatch = {

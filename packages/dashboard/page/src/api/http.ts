@@ -77,8 +77,18 @@ export async function askJson<T>(path: string, ask?: Ask): Promise<T> {
 }
 
 /** Requests a path of the Kubernetes API. */
-export function kube<T>(path: string, ask?: Ask): Promise<T> {
-  return askJson<T>(`/k8s${path}`, ask);
+export async function kube<T>(path: string, ask?: Ask): Promise<T> {
+  const answer = await askJson<T>(`/k8s${path}`, ask);
+  // The items of a list do not name their kind, but the page's objects always do.
+  const {
+    kind = '',
+    apiVersion,
+    items,
+  } = (answer ?? {}) as { kind?: string; apiVersion?: string; items?: object[] };
+  if (kind.endsWith('List') && Array.isArray(items))
+    for (const [index, item] of items.entries())
+      items[index] = { kind: kind.slice(0, -'List'.length), apiVersion, ...item };
+  return answer;
 }
 
 function statusOf(text: string): Status | undefined {

@@ -1,0 +1,94 @@
+/** Reads the values that Kubernetes' own API server has stored: protobuf for most kinds, and otherwise JSON that ends with a newline. */
+import type { KubeObject } from '@kubelab/api';
+import {
+  applyDefaults,
+  conformObject,
+  DecodeError,
+  everyResource,
+  objectOfProtobuf,
+} from '@kubelab/api/server';
+import { errorMessage } from '@kubelab/component-base';
+import type { KeyValue } from '../store/store.ts';
+import { toStoredVersion } from '../versions/built-in.ts';
+import { encodeForStore } from './entry.ts';
+
+const NEWLINE = 0x0a;
+const ENCRYPTED = 'k8s:enc:';
+
+/** Whether the value begins with `k8s`, as protobuf and encrypted values do. */
+export function hasEnvelope(value: Uint8Array): boolean {
+  return value[0] === 0x6b && value[1] === 0x38 && value[2] === 0x73;
+}
+
+/** The value as this server would have stored it, or the reason why it cannot be read. */
+export function inOwnForm(kv: KeyValue): KeyValue {
+  const { key, value } = kv;
+  if (!hasEnvelope(value) && value.at(-1) !== NEWLINE) return kv;
+  try {
+    return { ...kv, value: encodeForStore(canonical(fromOldDefinition(decoded(Buffer.from(value))))) };
+  } catch (error) {
+    if (!(error instanceof DecodeError || error instanceof SyntaxError || error instanceof TypeError))
+      throw error;
+    // Other text is no object at all, and the cache leaves it out.
+    if (!hasEnvelope(value)) return kv;
+    return {
+      ...kv,
+      value: new Uint8Array(),
+      unreadable: `the value of ${key} cannot be read: ${errorMessage(error)}`,
+    };
+  }
+}
+
+function decoded(value: Buffer): KubeObject {
+  if (!hasEnvelope(value)) return JSON.parse(value.toString()) as KubeObject;
+  if (value.toString('latin1', 0, ENCRYPTED.length) === ENCRYPTED)
+    throw new DecodeError('it is encrypted, and no --encryption-provider-config is set');
+  const object = objectOfProtobuf(value);
+  if (object === undefined) throw new DecodeError('its kind and version are unknown');
+  return object as KubeObject;
+}
+
+/** Removes Go's zero values and nulls from a built-in kind, sets its defaults, and converts it to the version that is stored here. */
+function canonical(object: KubeObject): KubeObject {
+  const resource = everyResource.find(
+    ({ apiVersion, kind }) => apiVersion === object.apiVersion && kind === object.kind,
+  );
+  if (resource === undefined) return object;
+  const conformed = conformObject(resource, object).object;
+  const stored = toStoredVersion(resource, conformed);
+  if (stored === conformed) applyDefaults(resource, stored);
+  return stored;
+}
+
+type Fields = Record<string, unknown>;
+
+interface OldVersion extends Fields {
+  readonly additionalPrinterColumns?: readonly Fields[];
+}
+
+interface OldDefinitionSpec extends OldVersion {
+  readonly versions: readonly OldVersion[];
+  readonly conversion?: Fields;
+}
+
+/** Upstream still stores definitions in v1beta1, where the spec has the fields that are the same in all versions. */
+function fromOldDefinition(object: KubeObject): KubeObject {
+  if (object.apiVersion !== 'apiextensions.k8s.io/v1beta1') return object;
+  const { spec } = object as KubeObject & { readonly spec: OldDefinitionSpec };
+  const versions = spec.versions.map((version) => ({
+    ...version,
+    schema: version['schema'] ?? spec['validation'],
+    subresources: version['subresources'] ?? spec['subresources'],
+    selectableFields: version['selectableFields'] ?? spec['selectableFields'],
+    additionalPrinterColumns: (version.additionalPrinterColumns ?? spec.additionalPrinterColumns)?.map(
+      (column) => ({ ...column, jsonPath: column['JSONPath'] }),
+    ),
+  }));
+  const { strategy, webhookClientConfig: clientConfig, conversionReviewVersions } = spec.conversion ?? {};
+  const conversion = { strategy, webhook: clientConfig && { clientConfig, conversionReviewVersions } };
+  // The fields that v1 does not have are dropped with all other unknown ones.
+  return Object.assign(object, {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    spec: { ...spec, versions, conversion },
+  });
+}

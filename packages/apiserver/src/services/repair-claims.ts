@@ -1,0 +1,29 @@
+import { Service } from '@kubelab/api';
+import { served } from '../registry/lookup.ts';
+import type { Objects } from '../registry/objects.ts';
+import { prefixEnd, type Store } from '../store/store.ts';
+import { claimsOf, claimValue, IP_KEYS, PORT_KEYS } from './allocator.ts';
+
+/**
+ * Restores SVC-1 in a store that Kubernetes' own API server has used, which knows nothing of the keys for addresses and ports: missing
+ * ones are created, and those without a Service are deleted. A key or Service that changes meanwhile is left alone.
+ */
+export async function repairClaims(store: Store, objects: Objects): Promise<void> {
+  const ranges = await Promise.all(
+    [IP_KEYS, PORT_KEYS].map((key) => store.range({ key, rangeEnd: prefixEnd(key) })),
+  );
+  const unowned = new Map(ranges.flatMap(({ kvs }) => kvs).map(({ key, modRevision }) => [key, modRevision]));
+  await objects.upToDate();
+  const resource = served(Service);
+  for (const entry of objects.of(resource).list()) {
+    const service = entry.object as Service;
+    const unchanged = { key: `${resource.storagePrefix}/${entry.key}`, modRevision: entry.revision };
+    for (const key of claimsOf(service.spec)) {
+      if (unowned.delete(key)) continue;
+      const put = { type: 'put', key, value: claimValue(service) } as const;
+      await store.txn({ compare: [unchanged, { key, modRevision: 0 }], success: [put], failure: [] });
+    }
+  }
+  for (const [key, modRevision] of unowned)
+    await store.txn({ compare: [{ key, modRevision }], success: [{ type: 'delete', key }], failure: [] });
+}

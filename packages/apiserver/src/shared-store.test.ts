@@ -1,0 +1,152 @@
+/** The store as other programs leave it: restored from a snapshot, or written by Kubernetes' own API server. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { protobufOf } from '@kubelab/api/server';
+import { must } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
+import { Harness } from './testing/harness.ts';
+import { MemoryStore } from './testing/memory-store.ts';
+
+const CM = '/api/v1/namespaces/default/configmaps';
+const SERVICES = '/api/v1/namespaces/default/services';
+
+async function start(t: TestContext, values: Readonly<Record<string, Uint8Array>> = {}): Promise<Harness> {
+  const store = new MemoryStore();
+  const success = Object.entries(values).map(([key, value]) => ({
+    type: 'put' as const,
+    key: `/registry/${key}`,
+    value,
+  }));
+  await store.txn({ compare: [], success, failure: [] });
+  const api = await Harness.start({ store });
+  t.after(() => api.stop());
+  return api;
+}
+
+function protobuf(apiVersion: string, kind: string, name: string, fields: object): Uint8Array {
+  const metadata = { name, namespace: 'default', uid: name, generateName: '', generation: 0 };
+  return must(protobufOf({ apiVersion, kind, metadata, ...fields }));
+}
+
+test('after the store was restored, its state is served, and watches from the lost revisions expire', async (t) => {
+  const api = await start(t);
+  await api.make(CM, { metadata: { name: 'one' } });
+  const snapshot = api.store.revision;
+  await api.ask(`DELETE ${CM}/one`);
+  for (const name of ['a', 'b', 'c', 'd', 'two']) await api.make(CM, { metadata: { name } });
+  const { resourceVersion } = (await api.ask(`GET ${CM}`)).json.metadata;
+
+  api.store.restore(snapshot);
+  // No reader is needed for the cache to notice it.
+  await eventually(
+    'the cache is loaded again',
+    () => api.server.objects.cache.revision < Number(resourceVersion),
+  );
+  assert.deepEqual(
+    [(await api.ask(`GET ${CM}/one`)).code, (await api.ask(`GET ${CM}/two`)).code],
+    [200, 404],
+  );
+  const watch = await api.raw(`GET ${CM}?watch=1&resourceVersion=${resourceVersion}`);
+  assert.equal(watch.kind, 'watch');
+  assert.deepEqual(
+    watch.watcher.take().map((event) => 'status' in event && event.status.code),
+    [410],
+  );
+  await api.make(CM, { metadata: { name: 'two' } });
+  assert.equal((await api.ask(`GET ${CM}/two`)).code, 200);
+});
+
+test('objects in protobuf are read, converted to the stored version, and changed', async (t) => {
+  const request = { name: 'gpu', deviceClassName: 'gpus' };
+  const api = await start(t, {
+    'configmaps/default/a': protobuf('v1', 'ConfigMap', 'a', { data: { k: 'v' } }),
+    'resourceclaims/default/c': protobuf('resource.k8s.io/v1beta1', 'ResourceClaim', 'c', {
+      spec: { devices: { requests: [request] } },
+    }),
+  });
+  const { json } = await api.ask(`GET ${CM}/a`);
+  assert.deepEqual(
+    [json.data, Object.keys(json.metadata).sort()],
+    [{ k: 'v' }, ['name', 'namespace', 'resourceVersion', 'uid']],
+  );
+  assert.equal((await api.ask(`PUT ${CM}/a`, { body: { ...json, data: { k: 'w' } } })).json.data.k, 'w');
+  const claim = (await api.ask('GET /apis/resource.k8s.io/v1/namespaces/default/resourceclaims/c')).json;
+  assert.deepEqual(
+    [claim.apiVersion, claim.spec.devices.requests],
+    ['resource.k8s.io/v1', [{ name: 'gpu', exactly: { deviceClassName: 'gpus' } }]],
+  );
+});
+
+test('JSON that ends with a newline gives one line in a watch', async (t) => {
+  const value =
+    '{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"a","namespace":"default","creationTimestamp":null}}\n';
+  const api = await start(t, { 'configmaps/default/a': Buffer.from(value) });
+  const watch = await api.raw(`GET ${CM}?watch=1`);
+  assert.equal(watch.kind, 'watch');
+  const frames = watch.watcher.take().map((event) => Buffer.from(watch.encoder.frame(event)).toString());
+  assert.match(frames.join(''), /^[^\n]+"namespace":"default"\}\}\}\n$/);
+});
+
+test('a value that is encrypted is reported, not left out of the list', async (t) => {
+  const api = await start(t, { 'secrets/default/s': Buffer.from('k8s:enc:aescbc:v1:key1:…') });
+  const { code, json } = await api.ask('GET /api/v1/secrets');
+  assert.equal(code, 500);
+  assert.match(json.message, /secrets\/default\/s cannot be read: it is encrypted/);
+});
+
+test('SVC-1 the node ports of Services that Kubernetes has made are taken, and those of Services that it has deleted are free', async (t) => {
+  const spec = (nodePort: number) => ({ type: 'NodePort', ports: [{ port: 80, nodePort }] });
+  const api = await start(t, {
+    'services/specs/default/theirs': protobuf('v1', 'Service', 'theirs', { spec: spec(30001) }),
+    'ranges/servicenodeports/30002': Buffer.from('{"service":"default/gone"}'),
+  });
+  const create = async (port: number) =>
+    (await api.ask(`POST ${SERVICES}`, { body: { metadata: { name: 'ours' }, spec: spec(port) } })).code;
+  assert.deepEqual([await create(30001), await create(30002)], [422, 201]);
+});
+
+test('a definition that is stored in v1beta1 is served with its schema, subresources, columns and webhook', async (t) => {
+  const schema = { openAPIV3Schema: { type: 'object' } };
+  const clientConfig = { url: 'https://127.0.0.1:1/' };
+  const kept = {
+    group: 'example.com',
+    scope: 'Cluster',
+    names: { plural: 'things', kind: 'Thing', listKind: 'ThingList' },
+  };
+  const version = { name: 'v1', served: true, storage: true };
+  const spec = {
+    ...kept,
+    version: 'v1',
+    versions: [version],
+    validation: schema,
+    subresources: { status: {} },
+    additionalPrinterColumns: [{ name: 'Size', type: 'string', JSONPath: '.spec.size' }],
+    conversion: { strategy: 'Webhook', webhookClientConfig: clientConfig, conversionReviewVersions: ['v1'] },
+  };
+  const metadata = { name: 'things.example.com', uid: 'u' };
+  const stored = {
+    kind: 'CustomResourceDefinition',
+    apiVersion: 'apiextensions.k8s.io/v1beta1',
+    metadata,
+    spec,
+    status: { conditions: null },
+  };
+  const api = await start(t, {
+    'apiextensions.k8s.io/customresourcedefinitions/things.example.com': Buffer.from(
+      `${JSON.stringify(stored)}\n`,
+    ),
+  });
+  const { json } = await api.ask(
+    'GET /apis/apiextensions.k8s.io/v1/customresourcedefinitions/things.example.com',
+  );
+  const additionalPrinterColumns = [{ name: 'Size', type: 'string', jsonPath: '.spec.size' }];
+  assert.deepEqual(json.spec, {
+    ...kept,
+    versions: [{ ...version, schema, subresources: { status: {} }, additionalPrinterColumns }],
+    conversion: { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } },
+  });
+  await eventually(
+    'it is served',
+    async () => (await api.ask('GET /apis/example.com/v1/things')).code === 200,
+  );
+});
