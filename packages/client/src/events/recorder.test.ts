@@ -99,3 +99,22 @@ test('a lost server is tried again, a refusal is not, and nobody waits for eithe
   assert.equal(client.actions.length, 1);
   assert.equal(clock.pendingTimers, 0);
 });
+
+test('two components that draw the same name for their events both get theirs recorded', async () => {
+  const { clock, client, raise, pod } = setUp();
+  const kubelet = createEventRecorder(client, {
+    component: 'kubelet',
+    clock,
+    random: seededRandom(1),
+    log: silentLogger,
+  });
+  kubelet.event(pod, 'Normal', 'Pulled', 'the image is there');
+  await raise('no room');
+  assert.deepEqual(
+    client
+      .objects(Event)
+      .map(({ reason }) => reason)
+      .toSorted((a = '', b = '') => a.localeCompare(b)),
+    ['FailedScheduling', 'Pulled'],
+  );
+});

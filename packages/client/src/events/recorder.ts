@@ -44,19 +44,25 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
   async function sendWithRetry(event: EventInput): Promise<void> {
     const verdict = correlator.judge(event);
     if (verdict.action === 'drop') return;
-    // All attempts use the same name, so that an event whose answer was lost is not created twice.
-    const name = `${event.about.name}.${uniqueSuffix(event.nowMs)}`;
+    const newName = () => `${event.about.name}.${uniqueSuffix(event.nowMs)}`;
+    // After a lost answer the name is kept, so that the event is not created twice.
+    let name = newName();
+    let mayBeCreated = false;
     for (let attempt = 1; ; attempt++) {
       try {
         return await send(event, verdict, name);
       } catch (error) {
-        // An error from the server is final (the namespace is being deleted, the name is taken); after a lost connection the event is sent
-        // again.
-        if (isStatus(error) || attempt === SEND_ATTEMPTS_MAX) {
+        // Any other error from the server is final, for example that the namespace is being deleted.
+        const isOthers = isStatus(error, 'AlreadyExists') && !mayBeCreated;
+        if ((isStatus(error) && !isOthers) || attempt === SEND_ATTEMPTS_MAX) {
           log.debug('event not recorded', { reason: event.reason, err: errorMessage(error) });
           return;
         }
-        await clock.sleep(SEND_RETRY_MS * (0.5 + options.random.float()));
+        if (isOthers) name = newName();
+        else {
+          mayBeCreated = true;
+          await clock.sleep(SEND_RETRY_MS * (0.5 + options.random.float()));
+        }
       }
     }
   }
@@ -109,9 +115,9 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
     };
   }
 
-  /** Nanoseconds in hexadecimal, as in upstream's names, and unique. */
+  /** Nanoseconds in hexadecimal, as in upstream's names. The clock has milliseconds, so chance keeps components apart. */
   function uniqueSuffix(nowMs: number): string {
-    const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n;
+    const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n + BigInt(Math.floor(options.random.float() * 1e6));
     lastName = nanos > lastName ? nanos : lastName + 1n;
     return lastName.toString(16);
   }
