@@ -140,4 +140,15 @@ test('eviction spends the disruption budget, then answers 429', async () => {
   assert.equal(blocked.json.details.causes[0].reason, 'DisruptionBudget');
   assert.match(blocked.json.message, /^Cannot evict pod as it would violate the pod's disruption budget\./);
   assert.equal((await api.ask(`GET ${budgets}/b`)).json.status.disruptionsAllowed, 0);
+  const spent = (await api.ask(`GET ${budgets}/b`)).json;
+  const message = 'jobs.batch does not implement the scale subresource';
+  const lastTransitionTime = '2026-01-01T00:00:00Z';
+  const conditions = [
+    { type: 'DisruptionAllowed', status: 'False', reason: 'SyncFailed', message, lastTransitionTime },
+  ];
+  await api.ask(`PUT ${budgets}/b/status`, { body: { ...spent, status: { ...spent.status, conditions } } });
+  assert.match(
+    (await evict('e2')).json.details.causes[0].message,
+    /could not be counted: jobs.batch does not/,
+  );
 });

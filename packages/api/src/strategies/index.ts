@@ -11,6 +11,7 @@ import { mirrorServiceAccount } from '../defaults/pod-spec.ts';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type {
   CertificateSigningRequest,
+  DaemonSet,
   EndpointSlice,
   Job,
   Namespace,
@@ -21,6 +22,7 @@ import type {
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
 import type { KubeObject } from '../meta.ts';
+import { countTemplate } from './daemon-set.ts';
 import { stampTaints } from './devices.ts';
 import { firstGeneration, nextGeneration } from './generation.ts';
 import { generateJobSelector } from './job.ts';
@@ -71,6 +73,9 @@ export function prepareForCreate(rt: StrategyResource, object: KubeObject): void
     case 'endpointslices.discovery.k8s.io':
       dropTopology(object as EndpointSlice);
       break;
+    case 'daemonsets.apps':
+      countTemplate(object as DaemonSet);
+      break;
     case 'jobs.batch':
       generateJobSelector(object as Job);
       break;
@@ -116,6 +121,9 @@ function prepareMainUpdate(rt: StrategyResource, object: KubeObject, old: KubeOb
       break;
     case 'endpointslices.discovery.k8s.io':
       dropTopology(object as EndpointSlice, old as EndpointSlice);
+      break;
+    case 'daemonsets.apps':
+      countTemplate(object as DaemonSet, old as DaemonSet);
       break;
     case 'certificatesigningrequests.certificates.k8s.io':
       // The request itself cannot be changed, because it may have been approved already.

@@ -46,6 +46,9 @@ function firstPodStatus(pod: Pod): Pod['status'] {
   const status: Pod['status'] = { phase: 'Pending', qosClass: podQosClass(pod) };
   if ((pod.spec.schedulingGates ?? []).length === 0) return status;
   const message = 'Scheduling is blocked due to non-empty scheduling gates';
-  status.conditions = [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated', message }];
+  const lastTransitionTime = pod.metadata.creationTimestamp;
+  status.conditions = [
+    { type: 'PodScheduled', status: 'False', reason: 'SchedulingGated', message, lastTransitionTime },
+  ];
   return status;
 }

@@ -46,6 +46,24 @@ test('a gated pod says so from the start', () => {
   const created = pod({ schedulingGates: [{ name: 'wait' }] });
   prepareForCreate(pods, created);
   assert.equal((created as unknown as Pod).status?.conditions?.[0]?.reason, 'SchedulingGated');
+  assert.equal(
+    (created as unknown as Pod).status?.conditions?.[0]?.lastTransitionTime,
+    meta.creationTimestamp,
+  );
+});
+
+test('a DaemonSet counts the changes of its template, and no others', () => {
+  const daemonSets = { group: 'apps', resource: 'daemonsets', kind: 'DaemonSet', hasStatus: true };
+  const set = (image: string, minReadySeconds = 0) =>
+    object({ spec: { minReadySeconds, template: { spec: { containers: [{ image }] } } } });
+  const [first, slower, newer] = [set('a'), set('a', 5), set('b', 5)];
+  prepareForCreate(daemonSets, first);
+  prepareForUpdate(daemonSets, slower, first);
+  prepareForUpdate(daemonSets, newer, slower);
+  const counts = [first, slower, newer].map(
+    ({ metadata }) => metadata.annotations?.['deprecated.daemonset.template.generation'],
+  );
+  assert.deepEqual(counts, ['1', '1', '2']);
 });
 
 test('STR-1 STR-2 the main endpoint keeps the status and counts the change of spec', () => {

@@ -164,7 +164,11 @@ async function spend(
     const left = status.disruptionsAllowed ?? 0;
     if (left <= 0) {
       const { desiredHealthy, currentHealthy } = status;
-      const message = `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
+      const failed = status.conditions?.find(({ reason }) => reason === 'SyncFailed');
+      const message =
+        failed === undefined
+          ? `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`
+          : `The disruption budget ${name} allows no eviction, because its pods could not be counted: ${failed.message}`;
       throw errors.tooManyRequests(
         "Cannot evict pod as it would violate the pod's disruption budget.",
         undefined,
