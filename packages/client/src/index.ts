@@ -10,6 +10,7 @@ export { parseConfig, readConfigFile } from './config-file.ts';
 export { type KubeconfigOptions, loadKubeconfig } from './kubeconfig.ts';
 export { runLeaderElection } from './leader-election/leader-election.ts';
 export { DelegatedAuth, type AccessAttributes, type RequestUser } from './serving/delegated-auth.ts';
+export { delegationFlags, reviewClients } from './serving/review-clients.ts';
 export { leadership, serveSecurely, servingFlags, type ServingOptions } from './serving/secure-serving.ts';
 export { resourcePath } from './requests.ts';
 export { TransportError } from './transport/transport.ts';

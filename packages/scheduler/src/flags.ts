@@ -1,4 +1,4 @@
-import { servingFlags } from '@kubelab/client';
+import { delegationFlags, servingFlags } from '@kubelab/client';
 import type { FlagSpecs } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
@@ -21,6 +21,7 @@ export const flags = {
   },
   ...featureGatesFlag,
   ...servingFlags(10259),
+  ...delegationFlags,
   'leader-elect': {
     type: 'boolean',
     default: true,

@@ -5,6 +5,7 @@ import {
   createInformerFactory,
   loadKubeconfig,
   runLeaderElection,
+  reviewClients,
   serveSecurely,
   type ServingOptions,
 } from '@kubelab/client';
@@ -53,7 +54,12 @@ export async function main(argv: readonly string[]): Promise<void> {
         const hasDeviceTaintRules = features.enabled('DRADeviceTaintRules');
         let isSynced = false;
         const checks = { 'informer-sync': () => isSynced };
-        const metrics = await openMetrics({ flags, client, clock, log, checks }, features, onStop);
+        const reviews = await reviewClients({ flags, onStop, clock, random, log });
+        const metrics = await openMetrics(
+          { flags, client, ...reviews, clock, log, checks },
+          features,
+          onStop,
+        );
         const scheduler = new Scheduler(
           { client, informers, events, clock, random, log },
           {

@@ -16,6 +16,7 @@ import { createEventRecorder, createInformerFactory, TransportError } from '@kub
 import { failing, FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
+import { PodGroup } from './core/gang.ts';
 import { buildProfile } from './profile.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import { newNode, newPod } from './testing/fixtures.ts';
@@ -44,7 +45,8 @@ async function setUp(options: Partial<SchedulerOptions> = {}) {
   const rest = async () => {
     for (let turn = 0; turn < 20; turn++) await clock.advance(0);
   };
-  return { clock, client, stop, run, bindings, messages, scheduled, rest };
+  const advice = (name: string) => scheduler.explain(`default/${name}`)?.advice;
+  return { advice, clock, client, stop, run, bindings, messages, scheduled, rest };
 }
 
 test('a pod without a node is bound at once, with an event as upstream words it', async () => {
@@ -326,5 +328,64 @@ test('300 pods over 50 nodes are placed within a second or two of work', async (
   const tookMs = performance.now() - startMs;
   assert.equal(bindings().length, 300);
   assert.ok(tookMs < 5000, `took ${Math.round(tookMs)} ms`);
+  stop.abort();
+});
+
+test('a wait that is not about nodes is explained by its own cause', async () => {
+  const { advice, client, stop, run, rest, scheduled } = await setUp({ isGangScheduling: true });
+  client.seed(Node, newNode('node-1'));
+  client.seed<PodGroup>(PodGroup, {
+    metadata: { name: 'two', namespace: 'default' },
+    spec: { schedulingPolicy: { gang: { minCount: 2 } } },
+  });
+  client.seed(StorageClass, {
+    metadata: { name: 'late' },
+    provisioner: 'example.com/late',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  });
+  client.seed(PersistentVolumeClaim, {
+    metadata: { name: 'late', namespace: 'default' },
+    spec: { storageClassName: 'late' },
+  });
+  client.intercept(
+    failing({ name: 'refused', subresource: 'binding' }, errors.forbidden(Pod, 'refused', 'not today')),
+  );
+  await rest();
+  run();
+  const using = (claimName: string) => ({
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }],
+  });
+  const cases: [name: string, spec: Partial<Pod['spec']>, sentence: RegExp][] = [
+    [
+      'gang',
+      { schedulingGroup: { podGroupName: 'two' } },
+      /only together with its group: .* 1 of 2 are there/,
+    ],
+    ['groupless', { schedulingGroup: { podGroupName: 'none' } }, /pod group "default\/none" to be created/],
+    [
+      'gated',
+      { schedulingGates: [{ name: 'example.com/hold' }] },
+      /scheduling gates are removed: example.com\/hold/,
+    ],
+    ['foreign', { schedulerName: 'other' }, /the scheduler "other"/],
+    [
+      'device',
+      { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] },
+      /made from its templates: gpu/,
+    ],
+    ['claimless', using('absent'), /no node can change: .*"absent" not found/],
+    ['provisioned', using('late'), /node-1 is chosen. The pod waits until its volumes/],
+    ['refused', {}, /ended with an error.*not today/],
+  ];
+  for (const [name, spec] of cases) {
+    const pod = newPod(name);
+    client.seed<Pod>(Pod, { ...pod, spec: { ...pod.spec, ...spec } });
+  }
+  await rest();
+  for (const [name, , sentence] of cases) {
+    assert.match(advice(name)?.[0] ?? '', sentence);
+    assert.equal(advice(name)?.length, 1, name);
+  }
+  assert.equal(scheduled('gang')?.observedGeneration, 1);
   stop.abort();
 });

@@ -24,7 +24,7 @@ import type { BindPlugin, ClusterObjects, PreBindPlugin, Profile } from './core/
 import { Nominator } from './core/nominations.ts';
 import { GANG, gangStateOf, groupKeyOf, PodGroup } from './core/gang.ts';
 import type { NodeInfo } from './core/node-info.ts';
-import type { PodInfo } from './core/pod-info.ts';
+import type { AnyPod, PodInfo } from './core/pod-info.ts';
 import { placeGang } from './core/place-gang.ts';
 import { planPreemption } from './core/preemption.ts';
 import { type QueuedPod, SchedulingQueue } from './core/queue.ts';
@@ -40,6 +40,7 @@ import {
 } from './core/select-node.ts';
 import { type Comparison, DecisionLog, placed } from './decisions/decision-log.ts';
 import { explainDecision, type PlacementTable } from './decisions/explain.ts';
+import { obstacleOf, whyUntried } from './decisions/obstacles.ts';
 import { insufficient, withoutDevices } from './filters/node-resources-fit.ts';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
 import { askExtenders, binderOf } from './shell/ask-extenders.ts';
@@ -98,6 +99,8 @@ export class Scheduler {
   #wakeUp: (() => void) | undefined;
   /** The recent decisions, from which `explain` answers. */
   readonly #decisions = new DecisionLog();
+  /** The pods that have a place, and whose volumes and devices are being prepared. */
+  readonly #preparing = new Set<string>();
 
   /** Registers with the informers, so it must be created before they start. Nothing is scheduled before `run`. */
   constructor(deps: SchedulerDeps, options: SchedulerOptions) {
@@ -148,11 +151,30 @@ export class Scheduler {
 
   /** The table for a pod: how its node was chosen or, for a waiting pod, the present verdict of each rule about each node. */
   explain(key: string): PlacementTable | undefined {
+    const pod = this.#pods.get(key);
+    const waiting = pod?.spec.nodeName ? undefined : pod;
+    const untried = waiting && whyUntried(waiting, this.#profileOf(waiting) !== undefined);
+    if (waiting !== undefined && untried !== undefined)
+      return {
+        pod: key,
+        time: waiting.metadata.creationTimestamp,
+        isUntried: true,
+        nodes: [],
+        advice: [untried],
+      };
     const decision = this.#decisions.get(key);
-    if (decision === undefined) return undefined;
-    const profile = this.#profiles.get(decision.info.pod.spec.schedulerName || DEFAULT_SCHEDULER_NAME);
-    const cluster = { nodes: this.#cache.nodes(), objects: this.#objects };
-    return profile === undefined ? undefined : explainDecision(decision, profile, cluster);
+    const profile = decision && this.#profileOf(decision.info.pod);
+    if (decision === undefined || profile === undefined) return undefined;
+    // The decision may be about an earlier pod with this name.
+    if (pod !== undefined && pod.metadata.uid !== decision.info.pod.metadata.uid) return undefined;
+    const table = explainDecision(decision, profile, { nodes: this.#cache.nodes(), objects: this.#objects });
+    if (waiting === undefined || table.node === undefined || !this.#preparing.has(key)) return table;
+    const advice = `${table.node} is chosen. The pod waits until its volumes and devices are ready there.`;
+    return { ...table, node: undefined, advice: [advice] };
+  }
+
+  #profileOf({ spec }: AnyPod): Profile | undefined {
+    return this.#profiles.get(spec.schedulerName || DEFAULT_SCHEDULER_NAME);
   }
 
   /** Schedules until `signal` is aborted. The caches must be synced. */
@@ -171,7 +193,7 @@ export class Scheduler {
 
   async #scheduleOne(queued: QueuedPod, signal: AbortSignal): Promise<void> {
     const { info } = queued;
-    const profile = this.#profiles.get(info.pod.spec.schedulerName || DEFAULT_SCHEDULER_NAME);
+    const profile = this.#profileOf(info.pod);
     assert(profile !== undefined, 'SCHED-4', info.key);
     if (isTerminating(info.pod)) return;
     const group = this.#groups === undefined ? undefined : groupKeyOf(info.pod);
@@ -309,7 +331,7 @@ export class Scheduler {
 
   /** A node-local rule is checked again for the changed node. Other rules may always accept the pod now. */
   #mayAccept(plugin: string, info: PodInfo, nodeName: string): boolean {
-    const profile = this.#profiles.get(info.pod.spec.schedulerName || DEFAULT_SCHEDULER_NAME);
+    const profile = this.#profileOf(info.pod);
     const rule = profile?.filters.find(({ name }) => name === plugin);
     const node = this.#cache.nodes().find(({ name }) => name === nodeName);
     if (rule?.isNodeLocal !== true || node === undefined) return true;
@@ -322,7 +344,12 @@ export class Scheduler {
     const { events, log, clock } = this.#deps;
     const { pod, key } = queued.info;
     try {
-      for (const plugin of this.#preBinds) await plugin.preBind(pod, nodeName, signal, node);
+      this.#preparing.add(key);
+      try {
+        for (const plugin of this.#preBinds) await plugin.preBind(pod, nodeName, signal, node);
+      } finally {
+        this.#preparing.delete(key);
+      }
       await binder.bind(pod, nodeName);
       events.event(pod, 'Normal', 'Scheduled', `Successfully assigned ${key} to ${nodeName}`);
       log.info('bound', { key, node: nodeName, attempts: queued.attemptCount });
@@ -346,6 +373,8 @@ export class Scheduler {
     const isWaiting = now?.metadata.uid === pod.metadata.uid && (now.spec.nodeName ?? '') === '';
     if (isWaiting && !this.#cache.hasPod(key) && this.#queue.placeOf(key) === undefined) {
       this.#queue.retry(queued, this.#deps.clock.monotonic());
+      const obstacle = `The last attempt ended with an error, and will be repeated: ${message}`;
+      this.#decisions.record({ info: queued.info, timeMs: this.#deps.clock.now(), obstacle });
       reportFailure(pod, { reason: 'SchedulerError', message }, this.#deps);
     }
     this.#wakeUp?.();
@@ -353,7 +382,6 @@ export class Scheduler {
 
   #fail(queued: QueuedPod, profile: Profile, diagnosis: Diagnosis): void {
     const { info } = queued;
-    this.#decisions.record({ info, timeMs: this.#deps.clock.now() });
     const rejectedBy = new Set([...diagnosis.verdicts.values()].map(({ plugin }) => plugin));
     if (diagnosis.preFilter !== undefined) rejectedBy.add(diagnosis.preFilter.plugin);
     this.#queue.reject(queued, rejectedBy, this.#deps.clock.monotonic());
@@ -361,6 +389,12 @@ export class Scheduler {
     const claims = this.#devices.deallocateFor(info.pod);
     const preemption =
       profile.canPreempt && diagnosis.nodeCount > 0 ? this.#preempt(info, profile, diagnosis) : undefined;
+    const obstacle = obstacleOf(
+      diagnosis,
+      new Set(profile.filters.map(({ name }) => name)),
+      preemption?.nodeName,
+    );
+    this.#decisions.record({ info, timeMs: this.#deps.clock.now(), obstacle });
     const message = fitMessage(diagnosis, preemption?.message, claims);
     const failure = { reason: 'Unschedulable', message, nominatedNodeName: preemption?.nodeName } as const;
     reportFailure(info.pod, failure, this.#deps);

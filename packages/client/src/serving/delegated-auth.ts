@@ -13,6 +13,12 @@ export type AccessAttributes =
   | { readonly resourceAttributes: Readonly<Record<string, string>> }
   | { readonly nonResourceAttributes: { readonly path: string; readonly verb: string } };
 
+/** Clients for the two kinds of review, where they are not the component's own. */
+export interface ReviewClients {
+  readonly tokenClient?: KubeClient | undefined;
+  readonly accessClient?: KubeClient | undefined;
+}
+
 const CACHE_MS = 10_000;
 const CACHE_ENTRIES_MAX = 200;
 
@@ -28,13 +34,15 @@ interface AccessReview {
 
 /** Asks the API server which user a token belongs to, and what a user may do. Answers are cached for ten seconds. */
 export class DelegatedAuth {
-  readonly #client: KubeClient;
+  readonly #tokenClient: KubeClient;
+  readonly #accessClient: KubeClient;
   readonly #clock: Clock;
   readonly #cache = new Map<string, { readonly untilMs: number; readonly value: Promise<unknown> }>();
 
-  constructor({ client, clock }: { readonly client: KubeClient; readonly clock: Clock }) {
-    this.#client = client;
-    this.#clock = clock;
+  constructor(deps: ReviewClients & { readonly client: KubeClient; readonly clock: Clock }) {
+    this.#tokenClient = deps.tokenClient ?? deps.client;
+    this.#accessClient = deps.accessClient ?? deps.client;
+    this.#clock = deps.clock;
   }
 
   /** Identifies the user by certificate or token; undefined for an unknown user. */
@@ -45,7 +53,7 @@ export class DelegatedAuth {
   mayAccess({ username, groups }: RequestUser, attributes: AccessAttributes): Promise<boolean> {
     const spec = { user: username, groups, ...attributes };
     return this.#cached(`access/${JSON.stringify(spec)}`, async () => {
-      const review = await this.#client.raw<AccessReview>(
+      const review = await this.#accessClient.raw<AccessReview>(
         'create',
         '/apis/authorization.k8s.io/v1/subjectaccessreviews',
         { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: {}, spec },
@@ -58,7 +66,7 @@ export class DelegatedAuth {
     const token = /^Bearer (.+)$/i.exec(request.headers.authorization ?? '')?.[1];
     if (token === undefined) return Promise.resolve(undefined);
     return this.#cached(`token/${token}`, async () => {
-      const review = await this.#client.raw<TokenReview>(
+      const review = await this.#tokenClient.raw<TokenReview>(
         'create',
         '/apis/authentication.k8s.io/v1/tokenreviews',
         { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', metadata: {}, spec: { token } },

@@ -88,3 +88,26 @@ test('health checks by name, verbosely, and without some', () => {
   assert.deepEqual(ask('/readyz'), { code: 500, text: failed });
   assert.equal(ask('/readyz/none').code, 404);
 });
+
+test('tokens and access are reviewed by the clients that are given for each', async (t) => {
+  const answering = (status: object) =>
+    Object.assign(new FakeKubeClient(), { raw: <R>() => Promise.resolve({ status } as R) });
+  const port = await freePort();
+  const files = {
+    'tls-cert-file': undefined,
+    'tls-private-key-file': undefined,
+    'client-ca-file': undefined,
+  };
+  const stop = await serveSecurely({
+    name: 'kube-scheduler',
+    flags: { 'bind-address': '127.0.0.1', 'secure-port': port, ...files },
+    client: answering({}),
+    tokenClient: answering({ authenticated: true, user: { username: 'prometheus' } }),
+    accessClient: answering({ allowed: true }),
+    clock: realClock,
+    log: silentLogger,
+    metrics: () => '',
+  });
+  t.after(stop);
+  assert.equal((await get(port, '/metrics', 'any')).code, 200);
+});

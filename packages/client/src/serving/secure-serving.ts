@@ -14,7 +14,7 @@ import {
 } from '@kubelab/component-base';
 import { IDLE_CONNECTION } from '@kubelab/component-base/http';
 import type { KubeClient } from '../types.ts';
-import { DelegatedAuth } from './delegated-auth.ts';
+import { DelegatedAuth, type ReviewClients } from './delegated-auth.ts';
 
 /** The flags for a component's own port, with upstream's names. */
 export const servingFlags = (port: number) =>
@@ -40,7 +40,7 @@ export const servingFlags = (port: number) =>
     },
   }) as const satisfies FlagSpecs;
 
-export interface ServingOptions {
+export interface ServingOptions extends ReviewClients {
   readonly name: string;
   readonly flags: {
     readonly 'bind-address': string;

@@ -6,6 +6,8 @@ export interface PlacementTable {
   readonly pod: string;
   readonly time: string;
   readonly node?: string | undefined;
+  /** True for a pod that the scheduler holds back without an attempt. */
+  readonly isUntried?: boolean;
   readonly nodes: readonly PlacementRow[];
   readonly advice: readonly string[];
 }
@@ -58,7 +60,8 @@ export function rulesOf(nodes: readonly PlacementRow[]): string[] {
 }
 
 /** The table as text, for a terminal. */
-export function renderPlacement({ pod, node, nodes, advice, time }: PlacementTable): string {
+export function renderPlacement({ pod, node, nodes, advice, time, isUntried }: PlacementTable): string {
+  if (isUntried === true) return [`${pod} has no node, and is not tried.`, '', ...advice, ''].join('\n');
   const head =
     node === undefined
       ? `${pod} waits for a node (last tried ${time}).`

@@ -239,11 +239,17 @@ export class SchedulingQueue {
 
 const NONE: ReadonlySet<string> = new Set();
 
-function isGated({ spec, status }: AnyPod): boolean {
+function isGated(pod: AnyPod): boolean {
+  return missingClaims(pod).length > 0 || (pod.spec.schedulingGates ?? []).length > 0;
+}
+
+/** The names of the pod's resource claims that are yet to be made from a template. */
+export function missingClaims({ spec, status }: AnyPod): string[] {
   const hasClaim = (wanted: string) =>
     status?.resourceClaimStatuses?.some(({ name }) => name === wanted) === true;
-  const lacksClaim = (spec.resourceClaims ?? []).some(
-    ({ name, resourceClaimTemplateName }) => resourceClaimTemplateName !== undefined && !hasClaim(name),
-  );
-  return lacksClaim || (spec.schedulingGates ?? []).length > 0;
+  return (spec.resourceClaims ?? [])
+    .filter(
+      ({ name, resourceClaimTemplateName }) => resourceClaimTemplateName !== undefined && !hasClaim(name),
+    )
+    .map(({ name }) => name);
 }

@@ -7,6 +7,8 @@ export interface Decision {
   readonly info: PodInfo;
   readonly timeMs: number;
   readonly node?: string;
+  /** What kept the pod waiting besides the rules about nodes, as a sentence. */
+  readonly obstacle?: string | undefined;
   readonly refused?: ReadonlyMap<string, Verdict>;
   readonly scored?: readonly {
     readonly node: string;

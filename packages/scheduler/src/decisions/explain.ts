@@ -11,6 +11,8 @@ export interface PlacementTable {
   readonly time: string;
   /** Undefined while the pod waits. */
   readonly node?: string | undefined;
+  /** True for a pod that the scheduler holds back without an attempt. `time` is then that of its creation. */
+  readonly isUntried?: boolean;
   readonly nodes: readonly NodeRow[];
   /** For a waiting pod: what would have to change, in one sentence for each node. */
   readonly advice: readonly string[];
@@ -28,11 +30,18 @@ export interface NodeRow {
 const NODES_MAX = 100;
 
 export function explainDecision(decision: Decision, profile: Profile, cluster: ClusterView): PlacementTable {
-  const { info, timeMs, node, refused, scored = [] } = decision;
+  const { info, timeMs, node, obstacle, refused, scored = [] } = decision;
   const head = { pod: info.key, time: new Date(timeMs).toISOString() };
   if (node === undefined) {
-    const nodes = runAllFilters(info, profile, cluster);
-    return { ...head, nodes, advice: adviceFor(nodes) };
+    const filters = prepareFilters(info, profile, cluster);
+    const nodes = runAllFilters(info, filters, cluster);
+    if (!Array.isArray(filters)) {
+      const advice = `It waits for something that no node can change: ${filters.reasons.join(', ')}.`;
+      return { ...head, nodes, advice: [advice] };
+    }
+    if (obstacle === undefined) return { ...head, nodes, advice: adviceFor(nodes) };
+    const fits = nodes[0]?.refusedBy.length === 0;
+    return { ...head, nodes, advice: [obstacle, ...(fits ? [] : adviceFor(nodes))] };
   }
   const compared = scored.map(({ node: name, scores }): NodeRow => {
     const total = Object.values(scores).reduce((sum, score) => sum + score, 0);
@@ -46,8 +55,11 @@ export function explainDecision(decision: Decision, profile: Profile, cluster: C
 }
 
 /** Runs every rule, whereas scheduling stops at the first rejection, so that people see everything that prevents the placement. */
-function runAllFilters(info: PodInfo, profile: Profile, cluster: ClusterView): NodeRow[] {
-  const everywhere = prepareFilters(info, profile, cluster);
+function runAllFilters(
+  info: PodInfo,
+  everywhere: ReturnType<typeof prepareFilters>,
+  cluster: ClusterView,
+): NodeRow[] {
   const rows = cluster.nodes.slice(0, NODES_MAX).map((node): NodeRow => {
     const verdicts = Array.isArray(everywhere)
       ? everywhere.flatMap(({ plugin, check }) => {

@@ -20,6 +20,7 @@ export async function evictVictims(
         status: 'True',
         reason: 'PreemptionByScheduler',
         message: `${pod.spec.schedulerName ?? 'default-scheduler'}: preempting to accommodate a higher priority pod`,
+        observedGeneration: victim.metadata.generation,
         lastTransitionTime: rfc3339(clock.now()),
       };
       try {

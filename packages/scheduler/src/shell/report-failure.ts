@@ -25,10 +25,15 @@ export function reportFailure(pod: AnyPod, failure: Failure, deps: Deps): void {
   const { reason, message, nominatedNodeName } = failure;
   events.event(pod, 'Warning', 'FailedScheduling', message);
   const old = getCondition(pod.status?.conditions, 'PodScheduled');
-  const isKnown = old?.status === 'False' && old.reason === reason && old.message === message;
+  const observedGeneration = pod.metadata.generation;
+  const isKnown =
+    old?.status === 'False' &&
+    old.reason === reason &&
+    old.message === message &&
+    old.observedGeneration === observedGeneration;
   const isNominated = nominatedNodeName === undefined || pod.status?.nominatedNodeName === nominatedNodeName;
   if (isKnown && isNominated) return;
-  const condition = { type: 'PodScheduled', status: 'False', reason, message };
+  const condition = { type: 'PodScheduled', status: 'False', reason, message, observedGeneration };
   const conditions = setCondition(old === undefined ? [] : [old], condition, rfc3339(clock.now()));
   const { name, namespace, uid } = pod.metadata;
   const status = nominatedNodeName === undefined ? { conditions } : { conditions, nominatedNodeName };

@@ -1,0 +1,44 @@
+import type { Flags, FlagSpecs } from '@kubelab/component-base';
+import { createClient } from '../kube-client.ts';
+import { loadKubeconfig } from '../kubeconfig.ts';
+import type { RuntimeDeps } from '../types.ts';
+import type { ReviewClients } from './delegated-auth.ts';
+
+/** The flags by which kubeadm tells the scheduler and the controller manager how to check requests to their own ports. */
+export const delegationFlags = {
+  'authentication-kubeconfig': {
+    type: 'string',
+    description: 'kubeconfig with which tokens are reviewed; default: --kubeconfig',
+  },
+  'authorization-kubeconfig': {
+    type: 'string',
+    description: 'kubeconfig with which access is reviewed; default: --kubeconfig',
+  },
+  'requestheader-client-ca-file': {
+    type: 'string',
+    description: 'has no effect: the port believes no user that a proxy names in headers',
+  },
+} as const satisfies FlagSpecs;
+
+interface Context extends RuntimeDeps {
+  readonly flags: Flags<typeof delegationFlags>;
+  readonly onStop: (stop: () => void) => void;
+}
+
+export async function reviewClients(context: Context): Promise<ReviewClients> {
+  const { flags, onStop, clock, random, log } = context;
+  const open = async (path: string | undefined) => {
+    if (path === undefined || path === '') return undefined;
+    const client = createClient(await loadKubeconfig(path, { userAgent: 'kubelab-delegated-auth' }), {
+      clock,
+      random,
+      log,
+    });
+    onStop(() => client.close());
+    return client;
+  };
+  return {
+    tokenClient: await open(flags['authentication-kubeconfig']),
+    accessClient: await open(flags['authorization-kubeconfig']),
+  };
+}

@@ -1,0 +1,40 @@
+/** Sentences for the waits that no rule about nodes explains. */
+import { isTerminating } from '@kubelab/api';
+import { GANG } from '../core/gang.ts';
+import type { AnyPod } from '../core/pod-info.ts';
+import { missingClaims } from '../core/queue.ts';
+import type { Diagnosis } from '../core/select-node.ts';
+
+/** Why a pod without a node is not tried at all; undefined if it is. */
+export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
+  if (isTerminating(pod)) return 'It is being deleted, and gets no node any more.';
+  const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);
+  if (gates.length > 0) return `It waits until its scheduling gates are removed: ${gates.join(', ')}.`;
+  if (!isOurs)
+    return `It waits for the scheduler "${pod.spec.schedulerName}", which its schedulerName names.`;
+  const claims = missingClaims(pod);
+  return claims.length === 0
+    ? undefined
+    : `It waits until resource claims are made from its templates: ${claims.join(', ')}.`;
+}
+
+/** What a failed attempt has met that the profile's rules, asked again about each node, would not show. */
+export function obstacleOf(
+  { preFilter, verdicts }: Diagnosis,
+  rules: ReadonlySet<string>,
+  nominatedNode: string | undefined,
+): string | undefined {
+  if (nominatedNode !== undefined)
+    return `It waits until the pods of lower priority that make room for it on ${nominatedNode} have ended.`;
+  if (preFilter?.plugin === GANG)
+    return `It is placed only together with its group: ${preFilter.reasons.join(', ')}.`;
+  const others = [...verdicts.values()].filter(({ plugin }) => !rules.has(plugin));
+  const reasons = new Set(
+    others.flatMap(({ plugin, reasons: texts }) => texts.map((text) => `${plugin}: ${text}`)),
+  );
+  return reasons.size === 0
+    ? undefined
+    : `Nodes were also refused by ${[...reasons].slice(0, REASONS_MAX).join('; ')}.`;
+}
+
+const REASONS_MAX = 3;
