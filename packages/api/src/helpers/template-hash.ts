@@ -15,10 +15,10 @@ export function fnv1a32(bytes: Uint8Array, seed = FNV_OFFSET): number {
 
 /**
  * Hashes a JSON value, independent of the order of keys. `collisionCount` changes the hash of the same template, by which a Deployment
- * avoids the name of an existing ReplicaSet.
+ * avoids the name of an existing ReplicaSet. A count of 0 is the same as none.
  */
-export function hashOf(template: unknown, collisionCount?: number): string {
-  const salt = collisionCount === undefined ? '' : `#${collisionCount}`;
+export function hashOf(template: unknown, collisionCount = 0): string {
+  const salt = collisionCount === 0 ? '' : `#${collisionCount}`;
   const hash = fnv1a32(utf8.encode(canonicalJson(template) + salt));
   return safeEncode(String(hash));
 }

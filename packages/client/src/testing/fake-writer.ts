@@ -40,6 +40,9 @@ export class FakeWriter {
     if (isReport) next = { ...structuredClone(before), status: asked['status'] };
     else next = { ...asked, ...('status' in before ? { status: structuredClone(before['status']) } : {}) };
     const object = next as unknown as T;
+    // Controllers write annotations together with a status, which does not count as a generation.
+    if (isReport && wanted.metadata.annotations !== undefined)
+      object.metadata.annotations = wanted.metadata.annotations;
     if (!isReport && !('status' in before)) delete next['status'];
     const { metadata } = object;
     const { uid, creationTimestamp, deletionTimestamp, generation } = old.metadata;

@@ -189,3 +189,9 @@ for (const [name, spec, last, now, want] of cases) {
     assert.equal(dueMs === undefined ? undefined : rfc3339(dueMs), want);
   });
 }
+
+test('a schedule that no date matches is reported', async (t) => {
+  const { events, stop } = await start({ schedule: '0 0 31 2 *' });
+  t.after(stop);
+  assert.deepEqual([events[0]?.type, events[0]?.reason], ['Warning', 'InvalidSchedule']);
+});

@@ -19,6 +19,13 @@ import { type CronPlan, endOf, isActive, jobFor, planCronJob, type CachedCronJob
 /** The longest delay of a timer, after which the schedule is checked again. */
 const WAIT_MAX_MS = 3_600_000;
 
+/** What a pass has really written. The status tells this much, even if the rest was refused. */
+interface Progress {
+  readonly removed: Set<Cached<Job>>;
+  started?: Job | undefined;
+  scheduledMs?: number;
+}
+
 export function cronJobController({ client, informers, events, clock }: ControllerDeps): ControllerSpec {
   const crons = informers.of(CronJob);
   const jobs = informers.of(Job);
@@ -44,11 +51,26 @@ export function cronJobController({ client, informers, events, clock }: Controll
       tell(cron, 'Warning', 'UnexpectedJob', message);
     }
     if (plan.event !== undefined) tell(cron, plan.event.type, plan.event.reason, plan.event.message);
-    await allOrThrow([...plan.replace, ...plan.forget].map((job) => removeJob(cron, job)));
-    const started = plan.dueMs === undefined ? undefined : await startJob(cron, plan.dueMs);
-    await writeStatus(cron, own, plan, started);
+    const progress: Progress = { removed: new Set() };
+    try {
+      await carryOut(cron, plan, progress);
+    } finally {
+      await writeStatus(cron, own, progress);
+    }
     if (plan.nextMs === undefined) return done;
     return { requeueAfterMs: Math.max(1, Math.min(WAIT_MAX_MS, plan.nextMs - clock.now())) };
+  }
+
+  async function carryOut(cron: CachedCronJob, plan: CronPlan, progress: Progress): Promise<void> {
+    await allOrThrow(
+      [...plan.replace, ...plan.forget].map(async (job) => {
+        await removeJob(cron, job);
+        progress.removed.add(job);
+      }),
+    );
+    if (plan.dueMs === undefined) return;
+    progress.started = await startJob(cron, plan.dueMs);
+    progress.scheduledMs = plan.dueMs;
   }
 
   /** An invalid schedule or time zone is reported once after each change, and not retried. */
@@ -88,11 +110,9 @@ export function cronJobController({ client, informers, events, clock }: Controll
   async function writeStatus(
     cron: CachedCronJob,
     own: readonly Cached<Job>[],
-    plan: CronPlan,
-    started: Job | undefined,
+    { removed, started, scheduledMs }: Progress,
   ): Promise<void> {
-    const gone = new Set([...plan.replace, ...plan.forget].map(({ metadata }) => metadata.uid));
-    const running = own.filter((job) => isActive(job) && !gone.has(job.metadata.uid));
+    const running = own.filter((job) => isActive(job) && !removed.has(job));
     const active = [...running, ...(started === undefined ? [] : [started])]
       .map(({ metadata: { name, namespace, uid } }) => ({
         apiVersion: Job.apiVersion,
@@ -106,7 +126,7 @@ export function cronJobController({ client, informers, events, clock }: Controll
       .filter((job) => endOf(job) === 'Complete')
       .map((job) => timeMs(job.status?.completionTime));
     const lastSuccessMs = Math.max(timeMs(cron.status?.lastSuccessfulTime), ...successes);
-    const lastScheduleTime = plan.dueMs === undefined ? cron.status?.lastScheduleTime : rfc3339(plan.dueMs);
+    const lastScheduleTime = scheduledMs === undefined ? cron.status?.lastScheduleTime : rfc3339(scheduledMs);
     const status: CronJobStatus = {
       ...(active.length === 0 ? {} : { active }),
       ...(lastScheduleTime === undefined ? {} : { lastScheduleTime }),

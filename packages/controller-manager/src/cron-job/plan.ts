@@ -51,6 +51,10 @@ export function planCronJob(cron: CachedCronJob, jobs: readonly CachedJob[], now
   const schedule = parseCron(cron.spec.schedule, cron.spec.timeZone);
   const { dueMs, missedCount, sinceMs } = lastMissed(cron, schedule, nowMs);
   const nextMs = schedule.next(dueMs ?? (schedule.everyMs === undefined ? nowMs : sinceMs));
+  if (dueMs === undefined && nextMs === undefined) {
+    const message = `invalid schedule: ${cron.spec.schedule} : no date matches it`;
+    return { ...none, event: { type: 'Warning', reason: 'InvalidSchedule', message } };
+  }
   const waiting = nextMs === undefined ? none : { ...none, nextMs };
   if (dueMs === undefined) return waiting;
   const deadlineMs =

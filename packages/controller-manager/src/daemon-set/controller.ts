@@ -8,20 +8,13 @@
  *   DS-3  at most BURST_PODS_MAX creates and as many deletes per pass
  *   DS-4  with maxSurge a working daemon is only deleted after its successor on the node has become available
  */
-import {
-  ControllerRevision,
-  DaemonSet,
-  labelSelectorMatcher,
-  Node,
-  objectKey,
-  semanticEqual,
-} from '@kubelab/api';
+import { DaemonSet, labelSelectorMatcher, Node, objectKey, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
-import { carryOutHistory, hashLabelOf, planHistory, truncateHistory } from '../shared/history.ts';
+import { type CachedRevision, hashLabelOf, History } from '../shared/history.ts';
 import { OwnedPods } from '../shared/owned-pods.ts';
 import { podFromTemplate } from '../shared/pod-control.ts';
 import type { CachedPod } from '../shared/pods.ts';
-import { enqueueSelf, onOwned } from '../shared/watching.ts';
+import { enqueueSelf } from '../shared/watching.ts';
 import {
   type DaemonPlan,
   daemonStatus,
@@ -33,13 +26,15 @@ import {
 } from './plan.ts';
 
 const WORKERS = 2;
-const HISTORY_DEFAULT = 10;
+/** The API server counts the changes of a template in this annotation, and each pod has the count of its template as a label. */
+const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
+const POD_GENERATION = 'pod-template-generation';
 
 export function daemonSetController(deps: ControllerDeps): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const sets = informers.of(DaemonSet);
   const nodes = informers.of(Node);
-  const revisions = informers.of(ControllerRevision);
+  const history = new History(deps, DaemonSet);
   const ownedPods = new OwnedPods(deps, {
     type: DaemonSet,
     owners: sets,
@@ -54,7 +49,7 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
         for (const set of sets.list()) enqueue(objectKey(set));
       };
       enqueueSelf(sets, enqueue);
-      onOwned(revisions, sets, DaemonSet, enqueue);
+      history.watch(enqueue);
       ownedPods.watch(enqueue);
       nodes.addHandler({
         onAdd: wakeAll,
@@ -75,12 +70,11 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
     if (set === undefined) return done;
     const mayWrite = ownedPods.areMet(set) && set.metadata.deletionTimestamp === undefined;
     const owned = await ownedPods.claim(set);
-    const own = revisions.ownedBy(set.metadata.uid);
-    const { template } = set.spec;
-    const history = { owner: set, type: DaemonSet, template, collisionCount: set.status?.collisionCount };
-    const revision = await carryOutHistory(client, planHistory(history, own));
-    if (revision === undefined) return done;
-    const hash = hashLabelOf(revision);
+    const ofPods = new Set(owned.map((pod) => pod.metadata.labels?.[REVISION_HASH]));
+    const hasPods = (revision: CachedRevision) => ofPods.has(hashLabelOf(revision));
+    const { own, present } = await history.sync(set, hasPods);
+    if (present === undefined) return done;
+    const hash = hashLabelOf(present);
     let thrown: unknown;
     let retryMs: number | undefined;
     if (mayWrite) {
@@ -90,11 +84,7 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
     }
     const { status, nextCheckMs } = daemonStatus(set, nodes.list(), owned, hash, clock.now());
     if (!semanticEqual(set.status, status)) await client.updateStatus(DaemonSet, { ...set, status });
-    const hashes = new Set([hash, ...owned.map((pod) => pod.metadata.labels?.[REVISION_HASH])]);
-    const inUse = own
-      .filter((revision) => hashes.has(hashLabelOf(revision)))
-      .map(({ metadata }) => metadata.name);
-    await truncateHistory(client, own, new Set(inUse), set.spec.revisionHistoryLimit ?? HISTORY_DEFAULT);
+    await history.truncate(set, own, (revision) => hasPods(revision) || hashLabelOf(revision) === hash);
     if (thrown !== undefined) throw thrown;
     const waits = [retryMs, nextCheckMs].filter((ms) => ms !== undefined);
     return waits.length === 0 ? done : { requeueAfterMs: Math.min(...waits) };
@@ -104,7 +94,11 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
   async function carryOut(set: CachedDaemonSet, plan: DaemonPlan, hash: string): Promise<unknown> {
     const make = (index: number) => {
       const template = templateForNode(set.spec.template, plan.createOn[index] ?? '', hash);
-      return podFromTemplate(set, DaemonSet, template);
+      const pod = podFromTemplate(set, DaemonSet, template);
+      const generation = set.metadata.annotations?.[TEMPLATE_GENERATION];
+      if (generation !== undefined)
+        pod.metadata.labels = { ...pod.metadata.labels, [POD_GENERATION]: generation };
+      return pod;
     };
     for (const pod of plan.ended) tellEnded(set, pod);
     const createError = await ownedPods.create(set, plan.createOn.length, make);

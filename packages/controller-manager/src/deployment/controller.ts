@@ -1,7 +1,7 @@
 /**
  * Deployment controller — rolls out pod templates by means of ReplicaSets, one for each template.
  * Reads: deployments, replicasets, pods (cache).
- * Writes: replicasets, deployments (revision annotation, status).
+ * Writes: replicasets, deployments/status (with the revision annotation).
  * Invariants
  *   DEP-1  one ReplicaSet per template: its name is the template's hash, so that creating it twice is
  *          creating it once
@@ -12,6 +12,7 @@
 import {
   controllerOf,
   Deployment,
+  type DeploymentStatus,
   isStatus,
   labelSelectorMatcher,
   objectKey,
@@ -23,7 +24,7 @@ import type { ControllerDeps, ControllerSpec, ObjectKey, ReconcileContext, Resul
 import { done } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { carryOutClaim, planClaim } from '../shared/claim.ts';
-import { copyOf, refOf } from '../shared/objects.ts';
+import { copyOf } from '../shared/objects.ts';
 import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, indexOrphans, onOwned, orphansOf } from '../shared/watching.ts';
@@ -78,8 +79,16 @@ export function deploymentController({ client, informers, events, clock }: Contr
     if (plan.create !== undefined || plan.updates.length > 0) {
       log.info('plan', { create: plan.create?.metadata.name, update: plan.updates.map(sizeChange) });
     }
-    await carryOut(deployment, plan);
-    await writeDeployment(deployment, plan);
+    if (plan.create !== undefined) await createSet(deployment, plan.create, plan);
+    try {
+      await allOrThrow(plan.updates.map((draft) => updateSet(deployment, draft)));
+      await allOrThrow(plan.forget.map((set) => deleteSeen(client, ReplicaSet, set)));
+    } catch (error) {
+      // A conflict ends with the next pass. A refusal may last, and the status has to follow the pods meanwhile.
+      if (!isStatus(error, 'Conflict')) await writeStatus(deployment, plan.status);
+      throw error;
+    }
+    await writeStatus(deployment, plan.status, plan.revision);
     return plan.requeueAfterMs === undefined ? done : { requeueAfterMs: plan.requeueAfterMs };
   }
 
@@ -95,12 +104,6 @@ export function deploymentController({ client, informers, events, clock }: Contr
     ];
     const claim = planClaim(deployment, candidates, (set) => matcher.matches(set.metadata.labels));
     return carryOutClaim(client, deployment, Deployment, ReplicaSet, claim);
-  }
-
-  async function carryOut(deployment: CachedDeployment, plan: DeploymentPlan): Promise<void> {
-    if (plan.create !== undefined) await createSet(deployment, plan.create, plan);
-    await allOrThrow(plan.updates.map((draft) => updateSet(deployment, draft)));
-    await allOrThrow(plan.forget.map((set) => deleteSeen(client, ReplicaSet, set)));
   }
 
   async function createSet(
@@ -153,15 +156,21 @@ export function deploymentController({ client, informers, events, clock }: Contr
     tell(deployment, 'Normal', 'ScalingReplicaSet', `Scaled ${way} replica set ${sizeChange(draft)}`);
   }
 
-  async function writeDeployment(deployment: CachedDeployment, plan: DeploymentPlan): Promise<void> {
-    let latest: CachedDeployment = deployment;
-    if (plan.revision !== undefined && deployment.metadata.annotations?.[REVISION] !== plan.revision) {
-      const { uid, resourceVersion } = deployment.metadata;
-      const metadata = { uid, resourceVersion, annotations: { [REVISION]: plan.revision } };
-      latest = await client.patch(Deployment, refOf(deployment), { metadata }, { type: 'merge' });
-    }
-    const status = { ...plan.status, observedGeneration: latest.metadata.generation ?? 0 };
-    if (!semanticEqual(latest.status, status)) await client.updateStatus(Deployment, { ...latest, status });
+  /** The annotation is written with the status, because any other write of it would count as a new generation. */
+  async function writeStatus(
+    deployment: CachedDeployment,
+    counted: DeploymentStatus,
+    revision?: string,
+  ): Promise<void> {
+    const { annotations, generation = 0 } = deployment.metadata;
+    const status = { ...counted, observedGeneration: generation };
+    const isRevised = revision !== undefined && annotations?.[REVISION] !== revision;
+    if (!isRevised && semanticEqual(deployment.status, status)) return;
+    const metadata = {
+      ...deployment.metadata,
+      ...(isRevised && { annotations: { ...annotations, [REVISION]: revision } }),
+    };
+    await client.updateStatus(Deployment, { ...deployment, metadata, status });
   }
 
   function tell(

@@ -315,3 +315,7 @@ test('index ranges read and write each other', () => {
   );
   assert.equal(rangesText(new Set([0, 2, 3, 4, 9])), '0,2-4,9');
 });
+
+test('two neighbouring indexes are no range', () => {
+  assert.equal(rangesText(new Set([0, 1, 3, 4, 5, 7])), '0,1,3-5,7');
+});

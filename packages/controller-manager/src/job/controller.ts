@@ -30,7 +30,7 @@ import { enqueueSelf } from '../shared/watching.ts';
 import { ifThere } from '../shared/writes.ts';
 import { isTracked, TRACKING } from './count.ts';
 import { INDEX, INDEX_FAILURES, INDEX_IGNORED_FAILURES } from './indexes.ts';
-import { isFinished, type JobPlan, type NewPod, planJob, type CachedJob } from './plan.ts';
+import { isFinished, type JobPlan, type NewPod, planJob, type CachedJob, statusAfterWrites } from './plan.ts';
 
 const WORKERS = 5;
 /** Prefix of queue keys for pods whose job is gone. */
@@ -86,17 +86,26 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     const mayWrite = ownedPods.areMet(job);
     const owned = await ownedPods.claim(job);
     const plan = planJob(job, owned, clock.now(), rfc3339(clock.now()));
-    let error: unknown;
-    if (mayWrite) {
-      // Pods that the job gives up are free of their finalizer before they are deleted, so that they never count as failed.
-      if (!plan.isFailing) await allOrThrow(plan.remove.filter(isTracked).map(release));
-      error = await ownedPods.remove(job, plan.remove);
-      error ??= await ownedPods.create(job, plan.create.length, (at) => podFor(job, plan.create[at]));
-    }
-    await writeStatus(job, plan); // before the finalizers are removed: JOB-1
+    const error = mayWrite ? await writePods(job, plan) : undefined;
+    const status = mayWrite && error === undefined ? statusAfterWrites(plan) : plan.status;
+    await writeStatus(job, { ...plan, status }); // before the finalizers are removed: JOB-1
     await allOrThrow(plan.release.map(release));
     if (error !== undefined) throw error;
     return plan.requeueAfterMs === undefined ? done : { requeueAfterMs: plan.requeueAfterMs };
+  }
+
+  /** Returns the first error. */
+  async function writePods(job: CachedJob, plan: JobPlan): Promise<unknown> {
+    try {
+      // Pods that the job gives up are free of their finalizer before they are deleted, so that they never count as failed.
+      if (!plan.isFailing) await allOrThrow(plan.remove.filter(isTracked).map(release));
+    } catch (error) {
+      return error;
+    }
+    return (
+      (await ownedPods.remove(job, plan.remove)) ??
+      (await ownedPods.create(job, plan.create.length, (at) => podFor(job, plan.create[at])))
+    );
   }
 
   async function writeStatus(job: CachedJob, plan: JobPlan): Promise<void> {

@@ -33,14 +33,14 @@ export function parseIndexes(text: string | undefined, limit = Number.POSITIVE_I
   return indexes;
 }
 
-/** Formats a set of indexes as `0,2-4`. */
+/** Formats a set of indexes as `0,1,3-5`: a range has three indexes or more. */
 export function rangesText(indexes: ReadonlySet<number>): string {
   const parts: string[] = [];
   const sorted = [...indexes].sort((a, b) => a - b);
   for (let i = 0; i < sorted.length; ) {
     let last = i;
     while (sorted[last + 1] === (sorted[last] ?? 0) + 1) last++;
-    parts.push(last === i ? `${sorted[i]}` : `${sorted[i]}-${sorted[last]}`);
+    parts.push(last === i ? `${sorted[i]}` : `${sorted[i]}${last === i + 1 ? ',' : '-'}${sorted[last]}`);
     i = last + 1;
   }
   return parts.join(',');

@@ -33,6 +33,7 @@ export interface JobPlan {
   readonly isFailing: boolean;
   /** Finished pods whose finalizer can be removed once `status` is written. */
   readonly release: readonly CachedPod[];
+  /** Counts the pods that are there; `statusAfterWrites` adds those of the plan. */
   readonly status: JobStatus;
   readonly requeueAfterMs?: number;
   /** Conditions that this pass adds: first `SuccessCriteriaMet` or `FailureTarget`, and `Complete` or `Failed` once no pod is left. */
@@ -109,9 +110,9 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
     release: ledger.release,
     status: {
       ...(startTime === undefined ? {} : { startTime }),
-      ...nonZero({ active: active.length - remove.length + create.length }),
-      ready: active.filter((pod) => isPodReady(pod) && !isRemoved.has(pod)).length,
-      terminating: going.length + remove.length,
+      ...nonZero({ active: active.length }),
+      ready: active.filter(isPodReady).length,
+      terminating: going.length,
       ...nonZero({
         succeeded: indexes?.size ?? ledger.status.succeeded ?? 0,
         failed: ledger.status.failed ?? 0,
@@ -123,6 +124,17 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
     },
     outcomes: target === undefined ? [] : newOutcomes(job, target, isIdle),
     ...(waits.length === 0 ? {} : { requeueAfterMs: Math.max(1, Math.min(...waits)) }),
+  };
+}
+
+/** The status once all pods of the plan are created and deleted. */
+export function statusAfterWrites({ status, create, remove }: JobPlan): JobStatus {
+  const { active = 0, ready = 0, terminating = 0, ...rest } = status;
+  return {
+    ...rest,
+    ...nonZero({ active: active - remove.length + create.length }),
+    ready: ready - remove.filter(isPodReady).length,
+    terminating: terminating + remove.length,
   };
 }
 

@@ -59,21 +59,39 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
     async reconcile(key) {
       const { namespace, name } = refOfKey(key);
       if (quotas.get(key) === undefined) return done;
-      // RQ-1: the quota has to be read before the objects that it counts.
-      const quota = await client.get(ResourceQuota, { namespace, name });
+      // RQ-1: the quota has to be read before the objects that it counts. Upstream's role allows a list, but no get.
+      const { items } = await client.list(ResourceQuota, {
+        namespace,
+        fieldSelector: `metadata.name=${name}`,
+      });
+      const [quota] = items;
+      if (quota === undefined) return done;
       const hard = quota.spec?.hard ?? {};
-      const counted = await countedTypes(Object.keys(hard));
+      const names = Object.keys(hard);
+      const counted = await countedTypes(names);
       monitors.follow(counted);
       let used = zeroes(hard);
+      const unknown: string[] = [];
+      let failure: unknown;
       for (const type of counted) {
-        const items = await allOf(type, namespace);
-        const inScope = items.filter((item) => isInScope(quota, type, item));
-        for (const item of inScope)
-          used = addLists(used, maskList(quotaUsage(type, item, clock.now()), Object.keys(hard)));
+        try {
+          for (const item of await allOf(type, namespace))
+            if (isInScope(quota, type, item))
+              used = addLists(used, maskList(quotaUsage(type, item, clock.now()), names));
+        } catch (error) {
+          failure = error;
+          unknown.push(...quotaNamesOf(type, names));
+        }
       }
-      const status = { hard, used };
+      // A resource that cannot be listed keeps its last count, and does not hold up the others.
+      const known = names.filter((each) => !unknown.includes(each));
+      const status = {
+        hard,
+        used: { ...maskList(used, known), ...maskList(quota.status?.used ?? {}, unknown) },
+      };
       if (!semanticEqual(quota.status, status))
         await client.updateStatus(ResourceQuota, { ...quota, status });
+      if (failure !== undefined) throw failure;
       return { requeueAfterMs: RESYNC_MS };
     },
   };

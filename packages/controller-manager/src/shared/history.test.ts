@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DaemonSet } from '@kubelab/api';
+import { DaemonSet, hashOf } from '@kubelab/api';
 import { planHistory } from './history.ts';
 
 test('a revision holds the template as Go writes it, with sorted keys, because clients compare bytes', () => {
@@ -9,14 +9,18 @@ test('a revision holds the template as Go writes it, with sorted keys, because c
     spec: { restartPolicy: 'Always', containers: [{ name: 'web', image: 'web:1' }] },
   };
   const owner = {
-    kind: 'DaemonSet',
-    apiVersion: 'apps/v1',
+    spec: { selector: {}, template },
     metadata: { name: 'web', namespace: 'x', uid: '1', creationTimestamp: '', resourceVersion: '' },
   };
-  const { create } = planHistory({ owner, type: DaemonSet, template }, []);
+  const { create } = planHistory({ owner, type: DaemonSet, hasPods: () => false }, []);
   assert.equal(
     JSON.stringify(create?.data),
     '{"spec":{"template":{"$patch":"replace","metadata":{"labels":{"a":"1","b":"2"}},' +
       '"spec":{"containers":[{"image":"web:1","name":"web"}],"restartPolicy":"Always"}}}}',
   );
+});
+
+test('a collision count of 0 gives the hash of none', () => {
+  assert.equal(hashOf({ a: 1 }, 0), hashOf({ a: 1 }));
+  assert.notEqual(hashOf({ a: 1 }, 1), hashOf({ a: 1 }));
 });

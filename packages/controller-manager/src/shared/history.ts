@@ -1,33 +1,45 @@
-/** Revisions of a pod template, stored as ControllerRevisions. StatefulSets and DaemonSets use them for rollouts and rollbacks. */
+/**
+ * Revisions of a pod template, stored as ControllerRevisions. StatefulSets and DaemonSets use them for rollouts and rollbacks.
+ * Invariants
+ *   HIST-1  a revision is found by its template, never by its hash, so that no pod is replaced while the template is the same
+ */
 import {
   canonicalJson,
   ControllerRevision,
+  DaemonSet,
   hashOf,
-  type KubeObject,
+  labelSelectorMatcher,
   newControllerRef,
   type NewObject,
+  objectKey,
   type PodTemplateSpec,
   type ResourceType,
   semanticEqual,
+  type StatefulSet,
 } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
+import type { ControllerDeps, Informer, KubeClient } from '@kubelab/client';
+import { carryOutClaim, planClaim } from './claim.ts';
 import { compareText, copyOf, type Cached } from './objects.ts';
 import { isNamespaceTerminating } from './pod-control.ts';
 import { allOrThrow } from './slow-start.ts';
+import { type Enqueue, indexOrphans, onOwned, orphansOf } from './watching.ts';
 import { deleteSeen, ifFree } from './writes.ts';
 
 export type CachedRevision = Cached<ControllerRevision>;
 
+type Owner = StatefulSet | DaemonSet;
+
+const HISTORY_DEFAULT = 10;
+/** The labels with the hash, of a StatefulSet's revision and of a DaemonSet's. */
 const HASH = 'controller.kubernetes.io/hash';
-/** The annotation in which clients look for the hash of a DaemonSet's revision. */
 const DAEMON_HASH = 'controller-revision-hash';
 
 /** The owner of the revisions, with its present template. */
 export interface HistoryOwner {
-  readonly owner: Cached<KubeObject>;
+  readonly owner: Cached<Owner>;
   readonly type: ResourceType;
-  readonly template: Cached<PodTemplateSpec>;
-  readonly collisionCount?: number | undefined;
+  /** Whether a pod of the owner was made from the revision. */
+  readonly hasPods: (revision: CachedRevision) => boolean;
 }
 
 export interface HistoryPlan {
@@ -39,28 +51,94 @@ export interface HistoryPlan {
   readonly renumber?: number;
 }
 
-export function byRevision(a: CachedRevision, b: CachedRevision): number {
+/** The revisions of one kind of owner. */
+export class History<O extends Owner> {
+  readonly #client: KubeClient;
+  readonly #revisions: Informer<ControllerRevision>;
+  readonly #owners: Informer<O>;
+  readonly #type: ResourceType<O>;
+
+  constructor({ client, informers }: ControllerDeps, type: ResourceType<O>) {
+    this.#client = client;
+    this.#revisions = informers.of(ControllerRevision);
+    this.#owners = informers.of(type);
+    this.#type = type;
+    indexOrphans(this.#revisions);
+  }
+
+  watch(enqueue: Enqueue): void {
+    onOwned(this.#revisions, this.#owners, this.#type, enqueue, (orphan) => {
+      for (const owner of this.#owners.byNamespace(orphan.metadata.namespace ?? ''))
+        if (selects(owner as Cached<Owner>, orphan)) enqueue(objectKey(owner));
+    });
+  }
+
+  /**
+   * Returns the owner's revisions and that of its present template, which is undefined if the owner or its namespace is being deleted
+   * without one. HIST-1: orphans are adopted first, so that an owner that is created again finds the revision of the pods it adopts.
+   */
+  async sync(
+    owner: Cached<Owner>,
+    hasPods: HistoryOwner['hasPods'],
+  ): Promise<{ readonly own: readonly CachedRevision[]; readonly present: CachedRevision | undefined }> {
+    const { uid, namespace, deletionTimestamp } = owner.metadata;
+    const candidates = [...this.#revisions.ownedBy(uid), ...orphansOf(this.#revisions, namespace)];
+    const claim = planClaim(owner, candidates, (revision) => selects(owner, revision));
+    const own = await carryOutClaim(this.#client, owner, this.#type, ControllerRevision, claim);
+    const plan = planHistory({ owner, type: this.#type, hasPods }, own);
+    if (deletionTimestamp !== undefined) return { own, present: plan.found };
+    return { own, present: await carryOutHistory(this.#client, plan) };
+  }
+
+  /** Deletes the oldest revisions beyond the owner's limit that neither a pod nor a rollout uses. */
+  async truncate(
+    owner: Cached<Owner>,
+    own: readonly CachedRevision[],
+    isInUse: (revision: CachedRevision) => boolean,
+  ): Promise<void> {
+    const unused = own.filter((revision) => !isInUse(revision)).toSorted(byRevision);
+    const surplus = Math.max(0, unused.length - (owner.spec.revisionHistoryLimit ?? HISTORY_DEFAULT));
+    await allOrThrow(
+      unused.slice(0, surplus).map((each) => deleteSeen(this.#client, ControllerRevision, each)),
+    );
+  }
+}
+
+function selects(owner: Cached<Owner>, revision: CachedRevision): boolean {
+  return labelSelectorMatcher(owner.spec.selector).matches(revision.metadata.labels);
+}
+
+function byRevision(a: CachedRevision, b: CachedRevision): number {
   return a.revision - b.revision || compareText(a.metadata.name, b.metadata.name);
 }
 
-export function planHistory(of: HistoryOwner, revisions: readonly CachedRevision[]): HistoryPlan {
+export function planHistory(
+  { owner, type, hasPods }: HistoryOwner,
+  revisions: readonly CachedRevision[],
+): HistoryPlan {
+  const { template } = owner.spec;
   // Clients compare the bytes of a revision with those of the current template, whose keys Go sorts: `kubectl rollout undo` does.
   const data = JSON.parse(
-    canonicalJson({ spec: { template: { ...of.template, $patch: 'replace' } } }),
+    canonicalJson({ spec: { template: { ...template, $patch: 'replace' } } }),
   ) as Record<string, unknown>;
   const sorted = revisions.toSorted(byRevision);
   const newest = sorted.at(-1);
-  const found = sorted.findLast((revision) => semanticEqual(revision.data, data));
+  // HIST-1: of several revisions with one template, that of the pods is taken, because any other would replace them for nothing.
+  const equal = sorted.filter((revision) => semanticEqual(revision.data, data));
+  const found = equal.findLast(hasPods) ?? equal.at(-1);
   const next = (newest?.revision ?? 0) + 1;
   if (found !== undefined) return found === newest ? { found } : { found, renumber: next };
-  const hash = hashOf(of.template, of.collisionCount);
+  const hash = hashOf(template, owner.status?.collisionCount);
+  const { name, namespace, annotations } = owner.metadata;
   return {
     create: {
       metadata: {
-        name: `${of.owner.metadata.name}-${hash}`,
-        namespace: of.owner.metadata.namespace,
-        labels: { ...of.template.metadata?.labels, [HASH]: hash, [DAEMON_HASH]: hash },
-        ownerReferences: [newControllerRef(of.owner, of.type)],
+        name: `${name}-${hash}`,
+        namespace,
+        labels: { ...template.metadata?.labels, [type.kind === DaemonSet.kind ? DAEMON_HASH : HASH]: hash },
+        // `kubectl rollout history` reads the change cause here.
+        ...(annotations === undefined ? {} : { annotations: { ...annotations } }),
+        ownerReferences: [newControllerRef(owner, type)],
       },
       data,
       revision: next,
@@ -72,10 +150,7 @@ export function planHistory(of: HistoryOwner, revisions: readonly CachedRevision
  * Returns the revision of the present template, as it is on the server. Its name is derived from its content, so that it cannot be created
  * twice. Undefined in a namespace that is being deleted, where nothing is rolled out any more.
  */
-export async function carryOutHistory(
-  client: KubeClient,
-  plan: HistoryPlan,
-): Promise<CachedRevision | undefined> {
+async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<CachedRevision | undefined> {
   const { found, create, renumber } = plan;
   if (found !== undefined) {
     return renumber === undefined
@@ -96,21 +171,6 @@ export async function carryOutHistory(
   return taken;
 }
 
-/** Deletes the oldest revisions beyond the limit that neither a pod nor a rollout uses. */
-export async function truncateHistory(
-  client: KubeClient,
-  revisions: readonly CachedRevision[],
-  inUse: ReadonlySet<string>,
-  limit: number,
-): Promise<void> {
-  const unused = revisions.filter(({ metadata }) => !inUse.has(metadata.name)).toSorted(byRevision);
-  await allOrThrow(
-    unused
-      .slice(0, Math.max(0, unused.length - limit))
-      .map((revision) => deleteSeen(client, ControllerRevision, revision)),
-  );
-}
-
 /** The pod template that a revision holds. */
 export function templateOf(revision: CachedRevision): PodTemplateSpec {
   const data = revision.data as
@@ -122,5 +182,6 @@ export function templateOf(revision: CachedRevision): PodTemplateSpec {
 
 /** The hash in a revision's name, for labels. */
 export function hashLabelOf(revision: CachedRevision): string {
-  return revision.metadata.labels?.[HASH] ?? revision.metadata.name;
+  const { labels, name } = revision.metadata;
+  return labels?.[DAEMON_HASH] ?? labels?.[HASH] ?? name;
 }

@@ -1,9 +1,9 @@
 import {
-  type KubeObject,
+  newControllerRef,
   type OwnerReference,
   type PersistentVolumeClaim,
   Pod,
-  type ResourceType,
+  semanticEqual,
   StatefulSet,
 } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
@@ -14,8 +14,8 @@ type CachedClaim = Cached<PersistentVolumeClaim>;
 
 /**
  * The owners of a member's claim according to `persistentVolumeClaimRetentionPolicy`. A claim that is to be deleted with its set, or with a
- * member that is scaled down, is owned by that object, and the garbage collector deletes it. Other owners stay. Undefined if nothing
- * changes.
+ * member that is scaled down, is owned by that object, and the garbage collector deletes it. Other owners stay, and a claim
+ * with another controller is left to that one. Undefined if nothing changes.
  */
 export function claimOwners(
   set: CachedStatefulSet,
@@ -31,16 +31,11 @@ export function claimOwners(
     apiVersion === Pod.apiVersion && kind === Pod.kind;
   const others = old.filter((ref) => !isSets(ref) && !isPods(ref));
   const wanted: Cached<OwnerReference>[] = [...others];
-  if (condemned !== undefined && whenScaled === 'Delete') wanted.push(refTo(condemned, Pod));
-  else if (whenDeleted === 'Delete') wanted.push(refTo(set, StatefulSet));
+  if (!others.some(({ controller }) => controller === true)) {
+    if (condemned !== undefined && whenScaled === 'Delete') wanted.push(newControllerRef(condemned, Pod));
+    else if (whenDeleted === 'Delete') wanted.push(newControllerRef(set, StatefulSet));
+  }
   const isSame =
-    wanted.length === old.length && wanted.every(({ uid }) => old.some((ref) => ref.uid === uid));
+    wanted.length === old.length && wanted.every((ref) => old.some((each) => semanticEqual(each, ref)));
   return isSame ? undefined : wanted;
-}
-
-function refTo(
-  { metadata: { name, uid } }: Cached<KubeObject>,
-  { apiVersion, kind }: ResourceType,
-): OwnerReference {
-  return { apiVersion, kind, name, uid };
 }

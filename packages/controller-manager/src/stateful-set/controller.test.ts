@@ -216,3 +216,32 @@ test('a claim that is deleted with its member is made anew, before the member or
   await harness.quiet();
   assert.ok(client.find(PersistentVolumeClaim, key) !== undefined);
 });
+
+test('a set is the controller of the claims that go with it, unless they have another', async (t) => {
+  const harness = await start({
+    replicas: 1,
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+  });
+  t.after(harness.stop);
+  const owners = () =>
+    harness.client.find(PersistentVolumeClaim, 'default/data-db-0')?.metadata.ownerReferences;
+  assert.deepEqual(
+    owners()?.map(({ kind, controller, blockOwnerDeletion }) => [kind, controller, blockOwnerDeletion]),
+    [['StatefulSet', true, true]],
+  );
+  const other = {
+    apiVersion: 'example.com/v1',
+    kind: 'Database',
+    name: 'db',
+    uid: 'other',
+    controller: true,
+  };
+  harness.client.mutate(
+    PersistentVolumeClaim,
+    'default/data-db-0',
+    ({ metadata }) => void (metadata.ownerReferences = [other]),
+  );
+  await ready(harness, 'db-0');
+  assert.deepEqual(owners(), [other]);
+});

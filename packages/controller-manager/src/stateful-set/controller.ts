@@ -9,7 +9,6 @@
  *   SS-3  an update goes from the highest ordinal down and never past a member that is not healthy
  */
 import {
-  ControllerRevision,
   isStatus,
   labelSelectorMatcher,
   type NewObject,
@@ -22,13 +21,7 @@ import {
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { carryOutClaim, planClaim } from '../shared/claim.ts';
-import {
-  carryOutHistory,
-  planHistory,
-  type CachedRevision,
-  templateOf,
-  truncateHistory,
-} from '../shared/history.ts';
+import { type CachedRevision, History, templateOf } from '../shared/history.ts';
 import { refOf } from '../shared/objects.ts';
 import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import type { CachedPod } from '../shared/pods.ts';
@@ -36,16 +29,16 @@ import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, indexOrphans, onOwned, orphansOf } from '../shared/watching.ts';
 import { ifFree, ifThere } from '../shared/writes.ts';
 import { claimOwners } from './claims.ts';
-import { planStatefulSet, statefulStatus } from './plan.ts';
+import { planStatefulSet, type StatefulPlan, statefulStatus } from './plan.ts';
 import { claimsFor, ordinalOf, podName, revisionOfPod, type CachedStatefulSet, statefulPod } from './pod.ts';
 
 const WORKERS = 5;
-const HISTORY_DEFAULT = 10;
 
-export function statefulSetController({ client, informers, events, clock }: ControllerDeps): ControllerSpec {
+export function statefulSetController(deps: ControllerDeps): ControllerSpec {
+  const { client, informers, events, clock } = deps;
   const sets = informers.of(StatefulSet);
   const pods = informers.of(Pod);
-  const revisions = informers.of(ControllerRevision);
+  const history = new History(deps, StatefulSet);
   const claims = informers.of(PersistentVolumeClaim);
   indexOrphans(pods);
 
@@ -54,7 +47,7 @@ export function statefulSetController({ client, informers, events, clock }: Cont
     workers: WORKERS,
     watch(enqueue) {
       enqueueSelf(sets, enqueue);
-      onOwned(revisions, sets, StatefulSet, enqueue);
+      history.watch(enqueue);
       // A pod that waits for a node needs a new claim in place of a deleted one.
       claims.addHandler({
         onDelete: ({ metadata }) => {
@@ -75,15 +68,35 @@ export function statefulSetController({ client, informers, events, clock }: Cont
     const set = sets.get(key);
     if (set === undefined) return done;
     const members = await claimPods(set);
-    const own = revisions.ownedBy(set.metadata.uid);
-    const { template } = set.spec;
-    const history = { owner: set, type: StatefulSet, template, collisionCount: set.status?.collisionCount };
-    const update = await carryOutHistory(client, planHistory(history, own));
+    const ofPods = new Set(members.map(revisionOfPod));
+    const hasPods = ({ metadata }: CachedRevision) => ofPods.has(metadata.name);
+    const { own, present: update } = await history.sync(set, hasPods);
     if (update === undefined) return done;
     const current = own.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
     const names = { current: current.metadata.name, update: update.metadata.name };
 
     const plan = planStatefulSet(set, members, names, clock.now());
+    const { status, nextCheckMs } = statefulStatus(set, members, names, clock.now());
+    try {
+      await carryOut(set, members, plan, (name) => (name === names.update ? update : current));
+    } finally {
+      // The status tells what is there, also while a quota or admission refuses what is missing.
+      if (!semanticEqual(set.status, status)) await client.updateStatus(StatefulSet, { ...set, status });
+    }
+    await history.truncate(
+      set,
+      own,
+      (each) => hasPods(each) || Object.values(names).includes(each.metadata.name),
+    );
+    return nextCheckMs === undefined ? done : { requeueAfterMs: nextCheckMs };
+  }
+
+  async function carryOut(
+    set: CachedStatefulSet,
+    members: readonly CachedPod[],
+    plan: StatefulPlan,
+    revisionNamed: (name: string) => CachedRevision,
+  ): Promise<void> {
     await ownClaims(set, members);
     for (const pod of members) {
       // A claim can be deleted while its pod still waits for a node.
@@ -92,16 +105,9 @@ export function statefulSetController({ client, informers, events, clock }: Cont
         await createClaims(set, ordinal);
     }
     await allOrThrow([
-      ...plan.create.map(({ ordinal, revision }) =>
-        createMember(set, ordinal, revision === names.update ? update : current),
-      ),
+      ...plan.create.map(({ ordinal, revision }) => createMember(set, ordinal, revisionNamed(revision))),
       ...plan.remove.map((pod) => removeMember(set, pod)),
     ]);
-    const { status, nextCheckMs } = statefulStatus(set, members, names, clock.now());
-    if (!semanticEqual(set.status, status)) await client.updateStatus(StatefulSet, { ...set, status });
-    const inUse = new Set([...Object.values(names), ...members.map(revisionOfPod)]);
-    await truncateHistory(client, own, inUse, set.spec.revisionHistoryLimit ?? HISTORY_DEFAULT);
-    return nextCheckMs === undefined ? done : { requeueAfterMs: nextCheckMs };
   }
 
   async function claimPods(set: CachedStatefulSet): Promise<CachedPod[]> {
@@ -122,9 +128,8 @@ export function statefulSetController({ client, informers, events, clock }: Cont
         const owners =
           claim === undefined ? undefined : claimOwners(set, claim, isCondemned(ordinal) ? pod : undefined);
         if (claim === undefined || owners === undefined) continue;
-        const { uid, resourceVersion } = claim.metadata;
-        const patch = { metadata: { uid, resourceVersion, ownerReferences: owners } };
-        await ifThere(() => client.patch(PersistentVolumeClaim, refOf(claim), patch, { type: 'merge' }));
+        const owned = { ...claim, metadata: { ...claim.metadata, ownerReferences: owners } };
+        await ifThere(() => client.update(PersistentVolumeClaim, owned));
       }
     }
   }

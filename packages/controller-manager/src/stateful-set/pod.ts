@@ -48,6 +48,7 @@ export function statefulPod(
     metadata: {
       ...template.metadata,
       name,
+      generateName: `${set.metadata.name}-`,
       namespace: set.metadata.namespace,
       labels: {
         ...template.metadata?.labels,
