@@ -98,7 +98,10 @@ export function clusterDnsController(
       const metadata = {
         namespace: NAMESPACE,
         name: NAME,
-        labels: { 'endpoints.kubernetes.io/managed-by': 'cluster-dns-controller' },
+        labels: {
+          'endpoints.kubernetes.io/managed-by': 'cluster-dns-controller',
+          'endpointslice.kubernetes.io/skip-mirror': 'true',
+        },
       };
       await ifFree(() => client.create(Endpoints, { metadata, subsets }));
     } else if (!semanticEqual(found.subsets, subsets)) {

@@ -51,14 +51,25 @@ test('hand-made Endpoints appear as a slice of the Service, follow changes and v
   assert.deepEqual(addresses(client), []);
 });
 
-test('EPM-1 Endpoints of a Service with a selector, or kept by a controller, are not mirrored', async (t) => {
+test('EPM-1 Endpoints of a Service with a selector, or whose writer keeps slices, are not mirrored', async (t) => {
   for (const [selector, labels] of [
     [{ app: 'web' }, {}],
-    [undefined, { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }],
+    [undefined, { 'endpoints.kubernetes.io/managed-by': 'cluster-dns-controller' }],
     [undefined, { 'endpointslice.kubernetes.io/skip-mirror': 'true' }],
   ] as const) {
     const { client, stop } = await start(selector, labels);
     t.after(stop);
     assert.deepEqual(addresses(client), []);
   }
+});
+
+test('the last Endpoints of a Service that loses its selector are mirrored', async (t) => {
+  const { client, quiet, stop } = await start(
+    { app: 'web' },
+    { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' },
+  );
+  t.after(stop);
+  client.mutate(Service, 'default/outside', ({ spec }) => void delete spec.selector);
+  await quiet();
+  assert.equal(addresses(client).length, 2);
 });

@@ -3,7 +3,7 @@
  * only use slices.
  * Reads: endpoints, services, endpointslices (cache). Writes: endpointslices.
  * Invariants
- *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those that a controller manages
+ *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose writer keeps slices itself
  */
 import {
   type Endpoint,
@@ -29,6 +29,8 @@ const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const MANAGER = 'endpointslicemirroring-controller.k8s.io';
 const SKIP_MIRROR = 'endpointslice.kubernetes.io/skip-mirror';
 const KEPT_BY = 'endpoints.kubernetes.io/managed-by';
+/** It writes slices too. Endpoints that it made in earlier versions lack the label SKIP_MIRROR. */
+const CLUSTER_DNS = 'cluster-dns-controller';
 const ADDRESSES_MAX = 1000;
 const BY_NAME = 'mirrored';
 
@@ -87,7 +89,7 @@ function isMirrored(source: Cached<Endpoints>, service: Cached<Service> | undefi
   if (service === undefined || hasSelector(service)) return false;
   const { labels = {}, annotations = {} } = source.metadata;
   const isElected = annotations['control-plane.alpha.kubernetes.io/leader'] !== undefined;
-  return labels[SKIP_MIRROR] !== 'true' && labels[KEPT_BY] === undefined && !isElected;
+  return labels[SKIP_MIRROR] !== 'true' && labels[KEPT_BY] !== CLUSTER_DNS && !isElected;
 }
 
 type MirrorSlice = NewObject<EndpointSlice> & { metadata: { name: string } };

@@ -3,7 +3,7 @@
  * Service.
  * Reads: services, pods, endpoints (cache). Writes: endpoints.
  */
-import { Endpoints, isStatus, Pod, semanticEqual, Service } from '@kubelab/api';
+import { Endpoints, isStatus, objectKey, Pod, semanticEqual, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { isHeadless, type CachedService } from '../shared/endpoint-address.ts';
 import { isNamespaceTerminating } from '../shared/pod-control.ts';
@@ -25,11 +25,22 @@ export function endpointsController({ client, informers, events }: ControllerDep
   const endpoints = informers.of(Endpoints);
 
   const triggerTimes = new TriggerTimes();
+  /**
+   * The uids of Endpoints whose Service was deleted. This has to be remembered, because a user's Endpoints without a Service may as well
+   * be waiting for it.
+   */
+  const leftOver = new Map<ObjectKey, string>();
 
   return {
     name: 'endpoint',
     workers: WORKERS,
     watch(enqueue) {
+      services.addHandler({
+        onDelete: (service) => {
+          const found = endpoints.get(objectKey(service));
+          if (found !== undefined) leftOver.set(objectKey(service), found.metadata.uid);
+        },
+      });
       watchServicesAndPods(services, pods, enqueue);
       // Also after this controller's own writes, because a pass that began before the cache had the last write may have found nothing to
       // do.
@@ -43,10 +54,13 @@ export function endpointsController({ client, informers, events }: ControllerDep
     const found = endpoints.get(key);
     if (service === undefined) {
       triggerTimes.forget(key);
-      // Only deletes Endpoints that this controller created. Others of the same name may belong to a user.
-      if (found?.metadata.labels?.[MANAGED_BY] === MANAGER) await deleteSeen(client, Endpoints, found);
+      const isOurs = found?.metadata.labels?.[MANAGED_BY] === MANAGER;
+      if (found !== undefined && (isOurs || leftOver.get(key) === found.metadata.uid))
+        await deleteSeen(client, Endpoints, found);
+      leftOver.delete(key);
       return done;
     }
+    leftOver.delete(key);
     if (!hasSelector(service) || service.spec.type === 'ExternalName') return done;
     const endpointPods = podsOfService(service, pods);
     const triggerTime = triggerTimes.next(key, service, endpointPods);

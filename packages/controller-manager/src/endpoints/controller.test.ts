@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Endpoints, Service } from '@kubelab/api';
+import { startHarness } from '../testing/harness.ts';
+import { endpointsController } from './controller.ts';
+
+test("a user's Endpoints wait for their Service, and are deleted with it", async (t) => {
+  const metadata = { name: 'outside', namespace: 'default' };
+  const own = { metadata, subsets: [{ addresses: [{ ip: '192.0.2.1' }] }] };
+  const { client, quiet, stop } = await startHarness((deps) => [endpointsController(deps)]);
+  t.after(stop);
+  const countAfter = async (change: Promise<unknown>) => {
+    await change;
+    await quiet();
+    return client.objects(Endpoints).length;
+  };
+  assert.equal(await countAfter(client.create(Endpoints, own)), 1);
+  assert.equal(await countAfter(client.create(Service, { metadata, spec: { ports: [{ port: 80 }] } })), 1);
+  assert.equal(await countAfter(client.delete(Service, metadata)), 0);
+  assert.equal(await countAfter(client.create(Endpoints, own)), 1);
+});
