@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CustomResourceDefinition, Namespace, Node } from '@kubelab/api';
+import { must } from '@kubelab/component-base';
 import { startHarness } from '../testing/harness.ts';
 import { gatewayApiInstaller } from './controller.ts';
+import { BUNDLE_VERSION, definitions } from './definitions.ts';
 
 const SYSTEM = { metadata: { name: 'kube-system' } };
 const node = (status: string) => ({
@@ -59,4 +61,25 @@ test('GWAPI-1 a cluster with the kinds of an earlier edition gets only those tha
     'TLSRoute',
     'UDPRoute',
   ]);
+});
+
+test("the lab's definitions name their release, also those of an earlier edition, and upstream's stay as they are", async (t) => {
+  const stored = (at: number, annotations: Record<string, string>) => {
+    const { definition } = must(definitions[at]);
+    return { ...definition, metadata: { name: definition.metadata.name, annotations } };
+  };
+  const { client, stop } = await startHarness((deps) => [gatewayApiInstaller(deps)], {
+    prepare: (fake) => {
+      const annotations = { 'gateway.kubelab.dev/definitions-installed': '2' };
+      fake.seed(Namespace, { metadata: { ...SYSTEM.metadata, annotations }, spec: {} });
+      fake.seed(Node, node('True'));
+      fake.seed(CustomResourceDefinition, stored(0, {}), stored(1, { [BUNDLE_VERSION]: 'v1.4.0' }));
+    },
+  });
+  t.after(stop);
+  const releases = client
+    .objects(CustomResourceDefinition)
+    .map(({ metadata }) => metadata.annotations?.[BUNDLE_VERSION]);
+  // The last one is that of ListenerSets, which the second edition lacked.
+  assert.deepEqual(releases, ['v1.6.0', 'v1.4.0', 'v1.6.0']);
 });

@@ -8,6 +8,7 @@
 import {
   CustomResourceDefinition,
   isConditionTrue,
+  isStatus,
   type KubeObject,
   Namespace,
   Node,
@@ -16,13 +17,13 @@ import {
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
 import { refOf } from '../shared/objects.ts';
 import { ifFree, ifThere } from '../shared/writes.ts';
-import { definitions } from './definitions.ts';
+import { BUNDLE_VERSION, definitions } from './definitions.ts';
 import { GROUP } from './schema.ts';
 
 const SYSTEM = 'kube-system';
 const INSTALLED = 'gateway.kubelab.dev/definitions-installed';
-/** If the cluster's definitions are from an earlier edition, only the kinds that were added since are created. */
-const EDITION = 2;
+/** A cluster with an earlier edition gets only the kinds that were added since, and BUNDLE_VERSION, which came with the third. */
+const EDITION = 3;
 /**
  * The field manager is kubectl's, so that a later `kubectl apply --server-side` of upstream's definitions replaces these without a
  * conflict.
@@ -55,7 +56,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
       if (system === undefined || installed >= EDITION) return done;
       // They are not needed before there is a Ready node, and the API server is busy while a lab starts.
       if (!nodes.list().some(isReady)) return done;
-      for (const { edition, definition } of definitions) if (edition > installed) await install(definition);
+      for (const { edition, definition } of definitions) await install(definition, edition > installed);
       // Fails until the API serves the new kind; the key is then retried.
       if (installed === 0) await ifFree(() => client.create(GatewayClass, CLASS));
       const patch = { metadata: { annotations: { [INSTALLED]: String(EDITION) } } }; // GWAPI-1
@@ -64,12 +65,23 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
     },
   };
 
-  async function install(definition: (typeof definitions)[number]['definition']): Promise<void> {
+  async function install(
+    definition: (typeof definitions)[number]['definition'],
+    isNew: boolean,
+  ): Promise<void> {
     const { name = '' } = definition.metadata;
-    if ((await ifThere(() => client.get(CustomResourceDefinition, { name }))) !== undefined) return;
+    const found = await ifThere(() => client.get(CustomResourceDefinition, { name }));
+    // Upstream's definitions name their release, so one that does not is from an earlier edition.
+    const isWanted = found === undefined ? isNew : found.metadata.annotations?.[BUNDLE_VERSION] === undefined;
+    if (!isWanted) return;
     const { apiVersion, kind } = CustomResourceDefinition;
     const options = { type: 'apply', fieldManager: FIELD_MANAGER } as const;
-    await client.patch(CustomResourceDefinition, { name }, { apiVersion, kind, ...definition }, options);
+    try {
+      await client.patch(CustomResourceDefinition, { name }, { apiVersion, kind, ...definition }, options);
+    } catch (error) {
+      // A user has changed the definition, and keeps it.
+      if (found === undefined || !isStatus(error, 'Conflict', 'Invalid')) throw error;
+    }
   }
 }
 

@@ -285,6 +285,9 @@ const backendTlsPolicy: Kind = {
   }),
 };
 
+/** Names the release of the Gateway API whose standard channel has these kinds and versions. Other controllers insist on it. */
+export const BUNDLE_VERSION = 'gateway.networking.k8s.io/bundle-version';
+
 /** The kinds of the Gateway API that a lab serves. Upstream's definitions, with more kinds and all fields, can replace them. */
 export const definitions = [
   ...[gatewayClass, gateway, listenerSet, httpRoute, referenceGrant, grpcRoute],
@@ -303,6 +306,7 @@ function define(each: Kind): NewObject<CustomResourceDefinition> {
       name: `${plural}.${GROUP}`,
       annotations: {
         'api-approved.kubernetes.io': 'https://github.com/kubernetes-sigs/gateway-api',
+        [BUNDLE_VERSION]: 'v1.6.0',
         'gateway.networking.k8s.io/channel': 'standard',
       },
     },
