@@ -16,7 +16,7 @@ import {
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
 import type { Cached } from '../shared/objects.ts';
-import type { CachedPod } from '../shared/pods.ts';
+import { type CachedPod, claimNamesOf } from '../shared/pods.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { deleteSeen, ifFree } from '../shared/writes.ts';
 import { attachedVolumes } from './node-status.ts';
@@ -40,7 +40,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
     workers: WORKERS,
     watch(enqueue) {
       const ofPod = (pod: CachedPod) =>
-        void (pod.spec.nodeName !== undefined && claimNames(pod).length > 0 && enqueue(pod.spec.nodeName));
+        void (pod.spec.nodeName !== undefined && claimNamesOf(pod).length > 0 && enqueue(pod.spec.nodeName));
       pods.addHandler({ onAdd: ofPod, onUpdate: (_, pod) => ofPod(pod), onDelete: ofPod });
       const ofAttachment = ({ spec }: Cached<VolumeAttachment>) => enqueue(spec.nodeName);
       attachments.addHandler({
@@ -57,7 +57,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
 
   async function reconcile(node: string): Promise<Result> {
     const seen = nodes.get(node);
-    const onNode = podsOn(pods, node).filter((pod) => claimNames(pod).length > 0);
+    const onNode = podsOn(pods, node).filter((pod) => claimNamesOf(pod).length > 0);
     const plan = planAttachments({
       node,
       pods: onNode.filter((pod) => holdsVolumes(pod, seen, clock.now())),
@@ -83,7 +83,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
     ]);
     if (plan.blocked.length > 0) return { requeueAfterMs: RETRY_MS };
     // The cache of claims may be older than that of pods.
-    if (onNode.some((pod) => volumesOf(pod).length < claimNames(pod).length))
+    if (onNode.some((pod) => volumesOf(pod).length < claimNamesOf(pod).length))
       return { requeueAfterMs: RETRY_MS };
     // The volumes of a silent node are detached after a while.
     const isLeaving = onNode.some(({ metadata }) => metadata.deletionTimestamp !== undefined);
@@ -99,16 +99,9 @@ export function attachDetachController({ client, informers, events, clock }: Con
   }
 
   function volumesOf(pod: CachedPod): Cached<PersistentVolume>[] {
-    return claimNames(pod).flatMap((name) => {
+    return claimNamesOf(pod).flatMap((name) => {
       const volumeName = claims.get(`${pod.metadata.namespace}/${name}`)?.spec?.volumeName;
       return volumeName === undefined ? [] : (volumes.get(volumeName) ?? []);
     });
   }
-}
-
-/** The claims that the pod names, and those that were created for its ephemeral volumes. */
-function claimNames({ metadata, spec }: CachedPod): string[] {
-  return (spec.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim: claim }) =>
-    ephemeral === undefined ? (claim?.claimName ?? []) : `${metadata.name}-${name}`,
-  );
 }

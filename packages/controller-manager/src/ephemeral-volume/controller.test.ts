@@ -7,7 +7,7 @@ import { ephemeralVolumeController } from './controller.ts';
 test('EPH-1 makes the claims of a pod, and leaves one of the same name alone that is not its own', async (t) => {
   const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
   const volume = (name: string) => ({ name, ephemeral: { volumeClaimTemplate: { spec: claimSpec } } });
-  const { client, events, stop } = await startHarness((deps) => [ephemeralVolumeController(deps)], {
+  const { client, events, quiet, stop } = await startHarness((deps) => [ephemeralVolumeController(deps)], {
     prepare(fake) {
       fake.seed(PersistentVolumeClaim, {
         metadata: { name: 'web-taken', namespace: 'default' },
@@ -23,8 +23,10 @@ test('EPH-1 makes the claims of a pod, and leaves one of the same name alone tha
   const ownerOf = (name: string): string | undefined =>
     client.find(PersistentVolumeClaim, `default/${name}`)?.metadata.ownerReferences?.[0]?.name;
   assert.deepEqual([ownerOf('web-scratch'), ownerOf('web-taken')], ['web', undefined]);
-  assert.deepEqual(
-    events.map(({ reason }) => reason),
-    ['ConflictingPersistentVolumeClaim'],
-  );
+  const why =
+    'ephemeral volume taken: PVC default/web-taken was not created for pod default/web (pod is not owner)';
+  assert.deepEqual([events[0]?.reason, events[0]?.message], ['FailedBinding', why]);
+  await client.delete(PersistentVolumeClaim, { namespace: 'default', name: 'web-taken' });
+  await quiet();
+  assert.equal(ownerOf('web-taken'), 'web');
 });

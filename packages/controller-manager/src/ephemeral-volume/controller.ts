@@ -15,8 +15,10 @@ import {
   Pod,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
 import { copyOf } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
+import { allOrThrow } from '../shared/slow-start.ts';
 import { ifFree } from '../shared/writes.ts';
 
 export function ephemeralVolumeController({ client, informers, events }: ControllerDeps): ControllerSpec {
@@ -33,27 +35,44 @@ export function ephemeralVolumeController({ client, informers, events }: Control
       };
       pods.addHandler({ onAdd: wake });
       claims.addHandler({
-        onDelete: ({ metadata: { namespace = '', ownerReferences = [] } }) => {
-          for (const { kind, name } of ownerReferences)
-            if (kind === Pod.kind) enqueue(`${namespace}/${name}`);
+        // The claim may be a pod's own, or one that was in its way.
+        onDelete: ({ metadata: { namespace = '', name } }) => {
+          for (const pod of pods.byNamespace(namespace))
+            if (name.startsWith(`${pod.metadata.name}-`)) wake(pod);
         },
       });
     },
     async reconcile(key) {
       const pod = pods.get(key);
       if (pod === undefined || isTerminating(pod) || isPodTerminal(pod)) return done;
-      for (const claim of claimsOf(pod)) {
-        const seen = claims.get(`${pod.metadata.namespace}/${claim.metadata.name}`);
-        if (seen === undefined) await ifFree(() => client.create(PersistentVolumeClaim, claim));
-        else if (seen.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) !== true) {
-          const about = { apiVersion: Pod.apiVersion, kind: Pod.kind, metadata: pod.metadata };
-          const message = `PVC ${key.split('/')[0]}/${claim.metadata.name} was not created for pod ${key} (pod is not owner)`;
-          events.event(about, 'Warning', 'ConflictingPersistentVolumeClaim', message);
-        }
-      }
+      await allOrThrow(
+        claimsOf(pod).map(async (claim) => {
+          try {
+            await provide(pod, claim);
+          } catch (error) {
+            const about = { apiVersion: Pod.apiVersion, kind: Pod.kind, metadata: pod.metadata };
+            const volume = claim.metadata.name?.slice(pod.metadata.name.length + 1);
+            events.event(
+              about,
+              'Warning',
+              'FailedBinding',
+              `ephemeral volume ${volume}: ${errorMessage(error)}`,
+            );
+            throw error;
+          }
+        }),
+      );
       return done;
     },
   };
+
+  async function provide(pod: CachedPod, claim: NewObject<PersistentVolumeClaim>): Promise<void> {
+    const key = `${pod.metadata.namespace}/${claim.metadata.name}`;
+    const seen = claims.get(key);
+    if (seen === undefined) await ifFree(() => client.create(PersistentVolumeClaim, claim));
+    else if (seen.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) !== true)
+      throw new Error(`PVC ${key} was not created for pod ${objectKey(pod)} (pod is not owner)`); // EPH-1
+  }
 }
 
 function claimsOf(pod: CachedPod): NewObject<PersistentVolumeClaim>[] {

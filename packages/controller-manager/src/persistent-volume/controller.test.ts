@@ -173,3 +173,46 @@ test('a claim whose volume was taken away is lost', async (t) => {
   await harness.quiet();
   assert.deepEqual(phases(harness).claims, [['data', 'Lost', 'gone']]);
 });
+
+test('a lost claim no longer tells of the size and modes of its volume', async (t) => {
+  const { client, quiet, stop } = await start((fake) => {
+    fake.seed(PersistentVolume, volume('only'));
+    fake.seed(PersistentVolumeClaim, claim());
+  });
+  t.after(stop);
+  client.removeNow(PersistentVolume, 'only');
+  await quiet();
+  assert.deepEqual(client.find(PersistentVolumeClaim, 'default/data')?.status, { phase: 'Lost' });
+});
+
+test('a claim that waits for its first pod names that pod while it has no node', async (t) => {
+  const { client, events, pass, stop } = await start((fake) =>
+    fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'standard' })),
+  );
+  t.after(stop);
+  assert.equal(events.at(-1)?.reason, 'WaitForFirstConsumer');
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  client.seed(Pod, { metadata: { name: 'web', namespace: 'default' }, spec: { containers: [], volumes } });
+  await pass(0);
+  await pass(5000);
+  assert.deepEqual(
+    [events.at(-1)?.reason, events.at(-1)?.message],
+    ['WaitForPodScheduled', 'waiting for pod web to be scheduled'],
+  );
+});
+
+test("the lab serves kind's provisioner while the cluster has no pod of it, and else says what to write", async (t) => {
+  const { client, events, quiet, stop } = await start((fake) => {
+    const containers = [{ name: 'main', image: 'rancher/local-path-provisioner:v0.0.31' }];
+    fake.seed(Pod, { metadata: { name: 'provisioner', namespace: 'storage' }, spec: { containers } });
+    fake.seed(StorageClass, { metadata: { name: 'local-path' }, provisioner: 'rancher.io/local-path' });
+    fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'local-path' }));
+  });
+  t.after(stop);
+  assert.deepEqual(client.objects(PersistentVolume), []);
+  assert.match(events.at(-1)?.message ?? '', /"provisioner: node.storage.kubelab.dev"/);
+  client.removeNow(Pod, 'storage/provisioner');
+  await quiet();
+  assert.equal(client.find(PersistentVolumeClaim, 'default/data')?.status?.phase, 'Bound');
+  assert.equal(client.objects(PersistentVolume)[0]?.spec?.csi?.driver, 'node.storage.kubelab.dev');
+});

@@ -23,6 +23,7 @@ import {
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
 import { copyOf, refOf, type Cached } from '../shared/objects.ts';
+import { claimNamesOf } from '../shared/pods.ts';
 import { deleteSeen, ifFree, ifThere } from '../shared/writes.ts';
 import {
   BOUND_BY_CONTROLLER,
@@ -35,10 +36,21 @@ import {
   type CachedClass,
   type CachedVolume,
 } from './plan.ts';
-import { folderOf, isOurs, REMOVE_FOLDERS, volumeFor, withEntry } from './provisioner.ts';
+import {
+  driverFor,
+  folderOf,
+  isLocalPathProvisioner,
+  isOurs,
+  REMOVE_FOLDERS,
+  volumeFor,
+  waitingFor,
+  withEntry,
+} from './provisioner.ts';
 import { recyclerName, recyclerPod } from './recycler.ts';
 
 const WORKERS = 4;
+/** Most pods are scheduled at once. A claim only tells of those that wait longer. */
+const UNSCHEDULED_MS = 5000;
 const CLAIM = 'claim:';
 const VOLUME = 'volume:';
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
@@ -55,6 +67,11 @@ export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
     volume: (name: string) => volumes.get(name),
     volumes: () => volumes.list(),
     storageClass: (name: string) => storageClasses.get(name),
+    unscheduledUsers: ({ metadata: { namespace = '', name } }: CachedClaim) =>
+      pods
+        .byNamespace(namespace)
+        .filter((pod) => !pod.spec.nodeName && !isPodTerminal(pod) && claimNamesOf(pod).includes(name))
+        .map(({ metadata }) => metadata.name),
   };
 
   return {
@@ -93,7 +110,15 @@ export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
         const volume = volumes.list().find((one) => recyclerName(one) === pod.metadata.name);
         if (volume !== undefined) enqueue(VOLUME + volume.metadata.name);
       };
-      pods.addHandler({ onUpdate: (_old, pod) => isPodTerminal(pod) && wakeRecycled(pod) });
+      pods.addHandler({
+        onAdd: (pod) => {
+          if (pod.spec.nodeName) return;
+          for (const name of claimNamesOf(pod))
+            enqueue(`${CLAIM}${pod.metadata.namespace}/${name}`, UNSCHEDULED_MS);
+        },
+        onUpdate: (_old, pod) => isPodTerminal(pod) && wakeRecycled(pod),
+        onDelete: (pod) => isLocalPathProvisioner(pod) && wakeOpenClaims(),
+      });
     },
     async reconcile(key) {
       if (key.startsWith(CLAIM)) {
@@ -114,14 +139,19 @@ export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
       case 'provision':
         await provision(claim, plan.storageClass);
         return done;
-      case 'lose':
+      case 'lose': {
         if (claim.status?.phase === 'Lost') return done;
-        await client.updateStatus(PersistentVolumeClaim, {
-          ...claim,
-          status: { ...claim.status, phase: 'Lost' },
-        });
+        // These fields describe the volume, which the claim no longer has.
+        const {
+          accessModes: _,
+          capacity: __,
+          currentVolumeAttributesClassName: ___,
+          ...rest
+        } = claim.status ?? {};
+        await client.updateStatus(PersistentVolumeClaim, { ...claim, status: { ...rest, phase: 'Lost' } });
         tell(claim, plan.notice);
         return done;
+      }
       case 'wait':
         if (plan.notice !== undefined) tell(claim, plan.notice);
         return done;
@@ -188,22 +218,24 @@ export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
     if (claim.metadata.deletionTimestamp !== undefined) return;
     if (claim.metadata.annotations?.[PROVISIONER] !== provisioner) {
       // External provisioners find their claims by these annotations.
-      const annotations = { [PROVISIONER]: provisioner, [BETA_PROVISIONER]: provisioner };
-      const { uid, resourceVersion } = claim.metadata;
-      const patch = { metadata: { uid, resourceVersion, annotations } };
-      await client.patch(PersistentVolumeClaim, refOf(claim), patch, { type: 'merge' });
+      const annotations = {
+        ...claim.metadata.annotations,
+        [PROVISIONER]: provisioner,
+        [BETA_PROVISIONER]: provisioner,
+      };
+      await client.update(PersistentVolumeClaim, { ...claim, metadata: { ...claim.metadata, annotations } });
       return;
     }
-    if (!isOurs(provisioner)) {
-      const message =
-        `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the ` +
-        'system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.';
-      tell(claim, { type: 'Normal', reason: 'ExternalProvisioning', message });
-      return;
-    }
+    const driver = driverFor(provisioner, () => pods.list());
+    if (driver === undefined)
+      return tell(claim, {
+        type: 'Normal',
+        reason: 'ExternalProvisioning',
+        message: waitingFor(provisioner),
+      });
     const nodeName = claim.metadata.annotations[SELECTED_NODE];
     const node = nodeName === undefined ? anyNode() : nodes.get(nodeName);
-    const volume = volumeFor(claim, storageClass, node);
+    const volume = volumeFor(claim, { ...storageClass, provisioner: driver }, node);
     if (volume === undefined) {
       const message = `node "${nodeName ?? ''}" not found`;
       return tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message });

@@ -37,6 +37,8 @@ export interface VolumeView {
   volume(name: string): CachedVolume | undefined;
   volumes(): readonly CachedVolume[];
   storageClass(name: string): CachedClass | undefined;
+  /** The names of the pods that have the claim and no node. */
+  unscheduledUsers(claim: CachedClaim): readonly string[];
 }
 
 export function isBindCompleted(claim: CachedClaim): boolean {
@@ -54,10 +56,7 @@ export function planClaim(claim: CachedClaim, view: VolumeView): ClaimPlan {
     claim.metadata.annotations?.[SELECTED_NODE] === undefined;
   const volume = findVolume(claim, view.volumes(), { onlyReserved: waitsForPod });
   if (volume !== undefined) return { do: 'bind', volume };
-  if (waitsForPod) {
-    const message = 'waiting for first consumer to be created before binding';
-    return wait('Normal', 'WaitForFirstConsumer', message);
-  }
+  if (waitsForPod) return waitForPod(view.unscheduledUsers(claim));
   if (storageClass !== undefined && storageClass.provisioner !== NO_PROVISIONER)
     return { do: 'provision', storageClass };
   if (className === '') {
@@ -67,6 +66,13 @@ export function planClaim(claim: CachedClaim, view: VolumeView): ClaimPlan {
   if (storageClass === undefined)
     return wait('Warning', 'ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
   return wait('Normal', 'FailedBinding', 'no persistent volumes available for this claim');
+}
+
+function waitForPod(names: readonly string[]): ClaimPlan {
+  if (names.length === 0)
+    return wait('Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
+  const pods = `${names.length === 1 ? 'pod' : 'pods'} ${names.toSorted().join(',')}`;
+  return wait('Normal', 'WaitForPodScheduled', `waiting for ${pods} to be scheduled`);
 }
 
 function planNamedVolume(claim: CachedClaim, name: string, view: VolumeView): ClaimPlan {

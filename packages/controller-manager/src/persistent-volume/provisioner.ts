@@ -4,16 +4,39 @@
  */
 import type { Node, NewObject, PersistentVolume, StorageClass } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
+import type { CachedPod } from '../shared/pods.ts';
 import { claimRefOf, PROVISIONED_BY, type CachedClaim, type CachedClass, type CachedVolume } from './plan.ts';
 
 export const NODE_DRIVER = 'node.storage.kubelab.dev';
 export const SHARED_DRIVER = 'shared.storage.kubelab.dev';
+/** The provisioner of kind and k3s, which their tutorials name. Its volumes are folders on one node, too. */
+const LOCAL_PATH = 'rancher.io/local-path';
 const HOSTNAME = 'kubernetes.io/hostname';
 /** The folders that the node has to remove: `node/pvc-…` and `shared/pvc-…`, separated by commas. */
 export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
 
 export function isOurs(provisioner: string | undefined): boolean {
   return provisioner === NODE_DRIVER || provisioner === SHARED_DRIVER;
+}
+
+/** The lab's driver that serves a provisioner's claims. It stands in for LOCAL_PATH while the cluster has no pod of that program. */
+export function driverFor(provisioner: string, pods: () => readonly CachedPod[]): string | undefined {
+  if (isOurs(provisioner)) return provisioner;
+  return provisioner === LOCAL_PATH && !pods().some(isLocalPathProvisioner) ? NODE_DRIVER : undefined;
+}
+
+export function isLocalPathProvisioner({ metadata, spec }: CachedPod): boolean {
+  const name = 'local-path-provisioner';
+  return metadata.labels?.['app'] === name || spec.containers.some(({ image }) => image?.includes(name));
+}
+
+/** The event of a claim that the lab does not serve itself. It begins with upstream's text. */
+export function waitingFor(provisioner: string): string {
+  return (
+    `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the ` +
+    'system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered. ' +
+    `For a folder on a node of the lab, use a class with "provisioner: ${NODE_DRIVER}".`
+  );
 }
 
 /** The storage classes of a new lab. */

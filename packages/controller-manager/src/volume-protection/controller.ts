@@ -13,7 +13,8 @@ import {
   VolumeAttributesClass,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type KubeClient } from '@kubelab/client';
-import { refOf, type Cached } from '../shared/objects.ts';
+import type { Cached } from '../shared/objects.ts';
+import { claimNamesOf } from '../shared/pods.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
 import { ifThere } from '../shared/writes.ts';
 
@@ -30,7 +31,7 @@ export function claimProtectionController({ client, informers }: ControllerDeps)
     watch(enqueue) {
       enqueueSelf(claims, enqueue);
       onAny(pods, (pod) => {
-        for (const name of claimsOf(pod)) {
+        for (const name of claimNamesOf(pod)) {
           const key = `${pod.metadata.namespace}/${name}`;
           if (isGoing(claims.get(key))) enqueue(key);
         }
@@ -87,8 +88,9 @@ export function attributesClassProtectionController({ client, informers }: Contr
       const has = isProtected(found, CLASS_FINALIZER);
       if (!isGoing(found) && !has) {
         const finalizers = [...(found.metadata.finalizers ?? []), CLASS_FINALIZER];
-        const patch = { metadata: { finalizers, resourceVersion: found.metadata.resourceVersion } };
-        await ifThere(() => client.patch(VolumeAttributesClass, { name }, patch, { type: 'merge' }));
+        await ifThere(() =>
+          client.update(VolumeAttributesClass, { ...found, metadata: { ...found.metadata, finalizers } }),
+        );
       }
       const isUsed =
         volumes.list().some(({ spec }) => spec?.volumeAttributesClassName === name) ||
@@ -118,15 +120,7 @@ function isUser(pod: Cached<Pod>, claim: string): boolean {
   if (!spec.nodeName) return false;
   const isNamed = spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === claim) === true;
   const isShutDown = isGoing(pod) && metadata.deletionGracePeriodSeconds === 0;
-  return isNamed || (!isShutDown && claimsOf(pod).includes(claim));
-}
-
-/** The claims that a pod names, and those of its ephemeral volumes, whose names are derived from the pod and the volume. */
-function claimsOf({ metadata, spec }: Cached<Pod>): string[] {
-  return (spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {
-    if (persistentVolumeClaim !== undefined) return [persistentVolumeClaim.claimName];
-    return ephemeral === undefined ? [] : [`${metadata.name}-${name}`];
-  });
+  return isNamed || (!isShutDown && claimNamesOf(pod).includes(claim));
 }
 
 function isGoing(object: Cached<KubeObject> | undefined): boolean {
@@ -137,14 +131,12 @@ function isProtected({ metadata }: Cached<KubeObject>, finalizer: string): boole
   return (metadata.finalizers ?? []).includes(finalizer);
 }
 
-async function release<T extends KubeObject>(
+async function release(
   client: KubeClient,
-  type: ResourceType<T>,
+  type: ResourceType,
   object: Cached<KubeObject>,
   finalizer: string,
 ): Promise<void> {
   const finalizers = (object.metadata.finalizers ?? []).filter((one) => one !== finalizer);
-  const { resourceVersion } = object.metadata;
-  const patch = { metadata: { finalizers, resourceVersion } };
-  await ifThere(() => client.patch(type, refOf(object), patch, { type: 'merge' }));
+  await ifThere(() => client.update(type, { ...object, metadata: { ...object.metadata, finalizers } }));
 }
