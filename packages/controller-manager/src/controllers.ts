@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import type { ControllerDeps, ControllerSpec } from '@kubelab/client';
+import type { ControllerDeps, ControllerSpec, KubeClient } from '@kubelab/client';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { attachDetachController } from './attach-detach/controller.ts';
 import { tokenCleaner } from './bootstrap-tokens/cleaner.ts';
@@ -22,6 +22,7 @@ import { garbageCollector } from './garbage-collector/controller.ts';
 import { gatewayApiInstaller } from './gateway-api/controller.ts';
 import { horizontalPodAutoscaler } from './horizontal-pod-autoscaler/controller.ts';
 import { jobController } from './job/controller.ts';
+import { controllerKey, isLeftOut } from './names.ts';
 import { namespaceController } from './namespace/controller.ts';
 import { nodeIpamController } from './node-ipam/controller.ts';
 import { nodeLifecycleController } from './node-lifecycle/controller.ts';
@@ -60,6 +61,8 @@ export interface ControllerManagerOptions {
   readonly serviceAccountKey?: string | undefined;
   /** Contents of --cluster-signing-cert-file and --cluster-signing-key-file. */
   readonly clusterSigning?: { readonly cert: string; readonly key: string } | undefined;
+  /** The client of the process, which fills the shared caches and may list everything. */
+  readonly cacheClient?: KubeClient | undefined;
   /** Aborted when the leadership ends. */
   readonly signal: AbortSignal;
 }
@@ -91,8 +94,9 @@ export const controllers: readonly Registration[] = [
   {
     name: 'node-lifecycle-controller',
     component: 'node-controller',
-    make: (deps, { flags }) =>
+    make: (deps, { flags, cacheClient }) =>
       nodeLifecycleController(deps, {
+        cacheClient,
         monitorPeriodMs: flags['node-monitor-period'],
         monitorGracePeriodMs: flags['node-monitor-grace-period'],
         startupGracePeriodMs: flags['node-startup-grace-period'],
@@ -281,15 +285,24 @@ export const controllers: readonly Registration[] = [
   },
 ];
 
-/** The controllers that `--controllers` selects, and the names in it that are unknown. */
+/** The controller with this name, or with another spelling of it. */
+export function controllerNamed(name: string): Registration | undefined {
+  return controllers.find((each) => controllerKey(each.name) === controllerKey(name));
+}
+
+/** The controllers that `--controllers` selects, the names in it that are unknown, and those of upstream's that kubelab leaves out. */
 export function selectControllers(wanted: readonly string[]): {
   readonly selected: readonly Registration[];
   readonly unknown: readonly string[];
+  readonly leftOut: readonly string[];
 } {
-  const known = new Set(controllers.map(({ name }) => name));
-  const unknown = wanted.filter((word) => word !== '*' && !known.has(word.replace(/^-/, '')));
-  const selected = controllers.filter(
-    ({ name }) => !wanted.includes(`-${name}`) && (wanted.includes(name) || wanted.includes('*')),
-  );
-  return { selected, unknown };
+  const on = wanted.filter((word) => word !== '*' && !word.startsWith('-'));
+  const off = wanted.filter((word) => word.startsWith('-'));
+  const isIn = (words: readonly string[], each: Registration) =>
+    words.some((word) => controllerNamed(word) === each);
+  return {
+    selected: controllers.filter((each) => !isIn(off, each) && (isIn(on, each) || wanted.includes('*'))),
+    unknown: [...on, ...off].filter((word) => controllerNamed(word) === undefined && !isLeftOut(word)),
+    leftOut: on.filter(isLeftOut),
+  };
 }

@@ -1,16 +1,22 @@
-import { servingFlags } from '@kubelab/client';
+import { delegationFlags, servingFlags } from '@kubelab/client';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 
 /** kube-controller-manager's own names and defaults. The last three and `approve-kubelet-serving-certificates` only exist in kubelab. */
 export const flagSpecs = {
   ...servingFlags(10257),
+  ...delegationFlags,
   ...featureGatesFlag,
   kubeconfig: { type: 'string', required: true, description: 'kubeconfig file with the identity to use' },
   master: {
     type: 'list',
     default: [],
     description: "API servers (https:// or grpcs://), instead of the kubeconfig's",
+  },
+  'cluster-name': {
+    type: 'string',
+    default: 'kubernetes',
+    description: 'has no effect, because only cloud providers use it',
   },
   controllers: {
     type: 'list',

@@ -14,12 +14,14 @@ import {
   loadKubeconfig,
   runControllers,
   runLeaderElection,
+  reviewClients,
   serveSecurely,
 } from '@kubelab/client';
 import { type ComponentContext, metricsText, runComponent, UsageError } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { type ControllerManagerOptions, selectControllers } from './controllers.ts';
 import { type ControllerManagerFlags, flagSpecs } from './flags.ts';
+import { waitingForOwnRole } from './own-roles.ts';
 import { ServiceAccountClients } from './service-account-clients.ts';
 
 interface Clients {
@@ -43,9 +45,11 @@ async function start(context: ComponentContext<typeof flagSpecs>): Promise<void>
   const { flags, log, clock, random, signal } = context;
   // 1. Read all options before anything else is done.
   const options = readOptions(flags);
-  const { unknown } = selectControllers(flags.controllers);
+  const { unknown, leftOut } = selectControllers(flags.controllers);
   if (unknown.length > 0)
     throw new UsageError(`--controllers: ${unknown.join(', ')} is not a known controller`);
+  if (leftOut.length > 0)
+    log.warn('kubelab does not have these controllers of --controllers', { controllers: leftOut });
 
   // 2. One client for all controllers.
   const servers = flags.master.length > 0 ? { servers: flags.master } : {};
@@ -60,6 +64,7 @@ async function start(context: ComponentContext<typeof flagSpecs>): Promise<void>
     name: NAME,
     flags,
     client,
+    ...(await reviewClients(context)),
     clock,
     log,
     metrics: () =>
@@ -120,8 +125,13 @@ async function work(
   const running = selected.flatMap(({ name, component, make }) => {
     const own = clientOf(name);
     const events = createEventRecorder(own, { component, clock, random, log });
-    const spec = make({ client: own, informers, events, clock, random, log }, { ...options, signal });
-    return spec === undefined ? [] : [createController(spec, { clock, random, log })];
+    const spec = make(
+      { client: own, informers, events, clock, random, log },
+      { ...options, cacheClient: client, signal },
+    );
+    return spec === undefined
+      ? []
+      : [createController(waitingForOwnRole(name, spec, clock), { clock, random, log })];
   });
   controllers.push(...running);
   log.info('controllers starting', { controllers: running.map(({ name }) => name) });

@@ -12,16 +12,14 @@ const ACCOUNTS: Readonly<Record<string, string>> = {
   'node-lifecycle-controller': 'node-controller',
   'taint-eviction-controller': 'node-controller',
   'serviceaccount-controller': 'service-account-controller',
-  'serviceaccount-token-controller': 'tokens-controller',
   'root-ca-certificate-publisher-controller': 'root-ca-cert-publisher',
   'replicationcontroller-controller': 'replication-controller',
   'daemonset-controller': 'daemon-set-controller',
-  'storage-class-installer': 'persistent-volume-binder',
   'persistentvolume-binder-controller': 'persistent-volume-binder',
   'persistentvolume-expander-controller': 'expand-controller',
   'resourceclaim-controller': 'resource-claim-controller',
   'horizontal-pod-autoscaler-controller': 'horizontal-pod-autoscaler',
-  'endpointslice-mirroring-controller': 'endpointslice-controller',
+  'endpointslice-mirroring-controller': 'endpointslicemirroring-controller',
   'endpoints-controller': 'endpoint-controller',
   'service-cidr-controller': 'service-cidrs-controller',
   'service-lb-controller': 'service-controller',
@@ -30,16 +28,16 @@ const ACCOUNTS: Readonly<Record<string, string>> = {
   'certificatesigningrequest-approving-controller': 'certificate-controller',
   'certificatesigningrequest-signing-controller': 'certificate-controller',
   'certificatesigningrequest-cleaner-controller': 'certificate-controller',
+  'bootstrap-signer-controller': 'bootstrap-signer',
+  'token-cleaner-controller': 'token-cleaner',
   'garbage-collector-controller': 'generic-garbage-collector',
   'pod-garbage-collector-controller': 'pod-garbage-collector',
 };
 
-/** These write tokens and keys, so that they cannot wait for some: as upstream, they keep the identity of the process. */
-const OWN_IDENTITY: ReadonlySet<string> = new Set([
-  'serviceaccount-token-controller',
-  'bootstrap-signer-controller',
-  'token-cleaner-controller',
-]);
+/** Undefined for the controller that writes tokens. It cannot wait for one, so it keeps the identity of the process, as upstream. */
+export function accountOf(controller: string): string | undefined {
+  return controller === 'serviceaccount-token-controller' ? undefined : (ACCOUNTS[controller] ?? controller);
+}
 
 export interface ServiceAccountClientsDeps extends RuntimeDeps {
   /** Of the process itself: makes the accounts and asks for their tokens. */
@@ -47,7 +45,10 @@ export interface ServiceAccountClientsDeps extends RuntimeDeps {
   readonly config: ClientConfig;
 }
 
-/** For `--use-service-account-credentials`: each controller writes as a service account that may do no more than its work needs. */
+/**
+ * For `--use-service-account-credentials`: each controller writes as a service account that may do no more than its work needs.
+ * ROLE-1: upstream's roles are enough for upstream's work.
+ */
 export class ServiceAccountClients {
   readonly #deps: ServiceAccountClientsDeps;
   readonly #clients = new Map<string, KubeClient>();
@@ -58,8 +59,8 @@ export class ServiceAccountClients {
 
   /** Controllers with one role share a client. */
   of(controller: string): KubeClient {
-    if (OWN_IDENTITY.has(controller)) return this.#deps.client;
-    const account = ACCOUNTS[controller] ?? controller;
+    const account = accountOf(controller);
+    if (account === undefined) return this.#deps.client;
     let client = this.#clients.get(account);
     if (client === undefined) {
       const { servers, ca, serverName, userAgent } = this.#deps.config;

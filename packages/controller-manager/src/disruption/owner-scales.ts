@@ -2,6 +2,7 @@ import {
   controllerOf,
   Deployment,
   type OwnerReference,
+  qualifiedResource,
   ReplicaSet,
   ReplicationController,
   type Scale,
@@ -54,6 +55,9 @@ export class OwnerScales {
     const { namespace = '' } = pod.metadata;
     const known = this.#of(ref, `${namespace}/${ref.name}`);
     if (known !== undefined) return known;
+    const type = await this.#scales.typeOf(ref);
+    if (type.isScalable !== true)
+      throw new Error(`${qualifiedResource(type)} does not implement the scale subresource`);
     const scale: Scale = await this.#scales.get(ref, namespace);
     return { uid: ref.uid, replicas: scale.spec?.replicas ?? 0 };
   }

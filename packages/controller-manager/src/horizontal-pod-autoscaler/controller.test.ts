@@ -73,10 +73,10 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
     makePods(client, replicas);
     client.seed(HorizontalPodAutoscaler, hpa(spec));
     const get = client.get.bind(client);
-    const patch = client.patch.bind(client);
+    const update = client.update.bind(client);
     const raw = client.raw.bind(client);
     client.get = async (type, ref, options) => {
-      const object = await get(type, ref, options?.subresource === 'scale' ? {} : options);
+      const object = await get(type, ref, options);
       if (options?.subresource !== 'scale') return object as never;
       const wanted = (object as unknown as Deployment).spec.replicas;
       return {
@@ -85,11 +85,13 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
         status: { selector: 'app=web', replicas: wanted },
       } as never;
     };
-    client.patch = async (type, ref, body, options) => {
-      const { subresource: _, ...rest } = options ?? {};
-      const isScale = options?.subresource === 'scale';
-      if (isScale) makePods(client, (body as { spec: { replicas: number } }).spec.replicas);
-      return (await patch(type, ref, body, isScale ? rest : options)) as never;
+    client.update = async (type, object, options) => {
+      if (options?.subresource !== 'scale') return await update(type, object, options);
+      assert.equal(type.kind, 'Scale');
+      const { spec, metadata } = object as unknown as Deployment;
+      client.mutate(Deployment, `default/${metadata.name}`, (found) => void Object.assign(found.spec, spec));
+      makePods(client, spec.replicas ?? 0);
+      return object as never;
     };
     client.raw = async (verb, path, body) => {
       if (path === '/apis') {

@@ -9,7 +9,13 @@
  *   NL-5  no pod is evicted for silence while all nodes are silent, and afterwards not before each had a whole grace period
  */
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod, semanticEqual } from '@kubelab/api';
-import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
+import {
+  type ControllerDeps,
+  type ControllerSpec,
+  done,
+  type KubeClient,
+  type Result,
+} from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import { refOf } from '../shared/objects.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
@@ -33,6 +39,8 @@ export interface NodeLifecycleOptions extends EvictionLimits {
   readonly monitorPeriodMs: number;
   readonly monitorGracePeriodMs: number;
   readonly startupGracePeriodMs: number;
+  /** Reads leases, for which upstream's role of this controller has no right. By default the controller's own client does. */
+  readonly cacheClient?: KubeClient | undefined;
 }
 
 const LEASE_NAMESPACE = 'kube-node-lease';
@@ -138,7 +146,7 @@ export function nodeLifecycleController(deps: ControllerDeps, options: NodeLifec
    */
   async function readLease(name: string): Promise<void> {
     const startMs = clock.monotonic();
-    const { items } = await client.list(Lease, {
+    const { items } = await (options.cacheClient ?? client).list(Lease, {
       namespace: LEASE_NAMESPACE,
       fieldSelector: `metadata.name=${name}`,
     });

@@ -101,21 +101,17 @@ export function podGcController(
   async function collect({ pod, disruption }: Collectable): Promise<void> {
     try {
       if (!isPodTerminal(pod)) {
-        const nowText = rfc3339(clock.now());
+        const { uid, resourceVersion, generation: observedGeneration } = pod.metadata;
+        const target = { type: 'DisruptionTarget', status: 'True', observedGeneration, ...disruption };
         const conditions =
           disruption === undefined
-            ? pod.status?.conditions
-            : setCondition<Cached<PodCondition>>(
-                pod.status?.conditions,
-                { type: 'DisruptionTarget', status: 'True', ...disruption },
-                nowText,
-              );
-        const status = {
-          ...pod.status,
-          phase: 'Failed',
-          ...(conditions === undefined ? {} : { conditions }),
+            ? undefined
+            : setCondition<Cached<PodCondition>>(pod.status?.conditions, target, rfc3339(clock.now()));
+        const patch = {
+          metadata: { uid, resourceVersion },
+          status: { phase: 'Failed', observedGeneration, conditions },
         };
-        await client.updateStatus(Pod, { ...pod, status });
+        await client.patch(Pod, refOf(pod), patch, { type: 'merge', subresource: 'status' });
       }
       await client.delete(Pod, refOf(pod), {
         gracePeriodSeconds: 0,

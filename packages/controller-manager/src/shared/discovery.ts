@@ -5,6 +5,8 @@ import { errorMessage } from '@kubelab/component-base';
 /** A resource that the API server serves, in its preferred version. */
 export interface ServedType extends ResourceType {
   readonly verbs: ReadonlySet<string>;
+  /** Whether it has the subresource `scale`. */
+  readonly isScalable?: boolean;
 }
 
 export interface Discovery {
@@ -54,5 +56,6 @@ function served(apiVersion: string, list: APIResourceList): ServedType[] {
       kind,
       namespaced,
       verbs: new Set(verbs),
+      isScalable: list.resources.some((other) => other.name === `${name}/scale`),
     }));
 }

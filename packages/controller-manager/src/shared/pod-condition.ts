@@ -16,9 +16,11 @@ export async function setPodCondition(
   const old = getCondition(pod.status?.conditions, condition.type);
   const isSameStatus = old?.status === condition.status;
   const lastTransitionTime = (isSameStatus ? old.lastTransitionTime : undefined) ?? nowText;
+  // `Ready` is the kubelet's condition, and keeps the generation that the kubelet has seen.
+  const observed = condition.type === 'Ready' ? {} : { observedGeneration: pod.metadata.generation };
   const patch = {
     metadata: { uid: pod.metadata.uid },
-    status: { conditions: [{ ...condition, lastTransitionTime }] },
+    status: { conditions: [{ ...condition, ...observed, lastTransitionTime }] },
   };
   await client.patch(Pod, refOf(pod), patch, { type: 'strategic', subresource: 'status' });
 }

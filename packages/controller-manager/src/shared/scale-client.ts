@@ -1,7 +1,7 @@
-import { isStatus, type ResourceType, type Scale } from '@kubelab/api';
+import { isStatus, type Scale } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
-import { type Discovery, discover } from './discovery.ts';
+import { type Discovery, discover, type ServedType } from './discovery.ts';
 
 /** Refers to an object of any kind that the API server serves. */
 export interface ScaleTarget {
@@ -11,6 +11,7 @@ export interface ScaleTarget {
 }
 
 const DISCOVERY_MAX_AGE_MS = 30_000;
+const UPDATE_ATTEMPTS_MAX = 5;
 
 /** Accesses the `scale` subresource of objects of any kind, including kinds that were added since the start. */
 export class ScaleClient {
@@ -25,28 +26,30 @@ export class ScaleClient {
 
   async get(target: ScaleTarget, namespace: string): Promise<Scale> {
     const type = await this.typeOf(target);
-    try {
-      return (await this.#client.get(
-        type,
-        { namespace, name: target.name },
-        { subresource: 'scale' },
-      )) as Scale;
-    } catch (error) {
-      if (!isStatus(error, 'MethodNotAllowed')) throw error;
-      throw new Error(`${target.kind} ${target.name} does not implement the scale subresource`, {
-        cause: error,
-      });
+    return (await this.#client.get(
+      type,
+      { namespace, name: target.name },
+      { subresource: 'scale' },
+    )) as Scale;
+  }
+
+  /** Upstream's role allows no patch of a scale. An update conflicts with each new status of the target, and is then repeated. */
+  async setReplicas(target: ScaleTarget, namespace: string, replicas: number): Promise<void> {
+    // The path is that of the target, and the body is a Scale.
+    const type = { ...(await this.typeOf(target)), apiVersion: 'autoscaling/v1', kind: 'Scale' };
+    for (let attempt = 1; ; attempt++) {
+      const scale: Scale = { ...(await this.get(target, namespace)), spec: { replicas } };
+      try {
+        await this.#client.update(type, scale, { subresource: 'scale' });
+        return;
+      } catch (error) {
+        if (!isStatus(error, 'Conflict') || attempt === UPDATE_ATTEMPTS_MAX) throw error;
+      }
     }
   }
 
-  async setReplicas(target: ScaleTarget, namespace: string, replicas: number): Promise<void> {
-    const type = await this.typeOf(target);
-    const ref = { namespace, name: target.name };
-    await this.#client.patch(type, ref, { spec: { replicas } }, { type: 'merge', subresource: 'scale' });
-  }
-
   /** Throws if the API server does not serve the kind. */
-  async typeOf({ apiVersion = 'v1', kind }: ScaleTarget): Promise<ResourceType> {
+  async typeOf({ apiVersion = 'v1', kind }: ScaleTarget): Promise<ServedType> {
     const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
     const find = () =>
       this.#known?.discovery.resources.find((type) => type.group === group && type.kind === kind);

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import {
   ConfigMap,
   Deployment,
@@ -18,6 +19,7 @@ import {
 import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { type Random, seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock, settle } from '@kubelab/component-base/testing';
+import { Rights } from './rights.ts';
 
 export interface RecordedEvent {
   readonly about: string;
@@ -45,9 +47,15 @@ class DiscoverableClient extends FakeKubeClient {
     );
     if (served.length === 0) return super.raw(verb, path, body);
     const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection'];
-    return Promise.resolve({
-      resources: served.map(({ resource: name, kind, namespaced }) => ({ name, kind, namespaced, verbs })),
-    } as R);
+    const resources = served.flatMap(({ group, resource, kind, namespaced }) =>
+      (group === 'apps' ? [resource, `${resource}/scale`] : [resource]).map((name) => ({
+        name,
+        kind,
+        namespaced,
+        verbs,
+      })),
+    );
+    return Promise.resolve({ resources } as R);
   }
 }
 
@@ -61,6 +69,7 @@ export interface Harness {
   readonly quiet: () => Promise<void>;
   /** Advances the clock, then waits until nothing changes any more. */
   readonly pass: (ms: number) => Promise<void>;
+  /** Fails if a controller has made a request that its role does not allow. */
   readonly stop: () => void;
 }
 
@@ -83,6 +92,7 @@ export async function startHarness(
   const events: RecordedEvent[] = [];
   const stop = new AbortController();
   options.prepare?.(client);
+  const rights = new Rights(client);
   const startProcess = async (): Promise<ControllerDeps> => {
     const log = silentLogger;
     const informers = createInformerFactory(client, { clock, random, log });
@@ -97,7 +107,7 @@ export async function startHarness(
           void events.push({ about: `${kind}/${metadata.name}`, type, reason, message }),
       },
     };
-    const controllers: Controller[] = make(deps).map((spec) => createController(spec, deps));
+    const controllers: Controller[] = make(deps).map((spec) => createController(rights.watched(spec), deps));
     await startInformers(informers, stop);
     for (const controller of controllers) void controller.run(stop.signal);
     return deps;
@@ -125,7 +135,10 @@ export async function startHarness(
       await clock.advance(ms);
       await quiet();
     },
-    stop: () => stop.abort(new Error('test is over')),
+    stop() {
+      stop.abort(new Error('test is over'));
+      assert.deepEqual([...rights.refused], []);
+    },
   };
 }
 

@@ -3,17 +3,59 @@ import { allow, events, READ } from './rule.ts';
 import type { BootstrapRole } from './roles.ts';
 import { serviceAccount, user } from './subjects.ts';
 
+/** Upstream's roles for these have no right to record events. */
+const WITHOUT_EVENTS: ReadonlySet<string> = new Set([
+  'clusterrole-aggregation-controller',
+  'legacy-service-account-token-cleaner',
+  'namespace-controller',
+  'pod-garbage-collector',
+  'storage-version-migrator-controller',
+]);
+
 /**
- * One role for each controller, as in upstream. Each is bound to the controller's own service account, and also to the identity of the
- * process in which all controllers run.
+ * One role for each controller, with upstream's rules, so that either controller manager works with either API server. Rights that only
+ * kubelab's controllers need are in roles of their own.
  */
-export const controllerRoles: readonly BootstrapRole[] = Object.entries(rulesByController()).map(
-  ([name, rules]) => ({
-    name: `system:controller:${name}`,
-    rules: [...rules, events],
-    subjects: [serviceAccount('kube-system', name), user('system:kube-controller-manager')],
-  }),
-);
+export const controllerRoles: readonly BootstrapRole[] = [
+  ...Object.entries({ ...rulesByController(), ...rulesByOwnController() }).map(([name, rules]) =>
+    role(`system:controller:${name}`, name, WITHOUT_EVENTS.has(name) ? rules : [...rules, events]),
+  ),
+  // The binder is also the provisioner of the lab's classes, and tells a node in an annotation which folders to remove.
+  role('kubelab:volume-folders', 'persistent-volume-binder', [allow('patch').of('', 'nodes')]),
+  // Upstream leaves kubelets' serving certificates to administrators.
+  role('kubelab:serving-certificates', 'certificate-controller', [
+    allow('approve').of('certificates.k8s.io', 'signers', 'kubernetes.io/kubelet-serving'),
+  ]),
+];
+
+/** Bound to the controller's service account, and also to the identity of the process in which all controllers run. */
+function role(name: string, account: string, rules: readonly PolicyRule[]): BootstrapRole {
+  return {
+    name,
+    rules,
+    subjects: [serviceAccount('kube-system', account), user('system:kube-controller-manager')],
+  };
+}
+
+/** The controllers that only kubelab has. */
+function rulesByOwnController(): Record<string, PolicyRule[]> {
+  return {
+    'cluster-dns-controller': [
+      allow('create').of('', 'services configmaps endpoints endpoints/restricted'),
+      allow('update').of('', 'endpoints services/finalizers', 'kube-dns'),
+      allow('create update').of('discovery.k8s.io', 'endpointslices'),
+    ],
+    'gateway-api-installer': [
+      allow('create get patch').of('apiextensions.k8s.io', 'customresourcedefinitions'),
+      allow('create').of('gateway.networking.k8s.io', 'gatewayclasses'),
+      allow('patch').of('', 'namespaces', 'kube-system'),
+    ],
+    'storage-class-installer': [
+      allow('create').of('storage.k8s.io', 'storageclasses'),
+      allow('patch').of('', 'namespaces', 'kube-system'),
+    ],
+  };
+}
 
 function rulesByController(): Record<string, PolicyRule[]> {
   return {
@@ -43,36 +85,26 @@ function rulesByController(): Record<string, PolicyRule[]> {
     'clusterrole-aggregation-controller': [
       allow('escalate get list patch update watch').of('rbac.authorization.k8s.io', 'clusterroles'),
     ],
-    // Maintains the Service of the cluster's DNS and its endpoints.
-    'cluster-dns-controller': [
-      allow('get list watch create update patch').of('', 'services'),
-      allow('create').of('', 'configmaps'),
-      allow('get list watch create update patch delete').of('discovery.k8s.io', 'endpointslices'),
-      allow('get list watch create update patch delete').of('', 'endpoints'),
-      allow('create').of('', 'endpoints/restricted'),
-      allow('create').of('discovery.k8s.io', 'endpointslices/restricted'),
-      allow(READ).of('', 'nodes'),
-    ],
     'cronjob-controller': [
       allow('get list update watch').of('batch', 'cronjobs'),
       allow('create delete get list patch update watch').of('batch', 'jobs'),
       allow('update').of('batch', 'cronjobs/finalizers'),
-      allow('update patch').of('batch', 'cronjobs/status'),
-      allow('delete list').of('', 'pods'),
+      allow('update').of('batch', 'cronjobs/status'),
+      allow('delete list watch').of('', 'pods'),
     ],
     'daemon-set-controller': [
       allow(READ).of('apps', 'daemonsets'),
       allow('update').of('apps', 'daemonsets/finalizers'),
-      allow('update patch').of('apps', 'daemonsets/status'),
+      allow('update').of('apps', 'daemonsets/status'),
       allow('list watch').of('', 'nodes'),
-      allow('create delete get list patch watch').of('', 'pods'),
+      allow('create delete list patch watch').of('', 'pods'),
       allow('create').of('', 'pods/binding'),
       allow('create delete get list patch update watch').of('apps', 'controllerrevisions'),
     ],
     'deployment-controller': [
-      allow('get list patch update watch').of('apps', 'deployments'),
+      allow('get list update watch').of('apps', 'deployments'),
       allow('update').of('apps', 'deployments/finalizers'),
-      allow('update patch').of('apps', 'deployments/status'),
+      allow('update').of('apps', 'deployments/status'),
       allow('create delete get list patch update watch').of('apps', 'replicasets'),
       allow('get list update watch').of('', 'pods'),
     ],
@@ -80,20 +112,24 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow(READ).of('apps', 'deployments replicasets statefulsets'),
       allow(READ).of('', 'replicationcontrollers'),
       allow(READ).of('policy', 'poddisruptionbudgets'),
-      allow('update patch').of('policy', 'poddisruptionbudgets/status'),
+      allow('update').of('policy', 'poddisruptionbudgets/status'),
       allow('patch update').of('', 'pods/status'),
       allow('get').of('*', '*/scale'),
     ],
     'endpoint-controller': [
       allow(READ).of('', 'pods services'),
-      allow('create delete get list update patch').of('', 'endpoints'),
+      allow('create delete get list update watch').of('', 'endpoints'),
       allow('create').of('', 'endpoints/restricted'),
     ],
     'endpointslice-controller': [
       allow(READ).of('', 'nodes pods services'),
       allow('update').of('', 'services/finalizers'),
-      allow('create delete get list update patch').of('discovery.k8s.io', 'endpointslices'),
-      allow('create').of('discovery.k8s.io', 'endpointslices/restricted'),
+      allow('create delete get list update watch').of('discovery.k8s.io', 'endpointslices'),
+    ],
+    'endpointslicemirroring-controller': [
+      allow(READ).of('', 'endpoints services'),
+      allow('update').of('', 'endpoints/finalizers services/finalizers'),
+      allow('create delete get list update watch').of('discovery.k8s.io', 'endpointslices'),
     ],
     'ephemeral-volume-controller': [
       allow('update').of('', 'pods/finalizers'),
@@ -101,88 +137,82 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow('create get list watch').of('', 'persistentvolumeclaims'),
     ],
     'expand-controller': [
-      allow('get list patch update watch').of(
-        '',
-        'persistentvolumes persistentvolumeclaims/status persistentvolumeclaims',
-      ),
+      allow('get list patch update watch').of('', 'persistentvolumes'),
+      allow('patch update').of('', 'persistentvolumeclaims/status'),
+      allow(READ).of('', 'persistentvolumeclaims'),
     ],
     'generic-garbage-collector': [allow('delete get list patch update watch').of('*', '*')],
     'horizontal-pod-autoscaler': [
       allow(READ).of('autoscaling', 'horizontalpodautoscalers'),
-      allow('update patch').of('autoscaling', 'horizontalpodautoscalers/status'),
-      allow('get update patch').of('*', '*/scale'),
-      allow('list').of('', 'pods'),
-      allow('list get').of('metrics.k8s.io', 'pods nodes'),
-      allow('list get').of('custom.metrics.k8s.io', '*'),
-      allow('list get').of('external.metrics.k8s.io', '*'),
+      allow('update').of('autoscaling', 'horizontalpodautoscalers/status'),
+      allow('get update').of('*', '*/scale'),
+      allow('list watch').of('', 'pods'),
+      allow('list watch').of('metrics.k8s.io', 'pods'),
+      allow(READ).of('custom.metrics.k8s.io', '*'),
+      allow(READ).of('external.metrics.k8s.io', '*'),
     ],
     'job-controller': [
       allow('get list patch update watch').of('batch', 'jobs'),
-      allow('update patch').of('batch', 'jobs/status'),
+      allow('update').of('batch', 'jobs/status'),
       allow('update').of('batch', 'jobs/finalizers'),
-      allow('create delete get list patch watch update').of('', 'pods'),
-      allow('patch update').of('', 'pods/status'),
+      allow('create delete list patch watch').of('', 'pods'),
+    ],
+    'legacy-service-account-token-cleaner': [
+      allow('get').of('', 'configmaps', 'kube-apiserver-legacy-service-account-token-tracking'),
+      allow('delete patch').of('', 'secrets'),
     ],
     'namespace-controller': [
       allow('delete get list watch').of('', 'namespaces'),
       allow('update').of('', 'namespaces/finalize namespaces/status'),
-      allow('delete deletecollection get list patch update watch').of('*', '*'),
+      allow('delete deletecollection get list watch').of('*', '*'),
     ],
     'node-controller': [
       allow('delete get list patch update watch').of('', 'nodes'),
       allow('patch update').of('', 'nodes/status'),
       allow('patch update').of('', 'pods/status'),
       allow('delete list get watch').of('', 'pods'),
-      allow(READ).of('apps', 'daemonsets'),
-      allow('create get list update patch watch').of('coordination.k8s.io', 'leases'),
     ],
     'persistent-volume-binder': [
-      allow('create delete get list patch update watch').of('', 'persistentvolumes'),
-      allow('update patch').of('', 'persistentvolumes/status'),
-      allow('get list patch update watch').of('', 'persistentvolumeclaims'),
-      allow('update patch').of('', 'persistentvolumeclaims/status'),
+      allow('create delete get list update watch').of('', 'persistentvolumes'),
+      allow('update').of('', 'persistentvolumes/status'),
+      allow('get list update watch').of('', 'persistentvolumeclaims'),
+      allow('update').of('', 'persistentvolumeclaims/status'),
       allow('create delete get list watch').of('', 'pods'),
-      // Additional permissions compared with upstream: the lab's own classes, and the folders that a node has to remove.
-      allow('get list watch create').of('storage.k8s.io', 'storageclasses'),
-      allow('get list patch').of('', 'nodes'),
-    ],
-    // Only exists in kubelab: installs the kinds of the Gateway API and their class in a new cluster.
-    'gateway-api-installer': [
-      allow('create get patch').of('apiextensions.k8s.io', 'customresourcedefinitions'),
-      allow('create').of('gateway.networking.k8s.io', 'gatewayclasses'),
-      allow('get list watch patch').of('', 'namespaces'),
+      allow(READ).of('storage.k8s.io', 'storageclasses'),
+      allow('list watch').of('', 'nodes'),
+      allow('watch').of('', 'events'),
     ],
     'pod-garbage-collector': [
       allow('delete list watch').of('', 'pods'),
       allow('get list watch').of('', 'nodes'),
-      allow('patch update').of('', 'pods/status'),
+      allow('patch').of('', 'pods/status'),
     ],
-    'pv-protection-controller': [allow('get list update patch watch').of('', 'persistentvolumes')],
+    'pv-protection-controller': [allow('get list update watch').of('', 'persistentvolumes')],
     'volumeattributesclass-protection-controller': [
-      allow('get list update patch watch').of('storage.k8s.io', 'volumeattributesclasses'),
+      allow('get list update watch').of('storage.k8s.io', 'volumeattributesclasses'),
       allow('get list watch').of('', 'persistentvolumes persistentvolumeclaims'),
     ],
     'pvc-protection-controller': [
-      allow('get list update patch watch').of('', 'persistentvolumeclaims'),
+      allow('get list update watch').of('', 'persistentvolumeclaims'),
       allow(READ).of('', 'pods'),
     ],
     'replicaset-controller': [
-      allow('get list update patch watch').of('apps', 'replicasets'),
-      allow('update patch').of('apps', 'replicasets/status'),
+      allow('get list update watch').of('apps', 'replicasets'),
+      allow('update').of('apps', 'replicasets/status'),
       allow('update').of('apps', 'replicasets/finalizers'),
-      allow('create delete get list patch update watch').of('', 'pods'),
+      allow('create delete list patch watch').of('', 'pods'),
     ],
     'replication-controller': [
-      allow('get list update patch watch').of('', 'replicationcontrollers'),
-      allow('update patch').of('', 'replicationcontrollers/status'),
+      allow('get list update watch').of('', 'replicationcontrollers'),
+      allow('update').of('', 'replicationcontrollers/status'),
       allow('update').of('', 'replicationcontrollers/finalizers'),
-      allow('create delete get list patch update watch').of('', 'pods'),
+      allow('create delete list patch watch').of('', 'pods'),
     ],
     'device-taint-eviction-controller': [
       allow(READ).of('resource.k8s.io', 'resourceclaims resourceslices deviceclasses devicetaintrules'),
       allow('update patch').of('resource.k8s.io', 'devicetaintrules/status'),
       allow('get list watch delete').of('', 'pods'),
-      allow('patch').of('', 'pods/status'),
+      allow('patch update').of('', 'pods/status'),
     ],
     'resource-claim-controller': [
       allow('create delete get list watch').of('resource.k8s.io', 'resourceclaims'),
@@ -190,23 +220,23 @@ function rulesByController(): Record<string, PolicyRule[]> {
         'resource.k8s.io',
         'resourceclaims resourceclaims/status resourceclaims/binding',
       ),
-      allow(READ).of('resource.k8s.io', 'resourceclaimtemplates'),
       allow(READ).of('', 'pods'),
       allow('update').of('', 'pods/finalizers'),
       allow('update patch').of('', 'pods/status'),
     ],
     'resourcequota-controller': [
-      allow('list watch get').of('*', '*'),
-      allow('update patch').of('', 'resourcequotas/status'),
+      allow('list watch').of('*', '*'),
+      allow('update').of('', 'resourcequotas/status'),
     ],
-    'root-ca-cert-publisher': [allow('create update patch get list watch').of('', 'configmaps')],
-    'service-account-controller': [
-      allow('create get list watch').of('', 'serviceaccounts'),
-      allow(READ).of('', 'namespaces'),
+    'root-ca-cert-publisher': [allow('create update').of('', 'configmaps')],
+    'route-controller': [allow('list watch').of('', 'nodes'), allow('patch').of('', 'nodes/status')],
+    'selinux-warning-controller': [
+      allow(READ).of('', 'persistentvolumeclaims persistentvolumes pods'),
+      allow(READ).of('storage.k8s.io', 'csidrivers'),
     ],
+    'service-account-controller': [allow('create').of('', 'serviceaccounts')],
     'storage-version-migrator-controller': [
-      allow('list patch').of('*', '*'),
-      allow(READ).of('storagemigration.k8s.io', 'storageversionmigrations'),
+      allow('create list patch watch').of('*', '*'),
       allow('update').of('storagemigration.k8s.io', 'storageversionmigrations/status'),
     ],
     'service-cidrs-controller': [
@@ -215,22 +245,19 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow(READ).of('networking.k8s.io', 'ipaddresses'),
     ],
     'service-controller': [
-      allow(READ).of('', 'services nodes'),
+      allow(READ).of('', 'services'),
+      allow('list watch').of('', 'nodes'),
       allow('patch update').of('', 'services/status'),
     ],
     'statefulset-controller': [
       allow('list watch get').of('', 'pods'),
       allow('get list watch').of('apps', 'statefulsets'),
-      allow('update patch').of('apps', 'statefulsets/status'),
+      allow('update').of('apps', 'statefulsets/status'),
       allow('update').of('apps', 'statefulsets/finalizers'),
       allow('create delete get patch update').of('', 'pods'),
       allow('create delete get list patch update watch').of('apps', 'controllerrevisions'),
-      allow('create get list watch delete patch update').of('', 'persistentvolumeclaims'),
-    ],
-    // Maintains tokens in secrets.
-    'tokens-controller': [
-      allow('get list watch create update patch delete').of('', 'secrets'),
-      allow('get list watch update patch').of('', 'serviceaccounts'),
+      allow('create get list watch delete update').of('', 'persistentvolumeclaims'),
+      allow('update').of('', 'pods/finalizers'),
     ],
     'ttl-after-finished-controller': [allow('delete get list watch').of('batch', 'jobs')],
     'ttl-controller': [allow('update patch list watch').of('', 'nodes')],

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Endpoints, Namespace } from '@kubelab/api';
+import { createClient, loadKubeconfig } from '@kubelab/client';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
+import { startLab } from '../../apiserver/src/testing/lab.ts';
+import { kubeconfigText } from '../../pki/src/kubeconfig.ts';
+import { playWorkloads, startManager } from './testing/own-accounts.ts';
+
+test("ROLE-1 with kubeadm's flags, every controller works as its own service account without a refusal", async () => {
+  const lab = await startLab();
+  const user = 'system:kube-controller-manager';
+  const kubeconfig = join(lab.folder, 'controller-manager.conf');
+  await writeFile(
+    kubeconfig,
+    kubeconfigText({
+      cluster: 'test',
+      ca: lab.ca,
+      server: lab.url,
+      user,
+      client: await lab.certificate(user),
+    }),
+  );
+  const manager = startManager(kubeconfig, join(lab.folder, 'pki'));
+  const client = createClient(await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' }), {
+    clock: realClock,
+    random: realRandom,
+    log: silentLogger,
+  });
+  try {
+    await playWorkloads(client);
+    const { metadata } = await client.get(Namespace, { name: 'kube-system' });
+    assert.equal(metadata.annotations?.['storage.kubelab.dev/classes-installed'], 'true');
+    await client.get(Endpoints, { namespace: 'kube-system', name: 'kube-dns' });
+  } finally {
+    client.close();
+    await manager.stop();
+    await lab.stop();
+    assert.deepEqual(manager.refusals(), []);
+  }
+});

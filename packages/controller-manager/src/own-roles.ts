@@ -1,0 +1,39 @@
+/** Some controllers do work for which upstream's roles have no rights. On upstream's API server they say so once, and then wait. */
+import { isStatus } from '@kubelab/api';
+import type { ControllerSpec } from '@kubelab/client';
+import { type Clock, errorMessage } from '@kubelab/component-base';
+
+/** The ClusterRole, with a binding of the same name, that only kubelab's API server brings. */
+const OWN_ROLES: Readonly<Record<string, string>> = {
+  'certificatesigningrequest-approving-controller': 'kubelab:serving-certificates',
+  'cluster-dns-controller': 'system:controller:cluster-dns-controller',
+  'gateway-api-installer': 'system:controller:gateway-api-installer',
+  'storage-class-installer': 'system:controller:storage-class-installer',
+};
+
+/** A new API server writes its roles within this time. */
+const BOOTSTRAP_MS = 30_000;
+const REFUSED_RETRY_MS = 300_000;
+
+export function waitingForOwnRole(name: string, spec: ControllerSpec, clock: Clock): ControllerSpec {
+  const role = OWN_ROLES[name];
+  if (role === undefined) return spec;
+  let firstRefusalMs: number | undefined;
+  let isTold = false;
+  return {
+    ...spec,
+    async reconcile(key, context) {
+      try {
+        return await spec.reconcile(key, context);
+      } catch (error) {
+        if (!isStatus(error, 'Forbidden')) throw error;
+        firstRefusalMs ??= clock.monotonic();
+        if (clock.monotonic() - firstRefusalMs < BOOTSTRAP_MS) throw error;
+        const message = `This controller needs the ClusterRole ${role} of a lab and its binding. It tries again every five minutes.`;
+        if (!isTold) context.log.warn(message, { err: errorMessage(error) });
+        isTold = true;
+        return { requeueAfterMs: REFUSED_RETRY_MS };
+      }
+    },
+  };
+}

@@ -1,0 +1,53 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { ControllerSpec } from '@kubelab/client';
+import type { FakeAction, FakeKubeClient } from '@kubelab/client/testing';
+import { bootstrapRoles, namespaceRoles } from '../../../apiserver/src/authz/policy/roles.ts';
+import { uncovered } from '../../../apiserver/src/authz/rules.ts';
+import { controllerNamed } from '../controllers.ts';
+import { accountOf } from '../service-account-clients.ts';
+
+/** ROLE-1: notes every request of a controller that the roles of its service account would not allow. */
+export class Rights {
+  readonly refused = new Set<string>();
+  readonly #controller = new AsyncLocalStorage<string>();
+
+  constructor(client: FakeKubeClient) {
+    client.intercept((action) => {
+      const controller = this.#controller.getStore();
+      if (controller !== undefined && !isAllowed(controller, action))
+        this.refused.add(`${controller} may not ${action.verb} ${resourceOf(action)}`);
+      return undefined;
+    });
+  }
+
+  watched(spec: ControllerSpec): ControllerSpec {
+    const name = controllerNamed(spec.name)?.name ?? spec.name;
+    return { ...spec, reconcile: (...args) => this.#controller.run(name, () => spec.reconcile(...args)) };
+  }
+}
+
+function resourceOf({ resource, subresource }: FakeAction): string {
+  return subresource === undefined ? resource : `${resource}/${subresource}`;
+}
+
+function isAllowed(controller: string, action: FakeAction): boolean {
+  // The process reads these for the controller, and the harness has one client for both.
+  if (controller === 'node-lifecycle-controller' && action.verb === 'list' && action.resource === 'leases')
+    return true;
+  const subject = accountOf(controller) ?? 'system:kube-controller-manager';
+  const roles = [
+    ...bootstrapRoles,
+    ...namespaceRoles.filter(({ namespace }) => namespace === action.namespace),
+  ];
+  const held = roles
+    .filter(({ subjects = [] }) => subjects.some(({ name }) => name === subject))
+    // The API server in memory knows resources without their groups.
+    .flatMap(({ rules = [] }) => rules.map((rule) => ({ ...rule, apiGroups: ['*'] })));
+  const wanted = {
+    verbs: [action.verb],
+    apiGroups: [''],
+    resources: [resourceOf(action)],
+    resourceNames: [action.name ?? ''],
+  };
+  return uncovered(held, [wanted]).length === 0;
+}
