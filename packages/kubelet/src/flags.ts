@@ -46,7 +46,8 @@ export const kubeletFlags = {
   'resolv-conf': {
     type: 'string',
     default: '/etc/resolv.conf',
-    description: 'file whose search domains pods get after those of the cluster; empty: none',
+    description:
+      "the node's resolv.conf: pods get its search domains, and add their dnsConfig to it; empty: none",
   },
   'client-ca-file': { type: 'string', required: true, description: 'CA of those who may use the port' },
   'tls-cert-file': {

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { Event, getCondition, Lease, Node, Pod } from '@kubelab/api';
+import { FakeKubeClient } from '@kubelab/client/testing';
+import { realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import type { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
 import {
@@ -32,6 +34,20 @@ function isPhase(test: TestKubelet, name: string, phase: string) {
     return pod?.status?.phase === phase ? pod : undefined;
   });
 }
+
+test('a kubelet that keeps no routes asks for no Node but its own, as Kubernetes’ API server demands', async () => {
+  const client = new FakeKubeClient({ clock: realClock });
+  const selectors = new Set<string | undefined>();
+  const list = client.list.bind(client);
+  client.list = (type, options) => {
+    if (type.resource === 'nodes') selectors.add(options?.fieldSelector);
+    return list(type, options);
+  };
+  const started = await start({ client });
+  await client.create(Pod, testPod('web'));
+  await isPhase(started, 'web', 'Running');
+  assert.deepEqual([...selectors], [`metadata.name=${NODE_NAME}`]);
+});
 
 test('a Node that people create by hand is taken up, also in place of one that they have deleted', async () => {
   const { client } = await start({ registerNode: false });

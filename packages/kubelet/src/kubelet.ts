@@ -64,7 +64,10 @@ export function createKubelet(options: KubeletOptions): Kubelet {
   const nodeIps = splitList(options.nodeIp);
   const [nodeIp = ''] = nodeIps;
   const allocatable = options.allocatable ?? options.capacity;
-  const nodes = informers.of(Node);
+  // Only the routes to other nodes' pods need other Nodes, and Kubernetes' own API server lets a kubelet read no Node but its own.
+  const nodes = options.manageNetwork
+    ? informers.of(Node)
+    : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
   const services = informers.of(Service);
   // Without those that represent the node's own processes.
   const mine = informers.filtered(Pod, {
@@ -76,7 +79,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     hostIps: nodeIps,
     clusterDns: options.clusterDns,
     clusterDomain: options.clusterDomain,
-    nodeSearches: options.nodeSearches,
+    nodeDns: options.nodeDns,
     // People put profiles into the folder that every node has; a kubelet with a `--root-dir` of its own also has them there.
     seccompDirs: [options.pluginDir ?? options.rootDir, options.rootDir].map((folder) =>
       join(folder, 'seccomp'),
@@ -128,7 +131,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     nodeDir: join(options.rootDir, 'volumes'),
     sharedDir: options.sharedVolumesDir,
   });
-  const plugins = createPlugins(options, {
+  const plugins = createPlugins(options, tokens, {
     onDrivers: () => reporter.report(),
     onHealth: () => pods.kickAll(),
     isActive: (uid) => pods.isActive(uid),
@@ -239,6 +242,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     containerDir: join(options.podLogsDir ?? '/var/log/pods', '../containers'),
     fileBytesMax: LOG_FILE_BYTES_MAX,
     filesMax: LOG_FILES_MAX,
+    knowsAllPods: () => pods.knowsAllPods,
     pods: () => pods.pods(),
     containers: () => pods.containers(),
   });

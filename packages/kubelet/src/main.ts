@@ -17,7 +17,7 @@ import { renewingClient } from './certificates/renewing-client.ts';
 import { requestCertificate } from './certificates/request-certificate.ts';
 import { rotate } from './certificates/rotation.ts';
 import { servingCertificate } from './certificates/serving.ts';
-import { searchesOf } from './core/dns.ts';
+import { parseResolvConf } from './core/dns.ts';
 import { reservedByThresholds } from './core/eviction-thresholds.ts';
 import { allocatableOf, parseCapacity, parseReserved } from './core/node-status.ts';
 import { readKubeletConfig } from './config-file.ts';
@@ -149,7 +149,7 @@ async function start({
     kubeletVersion: KUBELET_VERSION,
     clusterDns: flags['cluster-dns'],
     clusterDomain: flags['cluster-domain'],
-    nodeSearches: searchesOf(await readFile(flags['resolv-conf'], 'utf8').catch(() => '')),
+    nodeDns: parseResolvConf(await readFile(flags['resolv-conf'], 'utf8').catch(() => '')),
     clusterCidr: flags['cluster-cidr'],
     leaseDurationMs: flags['node-lease-duration-seconds'] * 1000,
     statusUpdateMs: flags['node-status-update-frequency'],

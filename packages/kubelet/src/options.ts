@@ -6,7 +6,7 @@ import type { ImageSource } from './images/image-sources.ts';
 import type { ManifestOptions } from './manifests/manifest-source.ts';
 import type { NodeMaintenanceSettings } from './node/node-maintenance.ts';
 import type { PodCidrFile } from './node/pod-cidr.ts';
-import type { Runtime } from './runtime/types.ts';
+import type { DnsConfig, Runtime } from './runtime/types.ts';
 import type { TopologyManager } from './topology/topology-manager.ts';
 
 /** What a kubelet is made of, and its settings. */
@@ -32,8 +32,8 @@ export interface KubeletOptions {
   readonly kubeletVersion: string;
   readonly clusterDns: readonly string[];
   readonly clusterDomain: string;
-  /** The search domains of the node's own resolv.conf. */
-  readonly nodeSearches?: readonly string[] | undefined;
+  /** The node's own resolv.conf. */
+  readonly nodeDns?: DnsConfig | undefined;
   readonly clusterCidr: string;
   readonly leaseDurationMs: number;
   readonly statusUpdateMs: number;

@@ -10,6 +10,7 @@ import { DeviceManager } from './devices/device-manager.ts';
 import { connectDraDriver, type DraDriver } from './devices/dra-driver.ts';
 import { servePodResources } from './devices/pod-resources.ts';
 import type { KubeletOptions } from './options.ts';
+import type { TokenManager } from './volumes/token-manager.ts';
 
 interface PluginEvents {
   /** The node's devices or its CSI drivers have changed. */
@@ -33,7 +34,11 @@ export interface Plugins {
 }
 
 /** Undefined if the node has no folder for sockets of plugins. */
-export function createPlugins(options: KubeletOptions, events: PluginEvents): Plugins | undefined {
+export function createPlugins(
+  options: KubeletOptions,
+  tokens: TokenManager,
+  events: PluginEvents,
+): Plugins | undefined {
   const { client, clock, log, nodeName, pluginDir, topology } = options;
   if (pluginDir === undefined) return undefined;
   const csiDrivers = new PluginSet<CsiDriver>({
@@ -73,6 +78,7 @@ export function createPlugins(options: KubeletOptions, events: PluginEvents): Pl
     client,
     clock,
     nodeName,
+    tokens,
     rootDir: pluginDir,
     driver: (name) => csiDrivers.get(name),
     onChange: events.onDrivers,

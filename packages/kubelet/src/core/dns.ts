@@ -9,14 +9,27 @@ export interface DnsInput {
   readonly pod: PodObject;
   readonly clusterDns: readonly string[];
   readonly clusterDomain: string;
-  /** The search domains of the node, which pods get after those of the cluster. */
-  readonly nodeSearches?: readonly string[] | undefined;
+  /** The node's resolv.conf. Pods get its search domains after those of the cluster. */
+  readonly nodeDns?: DnsConfig | undefined;
 }
 
-/** The search domains of a resolv.conf, in which the last line of the kind counts. */
-export function searchesOf(resolvConf: string): string[] {
-  const [, domains = ''] = [...resolvConf.matchAll(/^[ \t]*search[ \t]+(.*)$/gm)].at(-1) ?? [];
-  return domains.split(/\s+/).filter((domain) => domain !== '' && domain !== '.');
+const NOTHING: DnsConfig = { servers: [], searches: [], options: [] };
+
+/** Of several lines with search domains the last one counts. */
+export function parseResolvConf(text: string): DnsConfig {
+  const lines = text.split('\n').map((line) =>
+    line
+      .replace(/[#;].*/, '')
+      .trim()
+      .split(/\s+/),
+  );
+  const valuesOf = (wanted: string) =>
+    lines.filter(([word]) => word === wanted).map((words) => words.slice(1));
+  return {
+    servers: valuesOf('nameserver').flatMap((values) => values.slice(0, 1)),
+    searches: (valuesOf('search').at(-1) ?? []).filter((domain) => domain !== '.'),
+    options: valuesOf('options').flat(),
+  };
 }
 
 /** Returns undefined if the pod uses the node's own file. */
@@ -24,32 +37,34 @@ export function podDns({
   pod,
   clusterDns,
   clusterDomain,
-  nodeSearches = [],
+  nodeDns = NOTHING,
 }: DnsInput): DnsConfig | undefined {
   const { dnsConfig, dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec;
   const isClusterFirst =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
-  const base: DnsConfig | undefined =
-    isClusterFirst && clusterDns.length > 0
-      ? {
-          servers: clusterDns,
-          searches: unique([
-            ...clusterSearches(pod.metadata.namespace ?? '', clusterDomain),
-            ...nodeSearches,
-          ]),
-          options: ['ndots:5'],
-        }
-      : dnsPolicy === 'None'
-        ? { servers: [], searches: [], options: [] }
-        : undefined;
+  // A server on the node's loopback, as a node that is a container has it, is out of a pod's reach. Cluster DNS passes names on to it.
+  const isOutOfReach =
+    !hostNetwork &&
+    nodeDns.servers.length > 0 &&
+    nodeDns.servers.every((server) => /^(127\.|::1$)/.test(server));
+  let base = nodeDns;
+  if (dnsPolicy === 'None') base = NOTHING;
+  else if (isClusterFirst && clusterDns.length > 0) {
+    const searches = unique([
+      ...clusterSearches(pod.metadata.namespace ?? '', clusterDomain),
+      ...nodeDns.searches,
+    ]);
+    base = { servers: clusterDns, searches, options: ['ndots:5'] };
+  } else if (isOutOfReach && clusterDns.length > 0) base = { ...nodeDns, servers: clusterDns };
+  else if (dnsConfig === undefined) return undefined;
   if (dnsConfig === undefined) return base;
   const options = (dnsConfig.options ?? []).map(({ name = '', value }) =>
     value === undefined ? name : `${name}:${value}`,
   );
   return {
-    servers: unique([...(base?.servers ?? []), ...(dnsConfig.nameservers ?? [])]).slice(0, SERVERS_MAX),
-    searches: unique([...(base?.searches ?? []), ...(dnsConfig.searches ?? [])]).slice(0, SEARCHES_MAX),
-    options: mergeOptions(base?.options ?? [], options),
+    servers: unique([...base.servers, ...(dnsConfig.nameservers ?? [])]).slice(0, SERVERS_MAX),
+    searches: unique([...base.searches, ...(dnsConfig.searches ?? [])]).slice(0, SEARCHES_MAX),
+    options: mergeOptions(base.options, options),
   };
 }
 
@@ -57,7 +72,7 @@ function clusterSearches(namespace: string, domain: string): string[] {
   return [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
 }
 
-/** The pod's own options replace those of the cluster with the same name. */
+/** The pod's own options replace those of its policy with the same name. */
 function mergeOptions(base: readonly string[], own: readonly string[]): string[] {
   const named = (option: string) => option.split(':')[0];
   return [...base.filter((option) => !own.some((other) => named(other) === named(option))), ...own];

@@ -4,7 +4,7 @@ import type { Service } from '@kubelab/api';
 import { admit, groupsPolicyRefusal } from './admission.ts';
 import { Backoff, goDuration } from './backoff.ts';
 import { credentialsFor, parseDockerConfig } from './credentials.ts';
-import { podDns, podDomain, podHostname, searchesOf } from './dns.ts';
+import { parseResolvConf, podDns, podDomain, podHostname } from './dns.ts';
 import { ConfigError, containerEnv, expandPath } from './env.ts';
 import { expand } from './expand.ts';
 import { fieldValue, resourceFieldValue } from './field-ref.ts';
@@ -219,6 +219,27 @@ test('names and hashes of containers', () => {
   );
 });
 
+test('a pod’s dnsConfig is added to the node’s file where its policy names that', () => {
+  const dns = (spec: Partial<PodObject['spec']>, server: string) =>
+    podDns({
+      ...{ pod: pod(spec), clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local' },
+      nodeDns: parseResolvConf(
+        `# nameserver 10.9.9.9\r\nnameserver ${server} # ours\r\nsearch corp.example\noptions edns0 ndots:0\n`,
+      ),
+    });
+  const dnsConfig = { options: [{ name: 'ndots', value: '2' }] };
+  const merged = (server: string) => ({
+    servers: [server],
+    searches: ['corp.example'],
+    options: ['edns0', 'ndots:2'],
+  });
+  assert.deepEqual(dns({ dnsPolicy: 'Default', dnsConfig }, '10.0.0.1'), merged('10.0.0.1'));
+  assert.deepEqual(dns({ hostNetwork: true, dnsConfig }, '127.0.0.11'), merged('127.0.0.11'));
+  assert.deepEqual(dns({ dnsPolicy: 'Default', dnsConfig }, '127.0.0.11'), merged('10.96.0.10'));
+  assert.deepEqual(dns({ dnsPolicy: 'Default' }, '127.0.0.11')?.servers, ['10.96.0.10']);
+  assert.equal(dns({ dnsPolicy: 'Default' }, '10.0.0.1'), undefined);
+});
+
 test('DNS by policy', () => {
   const dns = (spec: Partial<PodObject['spec']>) =>
     podDns({ pod: pod(spec), clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local' });
@@ -228,14 +249,14 @@ test('DNS by policy', () => {
     options: ['ndots:5'],
   };
   assert.deepEqual(dns({}), cluster);
-  const nodeSearches = searchesOf(
+  const nodeDns = parseResolvConf(
     'search old.example\nnameserver 10.0.0.1\nsearch corp.example . cluster.local\n',
   );
   const ofNode = podDns({
     pod: pod(),
     clusterDns: ['10.96.0.10'],
     clusterDomain: 'cluster.local',
-    nodeSearches,
+    nodeDns,
   });
   assert.deepEqual(ofNode?.searches, [...cluster.searches, 'corp.example']);
   assert.equal(dns({ dnsPolicy: 'Default' }), undefined);

@@ -13,6 +13,7 @@ import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
 import type { PodObject } from '../core/types.ts';
 import { takeOwnership } from '../volumes/ownership.ts';
+import type { TokenManager } from '../volumes/token-manager.ts';
 import { VolumeError } from '../volumes/volume-error.ts';
 import { capabilityOf, type CsiRequest, podInfo, type SecretRef, takesGroup } from './csi-request.ts';
 import type { CsiDriver } from './driver.ts';
@@ -23,6 +24,7 @@ export interface CsiVolumesOptions {
   readonly nodeName: string;
   readonly client: KubeClient;
   readonly clock: Clock;
+  readonly tokens: Pick<TokenManager, 'status'>;
   driver(name: string): CsiDriver | undefined;
   /** Called when the result of `inUse` has changed. */
   onChange?(): void;
@@ -59,6 +61,8 @@ const PLUGIN = 'kubernetes.io~csi';
 const RECORD = 'vol_data.json';
 /** Drivers know devices by these folders. */
 const DEVICES = 'plugins/kubernetes.io/csi/volumeDevices';
+const TOKENS_KEY = 'csi.storage.k8s.io/serviceAccount.tokens';
+const TOKEN_SECONDS = 3600;
 const ATTACH_MS = 15_000;
 const ATTACH_POLL_MS = 200;
 
@@ -70,8 +74,8 @@ const ATTACH_POLL_MS = 200;
  */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
-  /** Mount points that this process has published. */
-  readonly #published = new Set<string>();
+  /** Mount points that this process has published, each with the call to repeat if its driver asks for that. */
+  readonly #published = new Map<string, (() => Promise<void>) | undefined>();
   /** Driver and handle → the operation in progress, because staging and unstaging must not overlap. */
   readonly #busy = new Map<string, Promise<unknown>>();
 
@@ -79,12 +83,16 @@ export class CsiVolumes {
     this.#options = options;
   }
 
-  /** The path of the mounted volume: a folder, or a device. */
+  /** The path of the mounted volume: a folder, or a device. It is called again every minute while the pod runs. */
   async setUp(pod: PodObject, request: CsiRequest): Promise<string> {
     const driver = this.#driver(request.driver);
     const folder = join(this.#podFolder(pod.metadata.uid), request.name);
     const path = this.#targetPath(pod.metadata.uid, request);
-    if (this.#published.has(path)) return path;
+    if (this.#published.has(path)) {
+      const republish = this.#published.get(path);
+      if (republish !== undefined) await this.#inTurn(request, republish);
+      return path;
+    }
     const rules = await this.#rules(request.driver);
     const isAttached = !request.isEphemeral && rules.attachRequired !== false;
     await this.#inTurn(request, async () => {
@@ -109,24 +117,50 @@ export class CsiVolumes {
           volumeContext: request.attributes,
         });
       }
-      await driver.call('NodePublishVolume', {
-        ...shared,
-        stagingTargetPath: stagingPath,
-        targetPath: path,
-        readonly: request.isReadOnly,
-        secrets: await this.#secrets(request.publishSecret),
-        volumeContext: {
-          ...request.attributes,
-          ...(rules.podInfoOnMount === true ? podInfo(pod, request) : {}),
-        },
-      });
-      const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
-      if (fsGroup !== undefined && request.isBlock !== true && takesGroup(rules.fsGroupPolicy, request))
-        await takeOwnership(path, fsGroup, fsGroupChangePolicy);
+      const publish = () =>
+        this.#publish(pod, request, rules, { ...shared, stagingTargetPath: stagingPath, targetPath: path });
+      await publish();
+      this.#published.set(path, rules.requiresRepublish === true ? publish : undefined);
     });
-    this.#published.add(path);
     if (isAttached) this.#options.onChange?.();
     return path;
+  }
+
+  async #publish(
+    pod: PodObject,
+    request: CsiRequest,
+    rules: CSIDriver['spec'],
+    place: { readonly targetPath: string; readonly stagingTargetPath: string },
+  ): Promise<void> {
+    const tokens = await this.#tokens(pod, rules);
+    const isSecret = rules.serviceAccountTokenInSecrets === true;
+    await this.#driver(request.driver).call('NodePublishVolume', {
+      ...place,
+      readonly: request.isReadOnly,
+      secrets: { ...(await this.#secrets(request.publishSecret)), ...(isSecret ? tokens : {}) },
+      volumeContext: {
+        ...request.attributes,
+        ...(rules.podInfoOnMount === true ? podInfo(pod, request) : {}),
+        ...(isSecret ? {} : tokens),
+      },
+    });
+    const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
+    if (fsGroup !== undefined && request.isBlock !== true && takesGroup(rules.fsGroupPolicy, request))
+      await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy);
+  }
+
+  /** The tokens by which a driver logs in as the pod, as JSON by their audiences. */
+  async #tokens(pod: PodObject, { tokenRequests = [] }: CSIDriver['spec']): Promise<Record<string, string>> {
+    const entries = await Promise.all(
+      tokenRequests.map(async ({ audience, expirationSeconds = TOKEN_SECONDS }) => {
+        const { token, expirationTimestamp } = await this.#options.tokens.status(pod, {
+          audience,
+          expirationSeconds,
+        });
+        return [audience || '', { token, expirationTimestamp }] as const;
+      }),
+    );
+    return entries.length === 0 ? {} : { [TOKENS_KEY]: JSON.stringify(Object.fromEntries(entries)) };
   }
 
   /** Has the driver grow a mounted volume. Undefined: it leaves that to its controller. */

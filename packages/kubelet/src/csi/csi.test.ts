@@ -51,6 +51,7 @@ suite('CSI', () => {
     onChange: (all) => writeCsiNode(client, NODE, all),
   });
   let volumes: CsiVolumes;
+  let generation = 1;
   const request = () => requestOf(volume, false) ?? assert.fail('it is a volume of a driver');
   const taken = (from: number) => driver.calls.slice(from).map(({ rpc }) => rpc);
 
@@ -66,6 +67,12 @@ suite('CSI', () => {
     volumes = new CsiVolumes({
       ...{ client, clock: realClock, rootDir: folder, nodeName: NODE },
       driver: (name) => drivers.get(name),
+      tokens: {
+        status: async ({ metadata }, { audience, expirationSeconds }) => ({
+          token: `${metadata.name} ${audience} ${expirationSeconds} ${generation}`,
+          expirationTimestamp: 'soon',
+        }),
+      },
     });
     await registry.start(stop.signal);
     const place = { name: DRIVER, kubeletDir: folder, dataDir: join(folder, 'data') };
@@ -136,6 +143,7 @@ suite('CSI', () => {
     await volumes.setUp(pod('c'), request());
     const start = driver.calls.length;
     const next = new CsiVolumes({
+      tokens: { status: () => assert.fail('this driver asks for no token') },
       ...{ client, clock: realClock, rootDir: folder, nodeName: NODE },
       driver: (name) => drivers.get(name),
     });
@@ -204,6 +212,27 @@ suite('CSI', () => {
     );
     await volumes.tearDown('uid-h');
     await assert.rejects(stat(path));
+  });
+
+  test('a driver that asks for them gets the pod’s tokens, and new ones when it is called again', async () => {
+    const key = 'csi.storage.k8s.io/serviceAccount.tokens';
+    const tokenRequests = [{ audience: 'vault', expirationSeconds: 600 }, { audience: '' }];
+    for (const place of ['volumeContext', 'secrets']) {
+      const serviceAccountTokenInSecrets = place === 'secrets';
+      client.mutate(CSIDriver, DRIVER, ({ spec }) => {
+        Object.assign(spec, { tokenRequests, requiresRepublish: true, serviceAccountTokenInSecrets });
+      });
+      const start = driver.calls.length;
+      for (generation of [1, 2]) await volumes.setUp(pod('t'), request());
+      assert.deepEqual(taken(start), ['NodeStageVolume', 'NodePublishVolume', 'NodePublishVolume']);
+      const last = driver.calls.at(-1)?.request as Record<string, Record<string, string>>;
+      assert.deepEqual(JSON.parse(last[place]?.[key] ?? ''), {
+        vault: { token: 't vault 600 2', expirationTimestamp: 'soon' },
+        '': { token: 't  3600 2', expirationTimestamp: 'soon' },
+      });
+      assert.equal(last[serviceAccountTokenInSecrets ? 'volumeContext' : 'secrets']?.[key], undefined);
+      await volumes.tearDown('uid-t');
+    }
   });
 
   test('without its driver a volume is refused by name', async () => {

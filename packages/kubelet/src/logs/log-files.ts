@@ -17,16 +17,21 @@ export interface LogFilesOptions {
   readonly containerDir: string;
   readonly fileBytesMax: number;
   readonly filesMax: number;
+  /** False until both the API's pods and the runtime's containers are known. */
+  knowsAllPods(): boolean;
   pods(): readonly PodObject[];
   /** All known containers, including ended ones. */
   containers(): readonly ContainerRecord[];
 }
 
 const SYNC_MS = 5_000;
+const FILE_NAME_BYTES_MAX = 255;
 
 /**
  * Provides the logs of containers as files, as log collectors expect them. A CRI runtime writes them itself. Those of a Docker engine are
  * only copied while a pod of this node mounts the folder, because there are no other readers.
+ * Invariants
+ *   LOG-1  the logs of a pod stay as long as the pod, also while the kubelet does not know it yet
  */
 export class LogFiles {
   readonly #options: LogFilesOptions;
@@ -52,6 +57,7 @@ export class LogFiles {
 
   async sync(): Promise<void> {
     const { runtime, podDir, containerDir } = this.#options;
+    const knowsAllPods = this.#options.knowsAllPods();
     const records = this.#options.containers().filter(({ startedAtMs }) => startedAtMs !== undefined);
     if (!runtime.writesLogFiles) {
       if (!this.#options.pods().some((pod) => readsLogs(pod, podDir))) return this.#endCopies(new Set());
@@ -60,12 +66,22 @@ export class LogFiles {
     }
     await mkdir(containerDir, { recursive: true });
     const wanted = new Map(records.map((record) => [linkName(record), containerLogPath(podDir, record)]));
-    for (const [name, target] of wanted) await link(join(containerDir, name), target);
+    for (const [name, target] of wanted)
+      await this.#attempt(name, () => link(join(containerDir, name), target));
     for (const name of await readdir(containerDir)) {
-      if (!wanted.has(name)) await rm(join(containerDir, name), { force: true });
+      if (!wanted.has(name) && knowsAllPods)
+        await this.#attempt(name, () => rm(join(containerDir, name), { force: true }));
     }
     await this.#removeOldFolders();
-    if (runtime.writesLogFiles) for (const record of records) await this.#rotate(record);
+    if (runtime.writesLogFiles)
+      for (const record of records) await this.#attempt(record.name, () => this.#rotate(record));
+  }
+
+  /** Trouble with one file must not leave the others without care. */
+  async #attempt(name: string, work: () => Promise<void>): Promise<void> {
+    await work().catch((err: unknown) =>
+      this.#options.log.warn('log file not kept', { name, err: errorMessage(err) }),
+    );
   }
 
   async #copy(record: ContainerRecord): Promise<void> {
@@ -90,12 +106,16 @@ export class LogFiles {
 
   async #removeOldFolders(): Promise<void> {
     const { podDir } = this.#options;
+    // The folders are read first, because a pod is known before it has one.
+    const names = await readdir(podDir).catch(() => []);
+    if (!this.#options.knowsAllPods()) return; // LOG-1
     const uids = new Set([
       ...this.#options.pods().map(({ metadata }) => metadata.uid),
       ...this.#options.containers().map(({ pod }) => pod.uid),
     ]);
-    for (const name of await readdir(podDir).catch(() => [])) {
-      if (!uids.has(podUidOfFolder(name))) await rm(join(podDir, name), { recursive: true, force: true });
+    for (const name of names) {
+      if (!uids.has(podUidOfFolder(name)))
+        await this.#attempt(name, () => rm(join(podDir, name), { recursive: true, force: true }));
     }
   }
 
@@ -128,9 +148,10 @@ export function readsLogs(pod: PodObject, podDir: string): boolean {
   });
 }
 
-/** `<pod>_<namespace>_<container>-<id>.log`, from which collectors read the names. */
+/** `<pod>_<namespace>_<container>-<id>.log`, from which collectors read the names. Long names are cut, as in Kubernetes. */
 function linkName({ pod, name, id }: ContainerRecord): string {
-  return `${pod.name}_${pod.namespace}_${name}-${id}.log`;
+  const whole = `${pod.name}_${pod.namespace}_${name}-${id}`;
+  return `${whole.slice(0, FILE_NAME_BYTES_MAX - '.log'.length)}.log`;
 }
 
 async function link(path: string, target: string): Promise<void> {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, readlink, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, readlink, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -7,9 +7,9 @@ import { silentLogger } from '@kubelab/component-base';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import type { PodObject } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
+import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { criLines } from './log-copy.ts';
-import { LogFiles, readsLogs } from './log-files.ts';
+import { LogFiles, type LogFilesOptions, readsLogs } from './log-files.ts';
 import { rotate } from './rotate.ts';
 
 let folder: string;
@@ -82,7 +82,13 @@ test('logs are copied while somebody reads them, found by names, and go with the
       podDir,
       containerDir: join(folder, 'containers'),
     },
-    ...{ fileBytesMax: 1_000, filesMax: 2, pods: () => pods, containers: () => containers },
+    ...{
+      fileBytesMax: 1_000,
+      filesMax: 2,
+      knowsAllPods: () => true,
+      pods: () => pods,
+      containers: () => containers,
+    },
   });
   await files.sync();
   await assert.rejects(readdir(podDir), 'nobody reads them');
@@ -98,6 +104,49 @@ test('logs are copied while somebody reads them, found by names, and go with the
   pods = [pod('agent', folder)];
   await files.sync();
   assert.deepEqual([await readdir(podDir), await readdir(join(folder, 'containers'))], [[], []]);
+});
+
+/** The files of a runtime that writes logs itself, as containerd does. */
+function criFiles(name: string, options: Partial<LogFilesOptions>) {
+  const places = { podDir: join(folder, name, 'pods'), containerDir: join(folder, name, 'containers') };
+  const files = new LogFiles({
+    ...{ ...places, runtime: { writesLogFiles: true } as Runtime, clock: new FakeClock(), log: silentLogger },
+    ...{ fileBytesMax: 4, filesMax: 2, knowsAllPods: () => true, pods: () => [], containers: () => [] },
+    ...options,
+  });
+  const logFolder = join(places.podDir, 'shop_web_u1/app');
+  const fill = () =>
+    mkdir(logFolder, { recursive: true }).then(() => writeFile(join(logFolder, '0.log'), 'a full log'));
+  return { ...places, files, logFolder, fill };
+}
+
+test('LOG-1 a kubelet that starts again removes no log before it knows its pods', async () => {
+  let knowsAll = false;
+  const { files, podDir, fill } = criFiles('restart', { knowsAllPods: () => knowsAll });
+  await fill();
+  await files.sync();
+  assert.deepEqual(await readdir(podDir), ['shop_web_u1']);
+  knowsAll = true;
+  await files.sync();
+  assert.deepEqual(await readdir(podDir), []);
+});
+
+test('a link with long names is cut, and one that cannot be made stops no rotation', async () => {
+  const long = {
+    ...record,
+    id: 'c'.repeat(64),
+    name: 'n'.repeat(63),
+    pod: { ...identity, name: 'p'.repeat(150), uid: 'u2' },
+  };
+  const { files, containerDir, logFolder, fill } = criFiles('long', {
+    containers: () => [long, { ...record, state: 'running' }],
+  });
+  await fill();
+  await mkdir(join(containerDir, 'web_shop_app-c1.log'), { recursive: true });
+  await files.sync();
+  const [cut = ''] = (await readdir(containerDir)).toSorted();
+  assert.deepEqual([cut.length, cut.slice(-5)], [255, 'c.log']);
+  assert.match((await readdir(logFolder)).join(), /^0\.log\.\d/);
 });
 
 test('a full log is set aside, and only so many are kept', async () => {

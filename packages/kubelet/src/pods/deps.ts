@@ -9,7 +9,7 @@ import type { ClaimManager } from '../devices/claim-manager.ts';
 import type { DeviceManager } from '../devices/device-manager.ts';
 import type { ImageManager } from '../images/image-manager.ts';
 import type { PodCgroups } from '../node/pod-cgroups.ts';
-import type { Runtime } from '../runtime/types.ts';
+import type { DnsConfig, Runtime } from '../runtime/types.ts';
 import type { TopologyManager } from '../topology/topology-manager.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
 import type { TokenManager } from '../volumes/token-manager.ts';
@@ -25,8 +25,8 @@ export interface NodeFacts {
   readonly hostIps: readonly string[];
   readonly clusterDns: readonly string[];
   readonly clusterDomain: string;
-  /** The search domains of the node's own resolv.conf. */
-  readonly nodeSearches?: readonly string[] | undefined;
+  /** The node's own resolv.conf. */
+  readonly nodeDns?: DnsConfig | undefined;
   /** The folders for `Localhost` seccomp profiles, the usual one first. */
   readonly seccompDirs: readonly string[];
   /** Whether containers without a profile get the engine's default profile instead of none. */

@@ -111,6 +111,10 @@ export class PodManager {
     if (states.some(({ podUid }) => !this.#workers.has(podUid))) void this.#findOrphans();
   }
 
+  get knowsAllPods(): boolean {
+    return this.#hasSynced && this.#known !== undefined;
+  }
+
   /** False once the pod has ended; before all pods are known each may be running. */
   isActive(uid: string): boolean {
     return !this.#hasSynced || this.#workers.get(uid)?.usesResources === true;

@@ -368,10 +368,10 @@ function changeableFields({ metadata: { labels, annotations } }: PodObject): str
   return JSON.stringify([labels, annotations]);
 }
 
-/** Whether the volume can change through the API: its content, or the size of its claim. */
+/** Whether the volume can change through the API: its content, the size of its claim, or the tokens that its driver gets. */
 function isFromApi(volume: NonNullable<PodObject['spec']['volumes']>[number]): boolean {
-  const { configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim } = volume;
-  return [configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim].some(
+  const { configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi } = volume;
+  return [configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi].some(
     (source) => source !== undefined,
   );
 }

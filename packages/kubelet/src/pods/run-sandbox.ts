@@ -56,7 +56,7 @@ function sandboxConfig(
   attempt: number,
   runtimeHandler: string | undefined,
 ): PodSandboxConfig {
-  const { clusterDns, clusterDomain, nodeSearches } = facts;
+  const { clusterDns, clusterDomain, nodeDns } = facts;
   const sysctls = pod.spec.securityContext?.sysctls ?? [];
   const hostname = podHostname(pod);
   const domainname = podDomain(pod, clusterDomain);
@@ -69,7 +69,7 @@ function sandboxConfig(
     hostname,
     domainname,
     hasFullHostname: pod.spec.setHostnameAsFQDN === true,
-    dns: podDns({ pod, clusterDns, clusterDomain, nodeSearches }),
+    dns: podDns({ pod, clusterDns, clusterDomain, nodeDns }),
     hostAliases: (pod.spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
     namespaces: namespaceOptions(pod),
     hasPrivileged: hasPrivileged(pod),

@@ -10,7 +10,7 @@ export interface TokenParameters {
 }
 
 interface CachedToken {
-  readonly token: string;
+  readonly status: TokenReply['status'];
   readonly refreshAtMs: number;
 }
 
@@ -33,10 +33,18 @@ export class TokenManager {
     this.#clock = clock;
   }
 
-  async token(pod: PodObject, { audience, expirationSeconds }: TokenParameters): Promise<string> {
+  async token(pod: PodObject, parameters: TokenParameters): Promise<string> {
+    return (await this.status(pod, parameters)).token;
+  }
+
+  /** A token with the time at which it expires. */
+  async status(
+    pod: PodObject,
+    { audience, expirationSeconds }: TokenParameters,
+  ): Promise<TokenReply['status']> {
     const key = `${pod.metadata.uid}/${audience ?? ''}/${expirationSeconds}`;
     const held = this.#held.get(key);
-    if (held !== undefined && this.#clock.now() < held.refreshAtMs) return held.token;
+    if (held !== undefined && this.#clock.now() < held.refreshAtMs) return held.status;
     const askedMs = this.#clock.now();
     const ask = () =>
       this.#client.createSubresource<TokenReply>(
@@ -62,8 +70,8 @@ export class TokenManager {
     const reply = await retryForbidden(this.#clock, ask);
     const lifeMs = Date.parse(reply.status.expirationTimestamp) - askedMs;
     const refreshAtMs = askedMs + Math.min(lifeMs * REFRESH_AFTER_SHARE, TOKEN_AGE_MS_MAX);
-    this.#held.set(key, { token: reply.status.token, refreshAtMs });
-    return reply.status.token;
+    this.#held.set(key, { status: reply.status, refreshAtMs });
+    return reply.status;
   }
 
   forget(podUid: string): void {

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { execFile } from 'node:child_process';
 import { appendFile, mkdir, rm, symlink, truncate } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -88,6 +89,7 @@ export async function startFolderDriver(options: FolderDriverOptions): Promise<F
       NodeUnstageVolume: note('NodeUnstageVolume', () => Promise.resolve()),
       NodePublishVolume: note('NodePublishVolume', async (request) => {
         const { volumeId, targetPath, volumeCapability } = request;
+        if (existsSync(targetPath)) return; // it is published already
         const isBlock = Boolean(volumeCapability?.block);
         const source = join(dataDir, isBlock ? `${volumeId}.img` : volumeId);
         if (isBlock) {
