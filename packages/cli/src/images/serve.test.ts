@@ -42,6 +42,11 @@ suite('image server', () => {
     assert.deepEqual(await (await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}`)).json(), { id: 'any' });
   });
 
+  test('a node that may not pull gets loaded images only', async () => {
+    assert.equal(await (await get(`/v1/images/save?name=${NAME}&scope=loaded`)).text(), 'the archive');
+    assert.equal((await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}&scope=loaded`)).status, 404);
+  });
+
   test('what nobody has is not found, what makes no sense is refused', async () => {
     assert.equal((await get('/v1/images/inspect?name=kubelab-test/none:1')).status, 404);
     assert.equal((await get('/v1/images/save?name=kubelab-test/none:1')).status, 404);

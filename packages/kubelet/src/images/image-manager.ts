@@ -7,7 +7,7 @@ import type { PodDeps } from '../pods/deps.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { ImageInfo, Runtime } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
-import { ANY_ID, type ImageSource } from './image-sources.ts';
+import { ANY_ID, type ImageScope, type ImageSource } from './image-sources.ts';
 
 /** The error becomes the waiting reason of the container. */
 export class ImageError extends Error {
@@ -35,6 +35,9 @@ const PARALLEL_PULLS = 3;
 /** A failed pull is checked again after this time, so that the container's reason becomes ImagePullBackOff. */
 const BACK_OFF_SHOWS_AFTER_MS = 1_000;
 
+/** How registries say that an address has pulled too much. */
+const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
+
 /**
  * Provides images for containers according to their pull policy: from the engine, from the sources in order, or from a registry.
  * Invariants
@@ -44,7 +47,7 @@ export class ImageManager {
   readonly #options: ImageManagerOptions;
   readonly #backoff = new Backoff();
   readonly #lastFailures = new Map<string, { readonly atMs: number; readonly message: string }>();
-  readonly #fetching = new Map<string, Promise<void>>();
+  readonly #fetching = new Map<string, Promise<unknown>>();
   /** If the engine uses another image store than the source, it has another id for the same image. */
   readonly #loadedFrom = new Map<string, { readonly sourceId: string; readonly id: string }>();
   readonly #slots: Semaphore;
@@ -68,7 +71,8 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
-    const present = await runtime.imageStatus(image);
+    const present =
+      (await runtime.imageStatus(image)) ?? (policy === 'Never' ? await this.#takeLoaded(image) : undefined);
     if (present !== undefined && (policy !== 'Always' || (await this.#isCurrent(image, present)))) {
       this.#event(
         asker,
@@ -85,6 +89,13 @@ export class ImageManager {
     }
     this.#checkBackoff(asker, image);
     return this.#fetch(asker, image);
+  }
+
+  /** Gives a node that was restored, added or stopped an image that the lab's other nodes got when it was loaded. */
+  async #takeLoaded(image: string): Promise<ImageInfo | undefined> {
+    // This waits for no slot, because it is no pull.
+    await this.#once(`loaded ${image}`, () => this.#load(image, 'loaded'));
+    return this.#options.runtime.imageStatus(image);
   }
 
   /** With the policy `Always`, a source that has the image decides whether the engine's image is up to date. */
@@ -122,7 +133,7 @@ export class ImageManager {
     const startMs = clock.monotonic();
     const key = backoffKey(asker.pod, image);
     try {
-      await this.#fetchOnce(asker, image);
+      await this.#once(image, () => this.#slots.run(() => this.#fetchFromAnywhere(asker, image)));
       const info = await runtime.imageStatus(image);
       if (info === undefined) throw new Error('what was loaded does not hold the image');
       this.#lastFailures.delete(key);
@@ -147,40 +158,48 @@ export class ImageManager {
   }
 
   /** IMAGE-1 */
-  #fetchOnce(asker: Asker, image: string): Promise<void> {
-    const running = this.#fetching.get(image);
-    if (running !== undefined) return running;
-    const fetch = this.#slots
-      .run(() => this.#fetchFromAnywhere(asker, image))
-      .finally(() => this.#fetching.delete(image));
-    this.#fetching.set(image, fetch);
-    return fetch;
+  #once(key: string, work: () => Promise<unknown>): Promise<unknown> {
+    const running = this.#fetching.get(key) ?? work().finally(() => this.#fetching.delete(key));
+    this.#fetching.set(key, running);
+    return running;
   }
 
   async #fetchFromAnywhere(asker: Asker, image: string): Promise<void> {
+    const failures = await this.#load(image, 'all');
+    if (failures === undefined) return;
+    try {
+      await this.#pull(asker, image);
+    } catch (error) {
+      const isLimited = RATE_LIMIT.test(errorMessage(error)) && this.#options.sources.length > 0;
+      const wayOut =
+        `each node pulls for itself, without the machine's login: after "docker pull ${image}" on the machine, ` +
+        'or "kubelab load" of an archive, all nodes get the image from there';
+      throw new Error([...failures, errorMessage(error), ...(isLimited ? [wayOut] : [])].join('; '), {
+        cause: error,
+      });
+    }
+  }
+
+  /** Loads the image from the first source that has it. Returns undefined then, and else what went wrong. */
+  async #load(image: string, scope: ImageScope): Promise<string[] | undefined> {
     const { runtime, sources, log } = this.#options;
     const failures: string[] = [];
     for (const source of sources) {
       try {
-        const sourceId = await source.lookUp(image);
+        const sourceId = await source.lookUp(image, scope);
         if (sourceId === undefined) continue;
-        await runtime.loadImage(await source.archive(image), image);
+        await runtime.loadImage(await source.archive(image, scope), image);
         const info = await runtime.imageStatus(image);
         if (info === undefined) throw new Error('what was loaded does not hold the image');
         this.#loadedFrom.set(image, { sourceId, id: info.id });
         log.info('image loaded', { image, source: source.name });
-        return;
+        return undefined;
       } catch (err) {
         failures.push(`${source.name}: ${errorMessage(err)}`);
         log.warn('image source failed', { source: source.name, image, err });
       }
     }
-    try {
-      await this.#pull(asker, image);
-    } catch (error) {
-      if (failures.length === 0) throw error;
-      throw new Error([...failures, errorMessage(error)].join('; '), { cause: error });
-    }
+    return failures;
   }
 
   /** Tries all matching secrets until one is accepted. Without any, pulls anonymously. */

@@ -6,12 +6,15 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { archiveNames, withTag } from '../core/image-names.ts';
 
+/** `loaded`: only images that were loaded into the lab, which count as present on every node. */
+export type ImageScope = 'all' | 'loaded';
+
 /** Provides images as `docker save` archives. */
 export interface ImageSource {
   readonly name: string;
   /** The image's id for this name; `any` if the source does not know it, and undefined if it does not have the image. */
-  lookUp(image: string): Promise<string | undefined>;
-  archive(image: string): Promise<Readable>;
+  lookUp(image: string, scope?: ImageScope): Promise<string | undefined>;
+  archive(image: string, scope?: ImageScope): Promise<Readable>;
 }
 
 export const ANY_ID = 'any';
@@ -55,7 +58,7 @@ const BODY_BYTES_MAX = 64 * 1024;
 
 /**
  * The lab's image server, which provides the images of the host's engine. `GET /v1/images/inspect?name=` returns `{id}` or 404, and
- * `GET /v1/images/save?name=` the archive.
+ * `GET /v1/images/save?name=` the archive. With `&scope=loaded` it leaves the host's engine out.
  */
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');
@@ -63,8 +66,8 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
   const agent = new https.Agent({ ca, cert, key, keepAlive: true, maxSockets: 4 });
   return {
     name: endpoint,
-    async lookUp(image) {
-      const { code, body } = await get(https, agent, endpoint, 'inspect', image);
+    async lookUp(image, scope) {
+      const { code, body } = await get(https, agent, endpoint, 'inspect', image, scope);
       if (code === 404) {
         body.resume();
         return undefined;
@@ -74,8 +77,8 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
       const { id } = JSON.parse(text) as { id: string };
       return id;
     },
-    async archive(image) {
-      const { code, body } = await get(https, agent, endpoint, 'save', image);
+    async archive(image, scope) {
+      const { code, body } = await get(https, agent, endpoint, 'save', image, scope);
       if (code !== 200) throw new Error(`image server answered ${code}: ${await textOf(body)}`);
       return body;
     },
@@ -88,9 +91,11 @@ function get(
   endpoint: string,
   what: 'inspect' | 'save',
   image: string,
+  scope: ImageScope | undefined,
 ): Promise<{ code: number; body: Readable }> {
   // The tag is required, because the name alone means all tags of the repository.
   const url = new URL(`/v1/images/${what}?name=${encodeURIComponent(withTag(image))}`, endpoint);
+  if (scope === 'loaded') url.searchParams.set('scope', scope);
   const timeout = what === 'save' ? ARCHIVE_TIMEOUT_MS : LOOK_UP_TIMEOUT_MS;
   return new Promise((resolve, reject) => {
     const request = https.get(url, { agent, timeout }, (response) =>

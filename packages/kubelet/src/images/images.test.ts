@@ -125,6 +125,34 @@ test('Never without the image is ErrImageNeverPull', async () => {
   await assert.rejects(ensure('a', 'Never'), { reason: 'ErrImageNeverPull' });
 });
 
+test('Never takes an image that was loaded into the lab, but none that only the machine has', async () => {
+  const all = source('server', { loaded: '1', built: '2' });
+  const { runtime, events, ensure } = setUp([
+    {
+      ...all,
+      lookUp: async (image, scope) =>
+        scope === 'loaded' && image !== 'loaded' ? undefined : all.lookUp(image),
+    },
+  ]);
+  await Promise.all([ensure('loaded', 'Never'), ensure('loaded', 'Never')]);
+  await assert.rejects(ensure('built', 'Never'), { reason: 'ErrImageNeverPull' });
+  assert.deepEqual(runtime.done, ['load loaded']);
+  assert.deepEqual(events, ['Normal Pulled', 'Normal Pulled', 'Warning ErrImageNeverPull']);
+});
+
+test('a registry’s limit on pulls is told with the way out, which then works without a pull', async () => {
+  const ofMachine: Record<string, string> = {};
+  const { clock, runtime, ensure } = setUp([source('server', ofMachine)]);
+  runtime.pullImage = () => Promise.reject(new Error('unexpected status: 429 Too Many Requests'));
+  await assert.rejects(
+    ensure('nginx', 'Always'),
+    /429 Too Many Requests; .*"docker pull nginx" on the machine/,
+  );
+  ofMachine['nginx'] = '1';
+  await clock.advance(10_000);
+  assert.equal((await ensure('nginx', 'Always')).id, '1');
+});
+
 test('a failed pull backs off, 10 s then 20 s, and says so', async () => {
   const { clock, runtime, events, ensure } = setUp();
   const reasonOf = () =>
