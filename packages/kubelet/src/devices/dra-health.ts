@@ -5,8 +5,10 @@ import type { Channel } from '@kubelab/rpc/client';
 export type Health = 'Healthy' | 'Unhealthy' | 'Unknown';
 
 export const HEALTH_SERVICE = 'v1alpha1.DRAResourceHealth';
-/** Without news for so long, nobody knows how a device is. */
+/** Without news for so long, nobody knows how a device is, unless its driver names another time. */
 const NEWS_MS = 30_000;
+/** The longest delay of a timer. */
+const NEWS_MS_MAX = 2 ** 31 - 1;
 const RETRY_MS = 5_000;
 
 /** By the numbers of the protocol. */
@@ -16,14 +18,20 @@ interface News {
   readonly devices?: readonly {
     readonly device?: { readonly poolName: string; readonly deviceName: string };
     readonly health: number;
+    readonly healthCheckTimeoutSeconds?: number | bigint;
   }[];
+}
+
+interface Report {
+  readonly health: Health;
+  readonly untilMs: number;
 }
 
 /** What a driver says about the health of its devices. */
 export class DraHealth {
   readonly #options: { readonly channel: Channel; readonly clock: Clock; readonly onChange: () => void };
   /** By pool and device. */
-  #known: ReadonlyMap<string, Health> = new Map();
+  #known: ReadonlyMap<string, Report> = new Map();
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -33,7 +41,7 @@ export class DraHealth {
   }
 
   of(pool: string, device: string): Health {
-    return this.#known.get(`${pool}/${device}`) ?? 'Unknown';
+    return this.#known.get(`${pool}/${device}`)?.health ?? 'Unknown';
   }
 
   close(): void {
@@ -54,16 +62,24 @@ export class DraHealth {
     stream.on('error', end).on('end', end);
     stream.on('data', ({ devices = [] }: News) => {
       if (this.#isClosed) return;
-      this.#learn(
-        new Map(
-          devices.map(({ device, health }) => [
-            `${device?.poolName}/${device?.deviceName}`,
-            HEALTH[health] ?? 'Unknown',
-          ]),
-        ),
-      );
-      this.#wait(NEWS_MS, () => this.#learn(new Map()));
+      const nowMs = this.#options.clock.monotonic();
+      const reports = devices.map(({ device, health, healthCheckTimeoutSeconds: seconds = 0 }) => {
+        const forMs = seconds > 0 ? Math.min(Number(seconds) * 1000, NEWS_MS_MAX) : NEWS_MS;
+        const report = { health: HEALTH[health] ?? 'Unknown', untilMs: nowMs + forMs };
+        return [`${device?.poolName}/${device?.deviceName}`, report] as const;
+      });
+      this.#keepFresh(new Map([...this.#known, ...reports]));
     });
+  }
+
+  /** Keeps each report until its time is over. */
+  #keepFresh(reports: ReadonlyMap<string, Report>): void {
+    const nowMs = this.#options.clock.monotonic();
+    const fresh = [...reports].filter(([, { untilMs }]) => untilMs > nowMs);
+    this.#learn(new Map(fresh));
+    if (fresh.length === 0) return;
+    const nextMs = Math.min(...fresh.map(([, { untilMs }]) => untilMs));
+    this.#wait(nextMs - nowMs, () => this.#keepFresh(this.#known));
   }
 
   #wait(ms: number, then: () => void): void {
@@ -71,10 +87,11 @@ export class DraHealth {
     this.#timer = this.#options.clock.setTimer(ms, then);
   }
 
-  #learn(now: ReadonlyMap<string, Health>): void {
+  #learn(now: ReadonlyMap<string, Report>): void {
     const before = this.#known;
     this.#known = now;
-    const isSame = now.size === before.size && [...now].every(([id, health]) => before.get(id) === health);
+    const isSame =
+      now.size === before.size && [...now].every(([id, { health }]) => before.get(id)?.health === health);
     if (!isSame) this.#options.onChange();
   }
 }

@@ -17,3 +17,8 @@ test('a command is found by the engine’s number for it, with all that it start
   );
   assert.deepEqual(treeOf(processes, 77), []);
 });
+
+test('a command of a pod with hostPID has one number only', () => {
+  const processes = [510, 511].map((pid) => ({ pid, parentPid: pid - 1, namespacePids: [pid] }));
+  assert.deepEqual(treeOf(processes, 510), [510, 511]);
+});

@@ -24,7 +24,10 @@ export async function killProcessTree(containerId: string, pid: number): Promise
 
 /** The process and its descendants, by their pids in this namespace. */
 export function treeOf(processes: readonly ProcessEntry[], enginePid: number): number[] {
-  const root = processes.find(({ namespacePids }) => namespacePids.slice(0, -1).includes(enginePid));
+  // The last number is that inside the container, unless it is the only one: a pod with `hostPID` has no namespace of its own.
+  const root = processes.find(({ namespacePids: pids }) =>
+    (pids.length === 1 ? pids : pids.slice(0, -1)).includes(enginePid),
+  );
   if (root === undefined) return [];
   const tree = [root.pid];
   for (const parent of tree) {
