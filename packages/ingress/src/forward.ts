@@ -1,10 +1,10 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
 import type { Duplex, Readable } from 'node:stream';
-import { http } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
 import { verified } from './backend-identity.ts';
 import type { BackendTls, RouteOptions, Target } from './core/routes.ts';
-import { CONNECT_TIMEOUT_MS, HEADER_BYTES_MAX } from './limits.ts';
+import { CONNECT_TIMEOUT_MS } from './limits.ts';
 
 export type BodyLength = number | 'chunked' | undefined;
 

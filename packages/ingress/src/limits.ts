@@ -1,6 +1,5 @@
 import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http';
 
-export { HEADER_BYTES_MAX };
 export const CONNECT_TIMEOUT_MS = 3000;
 
 /** An upload may take any time: only its pauses are limited, by the route's timeout. */

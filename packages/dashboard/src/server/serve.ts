@@ -2,7 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
-import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { type DemoOffer, demoUrl } from '../core/demo.ts';
 import { refusal } from '../core/same-site.ts';
 import {
@@ -39,13 +39,17 @@ const PAGE_MESSAGE_BYTES_MAX = 1024 * 1024;
 /** The dashboard's HTTP server. It keeps no state between requests, because the cookie contains the visitor's identity. */
 export function createDashboardServer(deps: ServeDeps): Server {
   const { secret, api, control, site, clock, log } = deps;
-  const server = http.createServer(IDLE_CONNECTION, (request, response) => {
-    handle(request, response).catch((error: unknown) => {
-      log.warn('request failed', { err: errorMessage(error), url: request.url?.split('?')[0] });
-      if (response.headersSent) response.destroy();
-      else answer(response, 500, errorMessage(error));
-    });
-  });
+  // A browser sends the cookies of everything that has ever run on localhost.
+  const server = http.createServer(
+    { ...IDLE_CONNECTION, maxHeaderSize: HEADER_BYTES_MAX },
+    (request, response) => {
+      handle(request, response).catch((error: unknown) => {
+        log.warn('request failed', { err: errorMessage(error), url: request.url?.split('?')[0] });
+        if (response.headersSent) response.destroy();
+        else answer(response, 500, errorMessage(error));
+      });
+    },
+  );
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     upgrade(request, socket, head).catch(() => socket.destroy());
   });

@@ -50,6 +50,8 @@ suite('the server for Docker’s client', () => {
     assert.deepEqual(await response.json(), { name: 'me/app:1' });
   });
 
+  test('no time limit ends a long upload', () => assert.equal(server.requestTimeout, 0));
+
   test('an unknown page is named', async () => {
     const response = await fetch(`http://127.0.0.1:${port()}/v1.44/none`);
     assert.deepEqual(

@@ -37,7 +37,11 @@ const BODY_BYTES_MAX = 4 * 1024 * 1024;
 /** Serves the routes to `docker` clients; the first one that fits answers. */
 export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Server {
   const table = routes.map(({ on, handle }) => ({ expression: expressionOf(on), handle }));
-  const server = http.createServer((request, response) => void answer(request, response));
+  // An archive for "docker load" or "docker cp" may take any time.
+  const server = http.createServer(
+    { requestTimeout: 0 },
+    (request, response) => void answer(request, response),
+  );
   // Clients ask for a plain stream by this header.
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     const response = new http.ServerResponse(request);

@@ -2,6 +2,7 @@
 import { connect } from 'node:net';
 import { hostPort } from '@kubelab/component-base/ip';
 import type { Clock } from '@kubelab/component-base';
+import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import { errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec } from '../core/types.ts';
 import type { Runtime } from '../runtime/types.ts';
@@ -139,7 +140,7 @@ async function getOnce(
   // The certificates of pods are not verified, as in upstream.
   const options = { headers, agent: false, signal, ...(isTls ? { rejectUnauthorized: false } : {}) };
   return new Promise((resolve, reject) => {
-    const req = request(url, options, (response) => {
+    const req = request(url, { ...options, maxHeaderSize: HEADER_BYTES_MAX }, (response) => {
       let body = '';
       response.on('data', (chunk: Buffer) => {
         if (body.length < BODY_BYTES_MAX) body += chunk.toString('utf8');

@@ -296,6 +296,15 @@ describe('the kubelet’s port', () => {
     return frames;
   }
 
+  test('a command may be a script of 100 kB', async () => {
+    const script = 'x'.repeat(100_000);
+    const frames = await exec(
+      `/exec/default/web/app?command=${script}&command=0&input=1&output=1`,
+      apiServer,
+    );
+    assert.ok(frames.join('').includes(script));
+  });
+
   test('exec over WebSocket: stdin in, stdout out, the exit code as a Status', async () => {
     const frames = await exec('/exec/default/web/app?command=exit&command=3&input=1&output=1', apiServer);
     assert.deepEqual(frames.slice(0, 2), ['1exit 3: ', '1typed']);

@@ -11,7 +11,7 @@ import {
   metricsText,
   type Tally,
 } from '@kubelab/component-base';
-import { IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import type { PodObject } from '../core/types.ts';
 import type { PodListing, Runtime } from '../runtime/types.ts';
@@ -49,6 +49,8 @@ export async function startServer(options: KubeletServerOptions): Promise<Server
   const server = createServer({
     ...first,
     ...IDLE_CONNECTION,
+    // The command of an exec is part of its URL.
+    maxHeaderSize: HEADER_BYTES_MAX,
     requestCert: true,
     // Clients without a certificate may have a token, which the authorizer checks.
     rejectUnauthorized: false,
