@@ -31,6 +31,7 @@ services:
     volumes:
       - ./lab:/lab
       - ./docker-compose.yml:/project/docker-compose.yml:ro
+      - ${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock
   etcd-1:
     image: kubelab:latest
     pull_policy: never

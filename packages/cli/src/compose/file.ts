@@ -26,6 +26,7 @@ import {
 } from './plan.ts';
 
 const IMAGE = 'kubelab:latest';
+const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`;
 
 type Service = Readonly<Record<string, unknown>>;
 
@@ -83,7 +84,7 @@ function initService() {
     security_opt: [WITHOUT_SELINUX_LABEL],
     environment: fromShell([ANY_ENGINE]),
     command: ['compose-init', '--owner-of=/project/docker-compose.yml', `--api-port=${API_PORT_VARIABLE}`],
-    volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro'],
+    volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro', ENGINE_SOCKET],
   };
 }
 
@@ -145,11 +146,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
       return {
         ...common,
         command,
-        volumes: [
-          config,
-          `./lab/images:${CONTAINER_PATHS.data}`,
-          `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`,
-        ],
+        volumes: [config, `./lab/images:${CONTAINER_PATHS.data}`, ENGINE_SOCKET],
       };
     case 'dashboard':
       // The dashboard writes its URL with the access key to its log, because no command of kubelab prints it here.

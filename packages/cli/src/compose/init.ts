@@ -1,7 +1,12 @@
-import { mkdir } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runComponent, UsageError } from '@kubelab/component-base';
+import { type EngineRegistryInfo, registriesOfEngine } from '../core/engine-registries.ts';
 import { IP_FAMILIES } from '../core/ip-family.ts';
+import { membersOf } from '../core/plan.ts';
+import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
+import { askEngine } from '../images/engine.ts';
+import { engineSettings } from '../lab/node-files.ts';
 import { giveToOwnerOf } from '../lab/owners.ts';
 import { labPkiPlan } from '../lab/pki-plan.ts';
 import { composePlan } from './plan.ts';
@@ -18,7 +23,10 @@ const flags = {
   'owner-of': { type: 'string', description: 'a file whose owner is to own the kubeconfig' },
 } as const;
 
-/** The init service of `docker-compose.yml`, which creates the certificates and kubeconfigs of all members once. */
+/**
+ * The init service of `docker-compose.yml`. It creates the certificates and kubeconfigs of all members once, and tells the nodes how the
+ * machine's engine reaches registries.
+ */
 export function main(argv: readonly string[]): Promise<void> {
   return runComponent(
     {
@@ -33,6 +41,11 @@ export function main(argv: readonly string[]): Promise<void> {
           throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
         const plan = composePlan(flags['api-port'], family);
         await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now());
+        const registries = registriesOfEngine((await askEngine<EngineRegistryInfo>('/info')) ?? {});
+        for (const node of membersOf(plan, 'node')) {
+          const settings = engineSettings(plan, node, registries, `${CONTAINER_PATHS.config}/certs`);
+          await writeFile(join(flags.folder, 'members', node.name, 'node.json'), JSON.stringify(settings));
+        }
         await mkdir(join(flags.folder, 'images'), { recursive: true });
         if (flags['owner-of'] !== undefined) {
           // The user who started the lab has to be able to read the kubeconfig and to remove the whole folder.

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { http } from '@kubelab/component-base/http';
 
 const SOCKET = '/var/run/docker.sock';
@@ -8,12 +9,13 @@ const SAVE_TIMEOUT_MS = 15 * 60_000;
 
 /** Reads images from the host's engine. Every function returns undefined when there is no engine or it does not have the image. */
 export async function inspectInEngine(name: string): Promise<{ readonly id: string } | undefined> {
-  const response = await get(`/images/${encodeURIComponent(name)}/json`, INSPECT_TIMEOUT_MS);
-  if (response === undefined) return undefined;
-  const parts: Buffer[] = [];
-  for await (const part of response) parts.push(part as Buffer);
-  const body = JSON.parse(Buffer.concat(parts).toString('utf8')) as { Id?: string };
-  return body.Id === undefined ? undefined : { id: body.Id };
+  const body = await askEngine<{ Id?: string }>(`/images/${encodeURIComponent(name)}/json`);
+  return body?.Id === undefined ? undefined : { id: body.Id };
+}
+
+export async function askEngine<T>(path: string): Promise<T | undefined> {
+  const response = await get(path, INSPECT_TIMEOUT_MS);
+  return response === undefined ? undefined : ((await json(response)) as T);
 }
 
 /** The image as a `docker save` archive. */
