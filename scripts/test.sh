@@ -4,11 +4,13 @@ set -e
 cd "$(dirname "$0")/.."
 ./kubelab help >/dev/null   # installs the dependencies and finds the right Node
 PATH="$PWD/node_modules/.bin:$PATH"
+# Debian's npm finds its modules by itself only under Debian's Node.
+npm --version >/dev/null 2>&1 || export NODE_PATH=/usr/share/nodejs
 export NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE:-$PWD/node_modules/.cache/kubelab}"
 
 # Real things to test with. Without root or apt the tests that need them say so and count as skipped.
 need=
-for tool in dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 etcd:etcd-server etcdctl:etcd-client busybox:busybox-static docker-compose:docker-compose chromium:chromium; do
+for tool in dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 etcd:etcd-server etcdctl:etcd-client busybox:busybox-static docker-compose:docker-compose chromium:chromium mmdebstrap:mmdebstrap; do
   PATH="$PATH:/usr/sbin:/sbin" command -v "${tool%%:*}" >/dev/null 2>&1 || need="$need ${tool#*:}"
 done
 # Client programs, and what only the thorough tests drive.
@@ -21,10 +23,13 @@ done
 [ -e /usr/include/nghttp2/nghttp2.h ] && command -v gcc >/dev/null 2>&1 || need="$need gcc libc6-dev libnghttp2-dev libssl-dev"
 if [ -n "$need" ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
   echo "Installing for the tests:$need"
+  # From Debian 13 on, the engine's client is a package of its own.
+  command -v docker >/dev/null 2>&1 || ! apt-cache show docker-cli >/dev/null 2>&1 || need="$need docker-cli"
   export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
   apt-get -qq update && apt-get -qq install -y --no-install-recommends $need >/dev/null || echo "Could not install all of:$need"
 fi
 
+./scripts/install-docker-plugins.sh || echo "Could not install BuildKit and Compose 2: the tests that need them are skipped"
 [ "${1:-}" != long ] || ./scripts/install-helm.sh || echo "Could not install Helm: the tests of charts are skipped"
 
 npm run --silent check

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, readdirSync, realpathSync } from 'node:fs';
+import { mkdtempSync, readdirSync, realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { get } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
@@ -7,13 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
+import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { engineUnavailable, startEngine } from './support/engine.ts';
 import { checkControl } from './support/control.ts';
 import { execute, installedKubectls, type LabStatusJson, must, reach, ROOT } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Runs `docker-compose.yml` once, with any installed version of Compose. */
+/** Runs `docker compose up` once, in a fresh clone with the line ends of Windows. Compose builds the image there, with BuildKit. */
 const PROJECT = 'kubelabtest';
 /** The store's ports in the file, which cannot look for free ones. */
 const STORE_PORTS = [12_379, 12_380, 12_381];
@@ -23,7 +24,7 @@ const busybox = findBusybox();
 /** `COMPOSE="docker compose"` chooses another program than the first one that is found. */
 async function findCompose(): Promise<readonly string[] | undefined> {
   const given = process.env.COMPOSE?.split(' ');
-  for (const words of given === undefined ? [['docker-compose'], ['docker', 'compose']] : [given]) {
+  for (const words of given === undefined ? [['docker', 'compose'], ['docker-compose']] : [given]) {
     const [command = '', ...args] = words;
     const found = await execute(command, [...args, 'version']).catch(() => undefined);
     if (found?.code === 0) return words;
@@ -76,7 +77,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       KUBELAB_REGISTRY_PORT: String(registryPort),
       ...(socket === '' ? {} : { DOCKER_SOCKET: socket }),
     };
-    return must(`${command} ${args.join(' ')}`, await execute(command, args, { env, timeoutMs: 300_000 }));
+    return must(`${command} ${args.join(' ')}`, await execute(command, args, { env, timeoutMs: 480_000 }));
   };
   const composed = (...words: string[]) => {
     const [command = '', ...args] = compose ?? [];
@@ -132,9 +133,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     webPort = (await freePort(0)) ?? 0;
     webTlsPort = (await freePort(0)) ?? 0;
     registryPort = (await freePort(0)) ?? 0;
-    await run(process.execPath, [join(ROOT, 'images/build.ts')]);
-    // The copy is in a folder of its own, because the file's paths are relative to it.
-    copyFileSync(join(ROOT, 'docker-compose.yml'), join(folder, 'docker-compose.yml'));
+    await writeFreshClone(folder, '\r\n');
+    await addCompanyFiles(folder);
+    await execute('docker', ['rmi', 'kubelab:latest']);
     await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
     await run('docker', ['load', '--input', join(folder, 'web.tar')]);
   });

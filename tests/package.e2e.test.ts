@@ -3,16 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { MACHINE_PATH } from './support/clone.ts';
 import { execute, must, ROOT } from './support/lab.ts';
 
 /** Installs the published package into an empty folder, without access to the checkout. */
 const INSTALL_MS = 400_000;
-
-/** Excludes the checkout's programs. The machine's own Node may be older. */
-const PATH = (process.env.PATH ?? '')
-  .split(':')
-  .filter((folder) => !folder.startsWith(ROOT))
-  .join(':');
 
 suite('the installed package', { timeout: 600_000 }, () => {
   let folder = '';
@@ -21,7 +16,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
     must(
       `${command} ${args.join(' ')}`,
       await execute('env', ['-C', cwd, command, ...args], {
-        env: { PATH, KUBELAB_HOME: home() },
+        env: { PATH: MACHINE_PATH, KUBELAB_HOME: home() },
         timeoutMs: INSTALL_MS,
       }),
     );

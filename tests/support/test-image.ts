@@ -43,15 +43,7 @@ export async function writeTestImage(
   { name = TEST_IMAGE, fillBytes = 0 }: TestImageOptions = {},
 ): Promise<void> {
   const layer = await layerOf(busybox, fillBytes);
-  const diffId = `sha256:${sha256(layer)}`;
-  const config = JSON.stringify({
-    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
-    os: 'linux',
-    config: { Cmd: ['sh', '-c', SERVE], Env: ['PATH=/bin'], WorkingDir: '/' },
-    rootfs: { type: 'layers', diff_ids: [diffId] },
-    history: [{ created: '2026-01-01T00:00:00Z' }],
-    created: '2026-01-01T00:00:00Z',
-  });
+  const config = configOf(layer);
   const configName = `${sha256(config)}.json`;
   const archive = pack();
   archive.entry({ name: configName }, config);
@@ -64,7 +56,19 @@ export async function writeTestImage(
   await writeFile(path, await buffer(archive));
 }
 
-function layerOf(busybox: string, fillBytes: number): Promise<Buffer> {
+export function configOf(layer: Buffer): string {
+  const diffId = `sha256:${sha256(layer)}`;
+  return JSON.stringify({
+    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
+    os: 'linux',
+    config: { Cmd: ['sh', '-c', SERVE], Env: ['PATH=/bin'], WorkingDir: '/' },
+    rootfs: { type: 'layers', diff_ids: [diffId] },
+    history: [{ created: '2026-01-01T00:00:00Z' }],
+    created: '2026-01-01T00:00:00Z',
+  });
+}
+
+export function layerOf(busybox: string, fillBytes: number): Promise<Buffer> {
   const layer = pack();
   for (const folder of ['bin', 'www', 'www/cgi-bin', 'tmp', 'etc', 'root'])
     layer.entry({ name: `${folder}/`, type: 'directory', mode: 0o755 });
@@ -81,6 +85,6 @@ function layerOf(busybox: string, fillBytes: number): Promise<Buffer> {
   return buffer(layer);
 }
 
-function sha256(data: string | Buffer): string {
+export function sha256(data: string | Buffer): string {
   return createHash('sha256').update(data).digest('hex');
 }

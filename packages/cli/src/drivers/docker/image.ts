@@ -6,7 +6,6 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { privateAuthorities } from '../../lab/authorities.ts';
 import { docker, tryDocker } from './engine.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../../../..');
@@ -72,9 +71,9 @@ async function ownImages(): Promise<string[]> {
   return [...(await list(REPOSITORY)), ...(await list(`${REPOSITORY}-base`))];
 }
 
-/** A hash of all sources with their names, and of the machine's certificate authorities, so that no lab runs from an old image. */
+/** A hash of the names and contents of all sources, so that an edited checkout never runs from an old image. */
 async function sourceHash(): Promise<string> {
-  const hash = createHash('sha256').update(privateAuthorities().join(''));
+  const hash = createHash('sha256');
   for (const source of SOURCES) {
     for (const path of await filesOf(join(ROOT, source)))
       hash.update(path.slice(ROOT.length)).update(await readFile(path));

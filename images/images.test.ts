@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { suite, test } from 'node:test';
+import { PUBLIC_BASE } from '../packages/cli/src/drivers/docker/image.ts';
+import { type BaseSources, baseImage } from './base.ts';
+import { buildCommand } from './docker-build.ts';
+import { npmrcForBuild } from './npm-settings.ts';
+
+const ROOT = resolve(import.meta.dirname, '..');
+
+suite('the base of the image', () => {
+  const fails = (reason: string) => () => Promise.reject(new Error(reason));
+  const works = () => Promise.resolve();
+  const offline: BaseSources = {
+    platform: 'linux',
+    has: () => Promise.resolve(false),
+    pull: fails('toomanyrequests: You have reached your pull rate limit.'),
+    bootstrap: fails('mmdebstrap is not installed'),
+    copy: fails('busybox is not installed'),
+  };
+  const chosen = (sources: Partial<BaseSources>) => baseImage(() => undefined, { ...offline, ...sources });
+
+  test("it is Node's public image, else one from Debian's archive, else one of the machine's programs", async () => {
+    assert.equal(await chosen({ pull: works, bootstrap: works }), PUBLIC_BASE);
+    assert.match(await chosen({ bootstrap: works, copy: works }), /^kubelab-base:debian13-/);
+    assert.match(await chosen({ copy: works }), /^kubelab-base:[0-9a-f]{12}$/);
+  });
+
+  test("one of the machine's programs is given up as soon as there is a better one", async () => {
+    const has = (image: string) => Promise.resolve(/:[0-9a-f]{12}$/.test(image));
+    assert.match(await chosen({ has }), /^kubelab-base:[0-9a-f]{12}$/);
+    assert.equal(await chosen({ has, pull: works }), PUBLIC_BASE);
+  });
+
+  test('a failure names the reason of the pull first, and on a Mac nothing else is tried', async () => {
+    await assert.rejects(chosen({}), /pull rate limit.*\n.*mmdebstrap.*\n.*busybox.*\n.*docker login/);
+    await assert.rejects(chosen({ platform: 'darwin', copy: works }), /pull rate limit.*\n.*docker login/);
+  });
+
+  test('both Dockerfiles name the public image', () => {
+    for (const file of ['Dockerfile', 'Dockerfile.package'])
+      assert.ok(
+        readFileSync(join(ROOT, 'images', file), 'utf8').includes(`NODE_BASE=${PUBLIC_BASE}\n`),
+        file,
+      );
+  });
+});
+
+suite("the machine's settings in the build", () => {
+  const build = { dockerfile: 'Dockerfile', image: 'kubelab:1', base: PUBLIC_BASE };
+
+  test('a proxy is given in both spellings, and its password is in no argument', () => {
+    const { words, env } = buildCommand(build, true, { HTTP_PROXY: 'http://ada:s3cret@proxy:3128' });
+    assert.match(words.join(' '), /--load --build-arg HTTP_PROXY --build-arg http_proxy \.$/);
+    assert.equal(env.http_proxy, 'http://ada:s3cret@proxy:3128');
+  });
+
+  test("a proxy or mirror on the machine's loopback makes the build use the machine's network", () => {
+    const isOnMachine = (registry: string, shell = {}) =>
+      buildCommand({ ...build, registry }, false, shell).words.includes('host');
+    assert.equal(isOnMachine('https://npm.example/'), false);
+    assert.equal(isOnMachine('http://localhost:4873/'), true);
+    assert.equal(isOnMachine('https://npm.example/', { https_proxy: '127.0.0.1:3128' }), true);
+  });
+
+  test('npm gets its registries with their logins, and no other login or setting', () => {
+    const config = { registry: 'https://npm.example/all/', proxy: null, noproxy: ['a', 'b'], prefix: '/usr' };
+    const file = [
+      '//npm.example/all/:_authToken=$' + '{TOKEN}',
+      '//other.example/:_authToken=x',
+      'fund=false',
+    ];
+    assert.equal(
+      npmrcForBuild(config, [file.join('\r\n')], { TOKEN: 'secret' }),
+      'registry=https://npm.example/all/\nnoproxy=a,b\n//npm.example/all/:_authToken=secret\n',
+    );
+  });
+});
+
+suite('on Windows', () => {
+  test('git gives the scripts LF', () => {
+    const words = ['-C', ROOT, 'check-attr', 'eol', 'kubelab', 'images/member.sh'];
+    assert.equal(execFileSync('git', words).toString(), 'kubelab: eol: lf\nimages/member.sh: eol: lf\n');
+  });
+
+  test('npm start names WSL2 and Compose', () => {
+    const script = `Object.defineProperty(process, 'platform', { value: 'win32' }); require('./scripts/refuse-windows.cjs')`;
+    const { status, stderr } = spawnSync(process.execPath, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
+    assert.equal(status, 1);
+    assert.match(stderr, /WSL2.*docker compose up/);
+  });
+});

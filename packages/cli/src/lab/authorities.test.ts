@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, suite, test } from 'node:test';
+import { getCACertificates } from 'node:tls';
+import { createAuthority } from '@kubelab/pki';
+import { privateAuthorities, readCertificates } from './authorities.ts';
+
+const { cert, key } = await createAuthority('a company', Date.now());
+
+suite("the machine's certificate authorities", () => {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-authorities-'));
+  after(() => rmSync(folder, { recursive: true }));
+  const read = (content: string | Buffer) => {
+    writeFileSync(join(folder, 'ca.crt'), content);
+    return readCertificates(join(folder, 'ca.crt'));
+  };
+
+  test('a file gives its certificates however it was saved, and never a key', () => {
+    const windows = `\uFEFF${cert.replaceAll('\n', '\r\n')}`;
+    const files = [cert, windows, Buffer.from(windows, 'utf16le'), new X509Certificate(cert).raw, key + cert];
+    for (const content of files) assert.deepEqual(read(content), [cert]);
+    assert.throws(() => read(key), /ca\.crt holds no certificate/);
+  });
+
+  test('public ones are left out', () => {
+    const found = privateAuthorities(`${getCACertificates('bundled').join('\n')}\n${cert}${cert}`);
+    assert.deepEqual(found, [...privateAuthorities(), cert].toSorted());
+  });
+});

@@ -1,0 +1,1 @@
+import './image.e2e.test.ts';

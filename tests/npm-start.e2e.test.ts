@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from './support/clone.ts';
+import { execute, must, TestLab } from './support/lab.ts';
+import { isThorough } from './support/thorough.ts';
+
+/** Each Node with an npm that comes with it, or came with its distribution's package. */
+const VERSIONS = isThorough
+  ? [
+      ['18.19.0', '9.2.0'],
+      ['22.11.0', '10.9.0'],
+      ['24.4.0', '11.4.2'],
+    ]
+  : [['18.20.8', '10.8.2']];
+
+for (const [node = '', npm = ''] of VERSIONS)
+  test(`npm start brings up a lab in a fresh clone with Node ${node} and npm ${npm}`, async (t) => {
+    const lab = new TestLab('npmstart');
+    t.after(() => lab.remove());
+    const clone = join(lab.home, 'My Projects', 'kube lab');
+    await writeFreshClone(clone);
+    const programs = await installNodeAndNpm(join(lab.home, 'programs'), node, npm);
+    // The variables of the npm that runs the tests are not those of a user's shell.
+    const unset = Object.keys(process.env)
+      .filter((name) => /^(npm_(?!config_(registry|cache)$)|NODE$|NODE_COMPILE_CACHE$)/.test(name))
+      .flatMap((name) => ['-u', name]);
+    const inClone = (...words: string[]) =>
+      execute('env', ['-C', clone, ...unset, ...words], {
+        env: { PATH: `${programs}:${MACHINE_PATH}`, KUBELAB_HOME: lab.home },
+        timeoutMs: 400_000,
+      });
+    assert.equal(must('npm', await inClone('npm', '--version')).trim(), npm);
+
+    const flags = ['--name', lab.name, '--driver=hollow', '--nodes=1', '--etcd=1', '--apiservers=1'];
+    const started = await inClone('npm', 'start', '--', ...flags);
+    assert.match(must('npm start', started), /Lab "npmstart" is ready/);
+    assert.doesNotMatch(started.stderr, /warn|error|from the sources/i);
+    assert.ok(existsSync(join(clone, '.cache/members/current/kubelet.js')), 'the members were bundled');
+    // npm's other scripts get the same Node as the lab.
+    const version = await inClone('npm', 'exec', '--call', 'node --version');
+    assert.match(must('npm exec', version), /^v24\./);
+    must('down', await inClone('./kubelab', 'down', '--name', lab.name));
+  });

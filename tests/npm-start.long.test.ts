@@ -1,0 +1,1 @@
+import './npm-start.e2e.test.ts';

@@ -1,0 +1,47 @@
+import { existsSync } from 'node:fs';
+import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { baseImage } from '../../images/base.ts';
+import { readNpmSettings } from '../../images/npm-settings.ts';
+import { privateAuthorities } from '../../packages/cli/src/lab/authorities.ts';
+import { execute, must, ROOT } from './lab.ts';
+
+/** The PATH without the checkout's programs. */
+export const MACHINE_PATH = (process.env.PATH ?? '')
+  .split(':')
+  .filter((folder) => !folder.startsWith(ROOT))
+  .join(':');
+
+/** Copies what a clone of this checkout would have, with changes that are not committed yet. */
+export async function writeFreshClone(folder: string, lineEnd: '\n' | '\r\n' = '\n'): Promise<void> {
+  const words = ['-C', ROOT, 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  const files = must('git ls-files', await execute('git', words)).split('\0');
+  for (const file of files.filter((name) => name !== '' && existsSync(join(ROOT, name)))) {
+    const target = join(folder, file);
+    await cp(join(ROOT, file), target);
+    if (lineEnd !== '\n' && !file.endsWith('.png'))
+      await writeFile(target, (await readFile(target, 'utf8')).replaceAll('\n', lineEnd));
+  }
+}
+
+/** Adds what a clone's build needs on this machine, as a user would by hand: the base, private authorities and npm's registry. */
+export async function addCompanyFiles(folder: string): Promise<void> {
+  const { npmrc, authorities } = await readNpmSettings();
+  await writeFile(join(folder, '.env'), `NODE_BASE=${await baseImage(() => undefined)}\n`);
+  await writeFile(join(folder, '.npmrc'), npmrc);
+  await mkdir(join(folder, 'images/certs'));
+  for (const [index, certificate] of privateAuthorities(authorities).entries())
+    await writeFile(join(folder, `images/certs/${index}.crt`), certificate);
+}
+
+/** Installs these versions of Node and npm into the folder, and returns the folder that has both commands. */
+export async function installNodeAndNpm(folder: string, node: string, npm: string): Promise<string> {
+  const nodePackage = `node-${process.platform}-${process.arch}`;
+  await mkdir(join(folder, 'bin'), { recursive: true });
+  const words = ['install', '--prefix', folder, '--ignore-scripts', '--no-audit', '--no-fund', '--no-save'];
+  const packages = [`${nodePackage}@${node}`, `npm@${npm}`];
+  must('npm install', await execute('npm', [...words, ...packages], { timeoutMs: 300_000 }));
+  await symlink(`../node_modules/${nodePackage}/bin/node`, join(folder, 'bin/node'));
+  await symlink('../node_modules/npm/bin/npm-cli.js', join(folder, 'bin/npm'));
+  return join(folder, 'bin');
+}
