@@ -413,6 +413,13 @@ suite('ingress server', () => {
     }
     unsubscribe('http.server.request.start', note);
     assert.deepEqual([...limits], ['0 60000']);
+    const session = connectHttp2(`http://127.0.0.1:${ingress.ports.http}`, {
+      maxSendHeaderBlockLength: 2 ** 20,
+    });
+    closers.push(() => session.destroy());
+    const cookie = ['a', 'b'].map((name) => `${name}=${'c'.repeat(60_000)}`);
+    const seen = await textOf(session.request({ ':authority': 'large.test', cookie }));
+    assert.ok(seen.includes(cookie.join('; ')), 'by HTTP/2');
   });
 
   test('GATEWAY-3 only a client with a certificate of the named authority is served', async () => {
