@@ -27,7 +27,7 @@ interface Subject {
 
 /** Looks at the machine and changes nothing on it. */
 export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<Facts> {
-  const engine = await findEngine(ANSWER_MS);
+  const engine = await findEngine();
   const engineMs = engine.state === 'running' ? Date.parse(engine.info.SystemTime ?? '') : Number.NaN;
   const clockSkewMs = Number.isNaN(engineMs) ? undefined : engineMs - Date.now();
   const driver = asked.driver ?? (plan?.isFallback === true ? undefined : plan?.driver);

@@ -37,8 +37,11 @@ export interface Driver {
   readonly name: LabPlan['driver'];
   /** Prepares what all members need: networks, volumes, images. `tell` shows a line of progress. */
   prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
-  /** The time by the members' clock, if they have another one than this process. A virtual machine's falls behind while it sleeps. */
-  now?(): Promise<number>;
+  /**
+   * Waits for the engine that runs the members, if there is one, and returns the time by its clock. That of a virtual machine falls behind
+   * while it sleeps.
+   */
+  wake?(tell: (line: string) => void): Promise<number>;
   /** Starts these members in this order. Running members are left alone. */
   start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void>;
   /** Ends the member properly. */

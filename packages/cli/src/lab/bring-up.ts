@@ -37,6 +37,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   if (state.plan.compose === undefined) await writeClaim(claimOf(lab.folder.path, state.plan));
   if (open.plan.joined !== undefined) return startJoined(open);
   const startMs = performance.now();
+  const sinceMs = (await open.driver.wake?.((line) => process.stderr.write(`${line}\n`))) ?? Date.now();
   await open.driver.clearLeftovers(open);
   const before = await open.driver.status(open);
   await requireFreePort(open, before);
@@ -48,7 +49,6 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   const started = new Set(
     wanted.map(({ name }) => name).filter((name) => ['down', 'restarting'].includes(stateOf(name))),
   );
-  const sinceMs = (await open.driver.now?.()) ?? Date.now();
   const failing = new FailingMembers(open, before);
   const waiter = (step: { output: string }): Waiter => ({
     lab: open,

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabPlan } from '../core/plan.ts';
-import { ENGINES } from '../doctor/testing/machines.ts';
+import { answers, ENGINES } from '../doctor/testing/machines.ts';
 import { dockerScript, onlyPrograms } from '../doctor/testing/programs.ts';
+import { DockerDriver } from '../drivers/docker/driver.ts';
 import { findEngine } from '../drivers/docker/probe.ts';
 import { chooseDriver, requireDriver } from './choose-driver.ts';
 import { hollowNotice } from './hollow-notice.ts';
+
+const STARTING = `if [ "$1" = version ] && mkdir asked; then echo 'request returned 500 Internal Server Error' >&2; exit 1; fi`;
 
 function listener() {
   const lines: string[] = [];
@@ -24,9 +27,14 @@ for (const name of ['rootless', 'podmanScript', 'podmanSocket', 'remote'] as con
 }
 
 test('an engine that is starting is waited for', async (t) => {
-  const starting = `if [ "$1" = version ] && mkdir asked; then echo 'request returned 500 Internal Server Error' >&2; exit 1; fi`;
-  onlyPrograms(t, { docker: `${starting}\n${dockerScript(ENGINES.desktopOnMac)}` });
+  onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(ENGINES.desktopOnMac)}` });
   assert.equal(await chooseDriver(listener()), 'docker');
+});
+
+test("a lab that exists waits for its engine too, and starts by the engine's clock", async (t) => {
+  const said = answers({ SystemTime: '2026-03-01T10:00:00.257437376+01:00' });
+  onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(said)}` });
+  assert.equal(await new DockerDriver().wake(listener().tell), Date.UTC(2026, 2, 1, 9, 0, 0, 257));
 });
 
 test('the wait for an engine that hangs has an end', async (t) => {

@@ -29,7 +29,7 @@ import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-proc
 import { ensureImage, removeImages } from './image.ts';
 import { ensureNetwork } from './network.ts';
 import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
-import { engineSocket } from './probe.ts';
+import { engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
 import { takeFilesBack } from './take-back.ts';
 
 /** Maps the engine's container states to member states. */
@@ -57,8 +57,11 @@ export class DockerDriver implements Driver {
     await ensureNetwork(lab);
   }
 
-  async now(): Promise<number> {
-    return Date.parse((await docker('info', '--format', '{{.SystemTime}}')).trim()) || Date.now();
+  async wake(tell: (line: string) => void): Promise<number> {
+    const engine = await findEngine(WAKING_MS, tell);
+    if (engine.state === 'running') return Date.parse(engine.info.SystemTime ?? '') || Date.now();
+    if (obstacleOf(engine) === undefined) return Date.now();
+    throw new Error(`${engine.why}: ${engine.mend}, then run the command again`);
   }
 
   async start(lab: DriverLab, wanted: readonly MemberPlan[]): Promise<void> {

@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { composePlan } from '../../compose/plan.ts';
 import { onlyPrograms } from '../../doctor/testing/programs.ts';
 import type { LabFolder } from '../../lab/folder.ts';
-import { DockerDriver } from './driver.ts';
 import { ensureNetwork } from './network.ts';
 
 /** The MTUs of the way out, the engine and the lab's network, whether members run, and the option of the network that is made. */
@@ -36,8 +35,3 @@ for (const [title, wayOut, ofEngine, ofLab, runs, made] of cases) {
     assert.equal(words && (/driver\.mtu=(\d+)/.exec(words)?.[1] ?? ''), made);
   });
 }
-
-test("the members' time is the engine's", async (t) => {
-  onlyPrograms(t, { docker: 'echo 2026-03-01T10:00:00.257437376+01:00' });
-  assert.equal(await new DockerDriver().now(), Date.UTC(2026, 2, 1, 9, 0, 0, 257));
-});

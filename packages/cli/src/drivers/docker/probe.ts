@@ -15,7 +15,7 @@ import { missingTools } from '../../lab/tools.ts';
 import type { Probe } from '../driver.ts';
 import { CommandError, run, tryRun } from '../run.ts';
 
-const ANSWER_MS = 5000;
+const ANSWER_MS = 15_000;
 /** Docker Desktop wakes from its Resource Saver mode within ten seconds. A start of its virtual machine takes longer. */
 export const WAKING_MS = 60_000;
 const RETRY_MS = 500;
