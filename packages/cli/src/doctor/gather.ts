@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { COMPOSE_PORTS } from '../compose/plan.ts';
+import { nameFlag } from '../core/name-flag.ts';
 import type { DriverName, LabPlan } from '../core/plan.ts';
 import { PROXY_VARIABLES } from '../core/proxies.ts';
 import { networkName } from '../drivers/docker/containers.ts';
@@ -54,6 +55,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
   return {
     ...{ host: THIS_HOST, home, engine, netns, driver, clockSkewMs },
     ...{ compose, buildx, kubectl, kernel, takenPorts, firewall, wayOut },
+    nameFlag: plan && nameFlag(plan),
     isFallback: plan?.isFallback,
     triesAnyEngine: process.env[ANY_ENGINE] === '1',
     selinux: enforces === '' ? undefined : enforces === '1' ? 'enforcing' : 'permissive',

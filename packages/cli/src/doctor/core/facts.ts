@@ -14,6 +14,8 @@ export interface Facts {
   readonly driver?: DriverName | undefined;
   /** Whether the lab has hollow nodes only because nothing else worked when it was made. */
   readonly isFallback?: boolean | undefined;
+  /** What commands need to name the lab: ` --name x`, or nothing. */
+  readonly nameFlag?: string | undefined;
   /** The folder with the labs. */
   readonly home: string;
   readonly compose?: string | undefined;

@@ -186,9 +186,9 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
   ],
   [
     'a lab that fell back is wrong once an engine answers',
-    ubuntu({ isFallback: true }),
+    ubuntu({ isFallback: true, nameFlag: ' --name old' }),
     { nodes: 'wrong' },
-    /kubelab down/,
+    /kubelab down --name old.*kubelab up --name old/,
   ],
   [
     'a kernel without the memory controller is wrong',

@@ -45,7 +45,7 @@ function bestDriver({ engine, netns }: Facts): DriverName {
 }
 
 function nodes(facts: Facts, driver: DriverName): Verdict {
-  const { engine, netns, isFallback } = facts;
+  const { engine, netns, isFallback, nameFlag = '' } = facts;
   if (facts.driver === 'hollow') return fine('hollow, as asked for');
   const found =
     driver === 'docker' ? 'containers of the engine (docker driver)' : 'Linux namespaces (netns driver)';
@@ -69,6 +69,6 @@ function nodes(facts: Facts, driver: DriverName): Verdict {
     level: 'wrong',
     found: `hollow, though they could now be ${found}`,
     problem: 'the lab was made when real nodes were not possible, and keeps its driver',
-    mend: '"kubelab down" deletes the lab, and "kubelab up" makes one with real nodes',
+    mend: `"kubelab down${nameFlag}" deletes the lab, and "kubelab up${nameFlag}" makes one with real nodes`,
   };
 }

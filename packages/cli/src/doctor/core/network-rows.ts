@@ -71,7 +71,7 @@ export function proxy({ proxies, engine }: Facts, driver: DriverName): Verdict {
 }
 
 export function mtu(
-  { wayOut, engineMtu = USUAL_MTU, labMtu }: Facts,
+  { wayOut, engineMtu = USUAL_MTU, labMtu, nameFlag = '' }: Facts,
   driver: DriverName,
 ): Verdict | undefined {
   const smallest = Math.min(wayOut?.mtu ?? USUAL_MTU, engineMtu);
@@ -81,7 +81,12 @@ export function mtu(
   if (smallest >= USUAL_MTU || driver !== 'docker') return fine(found);
   if (labMtu !== undefined && labMtu > smallest) {
     const problem = `the lab's network has ${labMtu}, so pulls and downloads can stall`;
-    return { level: 'warning', found, problem, mend: 'run "kubelab stop" and "kubelab start"' };
+    return {
+      level: 'warning',
+      found,
+      problem,
+      mend: `run "kubelab stop${nameFlag}" and "kubelab start${nameFlag}"`,
+    };
   }
   return {
     level: 'note',

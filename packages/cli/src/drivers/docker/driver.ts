@@ -302,7 +302,8 @@ async function startMember(
     if (container.spec === hash && (await tryDocker('start', container.id)) !== undefined) return;
     await docker('rm', '--force', '--volumes', container.id);
   }
-  await docker('run', '--detach', ...words);
+  // The image is built here. One of the same name in a registry would be somebody else's.
+  await docker('run', '--detach', '--pull=never', ...words);
 }
 
 /** The lab's containers by member. */
