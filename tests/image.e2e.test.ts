@@ -137,5 +137,8 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
         await lab.kubectlOk(['run', tag, `--image=${registry.host}/web:${tag}`, overrides]);
       await lab.kubectlOk(['wait', '--for=condition=Ready', '--timeout=90s', 'pod/gzip', 'pod/zstd']);
       assert.ok(proxy.tunnels > 0);
+      if (runtime !== 'containerd') return;
+      const socket = `test -S "$(sed -n 's|^runtime-endpoint: unix://||p' /etc/crictl.yaml)"`;
+      await lab.ok(['shell', 'node-1', '--', 'sh', '-c', socket]);
     });
 });

@@ -1,11 +1,17 @@
 import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 import type { ChildCommand, NodeFlags } from './children.ts';
 import type { EngineSettings } from './engine-config.ts';
 
 export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
+
+/** With these files `crictl` and `nerdctl` find the node's pods without flags. */
+const CLIENT_FILES = {
+  '/etc/crictl.yaml': `runtime-endpoint: unix://${CONTAINERD_SOCKET}\nimage-endpoint: unix://${CONTAINERD_SOCKET}\n`,
+  '/etc/nerdctl/nerdctl.toml': 'namespace = "k8s.io"\n',
+};
 
 /** Prepares containerd with its CRI plugin as the node's only engine, and the pods' network with CNI. */
 export async function prepareContainerd(
@@ -27,6 +33,10 @@ export async function prepareContainerd(
   for (const [host, text] of registryHosts(settings)) {
     await mkdir(join(hosts, host), { recursive: true });
     await writeFile(join(hosts, host, 'hosts.toml'), text);
+  }
+  for (const [path, text] of Object.entries(CLIENT_FILES)) {
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, text);
   }
   const config = join(folder, 'config.toml');
   await writeFile(config, containerdConfig(folder, plugins, hosts));
