@@ -110,6 +110,11 @@ export class MemberPods {
       const before = pod?.status?.containerStatuses === undefined ? this.#statuses.get(name) : pod.status;
       if (pod !== undefined && !isSamePod(pod, wanted.pod)) {
         await this.#delete(name);
+        // `kubectl delete` waits for good if the pod is back before its watch has begun, so the next pass makes it.
+        if (pod.metadata.deletionTimestamp !== undefined) {
+          this.#isStale = true;
+          continue;
+        }
         pod = undefined;
       }
       if (pod === undefined) await this.#ask('POST', PODS, wanted.pod);

@@ -16,6 +16,8 @@ export interface MirrorPodsOptions {
 }
 
 const RETRY_MS = 2_000;
+/** `kubectl delete` waits for good if a pod of the same name is back before its watch has begun. */
+const ABSENCE_MS = 1_000;
 
 /** Maintains one mirror pod in the API for each static pod: deleted ones are created again, and those without a static pod are deleted. */
 export class MirrorPods {
@@ -82,9 +84,16 @@ export class MirrorPods {
 
   async #reconcile(): Promise<void> {
     const wanted = new Map(this.#options.wanted().map((pod) => [keyOf(pod), pod]));
+    const wasDeleted = [...this.#mirrors.values()].some(
+      ({ metadata }) => metadata.deletionTimestamp !== undefined,
+    );
     for (const [key, mirror] of this.#mirrors) {
       const isRight = wanted.get(key)?.metadata.uid === mirroredUid(mirror);
       if (!isRight || mirror.metadata.deletionTimestamp !== undefined) await this.#delete(key, mirror);
+    }
+    if (wasDeleted) {
+      this.#isAsked = true;
+      return this.#options.clock.sleep(ABSENCE_MS);
     }
     for (const [key, pod] of wanted) if (!this.#mirrors.has(key)) await this.#create(key, pod);
   }
