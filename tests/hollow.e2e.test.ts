@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
@@ -197,6 +197,31 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     await eventually('it is back, with a restart', isBack, 20_000);
     await lab.kubectlOk(['delete', 'pod', '-n', 'kube-system', 'kube-scheduler-2']);
     await eventually('a deleted one comes back with its restarts', isBack, 20_000);
+  });
+
+  test("kubectl can delete a static pod's mirror and a Node, and both come back as they were", {
+    skip: kubectl === undefined ? 'no kubectl is installed' : false,
+  }, async () => {
+    const folder = join(lab.folder, 'data/node-1/etc/kubernetes/manifests');
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'own', namespace: 'kube-public' } };
+    await mkdir(folder, { recursive: true });
+    await writeFile(
+      join(folder, 'own.json'),
+      JSON.stringify({ ...pod, spec: { containers: [{ name: 'c', image: 'web' }] } }),
+    );
+    const mirror = ['pod', '-n', 'kube-public', 'own-node-1'];
+    for (let round = 0; round < 3; round++) {
+      await eventually(
+        'the mirror is there',
+        async () => (await lab.kubectl(['get', ...mirror])).code === 0,
+        30_000,
+      );
+      await lab.kubectlOk(['delete', ...mirror, '--timeout=20s']);
+    }
+    await rm(join(folder, 'own.json'));
+    await lab.kubectlOk(['delete', 'node', 'node-3', '--wait=false']);
+    const isWorker = async () => /worker/.test((await lab.kubectl(['get', 'node', 'node-3'])).stdout);
+    await eventually('the node has its role again', isWorker, 60_000);
   });
 
   test('a killed node is replaced by the others, and takes its kubelet along', {

@@ -7,6 +7,7 @@ import { hostedBy } from '../core/control-plane-pods.ts';
 import { findMember, membersOf } from '../core/plan.ts';
 import { adminClient } from '../lab/clients.ts';
 import { claimOf, writeClaim } from '../lab/claims.ts';
+import { recordMarks } from '../lab/label-nodes.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../lab/local-claims.ts';
 import { type OpenLab, openLab, refuseCompose, requireMember } from '../lab/open.ts';
 import { releaseLink } from '../lab/reserve-link.ts';
@@ -58,6 +59,7 @@ export const remove = defineCommand({
         plan,
         down: lab.state.down.filter((name) => name !== node.name),
       });
+      await recordMarks({ folder: lab.folder, plan });
       await writeClaim(claimOf(lab.folder.path, plan));
       await client.delete(Node, { name: node.name }).catch(ignoreGone);
     } finally {

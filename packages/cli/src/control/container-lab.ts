@@ -9,6 +9,7 @@ import { CONTAINER_PATHS, HOSTED_PATHS } from '../drivers/docker/containers.ts';
 import { docker } from '../drivers/docker/engine.ts';
 import { hostedProcesses, moveManifest, signalHosted } from '../drivers/docker/hosted-processes.ts';
 import { COMPOSE_LABELS, LABELS } from '../drivers/docker/objects.ts';
+import { lastFault } from './last-fault.ts';
 import { logOfContainer } from './log-sources.ts';
 import type { ControlledMember, LabControl, StoreStatus } from './serve.ts';
 import { type StoreAccess, StoreReader } from './store-status.ts';
@@ -65,7 +66,7 @@ export function containerLab(images: string): LabControl {
         ...containers.map((each) => describe(each, cut.has(each.member))),
         ...hosted.flat(),
       ].map((each) => (each.state === 'running' ? { ...each, store: stores.get(each.name) } : each));
-      return { name: lab, driver: 'docker', members };
+      return { name: lab, driver: 'docker', members, lastFault: await lastFault(images) };
     },
     log: (member) => store.get(member, '/debug/raft'),
     async podLog(podName) {

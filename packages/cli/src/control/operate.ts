@@ -1,5 +1,6 @@
 import type { MemberPlan } from '../core/plan.ts';
 import { type OpenLab, setDown } from '../lab/open.ts';
+import { noteFault } from './last-fault.ts';
 
 /** The operations on members that the command line and the dashboard offer. */
 export const OPERATIONS = ['kill', 'pause', 'resume', 'start', 'stop', 'cut', 'reconnect'] as const;
@@ -12,6 +13,7 @@ export function isOperation(text: string): text is Operation {
 /** A member that is stopped on request is recorded first, so that a supervisor which starts in the meantime does not start it again. */
 export async function operate(lab: OpenLab, member: MemberPlan, operation: Operation): Promise<void> {
   const { driver } = lab;
+  if (['kill', 'pause', 'cut'].includes(operation)) await noteFault(lab.folder.images, member.name);
   switch (operation) {
     case 'kill':
     case 'stop':

@@ -6,6 +6,7 @@ import { DASHBOARD_USER } from '@kubelab/pki/names';
 import { logRequestOf } from '../core/member-log.ts';
 import type { MemberKind } from '../core/plan.ts';
 import type { MemberState } from '../drivers/driver.ts';
+import type { LastFault } from './last-fault.ts';
 import { type MemberUsage, usageSummary } from './member-usage.ts';
 import { type MemberLog, sendMemberLog } from './serve-member-log.ts';
 import { isOperation, type Operation, OPERATIONS } from './operate.ts';
@@ -37,6 +38,7 @@ export interface ControlledLab {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly ControlledMember[];
+  readonly lastFault?: LastFault | undefined;
 }
 
 /** The operations of the service on one lab. */

@@ -12,9 +12,9 @@ import {
   shownMember,
 } from './container-lab.ts';
 import { HostRoutes } from './host-routes.ts';
+import { keepMarks, recordedMarks } from './keep-marks.ts';
 import { MemberApi } from './member-api.ts';
 import { MemberPods, type ShownLab } from './member-pods.ts';
-import { labelWorkers } from './worker-roles.ts';
 
 const STATES: Readonly<Record<string, KeptState>> = {
   running: 'running',
@@ -27,6 +27,8 @@ const RELIST_MS = 60_000;
 export interface ShownContainersOptions {
   readonly server: string;
   readonly pki: string;
+  /** The lab's folder of images. */
+  readonly images: string;
   readonly clock: Clock;
   readonly log: Logger;
   /** Networks of the lab's pods and Services to which the machine gets routes. */
@@ -34,7 +36,14 @@ export interface ShownContainersOptions {
 }
 
 /** Shows the members of a lab of containers as pods, as the supervisor does for processes. Returns a function that stops it. */
-export function showContainers({ server, pki, clock, log, routes }: ShownContainersOptions): () => void {
+export function showContainers({
+  server,
+  pki,
+  images,
+  clock,
+  log,
+  routes,
+}: ShownContainersOptions): () => void {
   let own: OwnContainer | undefined;
   let events: ReturnType<typeof spawn> | undefined;
   let known: ShownLab | undefined;
@@ -47,18 +56,19 @@ export function showContainers({ server, pki, clock, log, routes }: ShownContain
     events.stdout?.on('data', () => (known = undefined));
     events.once('error', () => undefined).once('close', () => (events = undefined));
   };
+  // The nodes of a Compose lab have no settings, and no command marks them.
+  const marks = async () => {
+    const lab = must(own, 'it is found before the nodes are marked');
+    if (!isOfCompose(lab)) return recordedMarks(images);
+    const names = (await list(lab)).map(({ member }) => member).filter((name) => kindOf(name) === 'node');
+    return Object.fromEntries(names.map((name) => [name, {}]));
+  };
   const pods = new MemberPods({
     ...{ clock, log, pki },
     async read() {
       own ??= await findOwnLab();
       if (events === undefined) follow(own);
-      if (isOfCompose(own) && stopLabelling === undefined) {
-        const nodes = async () =>
-          (await list(must(own, 'it was just found')))
-            .map(({ member }) => member)
-            .filter((name) => kindOf(name) === 'node');
-        stopLabelling = labelWorkers({ api: new MemberApi(pki), ...{ server, clock, log, nodes } });
-      }
+      stopLabelling ??= keepMarks({ api: new MemberApi(pki), ...{ server, clock, log, marks } });
       if (known === undefined || clock.monotonic() - knownMs > RELIST_MS) {
         knownMs = clock.monotonic();
         const containers = await list(own);

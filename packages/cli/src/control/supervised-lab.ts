@@ -7,7 +7,10 @@ import { fromHost, membersOf } from '../core/plan.ts';
 import type { LabFolder } from '../lab/folder.ts';
 import type { KeptProcess } from '../supervisor/keeper.ts';
 import { openLab, requireMember } from '../lab/open.ts';
+import { keepMarks, recordedMarks } from './keep-marks.ts';
+import { lastFault } from './last-fault.ts';
 import { logOfFile } from './log-sources.ts';
+import { MemberApi } from './member-api.ts';
 import type { ShownLab } from './member-pods.ts';
 import { MemberMeter } from './member-usage.ts';
 import type { NodeLinks } from './node-links.ts';
@@ -25,6 +28,7 @@ export function supervisedLab(name: string): LabControl {
       store ??= new StoreReader(() => storeOfFolder(lab));
       const [states, stores] = await Promise.all([lab.driver.status(lab), store.read()]);
       return {
+        lastFault: await lastFault(lab.folder.images),
         name,
         driver: lab.plan.driver,
         members: lab.plan.members.map((member) => {
@@ -78,6 +82,18 @@ export async function shownLab(
   if (plan === undefined || balancer === undefined) return undefined;
   const server = `https://${fromHost(plan, balancer, 'rest')}`;
   return { server, wanted: memberPods(plan, (member) => folder.config(member)), processes };
+}
+
+/** Returns a function that stops it, or undefined for a lab that only is a node of another one. */
+export async function keepNodesMarked(
+  folder: LabFolder,
+  clock: Clock,
+  log: Logger,
+): Promise<(() => void) | undefined> {
+  const server = (await shownLab(folder, []))?.server;
+  if (server === undefined) return undefined;
+  const api = new MemberApi(join(folder.path, 'pki'));
+  return keepMarks({ api, server, clock, log, marks: () => recordedMarks(folder.images) });
 }
 
 /** Follows the nodes on other machines. Returns undefined if the lab's network does not reach them. */

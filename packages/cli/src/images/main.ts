@@ -108,7 +108,16 @@ export function main(argv: readonly string[]): Promise<void> {
         if (api !== undefined) {
           const { showContainers } = await import('../control/shown-containers.ts');
           const pki = dirname(flags['client-ca-file']);
-          onStop(showContainers({ server: api, pki, clock, log, routes: flags['host-routes'] }));
+          onStop(
+            showContainers({
+              server: api,
+              pki,
+              images: flags['images-dir'],
+              clock,
+              log,
+              routes: flags['host-routes'],
+            }),
+          );
         }
         const registry = serveRegistry(new RegistryStore(join(flags['images-dir'], 'registry')));
         for (const listen of flags['registry-listen']) {

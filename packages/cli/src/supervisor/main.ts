@@ -69,12 +69,14 @@ export function main(argv: readonly string[]): Promise<void> {
         };
         onStop(stopAll);
         let pods: MemberPods | undefined;
+        let stopMarking: (() => void) | undefined;
         const showMembers = async () => {
           const { MemberPods } = await import('../control/member-pods.ts');
-          const { shownLab } = await import('../control/supervised-lab.ts');
+          const { keepNodesMarked, shownLab } = await import('../control/supervised-lab.ts');
           const read = () => shownLab(folder, keeper.list());
           pods = new MemberPods({ clock, log, pki: join(folder.path, 'pki'), read });
           pods.start();
+          stopMarking = await keepNodesMarked(folder, clock, log);
         };
         // 3. Serve requests of the command line on the socket.
         await rm(folder.socket, { force: true });
@@ -94,8 +96,9 @@ export function main(argv: readonly string[]): Promise<void> {
           if ((await control) === undefined) control = undefined;
         };
         clock.setTimer(CONTROL_DELAY_MS, () => void tryControl());
-        // 5. Show the members as pods as soon as the API answers.
+        // 5. Show the members as pods, and mark nodes that register again, as soon as the API answers.
         onStop(() => pods?.stop());
+        onStop(() => stopMarking?.());
         clock.setTimer(CONTROL_DELAY_MS, () => void showMembers());
         // 6. Connect nodes on other machines, once the API can be reached from there.
         let links: NodeLinks | undefined;

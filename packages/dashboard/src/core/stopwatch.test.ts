@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { EndpointSliceLike, NodeLike, PodLike } from './objects.ts';
-import { advance, type ClusterState, formatTook, startStopwatch, type Stopwatch } from './stopwatch.ts';
+import {
+  advance,
+  type ClusterState,
+  faultAgeMs,
+  formatTook,
+  startStopwatch,
+  type Stopwatch,
+} from './stopwatch.ts';
 
 function node(name: string, ready = true, isTainted = false): NodeLike {
   return {
@@ -114,4 +121,10 @@ suite('the stopwatch of a fault', () => {
   test('times are short to read', () => {
     assert.deepEqual([480.4, 3440, 61_000].map(formatTook), ['480 ms', '3.4 s', '61.0 s']);
   });
+});
+
+test('a fault that a command has just caused counts from that moment, and an older one does not', () => {
+  const noted = { member: 'node-2', atMs: 10_000 };
+  assert.equal(faultAgeMs('node-2', noted, 10_600), 600);
+  assert.deepEqual([faultAgeMs('node-1', noted, 10_600), faultAgeMs('node-2', noted, 70_000)], [0, 0]);
 });

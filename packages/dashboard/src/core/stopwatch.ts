@@ -83,6 +83,19 @@ const NODE_STAGES: readonly (readonly [StageId, string])[] = [
   ['services', 'Services updated'],
 ];
 
+/** An older note is of an earlier fault, or of a machine whose clock differs. */
+const NOTICED_WITHIN_MS = 3000;
+
+/** How long ago a command caused the fault that has just been noticed, so that the page and the command count from the same moment. */
+export function faultAgeMs(
+  member: string,
+  noted: { readonly member: string; readonly atMs: number } | undefined,
+  wallMs: number,
+): number {
+  const ageMs = noted?.member === member ? wallMs - noted.atMs : 0;
+  return ageMs > 0 && ageMs < NOTICED_WITHIN_MS ? ageMs : 0;
+}
+
 export function startStopwatch(fault: Fault, state: ClusterState, nowMs: number): Stopwatch {
   const victims = fault.isNode ? victimsOn(fault.member, state.pods) : new Map<string, string>();
   const slices = state.slices.flatMap((slice) => {

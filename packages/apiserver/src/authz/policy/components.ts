@@ -88,7 +88,7 @@ export const componentRoles: readonly BootstrapRole[] = [
   {
     // Kubelets may not give themselves a role.
     name: 'kubelab:node-roles',
-    rules: [allow('get list patch').of('', 'nodes')],
+    rules: [allow('get list watch patch').of('', 'nodes')],
     subjects: [user('kubelab:members')],
   },
   {

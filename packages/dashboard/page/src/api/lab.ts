@@ -25,6 +25,8 @@ export interface Lab {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly Member[];
+  /** The last fault that a command caused, with its time in milliseconds since 1970. */
+  readonly lastFault?: { readonly member: string; readonly atMs: number };
   readonly error?: string;
 }
 

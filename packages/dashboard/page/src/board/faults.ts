@@ -3,6 +3,7 @@ import {
   advance,
   type ClusterState,
   type Fault,
+  faultAgeMs,
   startStopwatch,
   type Stopwatch,
 } from '../../../src/core/stopwatch.ts';
@@ -48,11 +49,11 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
   latest.current = { cluster, leaders };
   useEffect(() => running.subscribe(() => setWatch(running.value)), []);
 
-  const begin = (member: Member, what: string) => {
+  const begin = (member: Member, what: string, agoMs = 0) => {
     if (moment.value !== undefined) return;
     const fault: Fault = { member: member.name, what, isNode: member.kind === 'node' };
     running.set(
-      startStopwatch(fault, stateFor(fault.member, member.kind, latest.current), performance.now()),
+      startStopwatch(fault, stateFor(fault.member, member.kind, latest.current), performance.now() - agoMs),
     );
   };
 
@@ -67,7 +68,8 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
         running.set({ ...watched, isOver: true });
       const what = faultBetween(before.current.get(member.name), member);
       const isKnown = running.value?.member === member.name && !running.value.isOver;
-      if (what !== undefined && !isKnown) begin(member, what);
+      if (what !== undefined && !isKnown)
+        begin(member, what, faultAgeMs(member.name, lab.lastFault, Date.now()));
     }
     before.current = new Map(lab.members.map((member) => [member.name, member]));
   }, [lab]);
