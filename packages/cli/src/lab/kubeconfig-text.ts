@@ -77,7 +77,7 @@ class KubeconfigText {
   setCurrent(name: string): void {
     // Quotes keep a name such as "1" or "no" a text.
     const node = this.#document.createNode(name);
-    if (!name.startsWith('kubelab-')) node.type = 'QUOTE_DOUBLE';
+    if (/^([^a-z]|(y|n|yes|no|on|off|true|false|null|)$)/i.test(name)) node.type = 'QUOTE_DOUBLE';
     this.#set(CURRENT, node);
   }
 

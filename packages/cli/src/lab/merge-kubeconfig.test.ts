@@ -77,7 +77,15 @@ suite("a lab in the text of the user's kubeconfig", () => {
   });
 
   test('what is no kubeconfig is refused with the name of the file', () => {
-    for (const text of ['a: [', '- a', 'users: 3', 'a: *b', '['.repeat(1 << 20), '- a\n'.repeat(200_000)])
+    for (const text of [
+      'a: [',
+      '- a',
+      'users: 3',
+      'a: *b',
+      '['.repeat(1 << 20),
+      ']'.repeat(1 << 20),
+      '- a\n'.repeat(50_000),
+    ])
       assert.throws(() => add(text), /: config[: ]/);
   });
 });

@@ -3,11 +3,12 @@
  * back means the same to readers of any version of YAML.
  */
 import { UsageError } from '@kubelab/component-base';
-import { Composer, type CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
+import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
 
-/** The parser's time and memory grow with these two, and much faster than with the size of a file. */
+/** The parser's time and memory grow with these, and much faster than with the size of a file. */
 const NESTING_MAX = 100;
-const TOKENS_MAX = 500_000;
+const TOKENS_MAX = 200_000;
+const ALIASES_MAX = 1000;
 
 /** The documents of a text. Throws a usage error that names the file. Doubled keys are accepted, as by kubectl. */
 export function yamlDocuments(text: string, file: string): Document.Parsed[] {
@@ -51,9 +52,15 @@ export function contentOf(document: Document, file: string): unknown {
 function* tokensOf(text: string, file: string, lines: LineCounter): Generator<CST.Token> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  let count = 0;
+  let [count, aliasCount] = [0, 0];
   for (const lexeme of new Lexer().lex(text)) {
-    yield* parser.next(lexeme);
+    for (const token of parser.next(lexeme)) {
+      yield token;
+      // Only the first error is shown, and each one takes memory.
+      if (token.type === 'error') return;
+    }
+    if (CST.tokenType(lexeme) === 'alias' && ++aliasCount > ALIASES_MAX)
+      throw new UsageError(`${file} has more than ${ALIASES_MAX} aliases`);
     if (parser.stack.length > NESTING_MAX)
       throw new UsageError(`${file} is nested deeper than ${NESTING_MAX} levels`);
     if (++count > TOKENS_MAX) throw new UsageError(`${file} has more than ${TOKENS_MAX} words and signs`);
