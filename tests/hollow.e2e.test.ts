@@ -219,7 +219,10 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
       await lab.kubectlOk(['delete', ...mirror, '--timeout=20s']);
     }
     await rm(join(folder, 'own.json'));
-    await lab.kubectlOk(['delete', 'node', 'node-3', '--wait=false']);
+    await lab.kubectlOk(['delete', 'node', 'node-3']);
+    // A kubelet registers when it starts.
+    await lab.ok(['kill', 'node-3']);
+    await lab.ok(['start', 'node-3']);
     const isWorker = async () => /worker/.test((await lab.kubectl(['get', 'node', 'node-3'])).stdout);
     await eventually('the node has its role again', isWorker, 60_000);
   });
