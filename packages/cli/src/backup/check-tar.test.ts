@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { type Header, pack } from 'tar-stream';
 import { readArchive } from '../images/archive.ts';
-import { unpackBackup } from './backup-file.ts';
+import { type BackupHeader, unpackBackup, writeBackup } from './backup-file.ts';
 
 type Entry = Partial<Header> & { readonly name: string; readonly content?: Buffer | string };
 
@@ -82,6 +82,15 @@ suite('archives of others', () => {
       await tarOf([{ name: 'store.db' }, ...entries, { name: 'volumes/node-1.tar', content: inner }]),
     );
     assert.deepEqual(await readdir(join(target, CLAIM)), ['a', 'b', 'c']);
+  });
+
+  test('extended attributes are restored, and are in the next backup', {
+    skip: process.platform !== 'linux',
+  }, async () => {
+    const file = { name: `${CLAIM}/a`, pax: { 'SCHILY.xattr.user.colour': 'green' } };
+    const scratch = await restore(await tarOf([{ name: 'store.db' }, file]));
+    await writeBackup(path, { header: {} as BackupHeader, scratch, labFolder: scratch, folders: [CLAIM] });
+    assert.ok(gunzipSync(await readFile(path)).includes('user.colour=green'));
   });
 
   test('an image archive may link inside itself, and not out', async () => {
