@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Flags } from '@kubelab/component-base';
+import { type Flags, UsageError } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { parse } from 'yaml';
 import type { LogFileOptions } from './audit/log-file.ts';
@@ -96,7 +96,7 @@ export function readAuthentication(
   const anonymous = { enabled: flags['anonymous-auth'] ?? true };
   if (file === undefined) return { jwtIssuers: fromFlags === undefined ? [] : [fromFlags], anonymous };
   if (fromFlags !== undefined)
-    throw new Error('authentication-config file and oidc-* flags are mutually exclusive');
+    throw new UsageError('authentication-config file and oidc-* flags are mutually exclusive');
   const ownIssuer = flags['service-account-issuer'];
   const text = decodeText(readFileSync(file), file);
   const config = authenticationOf(parse(text), ownIssuer === undefined ? [] : [ownIssuer]);
@@ -112,11 +112,11 @@ export function authorizerEntries(flags: SecurityFlags): AuthorizerEntry[] {
   if (file !== undefined) return authorizersOf(decodeText(readFileSync(file), file), readFile);
   return modesOf(flags['authorization-mode']).map((type): AuthorizerEntry => {
     if (type === 'ABAC' && flags['authorization-policy-file'] === undefined)
-      throw new Error("authorization-mode ABAC's authorization policy file not passed");
+      throw new UsageError("authorization-mode ABAC's authorization policy file not passed");
     if (type !== 'Webhook') return { type };
     const path = flags['authorization-webhook-config-file'];
     if (path === undefined)
-      throw new Error("authorization-mode Webhook's authorization config file not passed");
+      throw new UsageError("authorization-mode Webhook's authorization config file not passed");
     return {
       type,
       webhook: {

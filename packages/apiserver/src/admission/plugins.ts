@@ -1,4 +1,5 @@
 import type { ServedResource } from '@kubelab/api/server';
+import { UsageError } from '@kubelab/component-base';
 import type { Feature, FeatureGates } from '@kubelab/component-base/feature-gates';
 import { alwaysAdmit, alwaysDeny } from './always-decide.ts';
 import { alwaysPullImages } from './always-pull-images.ts';
@@ -132,9 +133,9 @@ export function admissionPlugins(
   { enabled, disabled }: PluginSelection,
 ): AdmissionPlugin[] {
   for (const name of [...enabled, ...disabled]) {
-    if (!PLUGINS.some((entry) => entry.name === name)) throw new Error(`unknown admission plugin: ${name}`);
+    if (!PLUGINS.some((entry) => entry.name === name)) throw new UsageError(`unknown admission plugin: ${name}`);
     if (enabled.includes(name) && disabled.includes(name))
-      throw new Error(`${name} in enable-admission-plugins and disable-admission-plugins is overlapped`);
+      throw new UsageError(`${name} in enable-admission-plugins and disable-admission-plugins is overlapped`);
   }
   const chosen = PLUGINS.filter(
     ({ name, isDefault, feature }) =>

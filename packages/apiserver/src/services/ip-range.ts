@@ -1,4 +1,4 @@
-import type { Random } from '@kubelab/component-base';
+import { type Random, UsageError } from '@kubelab/component-base';
 import {
   addressAt,
   formatNetwork,
@@ -26,7 +26,7 @@ export class IpRange {
     const network = parseNetwork(cidr);
     const hostBits = network === undefined ? 0 : (network.family === 'IPv4' ? 32 : 128) - network.prefixBits;
     if (network === undefined || hostBits < SMALLEST_BITS || hostBits > LARGEST_BITS[network.family])
-      throw new Error(
+      throw new UsageError(
         `a range of Service addresses is an IPv4 CIDR of /8 to /29 or an IPv6 CIDR of /64 to /125: ${cidr}`,
       );
     this.family = network.family;

@@ -1,4 +1,4 @@
-import type { Random } from '@kubelab/component-base';
+import { type Random, UsageError } from '@kubelab/component-base';
 
 /** `30000-32767` */
 export class PortRange {
@@ -10,7 +10,7 @@ export class PortRange {
     this.from = Number(match?.[1]);
     this.to = Number(match?.[2]);
     if (match === null || this.from < 1 || this.to > 65535 || this.from > this.to) {
-      throw new Error(`node port range must be of the form 30000-32767: ${text}`);
+      throw new UsageError(`node port range must be of the form 30000-32767: ${text}`);
     }
   }
 

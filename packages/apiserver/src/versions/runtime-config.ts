@@ -1,5 +1,6 @@
 /** `--runtime-config`: which versions of the published API are served. */
 import { everyResource, isPreview, type ServedResource } from '@kubelab/api/server';
+import { UsageError } from '@kubelab/component-base';
 
 const STAGES: Readonly<Record<string, (resource: ServedResource) => boolean>> = {
   'api/all': () => true,
@@ -9,7 +10,7 @@ const STAGES: Readonly<Record<string, (resource: ServedResource) => boolean>> = 
 };
 
 /** The setting has no effect on any version; the message names it. */
-export class RuntimeConfigError extends Error {}
+export class RuntimeConfigError extends UsageError {}
 
 /**
  * Parses upstream's settings: `api/all=true`, `api/beta=true`, `resource.k8s.io/v1beta2=true`, `batch/v1/cronjobs=false`. The more specific

@@ -1,5 +1,5 @@
 /** The flags that give containers CPUs and NUMA nodes for themselves. */
-import { type Flags, type FlagSpecs } from '@kubelab/component-base';
+import { type Flags, type FlagSpecs, UsageError } from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { parseReserved } from '../core/node-status.ts';
 import type { CpuPolicyOptions } from './core/cpu-assignments.ts';
@@ -110,14 +110,14 @@ function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): Cpu
     if (MISSING_OPTIONS.has(name))
       throw new Error(`--cpu-manager-policy-options: this kubelet does not have "${name}"`);
     const key = Object.hasOwn(OPTIONS, name) ? OPTIONS[name as keyof typeof OPTIONS] : undefined;
-    if (key === undefined) throw new Error(`unknown CPU Manager Policy option: "${name}"`);
+    if (key === undefined) throw new UsageError(`unknown CPU Manager Policy option: "${name}"`);
     if (ALPHA_OPTIONS.has(name) && !features.enabled('CPUManagerPolicyAlphaOptions'))
-      throw new Error(`CPU Manager Policy Alpha-level Options not enabled, but option "${name}" provided`);
-    if (value !== 'true' && value !== 'false') throw new Error(`bad value for option "${name}": ${value}`);
+      throw new UsageError(`CPU Manager Policy Alpha-level Options not enabled, but option "${name}" provided`);
+    if (value !== 'true' && value !== 'false') throw new UsageError(`bad value for option "${name}": ${value}`);
     options[key] = value === 'true';
   }
   if (options.acrossCores && (options.fullCoresOnly || options.acrossNumaNodes))
-    throw new Error(
+    throw new UsageError(
       'static policy options distribute-cpus-across-cores cannot be used with full-pcpus-only or distribute-cpus-across-numa',
     );
   return options;
