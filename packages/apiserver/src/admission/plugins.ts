@@ -133,7 +133,8 @@ export function admissionPlugins(
   { enabled, disabled }: PluginSelection,
 ): AdmissionPlugin[] {
   for (const name of [...enabled, ...disabled]) {
-    if (!PLUGINS.some((entry) => entry.name === name)) throw new UsageError(`unknown admission plugin: ${name}`);
+    if (!PLUGINS.some((entry) => entry.name === name))
+      throw new UsageError(`unknown admission plugin: ${name}`);
     if (enabled.includes(name) && disabled.includes(name))
       throw new UsageError(`${name} in enable-admission-plugins and disable-admission-plugins is overlapped`);
   }

@@ -92,7 +92,7 @@ describe('watches are told what a real etcd tells', { skip }, () => {
 
   /**
    * Waits until both streams have delivered everything up to the revision. Only etcd-lite says so by progress notices: etcd 3.4 sends them too
-   * early (its issue 15220), and 3.5 sends none as long as one watch of the stream is ahead of the store or was ended by a compaction.
+   * early (its issue 15220), and 3.5 sends none as long as one watch of the stream was ended by a compaction.
    */
   async function allTold(revision: number, ids: readonly number[]): Promise<void> {
     await eventually('progress', () => {
@@ -112,15 +112,24 @@ describe('watches are told what a real etcd tells', { skip }, () => {
     let revision = 1;
     let compacted = 0;
     const ids: number[] = [];
+    let latestStart = 0;
+    /** No progress is told while a watch of the stream is ahead of the store. */
+    const settle = async (asked: readonly number[]): Promise<void> => {
+      while (revision < latestStart)
+        revision = await writeBoth((client) => client.put({ key: b('a'), value: b('filler') }));
+      await allTold(revision, asked);
+    };
     for (let i = 0; i < WRITES; i++) {
       if (i % EVERY === 0) {
         const id = ids.length + 1;
         ids.push(id);
-        await sendBoth({ createRequest: { ...randomWatch(random, revision, compacted), watchId: id } });
+        const watch = randomWatch(random, revision, compacted);
+        latestStart = Math.max(latestStart, Number(watch.startRevision));
+        await sendBoth({ createRequest: { ...watch, watchId: id } });
       }
       if (i % 97 === 96) {
         // etcd reads the history for watches ten times a second, so it needs this time to send everything.
-        await allTold(revision, ids);
+        await settle(ids);
         compacted = revision - 20;
         await writeBoth((client) => client.compact({ revision: compacted }));
       }
@@ -129,11 +138,11 @@ describe('watches are told what a real etcd tells', { skip }, () => {
       if (i % 41 === 40) {
         const open = ids.filter((id) => streams.every((stream) => stream.announcementsOf(id).length === 1));
         const watchId = open[random.int(open.length)] ?? 0;
-        await allTold(revision, [watchId]);
+        await settle([watchId]);
         await sendBoth({ cancelRequest: { watchId } });
       }
     }
-    await allTold(revision, ids);
+    await settle(ids);
     let eventCount = 0;
     for (const id of ids) {
       const told = theirs().eventsOf(id);

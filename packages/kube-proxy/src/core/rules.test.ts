@@ -73,6 +73,14 @@ suite('services to targets', () => {
     assert.deepEqual(addresses(ports), ['10.244.0.2', '10.244.0.4']);
   });
 
+  test('a slice whose port is none gives no targets', () => {
+    for (const port of [0, -1, 70_000]) {
+      const valid = slice('web', [{ address: '10.244.0.2' }]);
+      const ports = valid.ports?.map((one) => ({ ...one, port }));
+      assert.deepEqual(addresses(servicePorts([service('web')], [{ ...valid, ports }], 'n1')), []);
+    }
+  });
+
   test('PROXY-4 hints lead to the own node, then to the own zone, and only when all ready endpoints have one', () => {
     const ends = (hints: readonly (object | undefined)[]): EndpointSlice => {
       const one = slice('web', [{ address: '10.244.0.2' }, { address: '10.244.0.3' }]);

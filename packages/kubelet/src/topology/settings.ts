@@ -112,8 +112,11 @@ function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): Cpu
     const key = Object.hasOwn(OPTIONS, name) ? OPTIONS[name as keyof typeof OPTIONS] : undefined;
     if (key === undefined) throw new UsageError(`unknown CPU Manager Policy option: "${name}"`);
     if (ALPHA_OPTIONS.has(name) && !features.enabled('CPUManagerPolicyAlphaOptions'))
-      throw new UsageError(`CPU Manager Policy Alpha-level Options not enabled, but option "${name}" provided`);
-    if (value !== 'true' && value !== 'false') throw new UsageError(`bad value for option "${name}": ${value}`);
+      throw new UsageError(
+        `CPU Manager Policy Alpha-level Options not enabled, but option "${name}" provided`,
+      );
+    if (value !== 'true' && value !== 'false')
+      throw new UsageError(`bad value for option "${name}": ${value}`);
     options[key] = value === 'true';
   }
   if (options.acrossCores && (options.fullCoresOnly || options.acrossNumaNodes))
