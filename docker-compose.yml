@@ -1,4 +1,4 @@
-# A lab as containers: docker-compose up, then kubectl --kubeconfig lab/kubeconfig get nodes
+# A lab as containers: docker-compose up, then docker-compose run --rm kubectl get nodes
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
 # KUBELAB_PORT=16443 docker-compose up: where another program has the port 6443.
 # docker push localhost:5001/web:1 puts an image where all nodes find it; KUBELAB_REGISTRY_PORT is for another port.

@@ -9,7 +9,7 @@ import { type LabPlan, membersOf } from '../core/plan.ts';
 import { applyDemo, demoPods, demoState, missingPods, removeDemo } from '../demo/objects.ts';
 import { failedVisit } from '../demo/visit.ts';
 import { adminClient } from '../lab/clients.ts';
-import { openLab } from '../lab/open.ts';
+import { type OpenLab, openLab } from '../lab/open.ts';
 import { KUBELAB } from '../main-file.ts';
 import { defineCommand } from './command.ts';
 
@@ -40,7 +40,9 @@ export const demo = defineCommand({
     const lab = await openLab(flags.name);
     const client = await adminClient(lab);
     try {
-      await (flags.remove ? remove : start)(client, lab.plan, flags.wait ?? WAIT_MS);
+      const waitMs = flags.wait ?? WAIT_MS;
+      await awaitApi(client, lab, waitMs);
+      await (flags.remove ? remove(client, waitMs) : start(client, lab.plan, waitMs));
       return 0;
     } finally {
       client.close();
@@ -49,7 +51,7 @@ export const demo = defineCommand({
 });
 
 async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise<void> {
-  if ((await stateOf(client, plan)) === 'leaving')
+  if ((await demoState(client)) === 'leaving')
     await until('the earlier demo is not gone', waitMs, () => removeDemo(client));
   tell(`Starting the demo in the namespace ${DEMO_NAMESPACE}.`);
   await applyDemo(client);
@@ -62,18 +64,23 @@ async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise
   tell(nextSteps(plan, await demoPods(client), webPort));
 }
 
-async function remove(client: KubeClient, plan: LabPlan, waitMs: number): Promise<void> {
-  if ((await stateOf(client, plan)) === 'absent') return tell('This lab has no demo.');
+async function remove(client: KubeClient, waitMs: number): Promise<void> {
+  if ((await demoState(client)) === 'absent') return tell('This lab has no demo.');
   await until('the demo is not gone', waitMs, () => removeDemo(client));
   tell('The demo is removed, with its count.');
 }
 
-/** The first request to the API, which fails if the lab is stopped. */
-function stateOf(client: KubeClient, plan: LabPlan): ReturnType<typeof demoState> {
-  return demoState(client).catch((error: unknown) => {
-    const hint = `"kubelab status${nameFlag(plan)}" shows which members run`;
-    throw new Error(`the lab's API does not answer (${errorMessage(error)}): ${hint}`, { cause: error });
-  });
+/** A stopped lab is refused at once. One that Compose has only just started gets time for its API. */
+async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promise<void> {
+  const states = await lab.driver.status(lab);
+  for (const kind of ['lb', 'apiserver'] as const) {
+    const members = membersOf(lab.plan, kind).map(({ name }) => name);
+    if (members.every((name) => (states.get(name)?.state ?? 'down') === 'down'))
+      throw new Error(
+        `${members[0]} is down, so the API does not answer: "kubelab start${nameFlag(lab.plan)}" starts the lab`,
+      );
+  }
+  await until('the API does not answer', waitMs, () => demoState(client).then(() => undefined));
 }
 
 /** Polls until `check` returns undefined. Its text says what is still missing. */
