@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, realpathSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -151,6 +151,15 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await composed('up', '-d');
     await nodesReady(3);
     seconds(t, `${compose?.join(' ')} up to nodes Ready`, startMs);
+  });
+
+  test("the service kubectl reaches the lab, and reads files of the project's folder", async () => {
+    const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'by-compose' } };
+    await writeFile(join(folder, 'map.json'), JSON.stringify(map));
+    assert.match(
+      await composed('run', '--rm', 'kubectl', 'create', '-f', 'map.json'),
+      /^configmap\/by-compose created$/m,
+    );
   });
 
   test("a deployment runs on an image of the host's engine", async (t) => {

@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { provideKubectl } from '../kubectl/provide.ts';
 import { divideWords } from '../kubectl/words.ts';
+import { adminKubeconfig } from '../lab/clients.ts';
 import { openLab } from '../lab/open.ts';
 import { findProgram } from '../lab/tools.ts';
 import { type Command, defineCommand } from './command.ts';
@@ -19,10 +20,11 @@ const command = defineCommand({
   },
   async run({ flags, rest }) {
     const lab = await openLab(flags.name);
+    const kubeconfig = adminKubeconfig(lab);
     const installed = await findProgram('kubectl');
     const isUsable = installed !== undefined && installed !== process.env[CALLED];
     const path = isUsable ? installed : await provideKubectl(lab, flags.yes);
-    return runInstead(path, rest, { KUBECONFIG: lab.folder.kubeconfig, [CALLED]: installed });
+    return runInstead(path, rest, { KUBECONFIG: kubeconfig, [CALLED]: installed });
   },
 });
 

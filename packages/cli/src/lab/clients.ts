@@ -6,11 +6,16 @@ import type { EtcdClient } from '@kubelab/rpc/client';
 import { fromHost, membersOf } from '../core/plan.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 
-/** A client of the API as the lab's administrator. */
-export async function adminClient({ folder, plan }: DriverLab): Promise<KubeClient> {
+/** The path of the administrator's kubeconfig. The folder of a node that has joined another lab has none. */
+export function adminKubeconfig({ folder, plan }: DriverLab): string {
   if (plan.joined !== undefined)
     throw new UsageError(`${plan.name} is a node of lab "${plan.joined.lab}"`, 'that lab knows more');
-  const config = await loadKubeconfig(folder.kubeconfig, { userAgent: 'kubelab' });
+  return folder.kubeconfig;
+}
+
+/** A client of the API as the lab's administrator. */
+export async function adminClient(lab: DriverLab): Promise<KubeClient> {
+  const config = await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' });
   return createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
 }
 
