@@ -31,6 +31,7 @@ fi
 
 ./scripts/install-docker-plugins.sh || echo "Could not install BuildKit and Compose 2: the tests that need them are skipped"
 [ "${1:-}" != long ] || ./scripts/install-helm.sh || echo "Could not install Helm: the tests of charts are skipped"
+[ "${1:-}" != long ] || ./scripts/install-upstream.sh || echo "Could not install Kubernetes and etcd: the tests of --upstream are skipped"
 
 npm run --silent check
 exec node scripts/run-tests.ts "$@"

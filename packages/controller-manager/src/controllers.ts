@@ -167,7 +167,7 @@ export const controllers: readonly Registration[] = [
   {
     name: 'persistentvolume-binder-controller',
     component: 'persistentvolume-controller',
-    make: persistentVolumeBinder,
+    make: (deps, { flags }) => persistentVolumeBinder(deps, { binds: flags['bind-volumes'] }),
   },
   { name: 'attachdetach-controller', component: 'attachdetach-controller', make: attachDetachController },
   { name: 'persistentvolume-expander-controller', component: 'volume_expand', make: volumeExpandController },

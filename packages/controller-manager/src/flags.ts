@@ -23,6 +23,12 @@ export const flagSpecs = {
     default: ['*'],
     description: "controllers to run: '*' all, 'name' this one, '-name' not this one",
   },
+  'bind-volumes': {
+    type: 'boolean',
+    default: true,
+    description:
+      "false: another controller manager binds claims, and this one only makes and deletes the lab's own volumes",
+  },
   'use-service-account-credentials': {
     type: 'boolean',
     default: false,

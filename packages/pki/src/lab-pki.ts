@@ -31,11 +31,14 @@ export interface PkiMember {
     | 'lb'
     | 'scheduler'
     | 'controller-manager'
+    | 'addons'
     | 'images'
     | 'node'
     | 'dashboard';
   /** Fixed addresses of the member, if its driver gives it any. */
   readonly addresses: readonly string[];
+  /** Upstream's scheduler and controller manager are asked whether they lead, so they get a serving certificate. */
+  readonly isUpstream?: boolean | undefined;
 }
 
 /**
@@ -116,6 +119,7 @@ export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number)
       await store.file(`${at}/pki/ca.key`, ca.key);
       await store.file(`${at}/pki/sa.key`, serviceAccount.privateKey);
     },
+    addons: (member) => clientMember(member, 'controller-manager.conf', 'system:kube-controller-manager'),
     images: async (member) => {
       const at = `members/${member.name}/pki`;
       await store.file(`${at}/ca.crt`, ca.cert);
@@ -173,6 +177,8 @@ export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number)
     const at = `members/${member.name}`;
     const name = file.replace(/\.conf$/, '');
     await store.file(`${at}/pki/ca.crt`, ca.cert);
+    if (member.isUpstream === true)
+      await store.pair(`${at}/pki/server`, ca, { ...serving(member, []), usages: ['server'] });
     const client = await store.pair(`${at}/pki/${name}-identity`, ca, {
       commonName: user,
       organizations,

@@ -23,6 +23,11 @@ export const backup = defineCommand({
   async run({ flags, words: [file = ''] }) {
     const lab = await openLab(flags.name);
     refuseCompose(lab, 'back it up', () => '"kubelab export" writes its objects as manifests');
+    if (lab.plan.upstream !== undefined || lab.plan.store !== undefined)
+      throw new UsageError(
+        `a backup holds a lab of kubelab's own parts, and lab "${lab.plan.name}" has others`,
+        '"kubelab export" writes its objects as manifests, and "etcdctl snapshot save" its store',
+      );
     if (existsSync(file)) throw new UsageError(`${file} is there already`, 'choose a new file');
     const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));
     try {

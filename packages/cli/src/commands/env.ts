@@ -1,6 +1,5 @@
-import { join } from 'node:path';
-import { fromHost, membersOf } from '../core/plan.ts';
 import { shellQuote } from '../core/shell-quote.ts';
+import { storeAccess } from '../lab/clients.ts';
 import { openLab } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
@@ -21,14 +20,14 @@ export const env = defineCommand({
   flags: {},
   async run({ flags }) {
     const { folder, plan } = await openLab(flags.name);
-    const endpoints = membersOf(plan, 'etcd').map((etcd) => `https://${fromHost(plan, etcd, 'client')}`);
+    const { urls, caFile = '', certFile = '', keyFile = '' } = storeAccess({ folder, plan });
     const variables = {
       KUBECONFIG: folder.kubeconfig,
       ETCDCTL_API: '3',
-      ETCDCTL_ENDPOINTS: endpoints.join(','),
-      ETCDCTL_CACERT: join(folder.path, 'pki/etcd/ca.crt'),
-      ETCDCTL_CERT: join(folder.path, 'pki/etcd/admin.crt'),
-      ETCDCTL_KEY: join(folder.path, 'pki/etcd/admin.key'),
+      ETCDCTL_ENDPOINTS: urls.join(','),
+      ETCDCTL_CACERT: caFile,
+      ETCDCTL_CERT: certFile,
+      ETCDCTL_KEY: keyFile,
     };
     const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
     process.stdout.write(lines.join(''));

@@ -16,10 +16,12 @@ import { driverOf } from '../drivers/index.ts';
 import { claimPlan } from '../lab/allocate.ts';
 import { bringUp } from '../lab/bring-up.ts';
 import { chooseDriver, requireDriver } from '../lab/choose-driver.ts';
+import { chooseParts, partFlags } from '../lab/choose-parts.ts';
 import { chooseRuntime } from '../lab/choose-runtime.ts';
 import { LabFolder } from '../lab/folder.ts';
 import { mergeIntoKubeconfig } from '../lab/merge-kubeconfig.ts';
 import type { OpenLab } from '../lab/open.ts';
+import { stopChangedParts } from '../lab/renew-parts.ts';
 import { readConfigFile, requestOf } from '../lab/request.ts';
 import { COMMON, defineCommand } from './command.ts';
 
@@ -78,6 +80,7 @@ const flags = {
     type: 'string',
     description: 'processes (default), or pods: static pods on nodes of their own, as kubeadm has them',
   },
+  ...partFlags,
   ...featureGatesFlag,
   'runtime-config': {
     type: 'list',
@@ -106,9 +109,10 @@ export const up = defineCommand({
     for (const notice of config.notices) tell(`${flags.config}: ${notice}`);
     const driver = state?.plan.driver ?? (await usableDriver(wanted.driver, flags.yes));
     requireHosts(driver, wanted, state?.plan);
+    const parts = await chooseParts(flags, config, { ...wanted, driver }, state?.plan);
     const isNew = state === undefined;
     const runtime = wanted.runtime ?? (isNew ? await chooseRuntime(driver, tell) : undefined);
-    const request = { ...wanted, driver, runtime, historyMs: history(flags.history) };
+    const request = { ...wanted, driver, runtime, parts, historyMs: history(flags.history) };
     await folder.requireOwn();
     const fallback = driver === 'hollow' && wanted.driver === undefined ? { isFallback: true } : {};
     const plan = await claimPlan(folder, state?.plan, request, (allocate) =>
@@ -120,6 +124,7 @@ export const up = defineCommand({
     await folder.create(next);
     const lab = { folder, state: next, plan, driver: await driverOf(plan.driver) };
     if (state !== undefined) {
+      await stopChangedParts(lab, state.plan);
       await renewBalancer(lab, state.plan);
       await renewListener(lab, state.plan);
     }

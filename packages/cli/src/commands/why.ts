@@ -4,6 +4,7 @@ import { ConfigMap, isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { askPlacement, QUESTIONS_PATH, type QuestionBoard, renderPlacement } from '@kubelab/dashboard';
+import { requireOwnPart } from '../core/upstream.ts';
 import { adminClient } from '../lab/clients.ts';
 import { openLab } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
@@ -19,7 +20,14 @@ export const why = defineCommand({
   words: [1, 1],
   async run({ flags, words }) {
     const key = podKey(words[0] ?? '', flags.namespace);
-    const client = await adminClient(await openLab(flags.name));
+    const lab = await openLab(flags.name);
+    requireOwnPart(
+      lab.plan,
+      'scheduler',
+      'scheduler keeps a table of its decisions',
+      '"kubectl describe pod" shows its events',
+    );
+    const client = await adminClient(lab);
     try {
       const table = await askPlacement(boardOf(client), key, randomBytes(6).toString('hex'));
       if (table === undefined) {

@@ -19,6 +19,10 @@ export interface ControlledMember {
   readonly pid?: number | undefined;
   readonly isCut: boolean;
   readonly store?: StoreStatus | undefined;
+  /** The path of upstream's program, if the member is not kubelab's own. */
+  readonly program?: string | undefined;
+  /** Present for upstream's schedulers and controller managers that lead, because their Leases do not name them. */
+  readonly isLeader?: true | undefined;
 }
 
 /** The status that a member of the store reports. It contains no stored data. */

@@ -4,6 +4,7 @@ import { type Clock, type Logger, realClock } from '@kubelab/component-base';
 import type { NodeLink } from '../core/joining.ts';
 import { memberOfPod, memberPods } from '../core/member-pods.ts';
 import { fromHost, membersOf } from '../core/plan.ts';
+import { requireOwnPart, upstreamProgram } from '../core/upstream.ts';
 import type { LabFolder } from '../lab/folder.ts';
 import type { KeptProcess } from '../supervisor/keeper.ts';
 import { openLab, requireMember } from '../lab/open.ts';
@@ -17,14 +18,27 @@ import type { NodeLinks } from './node-links.ts';
 import { operate } from './operate.ts';
 import { type LabControl, listenForControl } from './serve.ts';
 import { storeOfFolder, StoreReader } from './store-status.ts';
+import { upstreamLeaders } from './upstream-leaders.ts';
+
+/** The metrics that tell who leads are long, so upstream's programs are asked less often than the page asks. */
+const LEADERS_MS = 2000;
 
 /** A lab of this machine's processes, with the same operations as on the command line. */
 export function supervisedLab(name: string): LabControl {
   let store: StoreReader | undefined;
   const meter = new MemberMeter(realClock);
+  let leaders: readonly string[] = [];
+  let askedMs = -Infinity;
   return {
     async read() {
       const lab = await openLab(name);
+      if (lab.plan.upstream !== undefined && realClock.monotonic() - askedMs > LEADERS_MS) {
+        askedMs = realClock.monotonic();
+        // The page does not wait for a member that is paused.
+        void upstreamLeaders(lab)
+          .catch(() => [])
+          .then((names) => (leaders = names));
+      }
       store ??= new StoreReader(() => storeOfFolder(lab));
       const [states, stores] = await Promise.all([lab.driver.status(lab), store.read()]);
       return {
@@ -40,11 +54,14 @@ export function supervisedLab(name: string): LabControl {
             pid,
             isCut: isCut === true,
             store: state === 'running' ? stores.get(member.name) : undefined,
+            program: upstreamProgram(lab.plan, member.kind),
+            ...(leaders.includes(member.name) ? { isLeader: true } : {}),
           };
         }),
       };
     },
     async log(member) {
+      requireOwnPart((await openLab(name)).plan, 'etcd', 'store shows its log');
       store ??= new StoreReader(async () => storeOfFolder(await openLab(name)));
       return store.get(member, '/debug/raft');
     },

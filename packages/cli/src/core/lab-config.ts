@@ -7,6 +7,7 @@ import { kubeletExtraArgs, PORT_MAX, readNode } from './node-settings.ts';
 import { CONTROL_PLANE_MAX, NODES_MAX } from './plan.ts';
 import { readSwitches } from './switches.ts';
 import type { LabConfig, LabNetwork, NodeSettings, RegistrySettings } from './settings.ts';
+import { readParts } from './upstream.ts';
 
 /**
  * Reads the configuration of a lab, of kind or of k3d. Throws a usage error that names the key. `parseYaml` reads the patches in kind's
@@ -30,6 +31,7 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
     apiservers: fields.number('apiservers', 1, CONTROL_PLANE_MAX),
     nodes: readNodes(fields),
     kubeletExtraArgs: kubeletExtraArgs(fields),
+    ...readPartChoices(fields, file),
     insecurePort: fields.number('insecurePort', 1, PORT_MAX),
     apiPort: fields.number('apiPort', 1, PORT_MAX),
     apiAddress: fields.text('apiAddress'),
@@ -40,6 +42,36 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
   };
   fields.end();
   return config;
+}
+
+/** Only what the file has is returned, because what it leaves out stays as it is in an existing lab. */
+function readPartChoices(fields: Fields, file: string): Partial<LabConfig> {
+  const words = fields.texts('upstream')?.flatMap(splitList);
+  const upstreamDir = fields.text('upstreamDir');
+  const store = fields.fields('store');
+  const extraArgs = Object.entries({
+    etcd: fields.flagPairs('etcdExtraArgs'),
+    apiserver: fields.flagPairs('apiserverExtraArgs'),
+    scheduler: fields.flagPairs('schedulerExtraArgs'),
+    'controller-manager': fields.flagPairs('controllerManagerExtraArgs'),
+  }).filter(([, args]) => args !== undefined);
+  return {
+    ...(words === undefined ? {} : { upstream: readParts(words, `${file}: upstream`) }),
+    ...(upstreamDir === undefined ? {} : { upstreamDir }),
+    ...(store === undefined ? {} : { store: readStore(store) }),
+    ...(extraArgs.length === 0 ? {} : { extraArgs: Object.fromEntries(extraArgs) }),
+  };
+}
+
+function readStore(fields: Fields): LabConfig['store'] {
+  const store = {
+    urls: fields.texts('urls')?.flatMap(splitList) ?? [],
+    caFile: fields.text('caFile'),
+    certFile: fields.text('certFile'),
+    keyFile: fields.text('keyFile'),
+  };
+  fields.end();
+  return store.urls.length === 0 ? fields.fail('urls', 'the URLs of its members are missing') : store;
 }
 
 /** Either a number of equal nodes, or a list with the settings of each node. */

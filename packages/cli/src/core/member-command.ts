@@ -4,6 +4,8 @@ import { controlUrl, dashboardFlags } from './dashboard-command.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
 import { clocksOf, type Clocks } from './timings.ts';
 import { fromHost, hostAddress, inside, type LabPlan, type MemberPlan, membersOf } from './plan.ts';
+import { isPart, isUpstream, upstreamProgram, withArgs } from './upstream.ts';
+import { upstreamFlags } from './upstream-flags.ts';
 
 /** The folders in which a member finds its files. */
 export interface MemberPaths {
@@ -15,8 +17,30 @@ export interface MemberPaths {
 
 const HISTORY_MS = 30 * 60_000;
 
-/** The words after `kubelab` that start a member, with upstream's flags. They are the same for every driver. Pure. */
+/** The controllers of `addons-1`: DNS, storage, load balancers, the Gateway API, and serving certificates of nodes that join. */
+const ADDONS = [
+  'cluster-dns-controller',
+  'storage-class-installer',
+  'persistentvolume-binder-controller',
+  'service-lb-controller',
+  'gateway-api-installer',
+  'certificatesigningrequest-approving-controller',
+];
+
+/**
+ * The words after `kubelab` that start a member, with upstream's flags. They are the same for every driver. For a member that is
+ * upstream's, the first word is the path of its program. Pure.
+ */
 export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+  const words = ownCommand(plan, member, paths);
+  const { kind } = member;
+  if (!isPart(kind)) return words;
+  const program = upstreamProgram(plan, kind);
+  const all = program === undefined ? words : [program, ...upstreamFlags(plan, kind, words.slice(1), paths)];
+  return withArgs(all, plan.extraArgs?.[kind]);
+}
+
+function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
   const clocks = clocksOf(plan.timings);
   switch (member.kind) {
     case 'etcd':
@@ -34,6 +58,8 @@ export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPa
       ];
     case 'controller-manager':
       return ['controller-manager', ...controllerManagerFlags(plan, member, paths, clocks)];
+    case 'addons':
+      return ['controller-manager', ...addonsFlags(plan, member, paths)];
     case 'images':
       return ['images', ...imagesFlags(plan, member, paths)];
     case 'node':
@@ -50,11 +76,12 @@ export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPa
   }
 }
 
-/** The gRPC addresses of the API servers, in an order that spreads the members over them. */
+/** The addresses of the API servers, in an order that spreads the members over them. Only kubelab's have a gRPC port. */
 export function masters(plan: LabPlan): string {
   if (plan.joined !== undefined) return plan.joined.server;
+  const [scheme, port] = isUpstream(plan, 'apiserver') ? ['https', 'rest'] : ['grpcs', 'grpc'];
   return membersOf(plan, 'apiserver')
-    .map((apiserver) => `grpcs://${inside(apiserver, 'grpc')}`)
+    .map((apiserver) => `${scheme}://${inside(apiserver, port)}`)
     .join(',');
 }
 
@@ -85,18 +112,22 @@ function etcdFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks
 
 function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks: Clocks): string[] {
   const pki = `${paths.config}/pki`;
+  const store = plan.store ?? {
+    urls: membersOf(plan, 'etcd').map((etcd) => `https://${inside(etcd, 'client')}`),
+    caFile: `${pki}/etcd-ca.crt`,
+    certFile: `${pki}/apiserver-etcd-client.crt`,
+    keyFile: `${pki}/apiserver-etcd-client.key`,
+  };
   return flagList({
     // Pods of an IPv6 cluster reach the API by IPv6.
     'bind-address': plan.ipFamily === 'ipv6' ? addressesOf(plan, member) : listenHost(member),
     'advertise-address': nodeIps(plan, member)?.split(',')[0],
     'secure-port': member.ports.rest,
     'grpc-port': member.ports.grpc,
-    'etcd-servers': membersOf(plan, 'etcd')
-      .map((etcd) => `https://${inside(etcd, 'client')}`)
-      .join(','),
-    'etcd-cafile': `${pki}/etcd-ca.crt`,
-    'etcd-certfile': `${pki}/apiserver-etcd-client.crt`,
-    'etcd-keyfile': `${pki}/apiserver-etcd-client.key`,
+    'etcd-servers': store.urls.join(','),
+    'etcd-cafile': store.caFile,
+    'etcd-certfile': store.certFile,
+    'etcd-keyfile': store.keyFile,
     'etcd-compaction-interval': `${(plan.historyMs ?? HISTORY_MS) / 1000}s`,
     'client-ca-file': `${pki}/ca.crt`,
     'tls-cert-file': `${pki}/apiserver.crt`,
@@ -214,12 +245,7 @@ function controllerManagerFlags(
       master: masters(plan),
       'cluster-cidr': plan.clusterCidr,
       'service-cluster-ip-range': plan.serviceCidr,
-      'cluster-dns-ip': plan.dnsIp,
-      'cluster-domain': plan.clusterDomain,
-      // Containers get their IPv4 network from the engine. In other labs the end of the members' network is free for load balancers.
-      'load-balancer-range': balancerRanges(plan),
-      // Gateways need nodes that serve them, and hollow nodes do not.
-      'gateway-api': plan.driver === 'hollow' ? undefined : true,
+      ...addonSettings(plan),
       'root-ca-file': `${pki}/ca.crt`,
       'cluster-signing-cert-file': `${pki}/ca.crt`,
       'cluster-signing-key-file': `${pki}/ca.key`,
@@ -234,6 +260,36 @@ function controllerManagerFlags(
       ...gates(plan),
     }),
   ];
+}
+
+function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+  return flagList({
+    kubeconfig: `${paths.config}/controller-manager.conf`,
+    master: masters(plan),
+    ...servingPort(member),
+    // The lease is that of upstream's controller manager.
+    'leader-elect': false,
+    controllers: ADDONS.join(','),
+    'bind-volumes': false,
+    'cluster-cidr': plan.clusterCidr,
+    'service-cluster-ip-range': plan.serviceCidr,
+    ...addonSettings(plan),
+    ...gates(plan),
+  });
+}
+
+/** The settings of the controllers that only kubelab has. */
+function addonSettings(plan: LabPlan) {
+  return {
+    'cluster-dns-ip': plan.dnsIp,
+    'cluster-domain': plan.clusterDomain,
+    // Containers get their IPv4 network from the engine. In other labs the end of the members' network is free for load balancers.
+    'load-balancer-range': balancerRanges(plan),
+    // Gateways need nodes that serve them, and hollow nodes do not.
+    'gateway-api': plan.driver === 'hollow' ? undefined : true,
+    // Upstream's API server gives the controllers' rights to their service accounts alone.
+    'use-service-account-credentials': isUpstream(plan, 'apiserver') ? true : undefined,
+  };
 }
 
 function balancerRanges(plan: LabPlan): string {

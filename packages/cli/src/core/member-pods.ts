@@ -8,6 +8,7 @@ import { rfc3339 } from '@kubelab/component-base';
 import type { KeptProcess } from '../supervisor/keeper.ts';
 import { memberCommand } from './member-command.ts';
 import type { LabPlan, MemberKind, MemberPlan } from './plan.ts';
+import { isUpstream } from './upstream.ts';
 
 /** The name of `@kubelab/api`, which the supervisor does not load. As it never changes, it also serves to select these pods. */
 export const MEMBERS_SCHEDULER = 'kubelab-members';
@@ -101,6 +102,8 @@ export function memberPods(plan: LabPlan, configOf: (member: string) => string):
     if (member.kind === 'node' && plan.driver === 'hollow') return [];
     // The member already runs as a pod.
     if (member.host !== undefined) return [];
+    // Upstream's controller manager deletes every pod whose node does not exist.
+    if (member.kind !== 'node' && isUpstream(plan, 'controller-manager')) return [];
     const paths = { config: configOf(member.name), data: `data/${member.name}` };
     return podsOfMember(member, () => memberCommand(plan, member, paths));
   });
@@ -111,6 +114,8 @@ export function podsOfMember(member: ShownMember, command: () => readonly string
   return (PARTS[member.kind] ?? []).map(({ component, labels }) => {
     // A node chooses the flags of its processes itself, so only the component's name is shown.
     const words = member.kind === 'node' ? [component] : command();
+    // Upstream's programs are named by their paths.
+    const start = words[0]?.startsWith('/') === true ? [] : ['kubelab'];
     return {
       member,
       pod: {
@@ -131,7 +136,7 @@ export function podsOfMember(member: ShownMember, command: () => readonly string
           tolerations: [{ operator: 'Exists', effect: 'NoExecute' }],
           hostNetwork: true,
           automountServiceAccountToken: false,
-          containers: [{ name: component, image: 'kubelab', command: ['kubelab', ...words] }],
+          containers: [{ name: component, image: 'kubelab', command: [...start, ...words] }],
         },
       },
     };

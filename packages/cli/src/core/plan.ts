@@ -5,6 +5,7 @@ import type { JoinedLab } from './joining.ts';
 import type { KubeletArgs } from './kubelet-args.ts';
 import type { DriverName, NodeRuntime, Timings } from './plan-types.ts';
 import type { LabNetwork, NodeSettings, RegistrySettings } from './settings.ts';
+import { isUpstream, type PartChoices } from './upstream.ts';
 
 export type { DriverName, NodeRuntime, Timings } from './plan-types.ts';
 
@@ -18,6 +19,8 @@ export type MemberKind =
   | 'lb'
   | 'scheduler'
   | 'controller-manager'
+  /** Beside upstream's controller manager: the controllers that only kubelab has. */
+  | 'addons'
   | 'images'
   | 'node'
   | 'dashboard';
@@ -30,12 +33,13 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
   'images',
   'node',
   'controller-manager',
+  'addons',
   'scheduler',
   // The dashboard starts last, because no other member waits for it.
   'dashboard',
 ];
 
-export interface LabPlan {
+export interface LabPlan extends PartChoices {
   readonly name: string;
   /** The lab's name in everything that labs of all homes share, if another lab of this machine has its own name there. */
   readonly nameOnMachine?: string | undefined;
@@ -137,6 +141,8 @@ export interface LabRequest {
   readonly keptLogs?: string | undefined;
   /** Whether the control plane runs as static pods on nodes of its own. `nodes` then counts the other nodes. */
   readonly controlPlanePods?: boolean | undefined;
+  /** These replace the choices of an existing lab. Absent means unchanged. */
+  readonly parts?: PartChoices | undefined;
 }
 
 /** Provides free ports and networks of the machine. Each call returns another one. */
@@ -163,6 +169,7 @@ const PORTS: Readonly<Record<MemberKind, Readonly<Record<string, number>>>> = {
   node: { kubelet: 10250 },
   scheduler: { https: 10259 },
   'controller-manager': { https: 10257 },
+  addons: { https: 10257 },
   dashboard: { http: 6480, metrics: 9103 },
 };
 
@@ -175,6 +182,7 @@ const ADDRESS_BASE: Readonly<Record<MemberKind, number>> = {
   scheduler: 40,
   'controller-manager': 50,
   dashboard: 60,
+  addons: 70,
   node: 100,
 };
 
@@ -215,13 +223,15 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
   const isNew = plan.members.length === 0;
   const hosts =
     isNew && request.controlPlanePods === true ? controlPlaneCount(request) : controlPlaneNodes(plan).size;
+  const parts = request.parts ?? plan;
   const wanted: Readonly<Record<MemberKind, number>> = {
-    etcd: isNew ? request.etcd : countOf(plan, 'etcd'),
+    etcd: isNew && parts.store === undefined ? request.etcd : countOf(plan, 'etcd'),
     apiserver: request.apiservers,
     lb: 1,
     images: request.driver === 'hollow' ? 0 : 1,
     scheduler: Math.min(2, request.apiservers),
     'controller-manager': Math.min(2, request.apiservers),
+    addons: isUpstream(parts, 'controller-manager') ? 1 : 0,
     node: hosts + request.nodes,
     dashboard: 1,
   };
@@ -252,7 +262,8 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     ...(request.keptLogs === undefined ? {} : { keptLogs: request.keptLogs }),
     ...(request.featureGates === undefined ? {} : { featureGates: request.featureGates }),
     ...(request.runtimeConfig === undefined ? {} : { runtimeConfig: request.runtimeConfig }),
-    members: [...plan.members, ...added],
+    ...request.parts,
+    members: [...plan.members.filter(({ kind }) => kind !== 'addons' || wanted.addons > 0), ...added],
   };
 }
 

@@ -2,7 +2,8 @@ import { type Allocator, type LabPlan, type MemberPlan, planMember } from './pla
 
 /** The same lab under another name and with free ports of this machine. Members keep their names and settings. Pure. */
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
-  const { insecurePort: _, nameOnMachine: __, ...kept } = plan;
+  // A plan from a file does not choose programs of this machine, or a store outside the lab.
+  const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
   const subnet = plan.driver === 'hollow' ? 0 : allocate.subnet();
   const moved: LabPlan = { ...kept, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
   const move = ({ kind, index, host, node, published, formerRegistryPorts = [] }: MemberPlan): MemberPlan => {

@@ -29,6 +29,7 @@ export function scrapeConfig(plan: LabPlan, files: ScrapeFiles): Readonly<Record
     { name: 'apiserver', targets: at('apiserver', 'rest') },
     { name: 'scheduler', targets: at('scheduler', 'https') },
     { name: 'controller-manager', targets: at('controller-manager', 'https') },
+    { name: 'addons', targets: at('addons', 'https') },
     { name: 'kubelet', targets: kubelets },
     { name: 'cadvisor', targets: kubelets, path: '/metrics/cadvisor' },
     ...onNodes.map(([name, port]) => ({

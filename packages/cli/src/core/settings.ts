@@ -1,6 +1,7 @@
 import type { LabIpFamily } from './ip-family.ts';
 import type { KubeletArgs } from './kubelet-args.ts';
 import type { DriverName, NodeRuntime, Timings } from './plan-types.ts';
+import type { OutsideStore, Part, PartArgs } from './upstream.ts';
 
 /** Settings of single nodes, of the lab's networks and of its access to registries. They are kept in the plan. */
 export interface NodeSettings {
@@ -61,6 +62,11 @@ export interface LabConfig {
   readonly nodes?: readonly NodeSettings[] | undefined;
   /** For every node; a node's own take precedence. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
+  /** The parts that are upstream's programs, and the folder with these. */
+  readonly upstream?: readonly Part[] | undefined;
+  readonly upstreamDir?: string | undefined;
+  readonly store?: OutsideStore | undefined;
+  readonly extraArgs?: PartArgs | undefined;
   readonly insecurePort?: number | undefined;
   readonly apiPort?: number | undefined;
   /** An address of this machine on which others reach the API. */

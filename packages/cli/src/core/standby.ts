@@ -1,4 +1,5 @@
-import type { MemberKind, MemberPlan } from './plan.ts';
+import type { LabPlan, MemberKind, MemberPlan } from './plan.ts';
+import { isUpstream } from './upstream.ts';
 
 /** A lab works with one member of each of these kinds. The others replace it when it fails. */
 const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
@@ -24,4 +25,10 @@ export function withoutStandby(members: readonly MemberPlan[]): {
     needed: members.filter((member) => !isStandby(member)),
     standby: members.filter(isStandby),
   };
+}
+
+/** The members that can start at once. With upstream's API server the others follow when it has the lab's roles. */
+export function firstToStart(plan: LabPlan, needed: readonly MemberPlan[]): readonly MemberPlan[] {
+  if (!isUpstream(plan, 'apiserver')) return needed;
+  return needed.filter(({ kind }) => kind === 'etcd' || kind === 'apiserver' || kind === 'lb');
 }

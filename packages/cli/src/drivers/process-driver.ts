@@ -4,6 +4,7 @@ import { open, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { MemberPlan } from '../core/plan.ts';
 import { lastError } from '../core/last-error.ts';
+import { isPart, isUpstream, requireOwnPart } from '../core/upstream.ts';
 import { kubelabCommand } from '../self.ts';
 import type { KeptProcess, KeptState } from '../supervisor/keeper.ts';
 import { endLeftovers } from '../supervisor/leftovers.ts';
@@ -71,12 +72,20 @@ export abstract class ProcessDriver implements Driver {
    * checks the file at its start, so it stays cut off after a restart.
    */
   async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
+    if (isPart(member.kind))
+      requireOwnPart(
+        lab.plan,
+        member.kind,
+        'programs can be cut off',
+        `"kubelab pause ${member.name}" silences it`,
+      );
     await writeFile(lab.folder.cutFile(member.name), '');
     await this.#lookAtCutFile(lab, member);
   }
 
   async reconnect(lab: DriverLab, member: MemberPlan): Promise<void> {
     await rm(lab.folder.cutFile(member.name), { force: true });
+    if (isUpstream(lab.plan, member.kind)) return;
     await this.#lookAtCutFile(lab, member);
   }
 

@@ -1,5 +1,6 @@
 import { memberCommand } from '../core/member-command.ts';
 import type { MemberPlan } from '../core/plan.ts';
+import { upstreamProgram } from '../core/upstream.ts';
 import { kubelabCommand } from '../self.ts';
 import type { ProcessSpec } from '../supervisor/keeper.ts';
 import type { DriverLab } from './driver.ts';
@@ -11,6 +12,9 @@ export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
   if (member.kind === 'node' && plan.driver === 'netns') return nodeProcess(lab, member);
   const data = member.kind === 'images' ? folder.images : folder.data(member.name);
   const words = memberCommand(plan, member, { config: folder.config(member.name), data });
+  const program = upstreamProgram(plan, member.kind);
+  if (program !== undefined)
+    return { command: program, args: words.slice(1), logFile: folder.log(member.name) };
   const env = { KUBELAB_CUT_FILE: folder.cutFile(member.name) };
   return { ...kubelabCommand(words), env, logFile: folder.log(member.name) };
 }

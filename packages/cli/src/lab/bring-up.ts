@@ -5,7 +5,8 @@ import type { MemberStatus } from '../drivers/driver.ts';
 import { startProxy } from '../proxy/control.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { commandLines } from '../core/command-lines.ts';
-import { withoutStandby } from '../core/standby.ts';
+import { firstToStart, withoutStandby } from '../core/standby.ts';
+import { isUpstream } from '../core/upstream.ts';
 import { KUBELAB } from '../main-file.ts';
 import { canListen } from './allocate.ts';
 import { claimOf, writeClaim } from './claims.ts';
@@ -18,7 +19,7 @@ import { writeNodeFiles } from './node-files.ts';
 import type { OpenLab } from './open.ts';
 import { pageAddress } from './page-address.ts';
 import { ensurePki } from './pki.ts';
-import { dnsReady, nodesReady, READY_MS, storeReady, type Waiter } from './wait-ready.ts';
+import { dnsReady, nodesReady, READY_MS, rolesReady, storeReady, type Waiter } from './wait-ready.ts';
 
 export interface BringUpOptions {
   readonly quiet: boolean;
@@ -45,6 +46,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     ({ name }) => !state.down.includes(name),
   );
   const { needed, standby } = withoutStandby(wanted);
+  const first = firstToStart(open.plan, needed);
   const stateOf = (name: string) => before.get(name)?.state ?? 'down';
   const started = new Set(
     wanted.map(({ name }) => name).filter((name) => ['down', 'restarting'].includes(stateOf(name))),
@@ -74,8 +76,16 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
         title: `Network (${open.plan.driver})`,
         task: (_, step) => open.driver.prepare(open, (line) => (step.output = line)),
       },
-      { title: `${needed.length} members`, task: () => open.driver.start(open, needed) },
+      { title: `${first.length} members`, task: () => open.driver.start(open, first) },
       { title: 'Store has a leader', task: (_, step) => storeReady(waiter(step)) },
+      {
+        title: `The lab's roles in kube-apiserver, and ${needed.length - first.length} more members`,
+        enabled: () => isUpstream(open.plan, 'apiserver'),
+        task: async (_, step) => {
+          await rolesReady(waiter(step));
+          await open.driver.start(open, needed);
+        },
+      },
       { title: 'Nodes Ready', task: (_, step) => readyNodes(waiter(step)) },
       {
         title: 'DNS answers',
@@ -152,6 +162,7 @@ function nextSteps({ plan }: OpenLab, tookMs: number, page: string | undefined):
   return [
     '',
     `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${size}.`,
+    ...Object.entries(plan.upstream ?? {}).map(([part, program]) => `Its ${part} is ${program}.`),
     '',
     ...(page === undefined
       ? []

@@ -4,6 +4,7 @@ import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
 import { realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
 import type { EtcdClient } from '@kubelab/rpc/client';
 import { fromHost, membersOf } from '../core/plan.ts';
+import type { OutsideStore } from '../core/upstream.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 
 /** The path of the administrator's kubeconfig. The folder of a node that has joined another lab has none. */
@@ -19,15 +20,33 @@ export async function adminClient(lab: DriverLab): Promise<KubeClient> {
   return createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
 }
 
+/** Where the lab's store is reached from this machine, and the files of its administrator. */
+export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
+  const file = (name: string) => join(folder.path, 'pki/etcd', name);
+  return (
+    plan.store ?? {
+      urls: membersOf(plan, 'etcd').map((etcd) => `https://${fromHost(plan, etcd, 'client')}`),
+      caFile: file('ca.crt'),
+      certFile: file('admin.crt'),
+      keyFile: file('admin.key'),
+    }
+  );
+}
+
 /** A client of the store as its administrator. */
-export async function storeClient({ folder, plan }: DriverLab): Promise<EtcdClient> {
-  const read = (file: string) => readFile(join(folder.path, 'pki/etcd', file));
+export function storeClient(lab: DriverLab): Promise<EtcdClient> {
+  return clientOfStore(storeAccess(lab));
+}
+
+export async function clientOfStore({ urls, caFile, certFile, keyFile }: OutsideStore): Promise<EtcdClient> {
+  const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file));
   const [{ EtcdClient }, ca, cert, key] = await Promise.all([
     import('@kubelab/rpc/client'),
-    read('ca.crt'),
-    read('admin.crt'),
-    read('admin.key'),
+    read(caFile),
+    read(certFile),
+    read(keyFile),
   ]);
-  const endpoints = membersOf(plan, 'etcd').map((etcd) => `https://${fromHost(plan, etcd, 'client')}`);
-  return new EtcdClient({ endpoints, tls: { ca, cert, key }, log: silentLogger, clock: realClock });
+  const identity = cert === undefined || key === undefined ? {} : { cert, key };
+  const tls = ca === undefined ? {} : { tls: { ca, ...identity } };
+  return new EtcdClient({ endpoints: urls, ...tls, log: silentLogger, clock: realClock });
 }

@@ -58,9 +58,17 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
     yamlValue(patch, `${path}: a patch`),
   );
   const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), file);
-  const { registries, nodes } = config;
+  const { registries, nodes, store, upstreamDir } = config;
+  const ifNamed = (file: string | undefined) => file && absolute(file);
   return {
     ...config,
+    upstreamDir: ifNamed(upstreamDir),
+    store: store && {
+      urls: store.urls,
+      caFile: ifNamed(store.caFile),
+      certFile: ifNamed(store.certFile),
+      keyFile: ifNamed(store.keyFile),
+    },
     notices: [...expanded.notices, ...config.notices],
     nodes: nodes?.map((node) => ({
       ...node,

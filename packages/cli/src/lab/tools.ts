@@ -11,12 +11,13 @@ export async function missingTools(names: readonly string[]): Promise<string[]> 
 export async function findProgram(name: string): Promise<string | undefined> {
   const folders = [...(process.env.PATH ?? '').split(':').filter(isAbsolute), '/usr/sbin', '/sbin'];
   for (const path of folders.map((folder) => join(folder, name))) {
-    if (await isProgram(path).catch(() => false)) return path;
+    if (await isProgram(path)) return path;
   }
   return undefined;
 }
 
-async function isProgram(path: string): Promise<boolean> {
-  await access(path, constants.X_OK);
-  return (await stat(path)).isFile();
+export function isProgram(path: string): Promise<boolean> {
+  return access(path, constants.X_OK)
+    .then(async () => (await stat(path)).isFile())
+    .catch(() => false);
 }

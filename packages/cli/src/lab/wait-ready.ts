@@ -68,6 +68,13 @@ export async function storeReady(waiter: Waiter): Promise<void> {
   }
 }
 
+/** Waits until upstream's API server is ready, and gives it the lab's roles. */
+export async function rolesReady(waiter: Waiter): Promise<void> {
+  const { addLabRoles } = await import('./upstream-roles.ts');
+  waiter.failing.awaited = membersOf(waiter.lab.plan, 'apiserver');
+  await until('kube-apiserver was ready', waiter, () => addLabRoles(waiter.lab).then(() => undefined));
+}
+
 /**
  * Waits until the API answers through the balancer and every started node is Ready. A node in `started` must have reported its status after
  * that start, because the API still has the status from before the stop.

@@ -1,7 +1,9 @@
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { upstreamLeaders } from '../control/upstream-leaders.ts';
 import type { MemberKind } from '../core/plan.ts';
 import { fromHost, membersOf } from '../core/plan.ts';
+import { upstreamProgram } from '../core/upstream.ts';
 import type { MemberState } from '../drivers/driver.ts';
 import { adminClient, storeClient } from '../lab/clients.ts';
 import type { OpenLab } from '../lab/open.ts';
@@ -24,6 +26,8 @@ export interface MemberReport {
   readonly container?: string | undefined;
   /** Only present while the member is cut off from the others. */
   readonly isCut?: true | undefined;
+  /** The path of upstream's program, if the member is not kubelab's own. */
+  readonly program?: string | undefined;
 }
 
 /** A node as the API reports it, with its pods. */
@@ -61,6 +65,7 @@ export async function gatherView(lab: OpenLab): Promise<LabView> {
   const members = lab.plan.members.map(({ name, kind }): MemberReport => {
     const { state, pid, container, isCut } = states.get(name) ?? { state: 'down' };
     const role = state === 'running' ? (stores.get(name) ?? api.roles.get(name)) : undefined;
+    const program = upstreamProgram(lab.plan, kind);
     return {
       name,
       kind,
@@ -69,6 +74,7 @@ export async function gatherView(lab: OpenLab): Promise<LabView> {
       ...(pid === undefined ? {} : { pid }),
       ...(container === undefined ? {} : { container }),
       ...(isCut === true ? { isCut } : {}),
+      ...(program === undefined ? {} : { program }),
     };
   });
   return {
@@ -112,7 +118,10 @@ async function readApi(lab: OpenLab): Promise<ApiReport> {
       client.list(Pod),
       client.list(Lease, { namespace: 'kube-system' }),
     ]);
-    const holders = new Set(leases.items.map((lease) => lease.spec.holderIdentity));
+    const holders = new Set([
+      ...leases.items.map((lease) => lease.spec.holderIdentity),
+      ...(await upstreamLeaders(lab)),
+    ]);
     const elected = [...membersOf(lab.plan, 'scheduler'), ...membersOf(lab.plan, 'controller-manager')];
     const roles = elected.map(({ name }): [string, Role] => [
       name,

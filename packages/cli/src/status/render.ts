@@ -39,7 +39,10 @@ function memberText(member: MemberReport, palette: Palette): string {
         ? palette.good
         : palette.busy;
   const role = (member.role ?? '').padEnd(10);
-  const progress = member.term === undefined ? '' : `term ${member.term}  index ${member.index}`;
+  const progress = [
+    ...(member.term === undefined ? [] : [`term ${member.term}  index ${member.index}`]),
+    ...(member.program === undefined ? [] : [member.program]),
+  ].join('  ');
   return `${colour(state)}${member.role === 'leader' ? palette.strong(role) : role}${palette.faint(progress)}`.trimEnd();
 }
 

@@ -5,7 +5,7 @@ import { runComponent } from '@kubelab/component-base';
 import type { MemberPods } from '../control/member-pods.ts';
 import type { NodeLinks } from '../control/node-links.ts';
 import { findMember, type MemberPlan } from '../core/plan.ts';
-import { withoutStandby } from '../core/standby.ts';
+import { firstToStart, withoutStandby } from '../core/standby.ts';
 import { LabFolder, type LabState } from '../lab/folder.ts';
 import type { HostRoutes } from '../drivers/netns/host-routes.ts';
 import { processSpec } from '../drivers/process-spec.ts';
@@ -21,6 +21,8 @@ const flags = { name: { type: 'string', required: true, description: 'name of th
  * because it may have been interrupted.
  */
 const STANDBY_DELAY_MS = 20_000;
+/** The same for members that wait until upstream's API server has the lab's roles. */
+const ROLES_DELAY_MS = 60_000;
 /** The control service starts later than the lab's members. */
 const CONTROL_DELAY_MS = 1000;
 
@@ -51,7 +53,8 @@ export function main(argv: readonly string[]): Promise<void> {
         // 2. Start all members that were not stopped on request, and later those that only stand by.
         const state = await readState(folder);
         const startWanted = ({ plan, down }: LabState, members: readonly MemberPlan[]) => {
-          for (const member of members) {
+          // The plan may have changed since the members were chosen.
+          for (const member of members.flatMap(({ name }) => findMember(plan, name) ?? [])) {
             // Members that run as pods are started by their node.
             if (!down.includes(member.name) && member.host === undefined)
               keeper.start(member.name, processSpec({ folder, plan }, member));
@@ -59,10 +62,15 @@ export function main(argv: readonly string[]): Promise<void> {
         };
         const isWanted = ({ name }: MemberPlan) => !state.down.includes(name);
         const { needed, standby } = withoutStandby(state.plan.members.filter(isWanted));
-        startWanted(state, needed);
+        const first = firstToStart(state.plan, needed);
+        const rest = needed.filter((member) => !first.includes(member));
+        startWanted(state, first);
         // The state is read again, because some may have been stopped on request meanwhile.
-        const startStandby = async () => startWanted(await readState(folder), standby);
-        const standbyTimer = clock.setTimer(STANDBY_DELAY_MS, () => void startStandby());
+        const startStandby = async () => startWanted(await readState(folder), [...rest, ...standby]);
+        const standbyTimer = clock.setTimer(
+          rest.length === 0 ? STANDBY_DELAY_MS : ROLES_DELAY_MS,
+          () => void startStandby(),
+        );
         const stopAll = () => {
           standbyTimer.cancel();
           return keeper.stopAll((name) => findMember(state.plan, name)?.kind ?? name.replace(/-\d+$/, ''));

@@ -216,3 +216,24 @@ test("the lab serves kind's provisioner while the cluster has no pod of it, and 
   assert.equal(client.find(PersistentVolumeClaim, 'default/data')?.status?.phase, 'Bound');
   assert.equal(client.objects(PersistentVolume)[0]?.spec?.csi?.driver, 'node.storage.kubelab.dev');
 });
+
+test('beside another binder, volumes are made for the claims that it has marked, and none is bound', async (t) => {
+  const asked = claim({ storageClassName: 'shared' }, 'asked');
+  const annotations = { 'volume.kubernetes.io/storage-provisioner': 'shared.storage.kubelab.dev' };
+  const { client, stop } = await startHarness((deps) => [persistentVolumeBinder(deps, { binds: false })], {
+    prepare: (fake) => {
+      fake.seed(StorageClass, ...classes);
+      fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'shared' }, 'unmarked'));
+      fake.seed(PersistentVolumeClaim, { ...asked, metadata: { ...asked.metadata, annotations } });
+    },
+  });
+  t.after(stop);
+  assert.deepEqual(
+    client.objects(PersistentVolume).map(({ spec }) => spec?.claimRef?.name),
+    ['asked'],
+  );
+  assert.deepEqual(
+    client.objects(PersistentVolumeClaim).map(({ status }) => status?.phase),
+    ['Pending', 'Pending'],
+  );
+});

@@ -56,7 +56,8 @@ const VOLUME = 'volume:';
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const BETA_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 
-export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
+/** Without `binds` it works as an external provisioner does: on claims that another binder has marked, and volumes that it has released. */
+export function persistentVolumeBinder(deps: ControllerDeps, { binds = true } = {}): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const claims = informers.of(PersistentVolumeClaim);
   const volumes = informers.of(PersistentVolume);
@@ -132,6 +133,7 @@ export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
 
   async function reconcileClaim(claim: CachedClaim): Promise<Result> {
     const plan = planClaim(claim, view);
+    if (!binds && (plan.do !== 'provision' || !isAskedOfUs(claim, plan.storageClass))) return done;
     switch (plan.do) {
       case 'bind':
         await bind(claim, plan.volume);
@@ -245,6 +247,11 @@ export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
     if (made !== undefined) tell(claim, { type: 'Normal', reason: 'ProvisioningSucceeded', message });
   }
 
+  function isAskedOfUs(claim: CachedClaim, { provisioner }: CachedClass): boolean {
+    const isAsked = claim.metadata.annotations?.[PROVISIONER] === provisioner;
+    return isAsked && driverFor(provisioner, () => pods.list()) !== undefined;
+  }
+
   /** Any node, for a class that binds immediately. */
   function anyNode(): Cached<Node> | undefined {
     return nodes
@@ -254,7 +261,9 @@ export function persistentVolumeBinder(deps: ControllerDeps): ControllerSpec {
   }
 
   async function reconcileVolume(volume: CachedVolume): Promise<Result> {
+    if (!binds && (volume.status?.phase !== 'Released' || folderOf(volume) === undefined)) return done;
     const plan = planVolume(volume, await claimOf(volume));
+    if (!binds && plan.do !== 'delete') return done;
     switch (plan.do) {
       case 'nothing':
         if (plan.phase !== undefined) await setPhase(volume, plan.phase);

@@ -51,7 +51,9 @@ export async function askPlacement(
     await board.sleep(POLL_MS);
   }
   await board.patch({ [`ask-${id}`]: null });
-  throw new Error('no scheduler answers: there may be none that leads just now');
+  throw new Error(
+    'no scheduler answers: there may be none that leads just now, or it is upstream’s, which keeps no table',
+  );
 }
 
 /** The names of the scoring rules, in the order of the first row. */

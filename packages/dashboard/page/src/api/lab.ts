@@ -8,6 +8,10 @@ export interface Member {
   readonly state: 'running' | 'paused' | 'restarting' | 'down';
   readonly isCut: boolean;
   readonly store?: StoreStatus;
+  /** The path of upstream's program, if the member is not kubelab's own. */
+  readonly program?: string;
+  /** Only said of upstream's programs, because their Leases do not name them. */
+  readonly isLeader?: boolean;
 }
 
 export interface StoreStatus {

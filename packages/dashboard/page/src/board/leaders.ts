@@ -23,6 +23,7 @@ export function leadersOf(lab: Lab | undefined, leases: readonly LeaseObject[]):
     const kind = LEASES[metadata.name];
     if (kind !== undefined && spec?.holderIdentity !== undefined) leaders.set(kind, spec.holderIdentity);
   }
+  for (const member of stores) if (member.isLeader === true) leaders.set(member.kind, member.name);
   return leaders;
 }
 

@@ -8,7 +8,7 @@ const GROUPS: readonly (readonly [title: string, kinds: readonly string[]])[] = 
   ['API servers', ['apiserver']],
   ['Controller managers', ['controller-manager']],
   ['Schedulers', ['scheduler']],
-  ['Beside them', ['lb', 'images', 'dashboard']],
+  ['Beside them', ['addons', 'lb', 'images', 'dashboard']],
 ];
 
 interface Props {

@@ -34,6 +34,19 @@ export function StorePage() {
   const end = Math.max(1, ...[...views.values()].map(({ lastIndex }) => lastIndex));
   const leader = [...views].find(([, { role }]) => role === 'leader')?.[0];
   const shown = views.get(leader ?? '') ?? [...views.values()][0];
+  if (lab !== undefined && lab.members.length > 0 && members.every(({ program }) => program !== undefined))
+    return (
+      <section class="store-page">
+        <header class="board-head">
+          <h1 class="headline">
+            The store of this lab is etcd.
+            <small>
+              Only kubelab’s own store shows its log. “etcdctl endpoint status” tells where etcd stands.
+            </small>
+          </h1>
+        </header>
+      </section>
+    );
   return (
     <section class="store-page">
       <header class="board-head">
@@ -146,7 +159,7 @@ function StoreMember({ member, view, end, names }: MemberProps) {
 function useRaftViews(lab: Lab | undefined): ReadonlyMap<string, RaftView> {
   const [views, setViews] = useState<ReadonlyMap<string, RaftView>>(new Map());
   const running = (lab?.members ?? [])
-    .filter(({ kind, state }) => kind === 'etcd' && state === 'running')
+    .filter(({ kind, state, program }) => kind === 'etcd' && state === 'running' && program === undefined)
     .map(({ name }) => name)
     .join(' ');
   useEffect(() => {

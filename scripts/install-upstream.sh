@@ -1,0 +1,27 @@
+#!/bin/sh
+# Brings the programs of Kubernetes 1.34 (from conda-forge) and etcd 3.5 (from Debian 13) into .cache/upstream/bin, for "kubelab up
+# --upstream" and its tests. Nothing outside that folder is installed, and nothing is started.
+set -e
+cd "$(dirname "$0")/.."
+folder=$PWD/.cache/upstream
+need() {
+  command -v "$1" >/dev/null 2>&1 && return
+  echo "$2 cannot be installed: this machine has no $1" >&2
+  exit 1
+}
+mkdir -p "$folder/bin"
+if [ ! -x "$folder/bin/kube-apiserver" ]; then
+  need micromamba Kubernetes
+  echo "Installing Kubernetes 1.34 into $folder"
+  micromamba create --quiet --yes --prefix "$folder/conda" --override-channels --channel conda-forge \
+    kubernetes-server=1.34 kubernetes-client=1.34 >/dev/null
+  for program in kubectl kube-scheduler kube-controller-manager kube-apiserver; do
+    ln -sf "../conda/bin/$program" "$folder/bin/$program"
+  done
+fi
+if [ ! -x "$folder/bin/etcd" ]; then
+  need apt-get etcd
+  echo "Installing etcd 3.5 into $folder"
+  scripts/unpack-debian-13.sh "$folder/debian" etcd-server etcd-client
+  for program in etcdctl etcd; do ln -sf "../debian/usr/bin/$program" "$folder/bin/$program"; done
+fi

@@ -1,0 +1,21 @@
+#!/bin/sh
+# unpack-debian-13.sh FOLDER PACKAGE…
+# Unpacks packages of Debian 13 into FOLDER, from the mirror that this machine's apt uses. Nothing is installed.
+set -e
+mkdir -p "$1"
+target=$(cd "$1" && pwd)
+shift
+[ "$(id -u)" != 0 ] || apt-get -qq update
+# shellcheck disable=SC2016
+mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+[ -n "$mirror" ]
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+cd "$folder"
+mkdir -p lists/partial none
+echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >sources.list
+printf '%s "%s";\n' Dir::Etc::SourceList "$folder/sources.list" Dir::Etc::SourceParts "$folder/none" Dir::State::Lists "$folder/lists" \
+  Dir::State::Status /dev/null Dir::Cache "$folder" APT::Sandbox::User root >apt.conf
+apt-get -qq -c apt.conf update
+apt-get -qq -c apt.conf download "$@"
+for package in ./*.deb; do dpkg-deb --extract "$package" "$target"; done
