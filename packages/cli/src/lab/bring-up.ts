@@ -155,7 +155,7 @@ function neededPorts({ kind, published }: MemberPlan): number[] {
   return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);
 }
 
-function nextSteps({ plan }: OpenLab, tookMs: number, page: string | undefined): string {
+function nextSteps({ plan, folder }: OpenLab, tookMs: number, page: string | undefined): string {
   const name = nameFlag(plan);
   const nodes = membersOf(plan, 'node');
   const size = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`;
@@ -174,10 +174,10 @@ function nextSteps({ plan }: OpenLab, tookMs: number, page: string | undefined):
         ? [[`${KUBELAB} kill ${nodes.at(-1)?.name}${name} --watch`, 'its pods come back elsewhere'] as const]
         : []),
       [`${KUBELAB} status${name}`, 'who leads, what runs where'],
-      [`eval "$(${KUBELAB} env${name})"`, 'for your own kubectl, helm and etcdctl'],
       ...ownApplicationRows(plan),
     ]),
     '',
+    `  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`,
     `  ${KUBELAB} stop${name} | start${name} | down${name}`,
     '',
   ].join('\n');
