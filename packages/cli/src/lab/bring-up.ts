@@ -4,6 +4,7 @@ import { type LabPlan, MEMBER_KINDS, type MemberPlan, membersOf } from '../core/
 import type { MemberStatus } from '../drivers/driver.ts';
 import { startProxy } from '../proxy/control.ts';
 import { nameFlag } from '../core/name-flag.ts';
+import { shellQuote } from '../core/shell-quote.ts';
 import { commandLines } from '../core/command-lines.ts';
 import { firstToStart, withoutStandby } from '../core/standby.ts';
 import { isUpstream } from '../core/upstream.ts';

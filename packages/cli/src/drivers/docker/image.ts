@@ -41,8 +41,20 @@ async function build(tell: (line: string) => void): Promise<string> {
   if ((await tryDocker('image', 'inspect', image)) !== undefined) return image;
   tell(`building the image ${image}`);
   await buildImage(image, tell);
-  // Images of earlier sources are removed. The engine keeps those that a container uses.
-  const older = (await ownImages()).filter((name) => BUILT_TAG.test(name) && name !== image);
+  // Images of earlier sources are removed. The engine keeps those that a container uses, and another checkout may be about to use one
+  // of the last hour.
+  const listed = await docker(
+    'images',
+    '--format',
+    '{{.Repository}}:{{.Tag}}\t{{.CreatedSince}}',
+    REPOSITORY,
+  );
+  const older = listed
+    .split('\n')
+    .map((line) => line.split('\t'))
+    .flatMap(([name = '', age = '']) =>
+      BUILT_TAG.test(name) && name !== image && !/second|minute/.test(age) ? [name] : [],
+    );
   if (older.length > 0) await tryDocker('rmi', ...older);
   return image;
 }
