@@ -38,11 +38,12 @@ export const kubectl: Command = {
 /** Runs a program as if it were this process: it has the terminal, gets the signals, and decides the exit code. */
 function runInstead(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(path, args, { stdio: 'inherit', env: { ...process.env, ...env } });
+    // The handlers come first, because a signal between the program's start and them would end only this process.
     for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
     // A terminal sends these to the program itself.
     for (const signal of ['SIGINT', 'SIGQUIT'] as const)
       process.on(signal, () => isatty(0) || child.kill(signal));
+    const child = spawn(path, args, { stdio: 'inherit', env: { ...process.env, ...env } });
     child.once('error', (error) => reject(new Error(`${path} does not start: ${error.message}`)));
     child.once('exit', (code, signal) =>
       resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
