@@ -16,6 +16,10 @@ target=$(readlink -f /etc/resolv.conf)
 
 . "$(dirname "$0")/own-files.sh"
 
+# A login or a unit of systemd names places in the machine's /run. runc would look for them in the node's, and fail every exec.
+unset XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS NOTIFY_SOCKET
+[ -d "${TMPDIR:-}" ] || unset TMPDIR
+
 # /etc/resolv.conf often leads below /run, which is empty now.
 case "$target" in
   /run/*)
