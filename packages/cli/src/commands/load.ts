@@ -10,6 +10,7 @@ import { membersOf } from '../core/plan.ts';
 import { tryRun } from '../drivers/run.ts';
 import { readArchive } from '../images/archive.ts';
 import { ImageStore } from '../images/store.ts';
+import { flushLab } from '../lab/flush.ts';
 import { type OpenLab, openLab } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
@@ -44,6 +45,7 @@ export async function loadImage(lab: OpenLab, what: string, name?: string): Prom
     const archive = await readArchive(path, scratch, name);
     const names = await new ImageStore(lab.folder.images).add(archive);
     await loadIntoNodes(lab, archive.path);
+    await flushLab(lab);
     return names;
   } finally {
     await rm(scratch, { recursive: true });

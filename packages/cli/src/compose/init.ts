@@ -7,6 +7,7 @@ import { membersOf } from '../core/plan.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import { askEngine } from '../images/engine.ts';
 import { engineSettings } from '../lab/node-files.ts';
+import { flushFolder } from '../lab/flush.ts';
 import { giveToOwnerOf } from '../lab/owners.ts';
 import { labPkiPlan } from '../lab/pki-plan.ts';
 import { composePlan } from './plan.ts';
@@ -52,6 +53,7 @@ export function main(argv: readonly string[]): Promise<void> {
           const refusal = await giveToOwnerOf(flags['owner-of'], flags.folder);
           if (refusal !== undefined) log.warn('files of the lab keep their owner', { err: refusal });
         }
+        await flushFolder(flags.folder);
         log.info('lab folder is ready', { folder: flags.folder });
       },
     },

@@ -13,6 +13,7 @@ import { canListen } from './allocate.ts';
 import { claimOf, writeClaim } from './claims.ts';
 import { explainFailure } from './explain-failure.ts';
 import { FailingMembers } from './failing.ts';
+import { flushLab } from './flush.ts';
 import { hollowNotice } from './hollow-notice.ts';
 import { tellIfInterrupted } from './interrupt.ts';
 import { labelNodes } from './label-nodes.ts';
@@ -110,6 +111,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     if (!options.quiet) process.stderr.write(await explainFailure(open, failing));
     throw error;
   });
+  await flushLab(open);
   if (!options.quiet)
     process.stdout.write(nextSteps(open, performance.now() - startMs, await pageAddress(open)));
   if (!options.quiet) process.stdout.write(await hollowNotice(open.plan));

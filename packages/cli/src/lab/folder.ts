@@ -142,7 +142,7 @@ export class LabFolder {
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
     for (const file of [STATE_FILE, COPY_FILE]) {
       const path = join(this.path, file);
-      await writeFile(`${path}.new`, text, { mode: 0o600 });
+      await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
       await rename(`${path}.new`, path);
     }
   }

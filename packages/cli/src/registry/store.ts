@@ -60,7 +60,7 @@ export class RegistryStore {
   async append(id: string, content: Readable): Promise<number | undefined> {
     const path = this.#upload(id);
     if ((await stat(path).catch(() => undefined)) === undefined) return undefined;
-    await pipeline(content, createWriteStream(path, { flags: 'a' }));
+    await pipeline(content, createWriteStream(path, { flags: 'a', flush: true }));
     return (await stat(path)).size;
   }
 
@@ -88,12 +88,13 @@ export class RegistryStore {
     const digest = `sha256:${createHash('sha256').update(content).digest('hex')}`;
     if (DIGEST.test(reference) && reference !== digest) return undefined;
     await mkdir(dirname(this.#blob(digest)), { recursive: true });
-    await writeFile(this.#blob(digest), content);
+    await writeFile(this.#blob(digest), content, { flush: true });
     await mkdir(this.#repository(repository), { recursive: true });
     for (const name of new Set([reference, digest]))
       await writeFile(
         join(this.#repository(repository), fileName(name)),
         JSON.stringify({ mediaType, digest }),
+        { flush: true },
       );
     return digest;
   }
