@@ -10,8 +10,11 @@ interface ControlledLab {
   }[];
 }
 
-/** Logs in to a lab's page as a browser does, tries the actions on a member, and undoes them. */
-export async function checkControl(address: string, member: string): Promise<void> {
+/** Logs in to a lab's page as a browser does, tries the actions on a member, and undoes them. Returns the way to further actions. */
+export async function checkControl(
+  address: string,
+  member: string,
+): Promise<(operation: string) => Promise<void>> {
   const { origin } = new URL(address);
   const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
   assert.ok(cookie, 'the address gives a cookie');
@@ -38,4 +41,5 @@ export async function checkControl(address: string, member: string): Promise<voi
   assert.equal((await one())?.isCut, true);
   await act('reconnect');
   assert.equal((await one())?.isCut, false);
+  return act;
 }

@@ -1,0 +1,92 @@
+import { mkdirSync, mkdtempSync, readdirSync, statSync } from 'node:fs';
+import { chmod, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { engineSocket } from '../../packages/cli/src/drivers/docker/probe.ts';
+import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
+
+/** An id that no account of a usual machine has. */
+const UNUSED_ID = 61_234;
+const IS_ROOT = process.getuid?.() === 0;
+
+/**
+ * A user who is not root and may use the engine, with a home and a checkout whose paths have spaces. Where the tests do not run as root, it
+ * is the user who runs them.
+ */
+export class TestUser {
+  readonly uid = IS_ROOT ? UNUSED_ID : (process.getuid?.() ?? 0);
+  readonly home = mkdtempSync(join(tmpdir(), 'kubelab user-'));
+  readonly checkout = join(this.home, 'my projects', 'kubelab');
+
+  async create(): Promise<void> {
+    mkdirSync(this.checkout, { recursive: true });
+    const sources = readdirSync(ROOT).filter(
+      (name) => !['.git', '.cache', 'lab', 'node_modules'].includes(name),
+    );
+    must('cp', await execute('cp', ['-a', ...sources.map((name) => join(ROOT, name)), this.checkout]));
+    // Hard links save copying half a gigabyte, where the file system is the same.
+    const modules = [join(ROOT, 'node_modules'), join(this.checkout, 'node_modules')];
+    must('cp', await execute('sh', ['-c', 'cp -alT "$0" "$1" || cp -aT "$0" "$1"', ...modules]));
+    if (!IS_ROOT) return;
+    // Linked files keep their owner, because they are those of the tests' own checkout too.
+    const unshared = ['(', '-type', 'd', '-o', '-links', '1', ')'];
+    must(
+      'chown',
+      await execute('find', [
+        this.home,
+        ...unshared,
+        '-exec',
+        'chown',
+        '-h',
+        `${this.uid}:${this.uid}`,
+        '{}',
+        '+',
+      ]),
+    );
+    // The engine that the tests start has its socket in a private folder.
+    const folder = dirname(await engineSocket());
+    if (folder.startsWith(join(tmpdir(), 'kubelab-engine-'))) await chmod(folder, 0o711);
+  }
+
+  /** Runs a line of the shell in the checkout, at a terminal. Both outputs are in `stdout`, and `input` is typed. */
+  async type(line: string, options: RunOptions = {}): Promise<Outcome> {
+    const ids = [
+      `--reuid=${this.uid}`,
+      `--regid=${this.uid}`,
+      `--groups=${statSync(await engineSocket()).gid}`,
+    ];
+    const unset = ['KUBELAB_HOME', 'KUBECONFIG', 'NODE_COMPILE_CACHE', 'DISPLAY', 'WAYLAND_DISPLAY'];
+    const env = [
+      `--chdir=${this.checkout}`,
+      ...unset.map((name) => `--unset=${name}`),
+      `HOME=${this.home}`,
+      'SHELL=/bin/sh',
+      'TERM=xterm',
+    ];
+    const terminal = [
+      'script',
+      '--quiet',
+      '--return',
+      '--command',
+      `stty cols 200 rows 50; ${line}`,
+      '/dev/null',
+    ];
+    const outcome = await execute(
+      'env',
+      [...env, ...(IS_ROOT ? ['setpriv', ...ids] : []), ...terminal],
+      options,
+    );
+    // `script` types the end of its own input, which a terminal in raw mode passes on and the container's terminal echoes.
+    return { ...outcome, stdout: outcome.stdout.replaceAll(/\r+\n/g, '\n').replaceAll(/\^[@D]/g, '') };
+  }
+
+  remove(): Promise<void> {
+    return rm(this.home, { recursive: true, force: true });
+  }
+}
+
+/** Why there can be no such user at a terminal, or false. */
+export async function userUnavailable(): Promise<string | false> {
+  const found = await execute('sh', ['-c', 'script --version && setpriv --version']);
+  return found.code !== 0 && 'script and setpriv of util-linux are not installed';
+}

@@ -1,0 +1,175 @@
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+import { DEMO_NAMESPACE } from '@kubelab/dashboard';
+import { COMMANDS } from '../packages/cli/src/commands/index.ts';
+import { ensureImage } from '../packages/cli/src/drivers/docker/image.ts';
+import { checkControl } from './support/control.ts';
+import { engineUnavailable, startEngine } from './support/engine.ts';
+import { execute, must } from './support/lab.ts';
+import { findBusybox, writeTestImage } from './support/test-image.ts';
+import { TestUser, userUnavailable } from './support/user.ts';
+
+/** Every command as people run it: at a terminal, by a user who is not root, in folders with spaces, on a small lab of containers. */
+const LAB = 'terminaltest';
+const JOINED = 'terminaltest-joined';
+const busybox = findBusybox();
+const skip =
+  (busybox === undefined && 'no static busybox is installed') ||
+  (await userUnavailable()) ||
+  (await engineUnavailable());
+
+let user: TestUser;
+/** What `up`, `open` and `token` have printed, for later steps. */
+const seen = { registry: '', page: '', join: '' };
+
+/** Types a line, in which `lab` stands for the command on this lab, and returns what the terminal shows. */
+async function typed(line: string, expected: RegExp, input?: string): Promise<string> {
+  const lab = `lab() { verb=$1; shift; ./kubelab "$verb" --name ${LAB} "$@"; }`;
+  const shown = must(
+    line,
+    await user.type(`${lab}; ${line}`, { timeoutMs: 300_000, ...(input === undefined ? {} : { input }) }),
+  );
+  assert.match(shown, expected);
+  assert.doesNotMatch(shown, /^\s+at .+:\d+:\d+\)?$|not a TTY/m);
+  return shown;
+}
+
+const labFolder = () => join(user.home, '.kubelab', LAB);
+const written = (file: string) => readFileSync(join(user.checkout, file), 'utf8');
+
+/** By command, in the order in which they run. */
+const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
+  version: () => typed('./kubelab version; ./kubelab help 2>&1 | head -n 1', /^kubelab/),
+  async up() {
+    const shown = await typed(
+      'lab up --driver docker --nodes 1 --etcd 1 --apiservers 1 --timings kubernetes',
+      /is ready/,
+    );
+    seen.registry = /docker push localhost:(\d+)/.exec(shown)?.[1] ?? '';
+  },
+  // What it finds wrong depends on the machine.
+  doctor: () => typed('lab doctor; test $? -le 1', /Nothing keeps a lab|To be mended/),
+  labs: () => typed('./kubelab labs', new RegExp(`${LAB} +docker +running`)),
+  async status() {
+    await typed('lab status', /node-1.*Ready/);
+    await typed('lab status --watch | head -n 1', /Lab terminaltest/);
+  },
+  kubeconfig: () => typed('test -r "$(lab kubeconfig)" && lab kubeconfig', /kubeconfig\n$/),
+  env: () => typed('eval "$(lab env)" && test -r "$KUBECONFIG" && lab env', /ETCDCTL_KEY/),
+  prometheus: () => typed('lab prometheus', /scrape_configs/),
+  async load() {
+    await writeTestImage(join(user.checkout, 'web image.tar'), busybox ?? '');
+    await typed('lab load "web image.tar"', /kubelab-test\/web:1 loaded/);
+  },
+  async docker() {
+    await typed('lab docker node-1 -- images', /kubelab-test\/web/);
+    // A terminal in the node would put a carriage return before each line's end.
+    await typed('lab docker node-1 -- images --format {{.Tag}} kubelab-test/web > tags; cat tags', /^1\n$/);
+    assert.equal(written('tags'), '1\n');
+    await typed('cat "web image.tar" | lab docker node-1 -- load', /Loaded image/);
+  },
+  async shell() {
+    await typed('lab shell node-1', /\/dev\/pts\/\d+/, 'tty; exit\n');
+    await typed('echo piped | lab shell node-1 -- cat', /^piped\n$/);
+    await typed(`lab shell node-1 -- sh -c 'echo out; echo err >&2' 2> errors`, /^out\n$/);
+    assert.equal(written('errors'), 'err\n');
+    await typed('lab shell node-1 -- sh -c "exit 7"; echo "code $?"', /code 7/);
+  },
+  cp: () =>
+    typed(
+      'lab cp "web image.tar" node-1:/tmp/a && lab cp node-1:/tmp/a back && cmp "web image.tar" back',
+      /^$/,
+    ),
+  async logs() {
+    await typed('lab logs etcd-1', /"component":"etcd/);
+    await typed('lab logs apiserver-1 | head -n 1', /^\{.*\}\n$/);
+  },
+  async open() {
+    seen.page = (await typed('lab open', /^http:.*key=/)).trim();
+  },
+  demo: () => typed('lab demo', /The demo runs/),
+  async kubectl() {
+    await typed('lab kubectl get nodes', /node-1 +Ready/);
+    await typed(
+      `lab kubectl exec -it -n ${DEMO_NAMESPACE} deployment/front -- sh`,
+      /\/dev\/pts\/\d+/,
+      'tty; exit\n',
+    );
+  },
+  why: () =>
+    typed(
+      `lab why -n ${DEMO_NAMESPACE} $(lab kubectl get pods -n ${DEMO_NAMESPACE} -o name | head -n 1)`,
+      /node-1/,
+    ),
+  pause: () => typed('lab pause scheduler-1', /paused/),
+  resume: () => typed('lab resume scheduler-1', /resumed/),
+  kill: () => typed('lab kill scheduler-1', /killed/),
+  stop: () => typed('lab stop scheduler-1', /stopped/),
+  start: () => typed('lab start scheduler-1', /started/),
+  async cut() {
+    // The page writes the first mark of a cut, and the command the next.
+    await checkControl(seen.page, 'scheduler-1');
+    await typed('lab cut node-1 && lab status', /node-1.*cut off/);
+  },
+  reconnect: () => typed('lab reconnect node-1', /reconnected/),
+  async token() {
+    seen.join = (await typed('lab token create', / join 127\.0\.0\.1:/)).trim();
+  },
+  join: () => typed(`${seen.join} --driver hollow --name ${JOINED}`, /joined-1 has joined/),
+  remove: () => typed(`lab remove joined-1 && ./kubelab down --name ${JOINED}`, /joined-1 removed/),
+  export: () => typed('lab export "my manifests"', /my manifests/),
+  'export-logs': () =>
+    typed('lab export-logs "my logs" && test -s "my logs/members/node-1.log"', /^logs of lab/m),
+  async backup() {
+    const image = `127.0.0.1:${seen.registry}/pushed:1`;
+    await typed(
+      `docker import "web image.tar" ${image} && docker push ${image} && docker rmi ${image}`,
+      /digest: sha256:/,
+    );
+    await typed('lab backup "my lab.tar.gz"', /is in my lab\.tar\.gz/);
+  },
+  async down() {
+    const act = await checkControl(seen.page, 'scheduler-1');
+    await act('cut');
+    await eventually("the pushed image and the page's mark belong to the user", async () => {
+      const foreign = await execute('find', [labFolder(), '!', '-uid', String(user.uid)]);
+      return must('find', foreign) === '';
+    });
+    // A kill in the middle of a push leaves such a folder.
+    await typed('lab shell images-1 -- mkdir -p /var/lib/kubelab/left/over', /^$/);
+    await typed('lab down', /removed/);
+    assert.ok(!existsSync(labFolder()));
+  },
+  async restore() {
+    await typed('lab restore "my lab.tar.gz"', /is ready/);
+    assert.ok(existsSync(join(labFolder(), 'images/registry/repositories/pushed/1')));
+    await typed('lab down', /removed/);
+    assert.ok(!existsSync(join(user.home, '.kubelab')));
+  },
+};
+
+test('every command has a step at a terminal', () => {
+  assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
+});
+
+suite('commands at the terminal of a user who is not root', { skip, timeout: 900_000 }, () => {
+  let stopEngine = () => Promise.resolve();
+
+  before(async () => {
+    stopEngine = await startEngine();
+    // Making a base image where there is no registry needs root.
+    await ensureImage(() => undefined);
+    user = new TestUser();
+    await user.create();
+  });
+  after(async () => {
+    await user.type(`./kubelab down --name ${JOINED}; ./kubelab down --name ${LAB}`);
+    await user.remove();
+    await stopEngine();
+  });
+
+  for (const [command, step] of Object.entries(STEPS)) test(command, async () => void (await step()));
+});
