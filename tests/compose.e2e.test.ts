@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
+import { DEMO_NAMESPACE } from '@kubelab/dashboard';
+import { failedVisit } from '../packages/cli/src/demo/visit.ts';
 import { engineUnavailable, startEngine } from './support/engine.ts';
 import { checkControl } from './support/control.ts';
 import { execute, installedKubectls, type LabStatusJson, must, reach, ROOT } from './support/lab.ts';
@@ -284,6 +286,38 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     reach(t, 'healed', healed, 10);
     await waysInAnswer('without node-2');
     await composed('start', 'node-2');
+    await nodesReady(3);
+  });
+
+  test("the demo outlives docker kill of its counter's node, as Compose's own kubectl shows", async (t) => {
+    const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
+    const demoPods = async () =>
+      (JSON.parse(await kubectl('get', 'pods', '-n', DEMO_NAMESPACE, '-o', 'json')) as { items: Pod[] })
+        .items;
+    const count = (await demoPods()).length;
+    const container = (await member(victim))?.container ?? '';
+    const startMs = performance.now();
+    await run('docker', ['kill', container]);
+    await eventually(
+      "the demo's pods are Ready on the other nodes",
+      async () =>
+        (await demoPods()).filter((pod) => pod.spec.nodeName !== victim && isTrue('Ready', pod)).length ===
+        count,
+      90_000,
+      200,
+    );
+    await eventually(
+      "the demo's page answers",
+      async () => (await failedVisit(webPort)) === undefined,
+      30_000,
+      200,
+    );
+    seconds(t, 'demo healed', startMs);
+    const nodes = await composed('run', '--rm', 'kubectl', 'get', 'nodes');
+    assert.match(nodes, new RegExp(`^${victim} +NotReady`, 'm'));
+    assert.equal(nodes.match(/^node-\d +Ready/gm)?.length, 2);
+    await kubelab('start', victim);
+    await kubelab('demo', '--remove');
     await nodesReady(3);
   });
 
