@@ -8,6 +8,12 @@ PATH="$PWD/node_modules/.bin:$PATH"
 npm --version >/dev/null 2>&1 || export NODE_PATH=/usr/share/nodejs
 export NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE:-$PWD/node_modules/.cache/kubelab}"
 
+# The comparison with Kubernetes needs its programs and nothing else.
+if [ "${1:-}" = beside ]; then
+  ./scripts/install-upstream.sh || echo "Could not install Kubernetes and etcd: the comparison is skipped"
+  exec node scripts/run-tests.ts "$@"
+fi
+
 # Real things to test with. Without root or apt the tests that need them say so and count as skipped.
 need=
 for tool in dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 etcd:etcd-server etcdctl:etcd-client busybox:busybox-static docker-compose:docker-compose chromium:chromium mmdebstrap:mmdebstrap; do

@@ -1,0 +1,56 @@
+/** Turns what a cluster shows into facts that two clusters can have in common: one value for each path. */
+export type Facts = ReadonlyMap<string, string>;
+
+export interface Difference {
+  /** `scenario: step: path` */
+  readonly at: string;
+  readonly kubelab: string | undefined;
+  readonly upstream: string | undefined;
+}
+
+/** What chance, the clock and the order of requests choose. */
+const CHOSEN: readonly (readonly [RegExp, string])[] = [
+  [/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, '<uid>'],
+  [/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g, '<time>'],
+  [/\b10(\.\d+){3}\b/g, '<ip>'],
+  [/-\d{8}\b/g, '-<minute>'],
+  // The letters and digits of generated names and of hashes of templates.
+  [/(?<=^|[-=])[bcdfghjklmnpqrstvwxz2456789]{5,10}\b/g, '*'],
+];
+
+/** Fields of which only the presence is compared. The words of messages are each project's own. */
+const PRESENT = /^(message|resourceVersion|containerID|imageID|nodePort|healthCheckNodePort|token|continue)$/;
+
+export function withoutChance(text: string): string {
+  return CHOSEN.reduce((result, [pattern, mark]) => result.replaceAll(pattern, mark), text);
+}
+
+export function factsOf(value: unknown): Facts {
+  return new Map(leaves(value, ''));
+}
+
+function* leaves(value: unknown, path: string): Generator<[string, string]> {
+  if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) {
+    yield [path, typeof value === 'string' ? withoutChance(value) : JSON.stringify(value)];
+    return;
+  }
+  for (const [key, inner] of Object.entries(value)) {
+    // Which controller wrote a field, and in how many steps, is not the same in any two runs.
+    if (key === 'managedFields' || inner === undefined) continue;
+    // The order of conditions has no meaning.
+    const name = path.endsWith('conditions') ? (inner as { type: string }).type : key;
+    const at = path === '' ? name : `${path}.${name}`;
+    if (PRESENT.test(key) && inner !== '') yield [at, '<present>'];
+    else yield* leaves(inner, at);
+  }
+}
+
+export function differencesOf(where: string, kubelab: Facts, upstream: Facts): Difference[] {
+  return [...new Set([...kubelab.keys(), ...upstream.keys()])]
+    .filter((path) => kubelab.get(path) !== upstream.get(path))
+    .map((path) => ({ at: `${where}: ${path}`, kubelab: kubelab.get(path), upstream: upstream.get(path) }));
+}
+
+export function lineOf({ at, kubelab = '(absent)', upstream = '(absent)' }: Difference): string {
+  return `${at} | kubelab ${kubelab} | upstream ${upstream}`;
+}

@@ -1,0 +1,29 @@
+/** The resources that scenarios use, by the path of their group. Those after the semicolon have no namespace. */
+const GROUPS: Readonly<Record<string, string>> = {
+  '/api/v1':
+    'pods services endpoints configmaps secrets serviceaccounts events resourcequotas limitranges replicationcontrollers ' +
+    'persistentvolumeclaims; namespaces persistentvolumes',
+  '/apis/apps/v1': 'deployments replicasets statefulsets daemonsets controllerrevisions',
+  '/apis/batch/v1': 'jobs cronjobs',
+  '/apis/policy/v1': 'poddisruptionbudgets',
+  '/apis/autoscaling/v2': 'horizontalpodautoscalers',
+  '/apis/discovery.k8s.io/v1': 'endpointslices',
+  '/apis/networking.k8s.io/v1': 'ingresses networkpolicies',
+  '/apis/rbac.authorization.k8s.io/v1': 'roles rolebindings; clusterroles',
+  '/apis/authorization.k8s.io/v1': '; subjectaccessreviews',
+  '/apis/scheduling.k8s.io/v1': '; priorityclasses',
+  '/apis/storage.k8s.io/v1': '; storageclasses',
+  '/apis/apiextensions.k8s.io/v1': '; customresourcedefinitions',
+  '/apis/admissionregistration.k8s.io/v1': '; validatingadmissionpolicies validatingadmissionpolicybindings',
+  '/apis/example.com/v1': 'gadgets',
+};
+
+/** The path of a target such as `pods`, `pods?labelSelector=a`, `pods/web` or `pods/web/status`. */
+export function pathOf(target: string, namespace: string): string {
+  const [resource = ''] = target.split(/[/?]/);
+  for (const [group, names] of Object.entries(GROUPS)) {
+    const scope = names.split(';').findIndex((part) => part.split(' ').includes(resource));
+    if (scope >= 0) return `${group}${scope === 0 ? `/namespaces/${namespace}` : ''}/${target}`;
+  }
+  throw new Error(`the group of ${resource} is not known`);
+}

@@ -1,0 +1,217 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { eventually } from '@kubelab/component-base/testing';
+import type { Answer, Call, Cluster, Item } from './cluster.ts';
+import { knownDifference } from './differences.ts';
+import { type Difference, differencesOf, type Facts, factsOf, withoutChance } from './facts.ts';
+import { pathOf } from './paths.ts';
+
+export type Scenarios = Readonly<Record<string, (stage: Stage) => Promise<void>>>;
+
+const REACH_MS = 120_000;
+/** Controllers get this long to finish their work before a difference counts. */
+const SETTLE_MS = 20_000;
+const POLL_MS = 1000;
+const PATCHES = {
+  strategic: 'application/strategic-merge-patch+json',
+  merge: 'application/merge-patch+json',
+  json: 'application/json-patch+json',
+} as const;
+
+/** Does each step of a scenario on both clusters, in a namespace of the scenario's name, and collects what differs. */
+export class Stage {
+  readonly namespace: string;
+  readonly differences: Difference[] = [];
+  /** The number of facts that were compared. */
+  compared = 0;
+  readonly #clusters: readonly [kubelab: Cluster, upstream: Cluster];
+  #step = 0;
+
+  constructor(namespace: string, kubelab: Cluster, upstream: Cluster) {
+    this.namespace = namespace;
+    this.#clusters = [kubelab, upstream];
+  }
+
+  async open(): Promise<void> {
+    await this.create('namespaces', { metadata: { name: this.namespace } });
+    await this.until('serviceaccounts/default', 'metadata.name', 'default');
+    await this.until('configmaps/kube-root-ca.crt', 'metadata.name', 'kube-root-ca.crt');
+  }
+
+  /** Compares which kinds of events there were, then deletes the namespace. Both clusters have the same kubelet, whose events are left out. */
+  async close(): Promise<void> {
+    await this.#settle('events', async (cluster) => {
+      const facts = (await this.#items(cluster, 'events')).map(factsOf);
+      const others = facts.filter((event) => event.get('source.component') !== 'kubelet');
+      return new Map(
+        others.map((event) => [
+          ['involvedObject.kind', 'type', 'reason'].map((path) => event.get(path)).join(' '),
+          'seen',
+        ]),
+      );
+    });
+    await this.#both((cluster) =>
+      this.#ask(cluster, { method: 'DELETE', path: `namespaces/${this.namespace}` }),
+    );
+  }
+
+  /** Creates an object, and compares the answers: code, warnings, and the object or the reasons for its refusal. */
+  create(target: string, body: object, headers?: Call['headers']): Promise<void> {
+    return this.#compareAnswers({ method: 'POST', path: target, body, headers }, true);
+  }
+
+  get(target: string, headers?: Call['headers']): Promise<void> {
+    return this.#compareAnswers({ method: 'GET', path: target, headers }, true);
+  }
+
+  /** Of a change that succeeds only the code and the warnings are compared, because controllers write to the object at the same time. */
+  patch(target: string, body: object, type: keyof typeof PATCHES = 'strategic'): Promise<void> {
+    return this.#compareAnswers(
+      { method: 'PATCH', path: target, body, headers: { 'content-type': PATCHES[type] } },
+      false,
+    );
+  }
+
+  apply(target: string, body: object): Promise<void> {
+    const headers = { 'content-type': 'application/apply-patch+yaml' };
+    return this.#compareAnswers({ method: 'PATCH', path: target, body, headers }, true);
+  }
+
+  delete(target: string, propagationPolicy?: 'Orphan' | 'Foreground' | 'Background'): Promise<void> {
+    return this.#compareAnswers({ method: 'DELETE', path: target, body: { propagationPolicy } }, false);
+  }
+
+  /** Evicts the first of the pods that are not being deleted. */
+  async evict(pods = 'pods'): Promise<void> {
+    const facts = await this.#both(async (cluster) => {
+      const live = (await this.#items(cluster, pods)).filter(
+        ({ metadata }) => metadata.deletionTimestamp === undefined,
+      );
+      const name = live[0]?.metadata.name;
+      const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
+      return answerFacts(
+        await this.#ask(cluster, { method: 'POST', path: `pods/${name}/eviction`, body }),
+        true,
+      );
+    });
+    this.#note('evict', ...facts);
+  }
+
+  /** Compares the exit code and the lines of the output, without ages. */
+  kubectl(line: string): Promise<void> {
+    return this.#settle(
+      `kubectl ${line}`,
+      async ({ lab }) => {
+        const { code, stdout } = await lab.kubectl(['--namespace', this.namespace, ...line.split(' ')]);
+        const lines = stdout.split('\n').map((each) =>
+          withoutChance(
+            each
+              .replaceAll(/\b(\d+[smh])+\b/g, '<age>')
+              .replaceAll(/\s+/g, ' ')
+              .trim(),
+          ),
+        );
+        return new Map([
+          ['exit code', String(code)],
+          ...lines.map((each) => [each, `${lines.filter((other) => other === each).length}×`] as const),
+        ]);
+      },
+      line.startsWith('get ') ? SETTLE_MS : 0,
+    );
+  }
+
+  /** Waits until a field has this value on both clusters. The number of a list's items is its field `count`, the HTTP status is `code`. */
+  async until(target: string, path: string, value: string | number | undefined): Promise<void> {
+    await this.#both((cluster) =>
+      eventually(
+        `${target} has ${path} ${value} in ${cluster.lab.name}`,
+        async () => {
+          const { code, body } = await this.#ask(cluster, { method: 'GET', path: target });
+          const found = factsOf({ ...body, code, count: body.items?.length }).get(path);
+          if (found !== value?.toString()) throw new Error(`it is ${found}`);
+          return true;
+        },
+        REACH_MS,
+        POLL_MS,
+      ),
+    );
+  }
+
+  /** Compares all fields of these objects or lists. */
+  see(...targets: readonly string[]): Promise<void> {
+    return this.#settle('see', async (cluster) => {
+      const lists = await Promise.all(targets.map((target) => this.#items(cluster, target)));
+      return factsOf(Object.fromEntries(lists.flatMap((items, i) => byName(targets[i] ?? '', items))));
+    });
+  }
+
+  async #settle(what: string, look: (cluster: Cluster) => Promise<Facts>, waitMs = SETTLE_MS): Promise<void> {
+    const untilMs = performance.now() + waitMs;
+    for (;;) {
+      const facts = await this.#both(look);
+      const isAlike = differencesOf(`${this.namespace}: ${what}`, ...facts).every(
+        (each) => knownDifference(each) !== undefined,
+      );
+      if (isAlike || performance.now() >= untilMs) return this.#note(what, ...facts);
+      await delay(2 * POLL_MS);
+    }
+  }
+
+  async #compareAnswers(call: Call, withObject: boolean): Promise<void> {
+    const facts = await this.#both(async (cluster) =>
+      answerFacts(await this.#ask(cluster, call), withObject),
+    );
+    this.#note(`${call.method} ${call.path}`, ...facts);
+  }
+
+  #note(what: string, kubelab: Facts, upstream: Facts): void {
+    this.compared += upstream.size;
+    this.differences.push(
+      ...differencesOf(`${this.namespace}: ${what} (step ${this.#step++})`, kubelab, upstream),
+    );
+  }
+
+  async #items(cluster: Cluster, target: string): Promise<readonly Item[]> {
+    const { code, body } = await this.#ask(cluster, { method: 'GET', path: target });
+    return code === 404 ? [] : (body.items ?? [body]);
+  }
+
+  #ask(cluster: Cluster, call: Call): Promise<Answer> {
+    return cluster.ask({ ...call, path: pathOf(call.path, this.namespace) });
+  }
+
+  #both<T>(act: (cluster: Cluster) => Promise<T>): Promise<[T, T]> {
+    return Promise.all([act(this.#clusters[0]), act(this.#clusters[1])]);
+  }
+}
+
+/** Of a refusal, the reason and the fields that it names are compared. */
+function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Facts {
+  if (code < 300) return factsOf({ code, warnings, object: withObject ? body : undefined });
+  const { causes = [] } = (body.details ?? {}) as { causes?: readonly { field?: string; reason?: string }[] };
+  const named = Object.fromEntries(
+    causes.map(({ field = '', reason = '' }) => [`cause ${field} ${reason}`, 'named']),
+  );
+  return factsOf({ code, warnings, reason: body.reason, ...named });
+}
+
+/** What tells objects apart whose names are alike but for chance. */
+const TELLING =
+  /revision$|\.image$|^status\.phase$|completion-index$|deletionTimestamp$|ownerReferences\.0\.name$|labels\.app$/;
+
+function byName(target: string, items: readonly Item[]): [string, Item][] {
+  const orderOf = (item: Item) =>
+    [...factsOf(item)]
+      .filter(([path]) => TELLING.test(path))
+      .map(String)
+      .toSorted()
+      .join();
+  const groups = Map.groupBy(
+    items,
+    ({ metadata }) => `${target.split(/[/?]/)[0]}/${withoutChance(metadata.name)}`,
+  );
+  return [...groups].flatMap(([name, alike]) =>
+    alike
+      .toSorted((a, b) => orderOf(a).localeCompare(orderOf(b)))
+      .map((item, i): [string, Item] => [`${name}#${i}`, item]),
+  );
+}
