@@ -81,7 +81,7 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
     isExtended ? seconds : undefined,
   );
   const issuedMs = expiresMs - (isExtended ? EXTENDED_SECONDS : seconds) * 1000;
-  request.metadata = { ...request.metadata, creationTimestamp: rfc3339(issuedMs) };
+  request.metadata = { ...request.metadata, uid, creationTimestamp: rfc3339(issuedMs) };
   return {
     kind: 'object',
     code: 201,

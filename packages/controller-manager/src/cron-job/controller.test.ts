@@ -34,6 +34,7 @@ test('CRJ-1 a Job starts at each schedule time, once, under the name of its minu
   const status = harness.client.find(CronJob, 'default/tick')?.status;
   assert.equal(status?.lastScheduleTime, rfc3339((minute + 2) * MINUTE_MS));
   assert.equal(status?.active?.length, 2);
+  assert.match(status?.active?.[0]?.resourceVersion ?? '', /^\d+$/);
 });
 
 test('CRJ-2 Forbid waits for the running one, Replace ends it', async (t) => {

@@ -114,12 +114,14 @@ export function cronJobController({ client, informers, events, clock }: Controll
   ): Promise<void> {
     const running = own.filter((job) => isActive(job) && !removed.has(job));
     const active = [...running, ...(started === undefined ? [] : [started])]
-      .map(({ metadata: { name, namespace, uid } }) => ({
+      .map(({ metadata: { name, namespace, uid, resourceVersion } }) => ({
         apiVersion: Job.apiVersion,
         kind: Job.kind,
         name,
         namespace,
         uid,
+        // The version stays that of the Job's first mention, so that changes of the Job cause no write.
+        resourceVersion: cron.status?.active?.find((ref) => ref.uid === uid)?.resourceVersion ?? resourceVersion,
       }))
       .toSorted((a, b) => compareText(a.name, b.name));
     const successes = own

@@ -110,6 +110,7 @@ function mirror(source: Cached<Endpoints>): MirrorSlice[] {
       return {
         metadata: {
           name: `${name.slice(0, 57)}-${suffix}`,
+          generateName: `${name.slice(0, 57)}-`,
           namespace,
           labels: { ...labels, [SERVICE_NAME]: name, [MANAGED_BY]: MANAGER },
           ownerReferences: [newControllerRef(source, Endpoints)],

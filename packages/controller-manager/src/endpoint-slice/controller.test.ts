@@ -100,6 +100,7 @@ test('ready, unready, ending and ended pods each count as upstream counts them',
     'endpointslice-controller.k8s.io',
   );
   assert.equal(slice?.metadata.ownerReferences?.[0]?.kind, 'Service');
+  assert.equal(slice?.metadata.generateName, 'web-');
   assert.deepEqual(slice?.ports, [{ name: 'http', protocol: 'TCP', port: 8080 }]);
   assert.deepEqual([slice?.endpoints?.[0]?.zone, slice?.endpoints?.[0]?.nodeName], ['z1', 'node-1']);
 });
