@@ -7,7 +7,7 @@ import { TestLab } from '../support/lab.ts';
 import { UPSTREAM_DIR } from '../support/upstream.ts';
 
 export interface Item {
-  readonly metadata: { readonly name: string; readonly deletionTimestamp?: string };
+  readonly metadata: { readonly name: string; readonly uid: string; readonly deletionTimestamp?: string };
   readonly [field: string]: unknown;
 }
 

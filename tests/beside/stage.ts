@@ -80,7 +80,7 @@ export class Stage {
     return this.#compareAnswers({ method: 'DELETE', path: target, body: { propagationPolicy } }, false);
   }
 
-  /** Evicts the first of the pods that are not being deleted. */
+  /** Evicts the first of the pods that are not being deleted, and waits for its end if that was allowed. */
   async evict(pods = 'pods'): Promise<void> {
     const facts = await this.#both(async (cluster) => {
       const live = (await this.#items(cluster, pods)).filter(
@@ -88,10 +88,11 @@ export class Stage {
       );
       const name = live[0]?.metadata.name;
       const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
-      return answerFacts(
-        await this.#ask(cluster, { method: 'POST', path: `pods/${name}/eviction`, body }),
-        true,
-      );
+      const answer = await this.#ask(cluster, { method: 'POST', path: `pods/${name}/eviction`, body });
+      const isGone = async () =>
+        (await this.#items(cluster, pods)).every(({ metadata }) => metadata.uid !== live[0]?.metadata.uid);
+      if (answer.code < 300) await eventually(`${name} is gone`, isGone, REACH_MS, POLL_MS);
+      return answerFacts(answer, true);
     });
     this.#note('evict', ...facts);
   }

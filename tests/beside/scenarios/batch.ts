@@ -84,4 +84,21 @@ export const batch: Scenarios = {
     await s.create('jobs', job('second'));
     await s.see('jobs', 'resourcequotas');
   },
+
+  async 'job-policies'(s) {
+    const successPolicy = { rules: [{ succeededIndexes: '0' }] };
+    await s.create('jobs', job('enough', { completions: 3, completionMode: 'Indexed', successPolicy }));
+    await s.create('jobs', job('elsewhere', { managedBy: 'example.com/queue' }));
+    await s.create(
+      'jobs',
+      job('elastic', { completions: 2, parallelism: 2, completionMode: 'Indexed' }, LONG),
+    );
+    await ends(s, 'enough', 'Complete');
+    await s.until('jobs/elastic', 'status.ready', 2);
+    await s.patch('jobs/elastic', { spec: { completions: 1, parallelism: 1 } });
+    await s.until('jobs/elastic', 'status.ready', 1);
+    await s.patch('jobs/elastic', { spec: { suspend: true } });
+    await s.until('pods', 'count', 1);
+    await s.see('jobs', 'pods');
+  },
 };

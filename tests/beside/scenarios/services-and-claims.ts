@@ -68,6 +68,7 @@ export const servicesAndClaims: Scenarios = {
       hostPath: { path: '/mnt/data' },
     };
     await s.create('persistentvolumes', { ...named('manual'), spec });
+    await s.until('persistentvolumes/manual', 'status.phase', 'Available');
     await s.create('persistentvolumeclaims', claim('data', { storageClassName: 'manual' }));
     await s.until('persistentvolumeclaims/data', 'status.phase', 'Bound');
     await s.create('persistentvolumeclaims', claim('second', { storageClassName: '', volumeName: 'manual' }));
@@ -87,6 +88,16 @@ export const servicesAndClaims: Scenarios = {
     await s.create('pods', pod('lacking', usesClaim('absent')));
     await s.until('pods/user', 'status.phase', 'Running');
     await s.delete('persistentvolumeclaims/data');
+    await s.see('persistentvolumeclaims', 'pods');
+    await s.delete('pods/user');
+    await s.until('persistentvolumeclaims', 'count', 0);
+  },
+
+  async 'ephemeral-volume'(s) {
+    const ephemeral = { volumeClaimTemplate: { spec: claim('').spec } };
+    await s.until('storageclasses/standard', 'code', 200);
+    await s.create('pods', pod('user', { volumes: [{ name: 'scratch', ephemeral }] }));
+    await s.until('pods/user', 'status.phase', 'Running');
     await s.see('persistentvolumeclaims', 'pods');
     await s.delete('pods/user');
     await s.until('persistentvolumeclaims', 'count', 0);

@@ -7,6 +7,7 @@ async function ready(s: Stage, target: string, count: number): Promise<void> {
     target.startsWith('daemonsets') ? 'status.numberAvailable' : 'status.availableReplicas',
     count,
   );
+  await s.until('pods?fieldSelector=status.phase=Running', 'count', count);
   await s.until('pods', 'count', count);
 }
 
@@ -163,6 +164,89 @@ export const workloads: Scenarios = {
     await s.patch('pods/gated', { spec: { schedulingGates: null } }, 'merge');
     await s.delete('pods/urgent');
     for (const name of ['gated', 'apart']) await s.until(`pods/${name}`, 'status.phase', 'Running');
+    await s.see('pods');
+  },
+
+  async 'other-strategies'(s) {
+    await s.create(
+      'deployments',
+      workload('recreated', { strategy: { type: 'Recreate' }, revisionHistoryLimit: 0 }),
+    );
+    await s.create(
+      'statefulsets',
+      workload('parallel', {
+        replicas: 2,
+        podManagementPolicy: 'Parallel',
+        updateStrategy: { type: 'OnDelete' },
+      }),
+    );
+    await s.create(
+      'daemonsets',
+      workload('surging', { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }),
+    );
+    await s.until('pods?fieldSelector=status.phase=Running', 'count', 4);
+    const all = ['deployments/recreated', 'statefulsets/parallel', 'daemonsets/surging'];
+    for (const target of all) await s.patch(target, newImage('web:2'));
+    await s.delete('pods/parallel-0');
+    for (const app of ['recreated', 'parallel', 'surging'])
+      await s.until(`pods?labelSelector=app=${app}`, 'items.0.spec.containers.0.image', 'web:2');
+    await s.see(...all, 'replicasets', 'controllerrevisions', 'pods');
+    await s.kubectl('rollout undo daemonset/surging');
+    await s.until('pods?labelSelector=app=surging', 'items.0.spec.containers.0.image', 'web:1');
+    await s.see('daemonsets', 'controllerrevisions');
+    await s.patch('daemonsets/surging', { spec: { template: { spec: { nodeSelector: { disk: 'none' } } } } });
+    await s.until('pods?labelSelector=app=surging', 'count', 0);
+    await s.see('daemonsets');
+  },
+
+  async 'adoption-and-release'(s) {
+    await s.create('pods', pod('web'));
+    await s.until('pods/web', 'status.phase', 'Running');
+    await s.create('replicasets', workload('web'));
+    await s.until('pods/web', 'metadata.ownerReferences.0.name', 'web');
+    await s.patch('pods/web', { metadata: { labels: { app: 'debugged' } } });
+    await s.until('pods?fieldSelector=status.phase=Running', 'count', 2);
+    await s.see('replicasets', 'pods');
+    const absent = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      name: 'gone',
+      uid: '00000000-0000-4000-8000-000000000000',
+    };
+    await s.patch('pods/web', { metadata: { ownerReferences: [absent] } });
+    await s.until('pods/web', 'code', 404);
+  },
+
+  async 'changes-of-a-pod'(s) {
+    const cpu = (amount: string) => ({ resources: { requests: { cpu: amount } } });
+    const container = (fields: object) => ({ spec: { containers: [{ name: 'main', ...fields }] } });
+    await s.create(
+      'pods',
+      pod('web', { readinessGates: [{ conditionType: 'example.com/open' }] }, cpu('100m')),
+    );
+    await s.until('pods/web', 'status.phase', 'Running');
+    await s.kubectl('get pods -o wide');
+    await s.patch('pods/web/status', {
+      status: { conditions: [{ type: 'example.com/open', status: 'True' }] },
+    });
+    await s.patch('pods/web', container(cpu('200m')));
+    await s.patch('pods/web/resize', container(cpu('200m')));
+    await s.patch('pods/web/ephemeralcontainers', {
+      spec: { ephemeralContainers: [{ name: 'debug', image: 'shell' }] },
+    });
+    await s.patch('pods/web/ephemeralcontainers', { spec: { ephemeralContainers: [] } }, 'merge');
+    await s.patch('pods/web', { spec: { tolerations: [] } }, 'merge');
+    await s.until('pods/web', 'status.conditions.Ready.status', 'True');
+    await s.see('pods');
+  },
+
+  async preemption(s) {
+    const port = { ports: [{ containerPort: 80, hostPort: 8099 }] };
+    await s.create('priorityclasses', { ...named('high'), value: 2000 });
+    await s.create('pods', pod('low', {}, port));
+    await s.until('pods/low', 'status.phase', 'Running');
+    await s.create('pods', pod('high', { priorityClassName: 'high' }, port));
+    await s.until('pods/high', 'status.phase', 'Running');
     await s.see('pods');
   },
 };

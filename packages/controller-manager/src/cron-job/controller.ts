@@ -121,7 +121,8 @@ export function cronJobController({ client, informers, events, clock }: Controll
         namespace,
         uid,
         // The version stays that of the Job's first mention, so that changes of the Job cause no write.
-        resourceVersion: cron.status?.active?.find((ref) => ref.uid === uid)?.resourceVersion ?? resourceVersion,
+        resourceVersion:
+          cron.status?.active?.find((ref) => ref.uid === uid)?.resourceVersion ?? resourceVersion,
       }))
       .toSorted((a, b) => compareText(a.name, b.name));
     const successes = own

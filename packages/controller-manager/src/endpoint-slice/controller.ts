@@ -167,7 +167,13 @@ export function endpointSliceController({ client, informers, events }: Controlle
   ): Promise<void> {
     const { namespace } = service.metadata;
     const ownerReferences = [newControllerRef(service, Service)];
-    const metadata = { name, generateName: `${service.metadata.name}-`, namespace, ...marks, ownerReferences };
+    const metadata = {
+      name,
+      generateName: `${service.metadata.name}-`,
+      namespace,
+      ...marks,
+      ownerReferences,
+    };
     await client.create(EndpointSlice, {
       metadata,
       addressType,
