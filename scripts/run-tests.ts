@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 
 /**
  * Runs the tests: `unit` (fast, nothing installed), `e2e` (real processes, kernels, containers), `all` (both of these), `long` (the
- * thorough ones in `*.long.test.ts`, which take too long for every change), or `beside` (a lab compared with Kubernetes). Another argument
- * selects files by name. At the end it prints the totals and the reason for each skipped test.
+ * thorough ones in `*.long.test.ts`, which take too long for every change), `beside` (a lab compared with Kubernetes), or `guest` (in a
+ * virtual machine). Another argument selects files by name. At the end it prints the totals and the reason for each skipped test.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const [lane = 'all', filter = ''] = process.argv.slice(2);
@@ -25,18 +25,20 @@ const all = globSync(
 ).toSorted((a, b) => a.localeCompare(b));
 const isLong = (file: string) => file.endsWith('.long.test.ts');
 const isBeside = (file: string) => file.startsWith('tests/beside/');
+const isGuest = (file: string) => file.startsWith('tests/guest/');
 const isE2e = (file: string) => file.endsWith('.e2e.test.ts') || file.startsWith('tests/');
 const picked = all.filter((file) => file.includes(filter));
-const quick = picked.filter((file) => !isLong(file) && !isBeside(file));
+const quick = picked.filter((file) => !isLong(file) && !isBeside(file) && !isGuest(file));
 const lanes = {
   unit: quick.filter((file) => !isE2e(file)),
   e2e: quick.filter(isE2e),
   long: picked.filter(isLong),
   beside: picked.filter(isBeside),
+  guest: picked.filter(isGuest),
 };
 
 /** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
-const FILE_TIMEOUT_MS = (lane === 'long' || lane === 'beside' ? 60 : 10) * 60_000;
+const FILE_TIMEOUT_MS = ({ long: 60, beside: 60, guest: 300 }[lane] ?? 10) * 60_000;
 
 interface Counts {
   passed: number;
@@ -84,6 +86,7 @@ if (lane === 'unit' || lane === 'all') await runLane(lanes.unit, availableParall
 if (lane === 'e2e' || lane === 'all') await runLane(lanes.e2e, 1);
 if (lane === 'long') await runLane(lanes.long, 1);
 if (lane === 'beside') await runLane(lanes.beside, 1);
+if (lane === 'guest') await runLane(lanes.guest, 1);
 
 for (const skip of skips) process.stdout.write(`skipped  ${skip}\n`);
 for (const failure of failures) process.stdout.write(`failed   ${failure}\n`);

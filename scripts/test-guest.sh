@@ -1,0 +1,26 @@
+#!/bin/sh
+# Runs the tests in a virtual machine (docs/machines.md), after installing what they need. Arguments name the parts to run.
+set -e
+cd "$(dirname "$0")/.."
+if [ "$(uname -sm)" != "Linux x86_64" ] || [ "$(id -u)" != 0 ]; then
+  echo "The guest's disk is made with Debian's tools, which need root on an x86-64 Linux." >&2
+  exit 1
+fi
+./kubelab help >/dev/null   # installs the dependencies and finds the right Node
+PATH="$PWD/node_modules/.bin:$PATH:/usr/sbin:/sbin"
+
+need=
+for tool in mmdebstrap:mmdebstrap mke2fs:e2fsprogs ssh:openssh-client dockerd:docker.io kubectl:kubernetes-client; do
+  command -v "${tool%%:*}" >/dev/null 2>&1 || need="$need ${tool#*:}"
+done
+for package in busybox-static debian-archive-keyring; do
+  dpkg -s "$package" >/dev/null 2>&1 || need="$need $package"
+done
+if [ -n "$need" ]; then
+  echo "Installing for the tests:$need"
+  export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
+  apt-get -qq update
+  apt-get -qq install -y --no-install-recommends $need >/dev/null
+fi
+
+KUBELAB_GUEST_PARTS="$*" exec node scripts/run-tests.ts guest

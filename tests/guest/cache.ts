@@ -1,0 +1,53 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, rename } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { execute, must } from '../support/lab.ts';
+
+/** The folder outside the checkout with the guest's system and emulator, and with the disks and logs of the last run. */
+export const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'kubelab/guest');
+
+/** Returns the folder that was built of this recipe. If there is none, it is built, and those of earlier recipes are removed. */
+export async function cached(
+  kind: string,
+  recipe: object,
+  build: (folder: string) => Promise<void>,
+): Promise<string> {
+  const folder = join(
+    CACHE,
+    `${kind}-${createHash('sha256').update(JSON.stringify(recipe)).digest('hex').slice(0, 12)}`,
+  );
+  if (existsSync(folder)) return folder;
+  await mkdir(CACHE, { recursive: true });
+  for (const older of await readdir(CACHE)) {
+    // An interrupted mmdebstrap may have left /dev and /proc mounted in there.
+    if (older.startsWith(`${kind}-`)) await host('rm', '-rf', '--one-file-system', join(CACHE, older));
+  }
+  await mkdir(`${folder}.unfinished`);
+  await build(`${folder}.unfinished`);
+  await rename(`${folder}.unfinished`, folder);
+  return folder;
+}
+
+export interface DebianRecipe {
+  readonly suite: string;
+  readonly packages: readonly string[];
+}
+
+/** Puts Debian's packages into a folder, from the mirror that this machine's apt uses, or else from Debian's own. */
+export async function installDebian(
+  { suite, packages }: DebianRecipe,
+  tree: string,
+  ...flags: readonly string[]
+): Promise<void> {
+  const uris = await host('apt-get', 'indextargets', '--format', '$(REPO_URI)', 'Label: Debian');
+  const mirror = uris.split('\n').filter(Boolean).slice(0, 1);
+  await host('mmdebstrap', ...flags, `--include=${packages.join()}`, suite, tree, ...mirror);
+}
+
+/** Runs a program on this machine and returns what it prints. It throws if the program fails. */
+export async function host(program: string, ...words: readonly string[]): Promise<string> {
+  const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+  return must([program, ...words].join(' '), await execute(program, words, { env, timeoutMs: 3_600_000 }));
+}

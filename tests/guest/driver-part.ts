@@ -1,0 +1,23 @@
+import { Cluster } from './cluster.ts';
+import type { Guest, Login } from './guest.ts';
+import { checkDown, checkFirewallAndPlug, checkKill, checkPods, type GuestLab } from './lab-checks.ts';
+import { step } from './steps.ts';
+
+/** The smallest lab in which a pod can move, with upstream's timings, which an emulated machine can keep. */
+const SIZE = '--nodes 2 --node-memory 2Gi --etcd 1 --apiservers 1 --timings kubernetes --wait 15m';
+
+/** The tests of a lab that `kubelab up` makes. */
+export function driverPart(guest: Guest, driver: 'netns' | 'docker', login: Login): void {
+  const lab: GuestLab = {
+    ...{ guest, cluster: new Cluster(guest), login, nodes: 2, nodeMemoryMi: 2048 },
+    up: `./kubelab up --driver ${driver} ${SIZE}`,
+    printKubeconfig: 'cat ~/.kubelab/lab/kubeconfig',
+    start: './kubelab start',
+    down: './kubelab down',
+  };
+  if (driver === 'docker') step("the members' image is loaded from outside", () => guest.loadImage());
+  checkPods(lab);
+  checkFirewallAndPlug(lab);
+  checkKill(lab);
+  checkDown(lab);
+}

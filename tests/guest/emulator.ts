@@ -1,0 +1,40 @@
+import { join } from 'node:path';
+import { cached, installDebian } from './cache.ts';
+import type { System } from './system-disk.ts';
+
+/** The same QEMU on every machine. It is unpacked with its libraries, not installed: that of Debian 12 is much slower. */
+const RECIPE = { suite: 'trixie', packages: ['qemu-system-x86'] } as const;
+
+/** In the order of the guest's `/etc/fstab`. */
+export const DISKS = ['system.raw', 'home.raw', 'swap.raw'];
+
+/** What has no bearing on a lab, and takes seconds of every boot. */
+const IDLE_UNITS = [
+  ...['getty.target', 'modprobe@drm.service', 'modprobe@efi_pstore.service', 'ldconfig.service'],
+  ...['cron.service', 'networking.service', 'timers.target'],
+];
+
+/** The command that runs the guest from a folder with its disks. It emulates in software, and its network leads nowhere. */
+export async function emulatorCommand({ kernel, initrd }: System, sshPort: number): Promise<string[]> {
+  const tree = await cached('qemu', RECIPE, (folder) => installDebian(RECIPE, folder, '--variant=extract'));
+  const libraries = join(tree, 'usr/lib/x86_64-linux-gnu');
+  // Translated code is kept for the address at which it ran, so programs start faster where that is always the same.
+  const kernelWords = [
+    'root=/dev/vda console=ttyS0 quiet mitigations=off norandmaps systemd.ssh_auto=no',
+    ...IDLE_UNITS.map((unit) => `systemd.mask=${unit}`),
+  ];
+  return [
+    ...[join(libraries, 'ld-linux-x86-64.so.2'), '--library-path', libraries],
+    join(tree, 'usr/bin/qemu-system-x86_64'),
+    ...['-L', join(tree, 'usr/share/qemu'), '-L', join(tree, 'usr/share/seabios')],
+    // Westmere has the instructions that Node asks for, and none of the wide ones, which are slow to emulate.
+    ...['-accel', 'tcg', '-cpu', 'Westmere', '-m', '8G'],
+    // The guest's clock counts a nanosecond for each instruction, so time-outs in it do not depend on how fast or busy this machine is.
+    ...['-icount', 'shift=0'],
+    ...['-nodefaults', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'],
+    ...['-kernel', kernel, '-initrd', initrd, '-append', kernelWords.join(' ')],
+    // A write that has reached this machine's page cache outlives QEMU, so it need not wait for this machine's disk.
+    ...DISKS.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]),
+    ...['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`],
+  ];
+}

@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Guest } from './guest.ts';
+import { USER } from './system-disk.ts';
+
+interface Row {
+  readonly name: string;
+  readonly level: string;
+  readonly found: string;
+  readonly problem?: string;
+  readonly mend?: string;
+}
+
+/** The tests of `kubelab doctor`, and of the engines that are refused. */
+export function enginesPart(guest: Guest): void {
+  /** `prefix` is put before the command. */
+  async function doctor(prefix = '') {
+    const { code, stdout } = await guest.run(USER.name, `${prefix} ./kubelab doctor --json`);
+    const { rows } = JSON.parse(stdout) as { rows: Row[] };
+    const row = (wanted: string) => rows.find(({ name }) => name === wanted) ?? assert.fail(stdout);
+    return { code, row, wrong: rows.filter(({ level }) => level === 'wrong') };
+  }
+
+  async function assertRefused(prefix: string, why: RegExp): Promise<void> {
+    const { code, stderr } = await guest.run(USER.name, `${prefix} ./kubelab up`);
+    assert.notEqual(code, 0);
+    assert.match(stderr, why);
+    assert.equal(
+      (await guest.run(USER.name, 'find ~ -name lab.json -not -path "*/kubelab/packages/*"')).stdout,
+      '',
+    );
+    const found = await doctor(prefix);
+    assert.equal(found.code, 1);
+    assert.match(found.row('engine').problem ?? '', why);
+    assert.match(found.row('engine').mend ?? '', /docker/i);
+  }
+
+  test('doctor finds nothing wrong, and names what the machine has', async () => {
+    const { code, row, wrong } = await doctor();
+    assert.deepEqual(wrong, []);
+    assert.equal(code, 0);
+    const version = (await guest.ok(USER.name, 'docker version --format {{.Server.Version}}')).trim();
+    assert.ok(row('engine').found.includes(version), row('engine').found);
+    assert.match(row('cgroups').found, /^v2 with /);
+    assert.match(row('firewall').found, /^neither ufw/);
+  });
+
+  test('doctor sees ufw once it is on', async () => {
+    await guest.ok('root', 'ufw allow 22/tcp && ufw --force enable');
+    assert.match((await doctor()).row('firewall').found, /^ufw/);
+  });
+
+  test('podman under the name docker is refused at once', async () => {
+    await guest.ok(USER.name, 'mkdir ~/podman && ln -s /usr/bin/podman ~/podman/docker');
+    await assertRefused('PATH=~/podman:$PATH', /podman/);
+  });
+
+  test("podman behind Docker's own command is refused at once", async () => {
+    await guest.ok(USER.name, 'systemctl --user start podman.socket');
+    await assertRefused('DOCKER_HOST=unix://$XDG_RUNTIME_DIR/podman/podman.sock', /podman/);
+  });
+
+  test('rootless Docker is refused at once', async () => {
+    const path = '/usr/share/docker.io/contrib:/usr/sbin:$PATH';
+    await guest.ok(USER.name, `PATH=${path} dockerd-rootless-setuptool.sh install --force`);
+    await assertRefused('', /rootless/);
+  });
+}

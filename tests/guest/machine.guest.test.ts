@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { after, before, suite } from 'node:test';
+import { composePart } from './compose-part.ts';
+import { driverPart } from './driver-part.ts';
+import { enginesPart } from './engines-part.ts';
+import { Guest } from './guest.ts';
+import { steps } from './steps.ts';
+import { USER } from './system-disk.ts';
+
+/** The parts share one guest, because a boot takes minutes. The last one leaves other engines behind. */
+const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
+  docker: (guest) => driverPart(guest, 'docker', USER.name),
+  compose: composePart,
+  netns: (guest) => driverPart(guest, 'netns', 'root'),
+  engines: enginesPart,
+};
+
+const named = process.env.KUBELAB_GUEST_PARTS?.split(' ').filter(Boolean) ?? [];
+for (const name of named)
+  assert.ok(name in PARTS, `no part "${name}"; there are ${Object.keys(PARTS).join(', ')}`);
+const chosen = Object.entries(PARTS).filter(([name]) => named.length === 0 || named.includes(name));
+
+const guest = new Guest({ hasImage: chosen.some(([name]) => name === 'docker' || name === 'compose') });
+after(() => guest.remove());
+
+for (const [name, part] of chosen) {
+  suite(`in the guest: ${name}`, () => {
+    before(async () => {
+      steps.hasFailed = false;
+      await guest.ensure();
+      await guest.ok('root', 'if grep -q ^ENABLED=yes /etc/ufw/ufw.conf; then ufw disable; fi');
+    });
+    // What a failed part leaves behind would fail the next one too.
+    after(() => (steps.hasFailed ? guest.remove() : undefined));
+    part(guest);
+  });
+}

@@ -1,0 +1,84 @@
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { cached, host, installDebian } from './cache.ts';
+
+/** The guest's user, who is in the group `docker` and has no other rights. */
+export const USER = { name: 'dev', id: 1000 } as const;
+
+/** Debian 13 as on a desktop: systemd with cgroup v2 and its resolver, AppArmor, swap, and a firewall that is not turned on. */
+const RECIPE = {
+  suite: 'trixie',
+  packages: [
+    ...['linux-image-amd64', 'systemd-sysv', 'systemd-resolved', 'libpam-systemd', 'dbus-user-session'],
+    ...['apparmor', 'ufw', 'e2fsprogs', 'openssh-server', 'curl', 'ca-certificates'],
+    ...['docker.io', 'docker-cli', 'docker-buildx', 'docker-compose'],
+    ...['podman', 'rootlesskit', 'slirp4netns', 'uidmap'],
+    // `up` would install it for nodes in namespaces, and there is no network.
+    'conntrack',
+  ],
+  files: {
+    'etc/hostname': ['guest'],
+    'etc/hosts': ['127.0.0.1 localhost guest', '::1 localhost'],
+    'etc/fstab': [
+      '/dev/vda / ext4 defaults 0 1',
+      `/dev/vdb /home/${USER.name} ext4 defaults 0 2`,
+      '/dev/vdc none swap x-systemd.makefs 0 0',
+    ],
+    // The addresses that QEMU's own network always has.
+    'etc/systemd/network/50-qemu.network': [
+      ...['[Match]', 'Driver=virtio_net'],
+      ...['[Network]', 'Address=10.0.2.15/24', 'Gateway=10.0.2.2', 'DNS=10.0.2.3'],
+    ],
+    'etc/ssh/sshd_config.d/tests.conf': ['AuthorizedKeysFile /etc/ssh/tests.pub'],
+  },
+  commands: [
+    `useradd --uid ${USER.id} --create-home --shell /bin/bash --groups docker ${USER.name}`,
+    'ln --symbolic --force ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf',
+    'systemctl enable systemd-networkd.service',
+    // Housekeeping would take emulated CPU at any moment.
+    'systemctl mask apt-daily.timer apt-daily-upgrade.timer e2scrub_reap.service e2scrub_all.timer fstrim.timer',
+  ],
+} as const;
+
+export interface System {
+  readonly disk: string;
+  readonly kernel: string;
+  readonly initrd: string;
+  /** The private key with which both root and the user log in. */
+  readonly key: string;
+}
+
+/** The guest's system, which is made only if the cache has none of this recipe. */
+export async function ensureSystem(): Promise<System> {
+  return systemIn(await cached('system', RECIPE, build));
+}
+
+function systemIn(folder: string): System {
+  const at = (name: string) => join(folder, name);
+  return { disk: at('disk.raw'), kernel: at('vmlinuz'), initrd: at('initrd.img'), key: at('key') };
+}
+
+async function build(folder: string): Promise<void> {
+  const system = systemIn(folder);
+  const tree = join(folder, 'tree');
+  await installDebian(RECIPE, tree);
+  await host('ssh-keygen', '-t', 'ed25519', '-N', '', '-f', system.key);
+  const key = (await readFile(`${system.key}.pub`, 'utf8')).trim();
+  for (const [path, lines] of Object.entries({ ...RECIPE.files, 'etc/ssh/tests.pub': [key] })) {
+    await mkdir(dirname(join(tree, path)), { recursive: true });
+    await writeFile(join(tree, path), `${lines.join('\n')}\n`);
+  }
+  await host('chroot', tree, 'sh', '-ec', RECIPE.commands.join('\n'));
+  // QEMU starts the kernel itself, so the disk needs no boot loader and no partitions.
+  await copyFile(join(tree, 'vmlinuz'), system.kernel);
+  await copyFile(join(tree, 'initrd.img'), system.initrd);
+  await makeDisk(tree, system.disk);
+}
+
+/** Turns a folder into a sparse file with an ext4 file system, and removes the folder. */
+export async function makeDisk(tree: string, disk: string, ...options: readonly string[]): Promise<void> {
+  // The guest would otherwise spend its first minutes on writing the empty tables.
+  const extended = ['lazy_itable_init=0', ...options].join();
+  await host('mke2fs', '-t', 'ext4', '-E', extended, '-d', tree, disk, '20G');
+  await rm(tree, { recursive: true });
+}

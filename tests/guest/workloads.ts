@@ -1,0 +1,90 @@
+import { ARCHIVES } from './home-disk.ts';
+
+/** The objects that the guest's labs run. There are few of them, because each container takes many seconds to start. */
+
+export const WEB_LIMITS = { cpu: '500m', memory: '64Mi' } as const;
+export const WEB_HOST = 'web.localhost';
+
+const onFirstNode = { nodeSelector: { 'kubernetes.io/hostname': 'node-1' } };
+const container = (more: object) => ({ name: 'main', image: ARCHIVES.web.name, ...more });
+
+function deployment(name: string, replicas: number, spec: object): object {
+  const labels = { app: name };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name },
+    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  };
+}
+
+function runOnce(name: string, more: object): object {
+  const spec = { restartPolicy: 'Never', containers: [container(more)] };
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
+}
+
+/** One server that begins on the second node, behind a Service and an Ingress. It leaves a dead node without upstream's five minutes. */
+export const WEB = [
+  deployment('web', 1, {
+    containers: [container({ resources: { limits: WEB_LIMITS } })],
+    tolerations: [{ key: 'node.kubernetes.io/unreachable', effect: 'NoExecute', tolerationSeconds: 0 }],
+    affinity: {
+      nodeAffinity: {
+        preferredDuringSchedulingIgnoredDuringExecution: [
+          {
+            weight: 100,
+            preference: {
+              matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['node-2'] }],
+            },
+          },
+        ],
+      },
+    },
+  }),
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web' },
+    spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }] },
+  },
+  {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name: 'web' },
+    spec: {
+      rules: [
+        {
+          host: WEB_HOST,
+          http: {
+            paths: [
+              { path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } },
+            ],
+          },
+        },
+      ],
+    },
+  },
+];
+
+/** A pod on the first node with a claim at `/data`. It has no requests, so it is the first to be evicted. */
+export const KEEPER = [
+  {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'kept' },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '10Mi' } } },
+  },
+  deployment('keeper', 1, {
+    ...onFirstNode,
+    containers: [container({ volumeMounts: [{ name: 'kept', mountPath: '/data' }] })],
+    volumes: [{ name: 'kept', persistentVolumeClaim: { claimName: 'kept' } }],
+  }),
+];
+
+/** Its buffer is three times its limit, and would fit into the guest's swap. */
+export const GREEDY = runOnce('greedy', {
+  command: ['dd', 'if=/dev/zero', 'of=/dev/null', 'bs=96M', 'count=1'],
+  resources: { limits: { memory: '32Mi' } },
+});
+
+export const LATE = runOnce('late', { image: ARCHIVES.late.name });
