@@ -130,6 +130,12 @@ suite(`a lab that ${RELEASED} has made`, { skip: await unavailable(), timeout: 3
     const compose = (...words: string[]) =>
       run('docker', ['compose', '-p', 'kubelabupgrade', '-f', join(old, 'docker-compose.yml'), ...words], {
         DOCKER_SOCKET: socket,
+        // Another lab of this machine may have the usual ports.
+        KUBELAB_PORT: '16443',
+        KUBELAB_DASHBOARD_PORT: '16480',
+        KUBELAB_REGISTRY_PORT: '15001',
+        KUBELAB_WEB_PORT: '16080',
+        KUBELAB_WEB_TLS_PORT: '16043',
       });
     t.after(() => compose('down', '--volumes'));
     await run('npm', ['--prefix', old, 'run', 'images']);
