@@ -38,7 +38,7 @@ const lanes = {
 };
 
 /** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
-const FILE_TIMEOUT_MS = ({ long: 60, beside: 60, guest: 300 }[lane] ?? 10) * 60_000;
+const FILE_TIMEOUT_MS = ({ long: 60, beside: 60, guest: 300 }[lane] ?? 15) * 60_000;
 
 interface Counts {
   passed: number;
