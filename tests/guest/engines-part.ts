@@ -61,8 +61,13 @@ export function enginesPart(guest: Guest): void {
   });
 
   test('rootless Docker is refused at once', async () => {
-    const path = '/usr/share/docker.io/contrib:/usr/sbin:$PATH';
-    await guest.ok(USER.name, `PATH=${path} dockerd-rootless-setuptool.sh install --force`);
+    // The script expects the command `docker` in its own folder.
+    const programs = '/usr/share/docker.io/contrib/dockerd-rootless* /usr/bin/docker';
+    await guest.ok(USER.name, `mkdir ~/rootless && ln -s ${programs} ~/rootless`);
+    await guest.ok(
+      USER.name,
+      'PATH=~/rootless:/usr/sbin:$PATH dockerd-rootless-setuptool.sh install --force',
+    );
     await assertRefused('', /rootless/);
   });
 }
