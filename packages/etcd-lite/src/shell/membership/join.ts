@@ -1,4 +1,4 @@
-import { type Clock, type Logger, UsageError } from '@kubelab/component-base';
+import type { Clock, Logger } from '@kubelab/component-base';
 import { RpcError } from '@kubelab/rpc';
 import { nextJoinStep, stepByLeader } from '../../core/members/join-step.ts';
 import { type MemberRecord, memberIdOf, plainRecord } from '../../core/members/replicated-members.ts';
@@ -26,6 +26,9 @@ export class RemovedError extends Error {
     this.name = 'RemovedError';
   }
 }
+
+/** The cluster has other members than the flags name. As with etcd, the process then ends with 1, and not as for a wrong flag. */
+class OtherMembersError extends Error {}
 
 const POLL_MS = 40;
 const POLL_SLOW_MS = 400;
@@ -217,7 +220,7 @@ async function identifySelf({ cluster, call, log }: JoinOptions): Promise<Recogn
       const description = await call<ClusterDescription>(url, 'Describe', {}, EXISTING_TIMEOUT_MS);
       if (description.members.length > 0) return { description, self: validate(cluster, description) };
     } catch (err) {
-      if (err instanceof UsageError || err instanceof RemovedError) refusals.push(err);
+      if (err instanceof OtherMembersError || err instanceof RemovedError) refusals.push(err);
       else log.warn('failed to get cluster response', { address: url, err });
     }
   }
@@ -237,7 +240,7 @@ interface Recognition {
 function validate(cluster: InitialCluster, { members, removedMembers }: ClusterDescription): MemberRecord {
   const names = members.map(({ raftId, peerUrls }) => `{${raftId} ${peerUrls.join(',')}}`).join(' ');
   const fail = (why: string): never => {
-    throw new UsageError(`error validating peerURLs ${names}: ${why}`);
+    throw new OtherMembersError(`error validating peerURLs ${names}: ${why}`);
   };
   const same = ({ peerUrls }: InitialMember | MemberRecord): string => peerUrls.toSorted().join(',');
   const self = members.find((member) => same(member) === same(cluster.self));
