@@ -103,7 +103,7 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
       ];
       must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
       const script =
-        'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh images/member.sh lb --help';
+        'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
       assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
     });
 
