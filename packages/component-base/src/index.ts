@@ -5,6 +5,14 @@ export * from './component.ts';
 export * from './disk.ts';
 export * from './flags.ts';
 export * from './log.ts';
+export {
+  type ComponentContext,
+  type ComponentOptions,
+  type ConfigFile,
+  type RunningMember,
+  startMember,
+  type Surroundings,
+} from './member.ts';
 export * from './metrics-text.ts';
 export * from './random.ts';
 export { realClock } from './real-clock.ts';

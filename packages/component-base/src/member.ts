@@ -1,0 +1,176 @@
+import { readFileSync } from 'node:fs';
+import type { Clock } from './clock.ts';
+import { type Flags, type FlagSpecs, parseFlags, UsageError } from './flags.ts';
+import { createLogger, errorMessage, type Logger } from './log.ts';
+import type { Random } from './random.ts';
+import { realClock } from './real-clock.ts';
+import { realRandom } from './real-random.ts';
+import { decodeText } from './text.ts';
+
+/** What a member takes from the world around it. */
+export interface Surroundings {
+  readonly log: Logger;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /**
+   * Gives the member up: lost lease, failed fsync, broken invariant. A member with a process of its own ends at once with exit code 1.
+   * Elsewhere the call returns, so the caller must not go on with its work.
+   */
+  readonly fatal: (msg: string, err?: unknown) => void;
+}
+
+/** The arguments of a member's `start`. */
+export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
+  readonly flags: Flags<S>;
+  /** Aborted when the member stops. */
+  readonly signal: AbortSignal;
+  /** Registers something to stop; run in reverse order of registration. */
+  readonly onStop: (stop: () => Promise<void> | void) => void;
+  /** Registers what is to be done when the member is asked to stop, while everything still runs. */
+  readonly beforeStop: (prepare: () => Promise<void>) => void;
+  /** Begins an orderly stop, as SIGTERM does. */
+  readonly stop: () => void;
+}
+
+/** A member of a lab. It keeps no state in its modules, so one process can hold several. */
+export interface ComponentOptions<S extends FlagSpecs> {
+  /** Upstream's name: `kube-proxy`, `kubelet`, … */
+  readonly name: string;
+  readonly summary: string;
+  readonly flags: S;
+  /** The member's logger; default: JSON lines to stderr, with debug lines from `--v=4` on. */
+  logger?(flags: Flags<S>): Logger;
+  /** Reads the text of `--config`; default: JSON with the flags' names as keys. */
+  readonly readConfig?: (text: string) => ConfigFile;
+  /** Resolves once the member runs; it goes on until the signal. */
+  start(context: ComponentContext<S>): Promise<void>;
+}
+
+export interface RunningMember {
+  /** Runs the preparations, aborts the signal, and stops the parts in reverse order. A second call waits for the first. */
+  stop(): Promise<void>;
+}
+
+export interface ConfigFile {
+  /** Values by the names of flags. */
+  readonly values: Readonly<Record<string, unknown>>;
+  /** The fields of an upstream configuration that have no effect here. */
+  readonly ignored: readonly string[];
+}
+
+export const COMMON_FLAGS = {
+  v: { type: 'number', default: 2, description: 'the verbosity of the log; 4 and above include debug lines' },
+  config: { type: 'string', description: 'a JSON file with the names of flags as keys' },
+} as const satisfies FlagSpecs;
+
+/**
+ * Starts a member in this process. It rejects if a flag is wrong or the start fails, and then leaves nothing running. By default a fatal
+ * error is logged and stops this member alone.
+ */
+export async function startMember<const S extends FlagSpecs>(
+  member: ComponentOptions<S>,
+  argv: readonly string[],
+  surroundings: Partial<Surroundings> = {},
+): Promise<RunningMember> {
+  const { context, stop, stopParts } = prepareMember(member, argv, surroundings);
+  try {
+    await member.start(context);
+    context.signal.throwIfAborted();
+  } catch (error) {
+    await stopParts(error);
+    throw error;
+  }
+  return { stop };
+}
+
+export interface PreparedMember<S extends FlagSpecs> {
+  readonly context: ComponentContext<S>;
+  readonly stop: () => Promise<void>;
+  /** Stops the parts that are registered and still run, without the preparations. */
+  readonly stopParts: (reason: unknown) => Promise<void>;
+}
+
+/** Parses the flags and builds the context of a member's `start`. */
+export function prepareMember<S extends FlagSpecs>(
+  member: ComponentOptions<S>,
+  argv: readonly string[],
+  given: Partial<Surroundings>,
+): PreparedMember<S> {
+  const { clock = realClock, random = realRandom, env = process.env } = given;
+  const { flags, ignored } = readFlags(member, argv, env);
+  const log =
+    given.log ?? member.logger?.(flags) ?? createLogger(member.name, Number(flags.v) >= 4 ? 'debug' : 'info');
+  if (ignored.length > 0) log.warn('fields of the configuration file have no effect', { fields: ignored });
+
+  const stopper = new AbortController();
+  const parts: (() => Promise<void> | void)[] = [];
+  const preparations: (() => Promise<void>)[] = [];
+  let partsStopped = Promise.resolve();
+  let stopped: Promise<void> | undefined;
+
+  const stopParts = (reason: unknown): Promise<void> => {
+    stopper.abort(reason);
+    partsStopped = partsStopped.then(async () => {
+      for (let stopPart = parts.pop(); stopPart !== undefined; stopPart = parts.pop()) {
+        try {
+          await stopPart();
+        } catch (err) {
+          log.warn('stop failed', { err });
+        }
+      }
+    });
+    return partsStopped;
+  };
+  const stop = (): Promise<void> =>
+    (stopped ??= Promise.allSettled(preparations.map((prepare) => prepare())).then(() =>
+      stopParts(new Error('asked to stop')),
+    ));
+  const giveUp = (msg: string, err?: unknown): void => {
+    log.error(msg, { err });
+    stopped = stopParts(new Error(msg, { cause: err }));
+  };
+  const context: ComponentContext<S> = {
+    flags,
+    log,
+    clock,
+    random,
+    env,
+    fatal: given.fatal ?? giveUp,
+    signal: stopper.signal,
+    onStop: (stopPart) => void parts.push(stopPart),
+    beforeStop: (prepare) => void preparations.push(prepare),
+    stop: () => void stop(),
+  };
+  return { context, stop, stopParts };
+}
+
+function readFlags<S extends FlagSpecs>(
+  { name, flags: own, readConfig = readJson }: ComponentOptions<S>,
+  argv: readonly string[],
+  env: Surroundings['env'],
+): { readonly flags: Flags<typeof COMMON_FLAGS & S>; readonly ignored: readonly string[] } {
+  const configAt = argv.findIndex((arg) => arg === '--config' || arg.startsWith('--config='));
+  const path = configAt < 0 ? undefined : (argv[configAt]?.split(/=(.*)/s)[1] ?? argv[configAt + 1]);
+  // A member with a `config` flag of its own reads that file itself: upstream's component configuration.
+  const { values: file, ignored } =
+    path === undefined || Object.hasOwn(own, 'config')
+      ? { values: {}, ignored: [] }
+      : readConfigFile(path, readConfig);
+  const envPrefix = `KUBELAB_${name.replaceAll('-', '_').toUpperCase()}`;
+  return { flags: parseFlags({ ...COMMON_FLAGS, ...own }, { argv, env, envPrefix, file }), ignored };
+}
+
+function readConfigFile(path: string, read: (text: string) => ConfigFile): ConfigFile {
+  try {
+    return read(decodeText(readFileSync(path), 'it'));
+  } catch (error) {
+    throw new UsageError(`--config ${path}: ${errorMessage(error)}`);
+  }
+}
+
+function readJson(text: string): ConfigFile {
+  if (!text.trimStart().startsWith('{'))
+    throw new Error('it must be a JSON object with the names of flags as keys');
+  return { values: JSON.parse(text) as ConfigFile['values'], ignored: [] };
+}
