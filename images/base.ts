@@ -4,8 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PUBLIC_BASE } from '../packages/cli/src/drivers/docker/image.ts';
-import { run, tryRun } from '../packages/cli/src/drivers/run.ts';
+import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
+import { run, tryRun } from '../packages/lab/src/run.ts';
 import { copyMachineFiles, LOCK_FILE } from './copied-base.ts';
 import { writeDebianBase } from './debian-base.ts';
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve, sep } from 'node:path';
-import { privateAuthorities } from '../packages/cli/src/lab/authorities.ts';
+import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { baseImage } from './base.ts';
 import { buildImage } from './docker-build.ts';
 

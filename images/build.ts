@@ -1,8 +1,8 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { PUBLIC_BASE } from '../packages/cli/src/drivers/docker/image.ts';
-import { tryRun } from '../packages/cli/src/drivers/run.ts';
-import { privateAuthorities } from '../packages/cli/src/lab/authorities.ts';
+import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
+import { tryRun } from '../packages/lab/src/run.ts';
+import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { baseImage } from './base.ts';
 import { compile } from './compile.ts';
 import { buildImage } from './docker-build.ts';

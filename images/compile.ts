@@ -1,7 +1,7 @@
 import { cp, readFile, readlink, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bundleMembers } from '../packages/cli/src/drivers/bundle-members.ts';
-import { BUNDLES } from '../packages/cli/src/main-file.ts';
+import { bundleMembers } from '../packages/lab/src/drivers/bundle-members.ts';
+import { BUNDLES } from '../packages/lab/src/main-file.ts';
 import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
 
 /** The bundles that go into the image, with a file `name` that tells of which sources they were made. */

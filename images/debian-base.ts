@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run, tryRun } from '../packages/cli/src/drivers/run.ts';
+import { run, tryRun } from '../packages/lab/src/run.ts';
 
 /**
  * The base image of a machine that reaches Debian's archive and npm's registry, but no registry of images. Like Node's public image it

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
-import { isLoopbackUrl, proxiesOf, proxyVariables } from '../packages/cli/src/core/proxies.ts';
-import { tryRun } from '../packages/cli/src/drivers/run.ts';
+import { isLoopbackUrl, proxiesOf, proxyVariables } from '../packages/lab/src/core/proxies.ts';
+import { tryRun } from '../packages/lab/src/run.ts';
 
 export interface ImageBuild {
   readonly dockerfile: string;

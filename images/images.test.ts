@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
-import { PUBLIC_BASE } from '../packages/cli/src/drivers/docker/image.ts';
+import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { type BaseSources, baseImage } from './base.ts';
 import { buildCommand } from './docker-build.ts';
 import { npmrcForBuild } from './npm-settings.ts';
@@ -67,11 +67,7 @@ suite("the machine's settings in the build", () => {
 
   test('npm gets its registries with their logins, and no other login or setting', () => {
     const config = { registry: 'https://npm.example/all/', proxy: null, noproxy: ['a', 'b'], prefix: '/usr' };
-    const file = [
-      '//npm.example/all/:_authToken=$' + '{TOKEN}',
-      '//other.example/:_authToken=x',
-      'fund=false',
-    ];
+    const file = [`//npm.example/all/:_authToken=\${TOKEN}`, '//other.example/:_authToken=x', 'fund=false'];
     assert.equal(
       npmrcForBuild(config, [file.join('\r\n')], { TOKEN: 'secret' }),
       'registry=https://npm.example/all/\nnoproxy=a,b\n//npm.example/all/:_authToken=secret\n',

@@ -7,5 +7,5 @@ if [ -f "$root/.cache/members/current/$1.js" ]; then
 elif [ -f "$root/dist/kubelab.js" ]; then main=$root/dist/kubelab.js
 else main=$root/packages/cli/src/main.ts
 fi
-# Small heaps and one compiling thread, as everywhere (packages/cli/src/self.ts).
+# Small heaps and one compiling thread, as everywhere (packages/lab/src/self.ts).
 exec node --min-semi-space-size=$young --max-semi-space-size=$young --v8-pool-size=1 --disable-warning=ExperimentalWarning --disable-warning=DEP0123 "$main" "$@"

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { tryRun } from '../packages/cli/src/drivers/run.ts';
+import { tryRun } from '../packages/lab/src/run.ts';
 
 /** What npm needs inside the image's build in order to reach the same registry as on this machine. */
 export interface NpmSettings {

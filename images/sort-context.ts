@@ -1,8 +1,8 @@
 import { existsSync, globSync } from 'node:fs';
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { sourcesHash as bundlesHash } from '../packages/cli/src/drivers/bundle-members.ts';
-import { authoritiesOfCheckout } from '../packages/cli/src/lab/authorities.ts';
+import { sourcesHash as bundlesHash } from '../packages/lab/src/drivers/bundle-members.ts';
+import { authoritiesOfCheckout } from '../packages/lab/src/folder/authorities.ts';
 import { sourcesHash as pageHash, STAMP_FILE } from '../packages/dashboard/src/server/page-build.ts';
 import { IMAGE_BUNDLES, stagedName } from './compile.ts';
 

@@ -1,8 +1,8 @@
 import { existsSync, globSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
-import { BUNDLES } from '../packages/cli/src/main-file.ts';
-import { COMPONENTS, sourceOf } from '../packages/cli/src/self.ts';
+import { BUNDLES } from '../packages/lab/src/main-file.ts';
+import { COMPONENTS, sourceOf } from '../packages/lab/src/self.ts';
 
 /**
  * Run while the image is built: loads every process's sources once, so that what Node strips and compiles stands in the image's

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { composeFile, composeMtuOverlay, composeOverlay } from '../packages/cli/src/compose/file.ts';
+import { composeFile, composeMtuOverlay, composeOverlay } from '../packages/lab/src/compose/file.ts';
 
 const HEADER = `# A lab as containers: docker-compose up, then docker-compose run --rm kubectl get nodes
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.

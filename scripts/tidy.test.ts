@@ -27,8 +27,12 @@ const LAYERS: Readonly<Record<string, number>> = {
   lb: 4,
   ingress: 4,
   dashboard: 4,
-  cli: 5,
   sim: 5,
+  lab: 5,
+  node: 6,
+  supervisor: 6,
+  images: 7,
+  cli: 8,
 };
 
 const LINE_LENGTH_MAX = 140;
@@ -137,7 +141,7 @@ suite('tidy', () => {
   });
 
   test('the real clock and chance are asked through component-base only', () => {
-    const owners = /component-base\/src\/real-|packages\/cli\//;
+    const owners = /component-base\/src\/real-|packages\/(cli|lab|supervisor|images)\//;
     const wrong = sources
       .filter(
         ({ path, text }) =>

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { freePort } from '../packages/cli/src/lab/allocate.ts';
+import { freePort } from '../packages/lab/src/folder/allocate.ts';
 import { engineUnavailable, startEngine } from './support/engine.ts';
 import { execute, installedKubectls, must, ROOT } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
-import { findProgram } from '../packages/cli/src/lab/tools.ts';
+import { findProgram } from '../packages/lab/src/tools.ts';
 import { Operator, testClientPrograms } from './support/clients.ts';
 import { checkFetchedKubectl, checkInstalledKubectl } from './support/kubectl-command.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
@@ -301,7 +301,9 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
   });
 
   test('with its supervisor killed the lab says so, and start repairs it', async () => {
-    const supervisor = (await labTraces('hollow')).find((trace) => /supervisor(\/main\.ts|\.js)/.test(trace));
+    const supervisor = (await labTraces('hollow')).find((trace) =>
+      /supervisor(\/src\/main\.ts|\.js)/.test(trace),
+    );
     process.kill(Number(/process (\d+)/.exec(supervisor ?? '')?.[1]), 'SIGKILL');
     const refused = await lab.kubelab(['kill', 'etcd-1']);
     assert.equal(refused.code, 1);

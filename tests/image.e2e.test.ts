@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { baseImage } from '../images/base.ts';
-import { ensureImage } from '../packages/cli/src/drivers/docker/image.ts';
+import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { engineUnavailable, startEngine } from './support/engine.ts';
 import { execute, must, TestLab } from './support/lab.ts';

@@ -5,7 +5,7 @@ import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/dashboard';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
-import { ensureImage } from '../packages/cli/src/drivers/docker/image.ts';
+import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { checkControl } from './support/control.ts';
 import { engineUnavailable, startEngine } from './support/engine.ts';
 import { execute, must } from './support/lab.ts';

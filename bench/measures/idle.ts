@@ -42,7 +42,8 @@ async function processesOf(lab: TestLab): Promise<ProcessEntry[]> {
   const members = await descendants(pids);
   const parents = new Set(members.filter(({ pid }) => pids.includes(pid)).map(({ parent }) => parent));
   const supervisor = (await descendants([...parents])).find(
-    ({ pid, words }) => parents.has(pid) && words.some((word) => /supervisor(\/main\.ts|\.js)$/.test(word)),
+    ({ pid, words }) =>
+      parents.has(pid) && words.some((word) => /supervisor(\/src\/main\.ts|\.js)$/.test(word)),
   );
   return supervisor === undefined ? members : descendants([supervisor.pid]);
 }
@@ -65,7 +66,7 @@ async function sampleAll(processes: readonly ProcessEntry[]): Promise<Sample[]> 
 }
 
 /**
- * `packages/kubelet/src/main.ts` is the kubelet, `packages/cli/src/node/main.ts` the node's entry, `members/current/kubelet.js` the
+ * `packages/kubelet/src/main.ts` is the kubelet, `packages/node/src/main.ts` the node's entry, `members/current/kubelet.js` the
  * kubelet's bundle. The programs that hold a node's namespaces (`unshare`, `sh`) have the entry's command line in theirs. All other
  * processes belong to the engine.
  */

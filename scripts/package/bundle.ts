@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { type Plugin, rolldown } from 'rolldown';
-import { COMPONENTS, sourceOf } from '../../packages/cli/src/self.ts';
+import { COMPONENTS, sourceOf } from '../../packages/lab/src/self.ts';
 
 /**
  * Bundles the sources into one JavaScript file for each process, for the command and for the library, with their common code in further
@@ -59,7 +59,7 @@ function entryFiles({ command, siblings }: BundleOptions): Plugin {
   return {
     name: 'entry-files',
     resolveId: (id) =>
-      id.startsWith('entry:') ? id : /^\.{1,2}\/main-file\.ts$/.test(id) ? 'entry:main-file' : null,
+      id.startsWith('entry:') ? id : /\/main-file(\.ts)?$/.test(id) ? 'entry:main-file' : null,
     load(id) {
       if (!id.startsWith('entry:')) return null;
       const name = id.slice('entry:'.length);

@@ -1,6 +1,6 @@
 import { mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { BUNDLES } from '../../packages/cli/src/main-file.ts';
+import { BUNDLES } from '../../packages/lab/src/main-file.ts';
 import { bundle } from './bundle.ts';
 
 /**

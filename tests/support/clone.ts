@@ -3,7 +3,7 @@ import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { baseImage } from '../../images/base.ts';
 import { readNpmSettings } from '../../images/npm-settings.ts';
-import { privateAuthorities } from '../../packages/cli/src/lab/authorities.ts';
+import { privateAuthorities } from '../../packages/lab/src/folder/authorities.ts';
 import { execute, must, ROOT } from './lab.ts';
 
 /** The PATH without the checkout's programs. */

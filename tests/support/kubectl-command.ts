@@ -6,7 +6,7 @@ import { mkdtemp, readdir, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { findProgram } from '../../packages/cli/src/lab/tools.ts';
+import { findProgram } from '../../packages/lab/src/tools.ts';
 import { execute, must, ROOT, type TestLab } from './lab.ts';
 
 const MAIN = join(ROOT, 'packages/cli/src/main.ts');

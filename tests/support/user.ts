@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, statSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { engineSocket } from '../../packages/cli/src/drivers/docker/probe.ts';
+import { engineSocket } from '../../packages/lab/src/drivers/docker/probe.ts';
 import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
 
 /** An id that no account of a usual machine has. */

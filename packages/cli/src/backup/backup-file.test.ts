@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import type { LabPlan } from '@kubelab/lab/core/plan';
 import { pack } from 'tar-stream';
-import type { LabPlan } from '../core/plan.ts';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, writeBackup } from './backup-file.ts';
 
 const PLAN = { name: 'shop', driver: 'hollow', members: [{ kind: 'etcd', index: 1 }] } as unknown as LabPlan;

@@ -5,9 +5,9 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
+import { CONTROL_PLANE_MAX, type LabPlan, MEMBER_KINDS, NODES_MAX } from '@kubelab/lab/core/plan';
+import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images/check-tar';
 import { extract } from 'tar-stream';
-import { CONTROL_PLANE_MAX, type LabPlan, MEMBER_KINDS, NODES_MAX } from '../core/plan.ts';
-import { checkTar, freeBytes, TarRefusal, type TarRules } from './check-tar.ts';
 
 /**
  * A backup of a lab in one file: a tar packed with gzip, whose checksum reveals damage. It starts with a header that names its format,

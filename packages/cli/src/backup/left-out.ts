@@ -1,6 +1,6 @@
 import { PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { isOfLab } from '../lab/local-claims.ts';
+import { isOfLab } from '../cluster/local-claims.ts';
 
 /** Names what a restored lab would seem to have, but whose files are not in a backup. */
 export async function leftOutOfBackup(client: KubeClient): Promise<string[]> {

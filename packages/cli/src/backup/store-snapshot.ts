@@ -9,9 +9,9 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { errorMessage } from '@kubelab/component-base';
-import { fromHost, inside, type LabPlan, membersOf } from '../core/plan.ts';
-import type { DriverLab } from '../drivers/driver.ts';
-import { kubelabCommand } from '../self.ts';
+import { fromHost, inside, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { kubelabCommand } from '@kubelab/lab/self';
 
 const SILENCE_MS = 30_000;
 /** Clients may have seen later revisions than the snapshot contains. A jump larger than this makes them list again. */

@@ -3,10 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, Node, parseLabelSelector, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
+import { openApiStream } from '@kubelab/lab/api';
+import type { OpenLab } from '@kubelab/lab/open';
+import { adminClient } from '../cluster/clients.ts';
 import { isBefore, joinCriLines, type LogLine, mergeByTime, parseLine } from '../core/merge-lines.ts';
-import { openApiStream } from '../lab/api.ts';
-import { adminClient } from '../lab/clients.ts';
-import type { OpenLab } from '../lab/open.ts';
 
 export interface AllLogsOptions {
   readonly selector: string;

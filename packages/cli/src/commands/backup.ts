@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
+import { type OpenLab, openLab, refuseCompose } from '@kubelab/lab/open';
 import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
 import { leftOutOfBackup } from '../backup/left-out.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
-import { adminClient } from '../lab/clients.ts';
-import { type OpenLab, openLab, refuseCompose } from '../lab/open.ts';
+import { adminClient } from '../cluster/clients.ts';
 import { defineCommand } from './command.ts';
 
 const ANSWER_MS = 5000;
@@ -34,7 +34,7 @@ export const backup = defineCommand({
       await saveSnapshot(lab, join(scratch, SNAPSHOT));
       const isInVolumes = lab.plan.driver === 'docker';
       if (isInVolumes) {
-        const { saveClaims } = await import('../drivers/docker/volume-files.ts');
+        const { saveClaims } = await import('../backup/volume-files.ts');
         await saveClaims(lab, join(scratch, VOLUMES));
       }
       const notices = await writeBackup(file, {

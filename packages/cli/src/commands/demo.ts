@@ -3,14 +3,14 @@ import type { Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { DEMO_NAMESPACE, demoText, demoUrl, HOLLOW_DEMO } from '@kubelab/dashboard';
+import { type LabPlan, membersOf } from '@kubelab/lab/core/plan';
+import { KUBELAB } from '@kubelab/lab/main-file';
+import { type OpenLab, openLab } from '@kubelab/lab/open';
+import { adminClient } from '../cluster/clients.ts';
 import { commandLines } from '../core/command-lines.ts';
 import { nameFlag } from '../core/name-flag.ts';
-import { type LabPlan, membersOf } from '../core/plan.ts';
 import { applyDemo, demoPods, demoState, missingPods, removeDemo } from '../demo/objects.ts';
 import { failedVisit } from '../demo/visit.ts';
-import { adminClient } from '../lab/clients.ts';
-import { type OpenLab, openLab } from '../lab/open.ts';
-import { KUBELAB } from '../main-file.ts';
 import { defineCommand } from './command.ts';
 
 const POLL_MS = 500;

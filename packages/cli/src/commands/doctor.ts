@@ -1,10 +1,10 @@
 import { UsageError } from '@kubelab/component-base';
+import { LabFolder } from '@kubelab/lab/folder/folder';
 import { asCalled } from '../as-called.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';
-import { LabFolder } from '../lab/folder.ts';
-import { driverName } from '../lab/request.ts';
+import { driverName } from '../up/request.ts';
 import { defineCommand } from './command.ts';
 
 export const doctor = defineCommand({

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { errorMessage } from '@kubelab/component-base';
-import { LabFolder } from '../lab/folder.ts';
-import { withdrawClaim } from '../lab/claims.ts';
-import { removeFromKubeconfig } from '../lab/merge-kubeconfig.ts';
-import { openCompose, openForRemoval, refuseCompose } from '../lab/open.ts';
+import { withdrawClaim } from '@kubelab/lab/folder/claims';
+import { LabFolder } from '@kubelab/lab/folder/folder';
+import { openCompose, openForRemoval, refuseCompose } from '@kubelab/lab/open';
+import { stopProxy } from '@kubelab/lab/proxy/control';
+import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { defineCommand } from './command.ts';
-import { stopProxy } from '../proxy/control.ts';
 
 export const down = defineCommand({
   usage: 'down [--images]',
@@ -37,7 +37,7 @@ export const down = defineCommand({
       );
       return 0;
     }
-    const { claimsWithData } = await import('../lab/local-claims.ts');
+    const { claimsWithData } = await import('../cluster/local-claims.ts');
     const claims = await claimsWithData(lab);
     await stopProxy(lab);
     await lab.driver.destroy(lab, { images: flags.images });
@@ -63,10 +63,10 @@ function nameSome(claims: readonly string[]): string {
 
 /** Removes objects that an engine still holds of a lab whose folder is gone, and returns whether there were any. */
 async function clearForgotten(folder: LabFolder, { images }: { readonly images: boolean }): Promise<boolean> {
-  const { probeDocker } = await import('../drivers/docker/probe.ts');
+  const { probeDocker } = await import('@kubelab/lab/drivers/docker/probe');
   if (!(await probeDocker()).ok) return false;
-  const { removeObjects } = await import('../drivers/docker/objects.ts');
+  const { removeObjects } = await import('@kubelab/lab/drivers/docker/objects');
   const count = await removeObjects(folder);
-  if (images) await (await import('../drivers/docker/image.ts')).removeImages();
+  if (images) await (await import('@kubelab/lab/drivers/docker/image')).removeImages();
   return count > 0;
 }

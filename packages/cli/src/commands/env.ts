@@ -1,6 +1,6 @@
+import { openLab } from '@kubelab/lab/open';
+import { storeAccess } from '../cluster/clients.ts';
 import { shellQuote } from '../core/shell-quote.ts';
-import { storeAccess } from '../lab/clients.ts';
-import { openLab } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
 export const kubeconfig = defineCommand({

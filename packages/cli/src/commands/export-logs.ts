@@ -4,10 +4,10 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import { errorMessage } from '@kubelab/component-base';
-import { MEMBERS_SCHEDULER } from '../core/member-pods.ts';
-import type { MemberPlan } from '../core/plan.ts';
-import { readApiText } from '../lab/api.ts';
-import { type OpenLab, openLab } from '../lab/open.ts';
+import { readApiText } from '@kubelab/lab/api';
+import type { MemberPlan } from '@kubelab/lab/core/plan';
+import { type OpenLab, openLab } from '@kubelab/lab/open';
+import { MEMBERS_SCHEDULER } from '@kubelab/supervisor/core/member-pods';
 import { gatherView } from '../status/gather.ts';
 import { defineCommand } from './command.ts';
 

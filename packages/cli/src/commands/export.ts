@@ -1,14 +1,14 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
+import { clocksOf } from '@kubelab/lab/core/timings';
+import { type OpenLab, openLab } from '@kubelab/lab/open';
 import { DEFINITIONS, fileOf } from '../backup/export-layout.ts';
-import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup/manifest.ts';
 import { manifestText } from '../backup/manifest-text.ts';
+import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup/manifest.ts';
 import { readUsersObjects } from '../backup/read-objects.ts';
-import { clocksOf } from '../core/timings.ts';
+import { adminClient } from '../cluster/clients.ts';
 import { shellQuote } from '../core/shell-quote.ts';
-import { adminClient } from '../lab/clients.ts';
-import { type OpenLab, openLab } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';

@@ -1,4 +1,4 @@
-import { COMPONENTS } from '../self.ts';
+import { COMPONENTS } from '@kubelab/lab/self';
 import type { Command } from './command.ts';
 
 interface Entry {

@@ -11,19 +11,19 @@ import {
   type JoinInfo,
   parseToken,
   planJoined,
-} from '../core/joining.ts';
-import type { DriverName } from '../core/plan.ts';
-import { driverOf } from '../drivers/index.ts';
-import { probeNetns } from '../drivers/netns/driver.ts';
-import { networkNames } from '../drivers/netns/network.ts';
-import { tryRun } from '../drivers/run.ts';
-import { freePort } from '../lab/allocate.ts';
-import { claimOf, otherClaims, withOwnName, writeClaim } from '../lab/claims.ts';
-import { discover } from '../lab/discover.ts';
-import { LabFolder } from '../lab/folder.ts';
-import { writeJoinedFiles } from '../lab/joined-files.ts';
-import { reserveLink } from '../lab/reserve-link.ts';
-import { writeNodeFiles } from '../lab/node-files.ts';
+} from '@kubelab/lab/core/joining';
+import type { DriverName } from '@kubelab/lab/core/plan';
+import { driverOf } from '@kubelab/lab/drivers/index';
+import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
+import { networkNames } from '@kubelab/lab/drivers/netns/network';
+import { freePort } from '@kubelab/lab/folder/allocate';
+import { claimOf, otherClaims, withOwnName, writeClaim } from '@kubelab/lab/folder/claims';
+import { LabFolder } from '@kubelab/lab/folder/folder';
+import { writeNodeFiles } from '@kubelab/lab/folder/node-files';
+import { tryRun } from '@kubelab/lab/run';
+import { discover } from '../join/discover.ts';
+import { writeJoinedFiles } from '../join/joined-files.ts';
+import { reserveLink } from '../join/reserve-link.ts';
 import { COMMON, defineCommand } from './command.ts';
 
 const NODE_NAME = /^[a-z0-9]([a-z0-9-]{0,20}[a-z0-9])?$/;

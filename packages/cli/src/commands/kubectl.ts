@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
+import { openLab } from '@kubelab/lab/open';
+import { findProgram } from '@kubelab/lab/tools';
+import { adminKubeconfig } from '../cluster/clients.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
 import { divideWords } from '../kubectl/words.ts';
-import { adminKubeconfig } from '../lab/clients.ts';
-import { openLab } from '../lab/open.ts';
-import { findProgram } from '../lab/tools.ts';
 import { type Command, defineCommand } from './command.ts';
 
 /** Names the machine's kubectl while it runs. That may be a script which calls this command, and must not be called by it again. */

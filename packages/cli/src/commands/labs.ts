@@ -1,7 +1,7 @@
-import { COMPOSE_LAB } from '../compose/plan.ts';
-import { fromHost, membersOf } from '../core/plan.ts';
-import { type OpenLab, openCompose, openLab } from '../lab/open.ts';
-import { labNames } from '../lab/folder.ts';
+import { COMPOSE_LAB } from '@kubelab/lab/compose/plan';
+import { fromHost, membersOf } from '@kubelab/lab/core/plan';
+import { labNames } from '@kubelab/lab/folder/folder';
+import { type OpenLab, openCompose, openLab } from '@kubelab/lab/open';
 import { defineCommand } from './command.ts';
 
 interface LabRow {

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { UsageError } from '@kubelab/component-base';
+import { membersOf } from '@kubelab/lab/core/plan';
+import { flushLab } from '@kubelab/lab/folder/flush';
+import { readArchive } from '@kubelab/lab/images/archive';
+import { ImageStore } from '@kubelab/lab/images/store';
+import { type OpenLab, openLab } from '@kubelab/lab/open';
+import { tryRun } from '@kubelab/lab/run';
 import { registersItself } from '../core/kubelet-args.ts';
-import { membersOf } from '../core/plan.ts';
-import { tryRun } from '../drivers/run.ts';
-import { readArchive } from '../images/archive.ts';
-import { ImageStore } from '../images/store.ts';
-import { flushLab } from '../lab/flush.ts';
-import { type OpenLab, openLab } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
 /** Run on the node, because the machine may have a containerd of its own. */

@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/component-base';
-import { runHere } from '../drivers/run.ts';
-import { openLab, requireMember } from '../lab/open.ts';
+import { openLab, requireMember } from '@kubelab/lab/open';
+import { runHere } from '@kubelab/lab/run';
 import { endWithReader } from '../output.ts';
 import { defineCommand } from './command.ts';
 

@@ -1,5 +1,5 @@
-import { type Operation, operate } from '../control/operate.ts';
-import { openLab, requireMember } from '../lab/open.ts';
+import { openLab, requireMember } from '@kubelab/lab/open';
+import { type Operation, operate } from '@kubelab/lab/operate';
 import { type Command, defineCommand } from './command.ts';
 
 export const kill = faultCommand(

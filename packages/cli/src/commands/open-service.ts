@@ -2,11 +2,11 @@ import { connect } from 'node:net';
 import { EndpointSlice, Ingress, isStatus, Node, Service } from '@kubelab/api';
 import type { DeepReadonly, KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
-import { membersOf } from '../core/plan.ts';
+import { membersOf } from '@kubelab/lab/core/plan';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { adminClient } from '../cluster/clients.ts';
+import { openForward, type PodPort } from '../cluster/forward.ts';
 import { addressOf, type Way, waysTo } from '../core/service-access.ts';
-import { adminClient } from '../lab/clients.ts';
-import { openForward, type PodPort } from '../lab/forward.ts';
-import type { DriverLab } from '../drivers/driver.ts';
 
 export interface ServiceRequest {
   /** The Service as typed: `svc/web`, `service/web:http` or `shop/web`. */

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
-import { openLab } from '../lab/open.ts';
-import { pageAddress } from '../lab/page-address.ts';
+import { openLab } from '@kubelab/lab/open';
+import { pageAddress } from '../cluster/page-address.ts';
 import { defineCommand } from './command.ts';
 import { openService } from './open-service.ts';
 

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
+import { openLab } from '@kubelab/lab/open';
 import { scrapeConfig } from '../core/scrape-config.ts';
-import { openLab } from '../lab/open.ts';
 import { defineCommand } from './command.ts';
 
 export const prometheus = defineCommand({

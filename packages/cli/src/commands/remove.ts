@@ -1,16 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isStatus, Node, type PersistentVolume, Pod } from '@kubelab/api';
-import { asCalled } from '../as-called.ts';
-import { UsageError } from '@kubelab/component-base';
 import type { KubeClient } from '@kubelab/client';
-import { hostedBy } from '../core/control-plane-pods.ts';
-import { findMember, membersOf } from '../core/plan.ts';
-import { adminClient } from '../lab/clients.ts';
-import { claimOf, writeClaim } from '../lab/claims.ts';
-import { recordMarks } from '../lab/label-nodes.ts';
-import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../lab/local-claims.ts';
-import { type OpenLab, openLab, refuseCompose, requireMember } from '../lab/open.ts';
-import { releaseLink } from '../lab/reserve-link.ts';
+import { UsageError } from '@kubelab/component-base';
+import { hostedBy } from '@kubelab/lab/core/control-plane-pods';
+import { findMember, membersOf } from '@kubelab/lab/core/plan';
+import { claimOf, writeClaim } from '@kubelab/lab/folder/claims';
+import { type OpenLab, openLab, refuseCompose, requireMember } from '@kubelab/lab/open';
+import { asCalled } from '../as-called.ts';
+import { adminClient } from '../cluster/clients.ts';
+import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
+import { releaseLink } from '../join/reserve-link.ts';
+import { recordMarks } from '../up/label-nodes.ts';
 import { defineCommand } from './command.ts';
 
 const DRAIN_POLL_MS = 250;

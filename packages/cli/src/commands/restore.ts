@@ -2,19 +2,19 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
+import { type LabPlan, type LabRequest, membersOf } from '@kubelab/lab/core/plan';
+import { relocatePlan } from '@kubelab/lab/core/relocate-plan';
+import { driverOf } from '@kubelab/lab/drivers/index';
+import { claimPlan } from '@kubelab/lab/folder/allocate';
+import { withdrawClaim } from '@kubelab/lab/folder/claims';
+import { LabFolder } from '@kubelab/lab/folder/folder';
+import type { OpenLab } from '@kubelab/lab/open';
 import { asCalled } from '../as-called.ts';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, VOLUMES } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
-import { type LabPlan, type LabRequest, membersOf } from '../core/plan.ts';
-import { relocatePlan } from '../core/relocate-plan.ts';
-import { driverOf } from '../drivers/index.ts';
-import { claimPlan } from '../lab/allocate.ts';
-import { bringUp } from '../lab/bring-up.ts';
-import { requireDriver } from '../lab/choose-driver.ts';
-import { withdrawClaim } from '../lab/claims.ts';
-import { LabFolder } from '../lab/folder.ts';
-import type { OpenLab } from '../lab/open.ts';
+import { bringUp } from '../up/bring-up.ts';
+import { requireDriver } from '../up/choose-driver.ts';
 import { COMMON, defineCommand } from './command.ts';
 
 export const restore = defineCommand({
@@ -70,7 +70,7 @@ async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratc
     return lab;
   } catch (error) {
     if (before.driver === 'docker')
-      await (await import('../drivers/docker/objects.ts')).removeObjects(folder);
+      await (await import('@kubelab/lab/drivers/docker/objects')).removeObjects(folder);
     await folder.remove();
     await withdrawClaim(folder.path);
     throw error;
@@ -79,7 +79,7 @@ async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratc
 
 /** Members that are containers have their data in volumes of the engine. */
 async function fillVolumes(lab: OpenLab, scratch: string): Promise<void> {
-  const { loadClaims, loadStoreData } = await import('../drivers/docker/volume-files.ts');
+  const { loadClaims, loadStoreData } = await import('../backup/volume-files.ts');
   // Filling them needs the members' image, which may have to be built first.
   await lab.driver.prepare(lab, tell);
   const dataOf = (member: string) => join(scratch, 'store', member);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
-import { runHere } from '../drivers/run.ts';
-import { type OpenLab, openLab, requireMember } from '../lab/open.ts';
+import { type OpenLab, openLab, requireMember } from '@kubelab/lab/open';
+import { runHere } from '@kubelab/lab/run';
 import { defineCommand } from './command.ts';
 
 export const shell = defineCommand({

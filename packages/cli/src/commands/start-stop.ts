@@ -1,9 +1,9 @@
+import { ensurePki } from '@kubelab/lab/folder/pki';
+import { openLab, requireMember, setDown } from '@kubelab/lab/open';
 import { asCalled } from '../as-called.ts';
-import { openLab, requireMember, setDown } from '../lab/open.ts';
+import { endPodsOf, setStopping } from '../cluster/end-pods.ts';
 import { nameFlag } from '../core/name-flag.ts';
-import { bringUp } from '../lab/bring-up.ts';
-import { ensurePki } from '../lab/pki.ts';
-import { endPodsOf, setStopping } from '../lab/end-pods.ts';
+import { bringUp } from '../up/bring-up.ts';
 import { defineCommand } from './command.ts';
 
 export const start = defineCommand({

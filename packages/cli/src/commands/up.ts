@@ -2,7 +2,6 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
-import { asCalled } from '../as-called.ts';
 import {
   apiAddress,
   type DriverName,
@@ -11,18 +10,19 @@ import {
   type LabRequest,
   membersOf,
   planLab,
-} from '../core/plan.ts';
-import { driverOf } from '../drivers/index.ts';
-import { claimPlan } from '../lab/allocate.ts';
-import { bringUp } from '../lab/bring-up.ts';
-import { chooseDriver, requireDriver } from '../lab/choose-driver.ts';
-import { chooseParts, partFlags } from '../lab/choose-parts.ts';
-import { chooseRuntime } from '../lab/choose-runtime.ts';
-import { LabFolder } from '../lab/folder.ts';
-import { mergeIntoKubeconfig } from '../lab/merge-kubeconfig.ts';
-import type { OpenLab } from '../lab/open.ts';
-import { stopChangedParts } from '../lab/renew-parts.ts';
-import { readConfigFile, requestOf } from '../lab/request.ts';
+} from '@kubelab/lab/core/plan';
+import { driverOf } from '@kubelab/lab/drivers/index';
+import { claimPlan } from '@kubelab/lab/folder/allocate';
+import { LabFolder } from '@kubelab/lab/folder/folder';
+import type { OpenLab } from '@kubelab/lab/open';
+import { asCalled } from '../as-called.ts';
+import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
+import { bringUp } from '../up/bring-up.ts';
+import { chooseDriver, requireDriver } from '../up/choose-driver.ts';
+import { chooseParts, partFlags } from '../up/choose-parts.ts';
+import { chooseRuntime } from '../up/choose-runtime.ts';
+import { stopChangedParts } from '../up/renew-parts.ts';
+import { readConfigFile, requestOf } from '../up/request.ts';
 import { COMMON, defineCommand } from './command.ts';
 
 const flags = {

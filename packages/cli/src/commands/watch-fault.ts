@@ -10,9 +10,9 @@ import {
   type Stage,
   startStopwatch,
 } from '@kubelab/dashboard';
-import type { MemberPlan } from '../core/plan.ts';
-import { adminClient } from '../lab/clients.ts';
-import type { OpenLab } from '../lab/open.ts';
+import type { MemberPlan } from '@kubelab/lab/core/plan';
+import type { OpenLab } from '@kubelab/lab/open';
+import { adminClient } from '../cluster/clients.ts';
 import { gatherView } from '../status/gather.ts';
 
 const LOOK_MS = 40;

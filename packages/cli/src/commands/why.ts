@@ -4,9 +4,9 @@ import { ConfigMap, isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { askPlacement, QUESTIONS_PATH, type QuestionBoard, renderPlacement } from '@kubelab/dashboard';
-import { requireOwnPart } from '../core/upstream.ts';
-import { adminClient } from '../lab/clients.ts';
-import { openLab } from '../lab/open.ts';
+import { requireOwnPart } from '@kubelab/lab/core/upstream';
+import { openLab } from '@kubelab/lab/open';
+import { adminClient } from '../cluster/clients.ts';
 import { defineCommand } from './command.ts';
 
 export const why = defineCommand({

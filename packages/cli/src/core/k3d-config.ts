@@ -1,7 +1,7 @@
+import type { LabConfig, NodeSettings } from '@kubelab/lab/core/settings';
 import { Fields } from './fields.ts';
 import { splitKubeletArg, usableKubeletArgs } from './kubelet-args.ts';
 import { readMount, readPort } from './node-settings.ts';
-import type { LabConfig, NodeSettings } from './settings.ts';
 
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 const KUBELET_ARG = '--kubelet-arg=';

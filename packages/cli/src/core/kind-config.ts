@@ -1,9 +1,9 @@
+import { IP_FAMILIES } from '@kubelab/lab/core/ip-family';
+import type { KubeletArgs, LabConfig, NodePort, NodeSettings } from '@kubelab/lab/core/settings';
 import { Fields, flagValue } from './fields.ts';
-import { type KubeletArgs, usableKubeletArgs } from './kubelet-args.ts';
-import { readSwitches } from './switches.ts';
-import { IP_FAMILIES } from './ip-family.ts';
+import { usableKubeletArgs } from './kubelet-args.ts';
 import { readMount, readPort } from './node-settings.ts';
-import type { LabConfig, NodePort, NodeSettings } from './settings.ts';
+import { readSwitches } from './switches.ts';
 
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 

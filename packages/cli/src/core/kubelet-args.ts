@@ -1,8 +1,6 @@
 import { parseFlags, UsageError } from '@kubelab/component-base';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
-
-/** Flags of the kubelet that people set for a node, such as `max-pods: "20"`. */
-export type KubeletArgs = Readonly<Record<string, string>>;
+import type { KubeletArgs } from '@kubelab/lab/core/settings';
 
 /** Flags by which the lab connects its nodes. Other values would only break the node. */
 const OWN: ReadonlySet<string> = new Set([

@@ -1,13 +1,13 @@
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
+import { IP_FAMILIES } from '@kubelab/lab/core/ip-family';
+import { CONTROL_PLANE_MAX, NODES_MAX } from '@kubelab/lab/core/plan';
+import type { LabConfig, LabNetwork, NodeSettings, RegistrySettings } from '@kubelab/lab/core/settings';
+import { readParts } from '@kubelab/lab/core/upstream';
 import { Fields } from './fields.ts';
-import { IP_FAMILIES } from './ip-family.ts';
 import { readK3dConfig } from './k3d-config.ts';
 import { readKindConfig } from './kind-config.ts';
 import { kubeletExtraArgs, PORT_MAX, readNode } from './node-settings.ts';
-import { CONTROL_PLANE_MAX, NODES_MAX } from './plan.ts';
 import { readSwitches } from './switches.ts';
-import type { LabConfig, LabNetwork, NodeSettings, RegistrySettings } from './settings.ts';
-import { readParts } from './upstream.ts';
 
 /**
  * Reads the configuration of a lab, of kind or of k3d. Throws a usage error that names the key. `parseYaml` reads the patches in kind's

@@ -1,8 +1,8 @@
+import { NODES_MAX } from '@kubelab/lab/core/plan';
+import { parseQuantity } from '@kubelab/lab/core/quantity';
+import type { KubeletArgs, NodeMount, NodePort, NodeSettings } from '@kubelab/lab/core/settings';
 import { Fields } from './fields.ts';
-import { kubeletArgProblem, type KubeletArgs } from './kubelet-args.ts';
-import { NODES_MAX } from './plan.ts';
-import { parseQuantity } from './quantity.ts';
-import type { NodeMount, NodePort, NodeSettings } from './settings.ts';
+import { kubeletArgProblem } from './kubelet-args.ts';
 
 export const PORT_MAX = 65_535;
 const TAINT = /^[\w./-]+(=[\w.-]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$/;

@@ -1,6 +1,6 @@
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import type { LabConfig } from '@kubelab/lab/core/settings';
 import type { Fields } from './fields.ts';
-import type { LabConfig } from './settings.ts';
 
 /** Converts kind's map of enabled and disabled switches to the syntax of the members' flags. */
 export function readSwitches(fields: Fields): Pick<LabConfig, 'featureGates' | 'runtimeConfig'> {

@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { release, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readEngine } from './core/engine.ts';
+import { readEngine } from '@kubelab/lab/core/engine';
+import { onlyPrograms } from '@kubelab/lab/testing/programs';
 import { MODULES } from './core/facts.ts';
 import { engineKernel, missingModules, ownKernel } from './kernel.ts';
 import { answers, GIB, MAC } from './testing/machines.ts';
-import { onlyPrograms } from './testing/programs.ts';
 
 test('this kernel is read, with the disk of a folder that is not there yet', {
   skip: process.platform !== 'linux',

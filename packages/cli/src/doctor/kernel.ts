@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import { tryDocker } from '../drivers/docker/engine.ts';
-import { tryRun } from '../drivers/run.ts';
-import type { RunningEngine } from './core/engine.ts';
+import type { RunningEngine } from '@kubelab/lab/core/engine';
+import { tryDocker } from '@kubelab/lab/drivers/docker/engine';
+import { tryRun } from '@kubelab/lab/run';
 import { type KernelFacts, MODULES } from './core/facts.ts';
 
 /** Prints one fact a line, on this machine or in a container. `$1` is a folder on the disk that matters, which need not exist yet. */

@@ -3,8 +3,8 @@ import { chmod, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { tryRun } from '../drivers/run.ts';
-import type { OpenLab } from '../lab/open.ts';
+import type { OpenLab } from '@kubelab/lab/open';
+import { tryRun } from '@kubelab/lab/run';
 import { download, kubectlUrl, RELEASE } from './download.ts';
 
 /** The places of kubectl in the members' image. */

@@ -1,8 +1,3 @@
 #!/bin/sh
-# First process of a node: starts the node's entry, hands signals on, reaps orphans of the engine.
-"$@" &
-child=$!
-trap 'kill -TERM $child' TERM INT
-# `wait` comes back at every signal and for every orphan; the node ends with its entry.
-while kill -0 $child 2>/dev/null; do wait $child; code=$?; done
-exit "${code:-1}"
+# The commands of nodes' containers name this path, because images of earlier versions have the script here.
+exec sh "$(dirname "$0")/../../../node/src/reap.sh" "$@"

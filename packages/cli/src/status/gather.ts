@@ -1,12 +1,12 @@
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import { upstreamLeaders } from '../control/upstream-leaders.ts';
-import type { MemberKind } from '../core/plan.ts';
-import { fromHost, membersOf } from '../core/plan.ts';
-import { upstreamProgram } from '../core/upstream.ts';
-import type { MemberState } from '../drivers/driver.ts';
-import { adminClient, storeClient } from '../lab/clients.ts';
-import type { OpenLab } from '../lab/open.ts';
+import type { MemberKind } from '@kubelab/lab/core/plan';
+import { fromHost, membersOf } from '@kubelab/lab/core/plan';
+import { upstreamProgram } from '@kubelab/lab/core/upstream';
+import type { MemberState } from '@kubelab/lab/drivers/driver';
+import type { OpenLab } from '@kubelab/lab/open';
+import { upstreamLeaders } from '@kubelab/lab/upstream-leaders';
+import { adminClient, storeClient } from '../cluster/clients.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */
 export interface LabStatus {

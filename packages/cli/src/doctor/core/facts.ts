@@ -1,6 +1,6 @@
-import type { DriverName } from '../../core/plan.ts';
-import type { Probe } from '../../drivers/driver.ts';
-import type { Engine, Host } from './engine.ts';
+import type { Engine, Host } from '@kubelab/lab/core/engine';
+import type { DriverName } from '@kubelab/lab/core/plan';
+import type { Probe } from '@kubelab/lab/drivers/driver';
 
 /** What is known of a machine. A fact that could not be learnt is absent. */
 export interface Facts {
@@ -57,8 +57,6 @@ export interface FirewallFacts {
   /** The output of `iptables -S FORWARD`, which only root gets. */
   readonly forward?: string | undefined;
 }
-
-export const USUAL_MTU = 1500;
 
 /** The kernel's modules that nodes use. The kernel loads them when they are first needed. */
 export const MODULES = [

@@ -1,5 +1,5 @@
-import type { DriverName } from '../../core/plan.ts';
-import { type Obstacle, refusalOf } from './engine.ts';
+import { type Obstacle, refusalOf } from '@kubelab/lab/core/engine';
+import type { DriverName } from '@kubelab/lab/core/plan';
 import { type Facts, fine, type Row, type Verdict } from './facts.ts';
 import { cgroups, disk, inotify, memory, modules, selinux, wsl } from './kernel-rows.ts';
 import { firewall, mtu, ports, proxy, routes } from './network-rows.ts';

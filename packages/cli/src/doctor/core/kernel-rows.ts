@@ -1,6 +1,6 @@
 /** The rows about the kernel on which nodes run, which may be that of the engine's virtual machine. Pure. */
-import type { DriverName } from '../../core/plan.ts';
-import { hasSecurityOption, isWsl } from './engine.ts';
+import { hasSecurityOption, isWsl } from '@kubelab/lab/core/engine';
+import type { DriverName } from '@kubelab/lab/core/plan';
 import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;

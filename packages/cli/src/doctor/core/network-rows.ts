@@ -1,9 +1,9 @@
 /** The rows about ports, firewalls and the way out. Pure. */
-import { COMPOSE_PORTS } from '../../compose/plan.ts';
-import type { DriverName } from '../../core/plan.ts';
-import { hasProxy, isLoopbackUrl, proxiesOf } from '../../core/proxies.ts';
-import { hidePassword } from './engine.ts';
-import { type Facts, fine, USUAL_MTU, type Verdict } from './facts.ts';
+import { COMPOSE_PORTS } from '@kubelab/lab/compose/plan';
+import { hidePassword, USUAL_MTU } from '@kubelab/lab/core/engine';
+import type { DriverName } from '@kubelab/lab/core/plan';
+import { hasProxy, isLoopbackUrl, proxiesOf } from '@kubelab/lab/core/proxies';
+import { type Facts, fine, type Verdict } from './facts.ts';
 import { vmOf } from './kernel-rows.ts';
 
 export function ports({ takenPorts }: Facts): Verdict {

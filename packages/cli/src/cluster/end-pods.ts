@@ -1,0 +1,56 @@
+import { Node } from '@kubelab/api';
+import type { MemberPlan } from '@kubelab/lab/core/plan';
+import { CONTAINER_PATHS } from '@kubelab/lab/drivers/docker/containers';
+import type { OpenLab } from '@kubelab/lab/open';
+import { tryRun } from '@kubelab/lab/run';
+import { adminClient } from './clients.ts';
+
+/**
+ * Tells the node's kubelet that the node is shutting down, so that it ends the pods in their order and then exits. `$1` is the kubeconfig
+ * by which the kubelet's process is found.
+ */
+const TELL = `
+for pid in $(ls /proc); do
+  [ -r "/proc/$pid/cmdline" ] || continue
+  words=$(tr '\\0' ' ' < "/proc/$pid/cmdline" 2>/dev/null)
+  case "$words" in
+    *" --kubeconfig=$1 "*)
+      kill -PWR "$pid" || exit 0
+      tries=0
+      while kill -0 "$pid" 2>/dev/null && [ $tries -lt 200 ]; do sleep 0.1; tries=$((tries + 1)); done
+      exit 0 ;;
+  esac
+done`;
+
+/** The taint of a node that is being stopped, so that the replacements of its pods are placed elsewhere. */
+export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
+
+/** Adds the taint to a node or removes it. A lab whose API does not answer can still be stopped and started. */
+export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
+  // For a node that joined there are no administrator's credentials on this machine.
+  if (lab.plan.joined !== undefined) return;
+  const client = await adminClient(lab);
+  try {
+    const node = await client.get(Node, { name }, { timeoutMs: API_MS });
+    const before = node.spec.taints ?? [];
+    const others = before.filter(({ key }) => key !== STOPPING.key);
+    if (!isStopping && others.length === before.length) return;
+    const taints = isStopping ? [...others, STOPPING] : others;
+    await client.patch(Node, { name }, { spec: { taints } }, { type: 'merge' });
+  } catch {
+    // The scheduler works without the taint.
+  } finally {
+    client.close();
+  }
+}
+
+const API_MS = 5000;
+
+/** If the node does not run or does not answer, it is stopped without ending its pods first. */
+export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
+  if ((await lab.driver.status(lab)).get(node.name)?.state !== 'running') return;
+  const config = lab.plan.driver === 'docker' ? CONTAINER_PATHS.config : lab.folder.config(node.name);
+  const words = ['sh', '-c', TELL, 'sh', `${config}/kubelet.conf`];
+  await setStopping(lab, node, true);
+  await tryRun(await lab.driver.shellCommand(lab, node, words));
+}

@@ -1,0 +1,80 @@
+import { request } from 'node:https';
+import { type AddressInfo, createServer } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { errorMessage } from '@kubelab/component-base';
+import { adminAccess } from '@kubelab/lab/api';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { forwardedConnection, PORT_FORWARD_PROTOCOL, SpdyConnection } from '@kubelab/streams';
+
+/** A port of a pod that is reached through the API server. */
+export interface PodPort {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly port: number;
+}
+
+export interface Forward {
+  /** The local port on loopback. */
+  readonly port: number;
+  close(): void;
+}
+
+const CONNECT_MS = 10_000;
+
+/** Listens on loopback and forwards every connection to a pod, which is chosen for each connection. */
+export async function openForward(
+  lab: DriverLab,
+  localPort: number,
+  choose: () => Promise<PodPort>,
+  onError: (message: string) => void,
+): Promise<Forward> {
+  const server = createServer((socket) => {
+    socket.on('error', () => socket.destroy());
+    void (async () => {
+      try {
+        const remote = await dialPod(lab, await choose());
+        await Promise.all([pipeline(socket, remote), pipeline(remote, socket)]);
+      } catch (error) {
+        if (!socket.destroyed) onError(errorMessage(error));
+        socket.destroy();
+      }
+    })();
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(localPort, '127.0.0.1', resolve);
+  });
+  return { port: (server.address() as AddressInfo).port, close: () => server.close() };
+}
+
+/** Opens a connection to a pod's port through the API server, as `kubectl port-forward` does. */
+async function dialPod(lab: DriverLab, { namespace, pod, port }: PodPort): Promise<Duplex> {
+  const { url, identity } = await adminAccess(lab);
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/portforward`;
+  return new Promise((resolve, reject) => {
+    const asked = request(`${url}${path}`, {
+      method: 'POST',
+      ...{ ...identity, agent: false, timeout: CONNECT_MS },
+      headers: {
+        connection: 'Upgrade',
+        upgrade: 'SPDY/3.1',
+        'x-stream-protocol-version': PORT_FORWARD_PROTOCOL,
+      },
+    });
+    asked.once('upgrade', (_, socket, head) => {
+      socket.setTimeout(0);
+      const connection = new SpdyConnection(socket, { role: 'client', head });
+      const stream = forwardedConnection(connection, port, '0');
+      stream.once('close', () => void connection.close());
+      resolve(stream);
+    });
+    asked.once('response', (response) => {
+      response.resume();
+      reject(new Error(`the API server answers ${response.statusCode} to a forward to ${namespace}/${pod}`));
+    });
+    asked.once('timeout', () => asked.destroy(new Error('the API server is silent')));
+    asked.once('error', reject);
+    asked.end();
+  });
+}

@@ -1,0 +1,112 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { isStatus, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { adminClient } from './clients.ts';
+
+type NodeSelectorTerm = NonNullable<
+  NonNullable<NonNullable<PersistentVolume['spec']>['nodeAffinity']>['required']
+>['nodeSelectorTerms'][number];
+
+const HOSTNAME = 'kubernetes.io/hostname';
+/** What the names of the lab's own provisioners end with. */
+const LAB_PROVISIONERS = '.storage.kubelab.dev';
+
+/** The volumes whose data is on this node and nowhere else, whether or not they still have a claim. */
+export async function volumesOnlyOn(client: KubeClient, name: string): Promise<PersistentVolume[]> {
+  const [{ items: volumes }, { items: nodes }, { items: pods }] = await Promise.all([
+    client.list(PersistentVolume),
+    client.list(Node),
+    client.list(Pod),
+  ]);
+  return volumes.filter((volume) => {
+    const places = placesOf(volume, nodes, pods);
+    return !isGivenUp(volume) && places.length > 0 && places.every((place) => place === name);
+  });
+}
+
+/** The nodes that have a volume's data. Without an affinity a `hostPath` has it wherever its pods run. */
+function placesOf(volume: PersistentVolume, nodes: readonly Node[], pods: readonly Pod[]): string[] {
+  const { nodeAffinity, hostPath, claimRef } = volume.spec ?? {};
+  const terms = nodeAffinity?.required?.nodeSelectorTerms;
+  if (terms !== undefined)
+    return nodes
+      .filter((node) => terms.some((term) => isNamedBy(term, node)))
+      .map(({ metadata }) => metadata.name);
+  if (hostPath === undefined || claimRef === undefined || isOfLab(volume)) return [];
+  return pods
+    .filter(({ metadata }) => metadata.namespace === claimRef.namespace)
+    .filter(({ spec }) =>
+      spec.volumes?.some((each) => each.persistentVolumeClaim?.claimName === claimRef.name),
+    )
+    .flatMap(({ spec }) => spec.nodeName ?? []);
+}
+
+function isNamedBy(
+  { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
+  { metadata }: Node,
+): boolean {
+  const labels = { [HOSTNAME]: metadata.name, ...metadata.labels, 'metadata.name': metadata.name } as Record<
+    string,
+    string
+  >;
+  const lists = [...matchExpressions, ...matchFields].filter(({ operator }) => operator === 'In');
+  return lists.length > 0 && lists.every(({ key, values = [] }) => values.includes(labels[key] ?? ''));
+}
+
+/** Whether the volume's claim is gone and its data is about to be deleted anyway. */
+function isGivenUp({ spec, status }: PersistentVolume): boolean {
+  return status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy !== 'Retain';
+}
+
+/** Enough for an answer. A lab that does not run has none, and is removed all the same. */
+const ANSWER_MS = 1500;
+
+/** The claims whose data goes with the lab, as `namespace/name`: those with a volume that the lab made itself. */
+export async function claimsWithData(lab: DriverLab): Promise<string[]> {
+  let client: KubeClient | undefined;
+  const timer = new AbortController();
+  try {
+    client = await adminClient(lab);
+    const listing = client.list(PersistentVolume);
+    // The answer may come after the time is up.
+    listing.catch(() => undefined);
+    const found = await Promise.race([listing, delay(ANSWER_MS, undefined, { signal: timer.signal })]);
+    return (found?.items ?? []).filter(isOfLab).map(claimNameOf).toSorted();
+  } catch {
+    return [];
+  } finally {
+    timer.abort();
+    client?.close();
+  }
+}
+
+export function isOfLab({ metadata }: PersistentVolume): boolean {
+  const provisioner = metadata.annotations?.['pv.kubernetes.io/provisioned-by'] ?? '';
+  return provisioner.endsWith(LAB_PROVISIONERS);
+}
+
+/** Names a volume by its claim, or by itself when it has none any more. */
+export function claimNameOf({ metadata, spec, status }: PersistentVolume): string {
+  if (status?.phase !== 'Bound') return `volume ${metadata.name}`;
+  return `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`;
+}
+
+/** They stay until no pod uses them any more. A StatefulSet then makes new ones. */
+export async function deleteClaims(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
+  // The name that a released volume remembers may be that of another claim by now.
+  for (const { spec } of volumes.filter(({ status }) => status?.phase === 'Bound')) {
+    const { namespace, name = '' } = spec?.claimRef ?? {};
+    await client.delete(PersistentVolumeClaim, { namespace, name }).catch(ignoreGone);
+  }
+}
+
+/** For a node that is gone, which can no longer remove their folders. */
+export async function deleteVolumes(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
+  for (const { metadata } of volumes)
+    await client.delete(PersistentVolume, { name: metadata.name }).catch(ignoreGone);
+}
+
+function ignoreGone(error: unknown): void {
+  if (!isStatus(error, 'NotFound')) throw error;
+}

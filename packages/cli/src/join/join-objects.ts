@@ -1,0 +1,159 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  ClusterRole,
+  ClusterRoleBinding,
+  ConfigMap,
+  isStatus,
+  type KubeObject,
+  type NewObject,
+  type ResourceType,
+  Role,
+  RoleBinding,
+  ServiceAccount,
+} from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import {
+  JOIN_CONFIG,
+  JOIN_GROUP,
+  JOIN_LINKS,
+  type JoinInfo,
+  NODE_ACCOUNTS,
+  nodeEnvironmentOf,
+} from '@kubelab/lab/core/joining';
+import { registryForward } from '@kubelab/lab/core/member-command';
+import { apiAddress, inside, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+
+const RBAC = 'rbac.authorization.k8s.io';
+/** The label that API servers put on objects of every cluster. Exports leave such objects out. */
+const LABELS = { 'kubernetes.io/bootstrapping': 'true' };
+const group = (name: string) => ({ apiGroup: RBAC, kind: 'Group', name });
+
+/**
+ * Writes the objects that a node needs to join: `cluster-info` as with kubeadm, the description of the lab, and the roles for reading them.
+ * Existing objects are updated.
+ */
+export async function writeJoinObjects(client: KubeClient, { folder, plan }: DriverLab): Promise<void> {
+  const ca = await readFile(join(folder.path, 'pki/ca.crt'), 'utf8');
+  const inSystem = (name: string) => ({ name, namespace: 'kube-system', labels: LABELS });
+  const inPublic = (name: string) => ({ name, namespace: 'kube-public', labels: LABELS });
+  await ensureConfig(client, inPublic('cluster-info'), 'kubeconfig', clusterKubeconfig(apiAddress(plan), ca));
+  await ensureConfig(client, inSystem(JOIN_CONFIG), 'lab.json', JSON.stringify(joinInfo(plan), undefined, 2));
+  for (const name of Object.values(NODE_ACCOUNTS))
+    await ensure(client, ServiceAccount, { metadata: inSystem(name) });
+
+  // A new node has no certificate yet, so everybody may read the data that is signed with the token.
+  await ensure(client, Role, {
+    metadata: inPublic('kubelab:cluster-info'),
+    rules: [{ apiGroups: [''], resources: ['configmaps'], resourceNames: ['cluster-info'], verbs: ['get'] }],
+  });
+  await ensure(client, RoleBinding, {
+    metadata: inPublic('kubelab:cluster-info'),
+    roleRef: { apiGroup: RBAC, kind: 'Role', name: 'kubelab:cluster-info' },
+    subjects: [{ apiGroup: RBAC, kind: 'User', name: 'system:anonymous' }],
+  });
+  const accounts = Object.values(NODE_ACCOUNTS);
+  await ensure(client, Role, {
+    metadata: inSystem('kubelab:join'),
+    rules: [
+      { apiGroups: [''], resources: ['configmaps'], resourceNames: [JOIN_CONFIG], verbs: ['get'] },
+      { apiGroups: [''], resources: ['serviceaccounts/token'], resourceNames: accounts, verbs: ['create'] },
+    ],
+  });
+  await ensure(client, RoleBinding, {
+    metadata: inSystem('kubelab:join'),
+    roleRef: { apiGroup: RBAC, kind: 'Role', name: 'kubelab:join' },
+    subjects: [group(JOIN_GROUP)],
+  });
+  // Nodes on other machines write their ends of the links there, and the supervisor makes the lab's.
+  await ensure(client, ConfigMap, { metadata: inSystem(JOIN_LINKS), data: {} });
+  await ensure(client, Role, {
+    metadata: inSystem('kubelab:links'),
+    rules: [
+      {
+        apiGroups: [''],
+        resources: ['configmaps'],
+        resourceNames: [JOIN_LINKS],
+        verbs: ['get', 'list', 'watch', 'update'],
+      },
+    ],
+  });
+  await ensure(client, RoleBinding, {
+    metadata: inSystem('kubelab:links'),
+    roleRef: { apiGroup: RBAC, kind: 'Role', name: 'kubelab:links' },
+    subjects: [group(JOIN_GROUP), { apiGroup: RBAC, kind: 'User', name: 'kubelab:members' }],
+  });
+  await ensure(client, ClusterRole, {
+    metadata: { name: 'kubelab:get-nodes', labels: LABELS },
+    rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get', 'list'] }],
+  });
+  await bind(client, 'kubelab:get-nodes', 'kubelab:get-nodes', group(JOIN_GROUP));
+  const account = (name: string) => ({ kind: 'ServiceAccount', namespace: 'kube-system', name });
+  await bind(client, 'kubelab:node-proxier', 'system:node-proxier', account('kube-proxy'));
+  await bind(client, 'kubelab:node-network-policies', 'kubelab:network-policies', account('kube-proxy'));
+  await bind(client, 'kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
+}
+
+function joinInfo(plan: LabPlan): JoinInfo {
+  const [images] = membersOf(plan, 'images');
+  const [balancer] = membersOf(plan, 'lb');
+  return {
+    ...nodeEnvironmentOf(plan),
+    lab: plan.name,
+    nameOnMachine: plan.nameOnMachine,
+    driver: plan.driver,
+    internalServer: balancer === undefined ? '' : `https://${inside(balancer, 'rest')}`,
+    images: images === undefined ? undefined : `https://${inside(images, 'https')}`,
+    registryForward: registryForward(images),
+  };
+}
+
+function clusterKubeconfig(server: string, ca: string): string {
+  const cluster = {
+    server: `https://${server}`,
+    'certificate-authority-data': Buffer.from(ca).toString('base64'),
+  };
+  const config = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name: '', cluster }],
+    contexts: [],
+    users: [],
+  };
+  return `${JSON.stringify(config, undefined, 2)}\n`;
+}
+
+function bind(
+  client: KubeClient,
+  name: string,
+  role: string,
+  subject: { readonly kind: string; readonly name: string },
+): Promise<void> {
+  return ensure(client, ClusterRoleBinding, {
+    metadata: { name, labels: LABELS },
+    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
+    subjects: [{ ...subject }],
+  });
+}
+
+async function ensure<T extends KubeObject>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  object: NewObject<T>,
+): Promise<void> {
+  await client.create(type, object).catch((error: unknown) => {
+    if (!isStatus(error, 'AlreadyExists')) throw error;
+  });
+}
+
+/** Other keys of the ConfigMap are kept, such as the signatures of the bootstrap signer. */
+async function ensureConfig(
+  client: KubeClient,
+  metadata: { readonly name: string; readonly namespace: string; readonly labels: Record<string, string> },
+  key: string,
+  text: string,
+): Promise<void> {
+  await ensure(client, ConfigMap, { metadata, data: { [key]: text } });
+  await client.patch(ConfigMap, metadata, { data: { [key]: text } }, { type: 'merge' });
+}

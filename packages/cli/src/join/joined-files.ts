@@ -1,0 +1,56 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ServiceAccount } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { NODE_ACCOUNTS } from '@kubelab/lab/core/joining';
+import { kubeconfigText } from '@kubelab/pki/kubeconfig';
+
+/** The tokens are valid as long as the certificates of the lab's own nodes. */
+const TOKEN_SECONDS = 365 * 86_400;
+
+export interface JoinedFiles {
+  /** The node's folder for certificates and kubeconfigs. */
+  readonly config: string;
+  readonly server: string;
+  readonly ca: string;
+  readonly token: string;
+  /** A hollow node only consists of a kubelet. */
+  readonly isHollow: boolean;
+}
+
+/**
+ * Writes the credentials with which the processes of a joined node start. The kubelet gets a token for requesting its first certificate.
+ */
+export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): Promise<void> {
+  const { config, server, ca, token } = files;
+  const write = (name: string, text: string) => writeFile(join(config, name), text, { mode: 0o600 });
+  await mkdir(join(config, 'pki'), { recursive: true, mode: 0o700 });
+  await write('pki/ca.crt', ca);
+  await write('bootstrap-kubelet.conf', tokenKubeconfig(server, ca, token));
+  if (files.isHollow) return;
+  for (const [component, name] of Object.entries(NODE_ACCOUNTS)) {
+    const { status } = await client.createSubresource<{ status: { token: string } }>(
+      ServiceAccount,
+      { namespace: 'kube-system', name },
+      'token',
+      {
+        apiVersion: 'authentication.k8s.io/v1',
+        kind: 'TokenRequest',
+        spec: { expirationSeconds: TOKEN_SECONDS },
+      },
+    );
+    await write(`${component}.conf`, tokenKubeconfig(server, ca, status.token));
+  }
+  // The certificate for Ingresses that have none of their own. Clients do not need to trust it.
+  const { createAuthority, issueCertificate } = await import('@kubelab/pki');
+  const authority = await createAuthority('kubelab-ingress-ca', Date.now());
+  const names = { commonName: 'kubelab-ingress', dnsNames: ['localhost', '*.kubelab.localhost'] };
+  const pair = await issueCertificate(authority, { ...names, usages: ['server'] }, Date.now());
+  await write('pki/ingress.crt', pair.cert);
+  await write('pki/ingress.key', pair.key);
+}
+
+function tokenKubeconfig(server: string, ca: string, token: string): string {
+  // The API server's certificate is checked for this name, whatever address the node uses.
+  return kubeconfigText({ cluster: 'lab', server, user: 'node', ca, token, tlsServerName: 'kubernetes' });
+}

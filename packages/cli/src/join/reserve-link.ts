@@ -1,0 +1,48 @@
+import { ConfigMap, isStatus } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { realRandom } from '@kubelab/component-base';
+import { freeNodeAddress, JOIN_LINKS, type NodeLink, parseLinks, VNI_MAX } from '@kubelab/lab/core/joining';
+
+const PLACE = { namespace: 'kube-system', name: JOIN_LINKS };
+const TRIES_MAX = 20;
+
+/** Where a node on another machine is to be: its machine, and the part of the lab that it joins. */
+export interface LinkRequest {
+  readonly node: string;
+  readonly machine: string;
+  readonly memberCidr: string;
+  /** Addresses of the lab's present nodes. */
+  readonly taken: readonly string[];
+}
+
+/** Gives a node on another machine an address in the lab's network, and asks the lab for a link to it. */
+export async function reserveLink(
+  client: KubeClient,
+  { node, machine, memberCidr, taken }: LinkRequest,
+): Promise<NodeLink & { readonly index: number }> {
+  for (let tries = 1; ; tries++) {
+    const links = await client.get(ConfigMap, PLACE);
+    const { [node]: _, ...others } = links.data ?? {};
+    const linked = parseLinks(others);
+    const free = freeNodeAddress(memberCidr, new Set([...taken, ...linked.map(({ address }) => address)]));
+    if (free === undefined) throw new Error(`all addresses for nodes in ${memberCidr} are taken`);
+    const link = { address: free.address, machine, vni: 1 + realRandom.int(VNI_MAX) };
+    try {
+      await client.update(ConfigMap, { ...links, data: { ...others, [node]: JSON.stringify(link) } });
+      return { ...link, index: free.index };
+    } catch (error) {
+      // Another node has joined at the same moment.
+      if (!isStatus(error, 'Conflict') || tries === TRIES_MAX) throw error;
+    }
+  }
+}
+
+/** Ends the lab's link to a node that leaves. */
+export async function releaseLink(client: KubeClient, node: string): Promise<void> {
+  await client
+    .patch(ConfigMap, PLACE, { data: { [node]: null } }, { type: 'merge' })
+    .catch((error: unknown) => {
+      // No node has ever joined this lab.
+      if (!isStatus(error, 'NotFound')) throw error;
+    });
+}

@@ -1,0 +1,138 @@
+/** Edits the text of a user's kubeconfig. Other entries keep their quotes and comments, and JSON stays JSON. Pure. */
+import { UsageError } from '@kubelab/component-base';
+import { type Document, isMap, isScalar, isSeq, type Pair, type YAMLMap, YAMLSeq } from 'yaml';
+import { contentOf, yamlDocuments } from '../yaml-file.ts';
+
+const LISTS = ['clusters', 'users', 'contexts'] as const;
+type ListName = (typeof LISTS)[number];
+const CURRENT = 'current-context';
+/** A lab's context notes under this name which context was the current one before it. kubectl keeps extensions. */
+const PREVIOUS = 'kubelab.dev/previous-context';
+
+interface Entry {
+  readonly name?: string;
+  readonly context?: {
+    readonly extensions?: readonly {
+      readonly name?: string;
+      readonly extension?: { readonly name?: string };
+    }[];
+  };
+}
+export type Kubeconfig = { readonly [CURRENT]?: string } & { readonly [list in ListName]?: readonly Entry[] };
+
+/** Adds the only cluster and user of `own` under this name, with a context that becomes the current one. */
+export function addContext(text: string, file: string, own: Kubeconfig, name: string): string {
+  const config = new KubeconfigText(text, file);
+  config.remove(name);
+  const previous = config.value()[CURRENT] ?? '';
+  const note = previous === '' ? {} : { extensions: [{ name: PREVIOUS, extension: { name: previous } }] };
+  config.add('clusters', { ...own.clusters?.[0], name });
+  config.add('users', { ...own.users?.[0], name });
+  config.add('contexts', { name, context: { cluster: name, user: name, ...note } });
+  config.setCurrent(name);
+  return config.toString();
+}
+
+/** Removes the entries of this name, and makes the context before it the current one again. Undefined when there are none. */
+export function removeContext(text: string, file: string, name: string): string | undefined {
+  // A file that never had the lab is none of its business, even if it is broken.
+  if (!text.includes(name)) return undefined;
+  const config = new KubeconfigText(text, file);
+  return config.remove(name) ? config.toString() : undefined;
+}
+
+class KubeconfigText {
+  readonly #file: string;
+  readonly #document: Document;
+  /** kubectl only reads the first document. */
+  readonly #further: readonly Document[];
+  readonly #top: YAMLMap;
+  readonly #lineEnd: string;
+
+  constructor(text: string, file: string) {
+    this.#file = file;
+    this.#lineEnd = text.includes('\r\n') ? '\r\n' : '\n';
+    const [first, ...further] = yamlDocuments(text.replaceAll('\r\n', '\n'), file);
+    const document = first as Document;
+    if (contentOf(document, file) === null)
+      document.contents = document.createNode({ apiVersion: 'v1', kind: 'Config' });
+    if (!isMap(document.contents))
+      throw new UsageError(`${file} is no kubeconfig: keys and values are expected`);
+    this.#document = document;
+    this.#further = further;
+    this.#top = document.contents;
+  }
+
+  value(): Kubeconfig {
+    return contentOf(this.#document, this.#file) as Kubeconfig;
+  }
+
+  add(list: ListName, entry: object): void {
+    const entries = this.#list(list) ?? new YAMLSeq();
+    if (entries.items.length === 0) entries.flow = false;
+    entries.items.push(this.#document.createNode(entry));
+    this.#set(list, entries);
+  }
+
+  setCurrent(name: string): void {
+    // Quotes keep a name such as "1" or "no" a text.
+    const node = this.#document.createNode(name);
+    if (/^([^a-z]|(y|n|yes|no|on|off|true|false|null|)$)/i.test(name)) node.type = 'QUOTE_DOUBLE';
+    this.#set(CURRENT, node);
+  }
+
+  /** Returns whether there was an entry of this name. */
+  remove(name: string): boolean {
+    const lists = LISTS.flatMap((list) => this.#list(list) ?? []);
+    const isNamed = (item: unknown) => isMap(item) && item.get('name') === name;
+    if (!lists.some(({ items }) => items.some(isNamed))) return false;
+    const before = this.value();
+    const contexts = before.contexts ?? [];
+    const noted = previousOf(contexts.find((entry) => entry?.name === name));
+    const previous = contexts.some((entry) => entry?.name === noted) ? (noted ?? '') : '';
+    // A lab that was merged after this one goes back to where this one would have.
+    for (const [index, entry] of contexts.entries()) {
+      if (previousOf(entry) !== name) continue;
+      const place = entry.context?.extensions?.findIndex((each) => each.name === PREVIOUS);
+      const node = this.#list('contexts')?.getIn(
+        [index, 'context', 'extensions', place, 'extension', 'name'],
+        true,
+      );
+      if (isScalar(node)) Object.assign(node, { value: previous, type: 'QUOTE_DOUBLE' });
+    }
+    for (const list of lists) list.items = list.items.filter((item) => !isNamed(item));
+    if (before[CURRENT] === name) this.setCurrent(previous);
+    return true;
+  }
+
+  toString(): string {
+    const options = { lineWidth: 0, indentSeq: false, flowCollectionPadding: false };
+    const asJson = { defaultStringType: 'QUOTE_DOUBLE', doubleQuotedAsJSON: true, lineWidth: 80 } as const;
+    const texts = [this.#document, ...this.#further].map((document) =>
+      document.toString(this.#top.flow === true ? { ...options, ...asJson } : options),
+    );
+    return texts.join('').replaceAll('\n', this.#lineEnd);
+  }
+
+  /** Of a doubled key the last one counts. */
+  #pair(key: string): Pair | undefined {
+    return this.#top.items.findLast((pair) => isScalar(pair.key) && pair.key.value === key);
+  }
+
+  #list(name: ListName): YAMLSeq | undefined {
+    const value = this.#pair(name)?.value ?? undefined;
+    if (isSeq(value)) return value;
+    if ((this.value()[name] ?? undefined) === undefined) return undefined;
+    throw new UsageError(`${this.#file}: ${name}: a list that is written out is expected`);
+  }
+
+  #set(key: string, node: unknown): void {
+    const pair = this.#pair(key);
+    if (pair === undefined) this.#top.items.push(this.#document.createPair(key, node));
+    else pair.value = node;
+  }
+}
+
+function previousOf(entry: Entry | undefined): string | undefined {
+  return entry?.context?.extensions?.find(({ name }) => name === PREVIOUS)?.extension?.name;
+}

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { lstat, mkdtemp, readdir, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, suite, test } from 'node:test';
+import type { LabPlan } from '@kubelab/lab/core/plan';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { parse } from 'yaml';
+import { addContext, type Kubeconfig, removeContext } from './kubeconfig-text.ts';
+import { mergeIntoKubeconfig, removeFromKubeconfig } from './merge-kubeconfig.ts';
+
+const THEIRS = `# My clusters
+apiVersion: v1
+kind: Config
+current-context: "no"
+preferences:
+clusters:
+- name: work
+  cluster: {server: "https://127.0.0.1:1", insecure-skip-tls-verify: yes}
+contexts:
+- name: "no"
+  context: {cluster: work, user: me}
+users:
+- name: me
+  user:
+    exec:
+      args: ['on', "12:30", "0777", "1e3"] # for the plugin
+      env: null
+`;
+const own = {
+  clusters: [{ name: 'lab', cluster: { server: 'https://127.0.0.1:6443' } }],
+  users: [{ name: 'admin', user: { token: 'x' } }],
+};
+const add = (text: string, name = 'kubelab-a') => addContext(text, 'config', own, name);
+const remove = (text: string, name = 'kubelab-a') => removeContext(text, 'config', name) ?? 'unchanged';
+const asKubectl = (text: string) => parse(text, { version: '1.1', uniqueKeys: false }) as Kubeconfig;
+const contextsOf = (text: string) => asKubectl(text).contexts?.map(({ name }) => name);
+
+suite("a lab in the text of the user's kubeconfig", () => {
+  test('it is added as the current context, twice as once, and kubectl reads the rest as before', () => {
+    const merged = add(add(THEIRS));
+    assert.equal(asKubectl(merged)['current-context'], 'kubelab-a');
+    assert.deepEqual(contextsOf(merged), ['no', 'kubelab-a']);
+    assert.deepEqual(asKubectl(merged).users, [
+      asKubectl(THEIRS).users?.[0],
+      { name: 'kubelab-a', user: { token: 'x' } },
+    ]);
+  });
+
+  test('taken out again it leaves quotes, comments, line ends and the current context as they were', () => {
+    for (const text of [THEIRS, THEIRS.replaceAll('\n', '\r\n')]) assert.equal(remove(add(add(text))), text);
+    assert.equal(remove(THEIRS), 'unchanged');
+  });
+
+  test('two labs give the current context back in either order', () => {
+    const both = add(add(THEIRS), 'kubelab-b');
+    assert.equal(remove(remove(both), 'kubelab-b'), THEIRS);
+    assert.equal(remove(remove(both, 'kubelab-b')), THEIRS);
+  });
+
+  test('JSON stays JSON', () => {
+    const theirs = { ...asKubectl(THEIRS), note: 'long '.repeat(40) };
+    const merged = add(JSON.stringify(theirs, undefined, '\t'));
+    assert.equal((JSON.parse(merged) as Kubeconfig).clusters?.length, 2);
+    assert.deepEqual(JSON.parse(remove(merged)), theirs);
+  });
+
+  test('empty files, empty lists and doubled keys are taken, as by kubectl', () => {
+    for (const text of [
+      '',
+      '# nothing\n',
+      '---\n',
+      'contexts: null\nusers: []\n',
+      'contexts: [{name: x}]\ncontexts:\n',
+    ])
+      assert.deepEqual(contextsOf(add(text)), ['kubelab-a'], text);
+  });
+
+  test('what is no kubeconfig is refused with the name of the file', () => {
+    for (const text of [
+      'a: [',
+      '- a',
+      'users: 3',
+      'a: *b',
+      '['.repeat(1 << 20),
+      ']'.repeat(1 << 20),
+      '- a\n'.repeat(50_000),
+    ])
+      assert.throws(() => add(text), /: config[: ]/);
+  });
+});
+
+suite("the file of the user's kubeconfig", () => {
+  const plan = { name: 'a' } as LabPlan;
+  let [folder, path] = ['', ''];
+  const merge = (name = 'a') =>
+    mergeIntoKubeconfig({ plan: { name }, folder: { kubeconfig: join(folder, 'own') } } as DriverLab);
+  beforeEach(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
+    path = process.env.KUBECONFIG = join(folder, 'config');
+    await writeFile(join(folder, 'own'), JSON.stringify(own));
+  });
+  afterEach(() => rm(folder, { recursive: true }));
+
+  test('is written through a link, and the copy of it is the first one', async () => {
+    await writeFile(join(folder, 'real'), THEIRS);
+    await symlink('real', path);
+    await Promise.all([merge(), merge('b')]);
+    assert.equal(contextsOf(await readFile(join(folder, 'real'), 'utf8'))?.length, 3);
+    await removeFromKubeconfig(plan);
+    assert.ok((await lstat(path)).isSymbolicLink());
+    assert.equal(await readFile(`${path}.before-kubelab`, 'utf8'), THEIRS);
+    assert.deepEqual(await readdir(folder), ['config', 'config.before-kubelab', 'own', 'real']);
+  });
+
+  test('is left alone when it is broken or too large, and a lab that is not in it can go', async () => {
+    await writeFile(path, 'a: [');
+    await assert.rejects(merge(), new RegExp(`${path}: .* at line 1`));
+    await removeFromKubeconfig(plan);
+    assert.equal(await readFile(path, 'utf8'), 'a: [');
+    await truncate(path, 2 ** 32);
+    await assert.rejects(merge(), /config is larger than 16 MiB/);
+  });
+});

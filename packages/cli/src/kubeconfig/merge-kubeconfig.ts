@@ -1,0 +1,110 @@
+import { randomUUID } from 'node:crypto';
+import { constants, existsSync } from 'node:fs';
+import {
+  access,
+  chmod,
+  chown,
+  copyFile,
+  mkdir,
+  readFile,
+  realpath,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { delimiter, dirname, join, resolve, sep } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { readText } from '@kubelab/component-base/text';
+import { type LabPlan, machineName } from '@kubelab/lab/core/plan';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { labHome } from '@kubelab/lab/folder/folder';
+import type { Kubeconfig } from './kubeconfig-text.ts';
+
+const LOCK_TRIES = 40;
+const LOCK_POLL_MS = 50;
+
+/** Adds the lab's context to the user's kubeconfig, makes it the current one and returns its name. Other contexts are kept. */
+export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<string> {
+  const [name, path] = [contextName(plan), userKubeconfig()];
+  const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
+  const { addContext } = await import('./kubeconfig-text.ts');
+  await mkdir(dirname(path), { recursive: true });
+  await changeKubeconfig(path, (text) => addContext(text, path, own, name));
+  return name;
+}
+
+/** Removes the lab's context. If there is none, the file is not written. */
+export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
+  const [name, path] = [contextName(plan), userKubeconfig()];
+  // A file that cannot be read was never merged into.
+  if (!(await readText(path).catch(() => '')).includes(name)) return;
+  const { removeContext } = await import('./kubeconfig-text.ts');
+  await changeKubeconfig(path, (text) => removeContext(text, path, name));
+}
+
+function contextName(plan: LabPlan): string {
+  return `kubelab-${machineName(plan)}`;
+}
+
+/**
+ * The file that kubectl uses: the first one in `$KUBECONFIG`, otherwise `~/.kube/config`. A lab's own kubeconfig, which `kubelab env` sets,
+ * is never used.
+ */
+function userKubeconfig(): string {
+  const given = process.env.KUBECONFIG?.split(delimiter).find(Boolean);
+  const isOfLab = (path: string) =>
+    resolve(path).startsWith(resolve(labHome()) + sep) && existsSync(join(dirname(path), 'lab.json'));
+  return given === undefined || isOfLab(given) ? join(homedir(), '.kube/config') : given;
+}
+
+async function changeKubeconfig(path: string, change: (text: string) => string | undefined): Promise<void> {
+  const unlock = await lock(path);
+  try {
+    await rewrite(path, change);
+  } finally {
+    await unlock();
+  }
+}
+
+/** The file as it was before the first change is kept beside it. */
+async function rewrite(path: string, change: (text: string) => string | undefined): Promise<void> {
+  const isThere = existsSync(path);
+  const after = change(isThere ? await readText(path) : '');
+  if (after === undefined) return;
+  // This also writes through a link whose file is not there yet.
+  if (!isThere) return await writeFile(path, after, { mode: 0o600 });
+  await access(path, constants.W_OK);
+  if (!existsSync(`${path}.before-kubelab`)) await copyFile(path, `${path}.before-kubelab`);
+  await replace(await realpath(path), after);
+}
+
+/** Takes the lock that kubectl takes, so that neither undoes a change of the other. */
+async function lock(path: string): Promise<() => Promise<void>> {
+  const file = `${path}.lock`;
+  for (let tries = 0; tries < LOCK_TRIES; tries++) {
+    try {
+      await writeFile(file, '', { flag: 'wx' });
+      return () => rm(file, { force: true });
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    }
+    await delay(LOCK_POLL_MS);
+  }
+  throw new Error(`${path} is locked: remove ${file} if no kubectl is writing it`);
+}
+
+/** Replaces the file atomically. It keeps its owner, who is not root under sudo, and is closed to strangers because it holds keys. */
+async function replace(path: string, text: string): Promise<void> {
+  const { uid, gid, mode } = await stat(path);
+  const unfinished = `${path}.${randomUUID()}`;
+  try {
+    await writeFile(unfinished, text, { flag: 'wx', mode: 0o600, flush: true });
+    if (process.getuid?.() === 0) await chown(unfinished, uid, gid);
+    await chmod(unfinished, mode & ((await stat(unfinished)).gid === gid ? 0o660 : 0o600));
+    await rename(unfinished, path);
+  } finally {
+    await rm(unfinished, { force: true });
+  }
+}

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { onlyPrograms } from '@kubelab/lab/testing/programs';
+import { installPackages, packagesFor } from './apt.ts';
+
+test('the engine’s client is installed by its own package where there is one', () => {
+  assert.ok(packagesFor('Package: docker-cli').includes('docker-cli'));
+  assert.ok(!packagesFor(undefined).includes('docker-cli'));
+  assert.ok(packagesFor(undefined).includes('docker.io'));
+});
+
+const APT = `echo 'Reading package lists...'
+case $* in *install*) echo 'dlstatus:1:50.0000:Retrieving file 1 of 2' >&3; echo 'pmstatus:libc6:amd64:50.0000:Unpacking' >&3;; *) exit;; esac`;
+
+async function output(isTTY: boolean): Promise<string> {
+  let text = '';
+  await installPackages({ isTTY, write: (more) => (text += more) });
+  return text;
+}
+
+test('an installation is one line with its progress', async (t) => {
+  onlyPrograms(t, { 'apt-get': APT });
+  assert.match(await output(false), /^Installing docker\.io [\w ]+\.{20} done\n$/);
+  assert.match(await output(true), /^[^\n]* 30%\r[^\n]* 75%\r[^\n]* 100% done\n$/);
+});
+
+test('what apt says is shown when it fails', async (t) => {
+  onlyPrograms(t, { 'apt-get': `${APT}\necho 'E: Could not get lock' >&2; exit 100` });
+  assert.match(await output(false), / failed\n.*E: Could not get lock\n.*Going on without/s);
+});

@@ -1,0 +1,64 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { tryRun } from '@kubelab/lab/run';
+
+/** Packages of Debian and Ubuntu that a node in namespaces needs. */
+export const PACKAGES = ['docker.io', 'nftables', 'iptables', 'iproute2', 'procps', 'conntrack'];
+const OUTPUT_CHARS_MAX = 20_000;
+/** Where a line cannot be written anew, it grows by a dot for each such part of the work. */
+const DOT_PERCENT = 5;
+
+interface Output {
+  readonly isTTY?: boolean;
+  write(text: string): unknown;
+}
+
+/** From Debian 13 on, the engine's client is a package of its own, which the engine's package only recommends. */
+export function packagesFor(clientPackage: string | undefined): readonly string[] {
+  return clientPackage === undefined ? PACKAGES : [...PACKAGES, 'docker-cli'];
+}
+
+/** Installs the packages and shows one line of progress. What apt itself says is shown only if it fails. */
+export async function installPackages(out: Output = process.stdout): Promise<void> {
+  const title = `Installing ${PACKAGES.join(' ')} `;
+  let shown = 0;
+  const show = (percent: number) => {
+    if (percent <= shown) return;
+    const dots = Math.floor(percent / DOT_PERCENT) - Math.floor(shown / DOT_PERCENT);
+    out.write(out.isTTY === true ? `\r${title}${percent}%` : '.'.repeat(dots));
+    shown = percent;
+  };
+  out.write(title);
+  // Old lists may be good enough, so a failed update only counts if the installation fails too.
+  const update = await apt(['update'], (_, share) => show(Math.floor(10 * share)));
+  const packages = packagesFor(await tryRun(['apt-cache', 'show', 'docker-cli']));
+  // apt must not make room by removing another engine's packages.
+  const words = ['install', '-y', '--no-install-recommends', '--no-remove', ...packages];
+  const install = await apt(words, (phase, share) =>
+    show(Math.floor(phase === 'dlstatus' ? 10 + 40 * share : 50 + 50 * share)),
+  );
+  if (install.isDone) show(100);
+  if (install.isDone) out.write(' done\n');
+  else
+    out.write(` failed\n${update.isDone ? '' : update.said}${install.said}Going on without these packages\n`);
+}
+
+/** Runs apt-get, which reports its progress on a third channel in lines such as `pmstatus:runc:62.5:Configuring runc`. */
+async function apt(words: readonly string[], progress: (phase: string, share: number) => void) {
+  const child = spawn('apt-get', ['-q', '-o', 'APT::Status-Fd=3', ...words], {
+    // The engine's own service is not started, because nodes have engines of their own.
+    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  });
+  let said = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream?.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-OUTPUT_CHARS_MAX)));
+  createInterface({ input: child.stdio[3] as Readable }).on('line', (line) => {
+    const [, phase, percent] = /^(dlstatus|pmstatus):.+?:([\d.]+):/.exec(line) ?? [];
+    if (phase !== undefined) progress(phase, Number(percent) / 100);
+  });
+  const [code] = (await once(child, 'close')) as [number | null];
+  return { isDone: code === 0, said };
+}

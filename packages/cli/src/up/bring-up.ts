@@ -1,0 +1,202 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { type LabPlan, MEMBER_KINDS, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { firstToStart, withoutStandby } from '@kubelab/lab/core/standby';
+import { isUpstream } from '@kubelab/lab/core/upstream';
+import type { MemberStatus } from '@kubelab/lab/drivers/driver';
+import { canListen } from '@kubelab/lab/folder/allocate';
+import { claimOf, writeClaim } from '@kubelab/lab/folder/claims';
+import { flushLab } from '@kubelab/lab/folder/flush';
+import { writeNodeFiles } from '@kubelab/lab/folder/node-files';
+import { ensurePki } from '@kubelab/lab/folder/pki';
+import { KUBELAB } from '@kubelab/lab/main-file';
+import type { OpenLab } from '@kubelab/lab/open';
+import { startProxy } from '@kubelab/lab/proxy/control';
+import { Listr } from 'listr2';
+import { pageAddress } from '../cluster/page-address.ts';
+import { commandLines } from '../core/command-lines.ts';
+import { nameFlag } from '../core/name-flag.ts';
+import { shellQuote } from '../core/shell-quote.ts';
+import { explainFailure } from './explain-failure.ts';
+import { FailingMembers } from './failing.ts';
+import { hollowNotice } from './hollow-notice.ts';
+import { tellIfInterrupted } from './interrupt.ts';
+import { labelNodes } from './label-nodes.ts';
+import { dnsReady, nodesReady, READY_MS, rolesReady, storeReady, type Waiter } from './wait-ready.ts';
+
+export interface BringUpOptions {
+  readonly quiet: boolean;
+  /** How long each part of the lab may take to be ready. */
+  readonly waitMs?: number | undefined;
+}
+
+/**
+ * Starts every member of the lab that was not stopped on request, and waits until the lab can be used: nodes are Ready and DNS answers.
+ * Members that only stand by start last. Running members are left alone. Returns the exit code.
+ */
+export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<number> {
+  const state = (await lab.folder.read()) ?? lab.state;
+  const open: OpenLab = { ...lab, state };
+  // The claims of a machine are lost when it restarts.
+  if (state.plan.compose === undefined) await writeClaim(claimOf(lab.folder.path, state.plan));
+  if (open.plan.joined !== undefined) return startJoined(open);
+  const startMs = performance.now();
+  const sinceMs = (await open.driver.wake?.((line) => process.stderr.write(`${line}\n`))) ?? Date.now();
+  await open.driver.clearLeftovers(open);
+  const before = await open.driver.status(open);
+  await requireFreePort(open, before);
+  const wanted = MEMBER_KINDS.flatMap((kind) => membersOf(open.plan, kind)).filter(
+    ({ name }) => !state.down.includes(name),
+  );
+  const { needed, standby } = withoutStandby(wanted);
+  const first = firstToStart(open.plan, needed);
+  const stateOf = (name: string) => before.get(name)?.state ?? 'down';
+  const started = new Set(
+    wanted.map(({ name }) => name).filter((name) => ['down', 'restarting'].includes(stateOf(name))),
+  );
+  const failing = new FailingMembers(open, before);
+  const waiter = (step: { output: string }): Waiter => ({
+    lab: open,
+    failing,
+    waitMs: options.waitMs ?? READY_MS,
+    tell: (line) => (step.output = line),
+  });
+  const readyNodes = async (step: Waiter) => {
+    await nodesReady(step, started, sinceMs);
+    await labelNodes(open);
+  };
+  const steps = new Listr(
+    [
+      {
+        title: 'Certificates',
+        enabled: () => open.plan.compose === undefined,
+        task: async () => {
+          await ensurePki(open, sinceMs);
+          await writeNodeFiles(open);
+        },
+      },
+      {
+        title: `Network (${open.plan.driver})`,
+        task: (_, step) => open.driver.prepare(open, (line) => (step.output = line)),
+      },
+      { title: `${first.length} members`, task: () => open.driver.start(open, first) },
+      { title: 'Store has a leader', task: (_, step) => storeReady(waiter(step)) },
+      {
+        title: `The lab's roles in kube-apiserver, and ${needed.length - first.length} more members`,
+        enabled: () => isUpstream(open.plan, 'apiserver'),
+        task: async (_, step) => {
+          await rolesReady(waiter(step));
+          await open.driver.start(open, needed);
+        },
+      },
+      { title: 'Nodes Ready', task: (_, step) => readyNodes(waiter(step)) },
+      {
+        title: 'DNS answers',
+        skip: () => open.plan.driver === 'hollow',
+        task: (_, step) => dnsReady(waiter(step)),
+      },
+      {
+        title: `${standby.length} members that stand by`,
+        enabled: () => standby.length > 0,
+        task: () => open.driver.start(open, standby),
+      },
+      {
+        title: `Proxy without credentials on 127.0.0.1:${open.plan.insecurePort}`,
+        enabled: () => open.plan.insecurePort !== undefined,
+        task: () => startProxy(open),
+      },
+    ],
+    { renderer: options.quiet ? 'silent' : process.stdout.isTTY ? 'default' : 'simple' },
+  );
+  await tellIfInterrupted(open.plan, () => steps.run()).catch(async (error: unknown) => {
+    if (!options.quiet) process.stderr.write(await explainFailure(open, failing));
+    throw error;
+  });
+  await flushLab(open);
+  if (!options.quiet)
+    process.stdout.write(nextSteps(open, performance.now() - startMs, await pageAddress(open)));
+  if (!options.quiet) process.stdout.write(await hollowNotice(open.plan));
+  return 0;
+}
+
+/** Starts a folder's only node, which has joined another lab. */
+async function startJoined(lab: OpenLab): Promise<number> {
+  await lab.driver.clearLeftovers(lab);
+  await lab.driver.prepare(lab, () => undefined);
+  await lab.driver.start(lab, lab.plan.members);
+  const names = lab.plan.members.map(({ name }) => name).join(', ');
+  process.stdout.write(`${names} of lab "${lab.plan.joined?.lab}" started\n`);
+  return 0;
+}
+
+/** A killed process holds its ports until its last thread has ended. */
+async function becomesFree(port: number): Promise<boolean> {
+  for (let tries = 0; tries < 10; tries++) {
+    if (await canListen(port)) return true;
+    await delay(200);
+  }
+  return false;
+}
+
+/** The kubeconfig names a port, and another program on it would receive the lab's requests. */
+async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberStatus>): Promise<void> {
+  for (const member of lab.plan.members) {
+    // A lab works without its page, and the dashboard keeps trying by itself.
+    if (member.kind === 'dashboard') continue;
+    const state = states.get(member.name)?.state ?? 'down';
+    for (const port of state === 'down' ? neededPorts(member) : []) {
+      if (await becomesFree(port)) continue;
+      const again = `"kubelab down --name ${lab.plan.name}" deletes this lab with all that is in it`;
+      throw new Error(
+        `port ${port} on 127.0.0.1, which ${member.name} of this lab needs, is in use: end what uses it and try again (${again})`,
+      );
+    }
+  }
+}
+
+/** The API is served even if another program uses the ports for Ingresses. */
+function neededPorts({ kind, published }: MemberPlan): number[] {
+  return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);
+}
+
+function nextSteps({ plan, folder }: OpenLab, tookMs: number, page: string | undefined): string {
+  const name = nameFlag(plan);
+  const nodes = membersOf(plan, 'node');
+  const size = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`;
+  return [
+    '',
+    `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${size}.`,
+    ...Object.entries(plan.upstream ?? {}).map(([part, program]) => `Its ${part} is ${program}.`),
+    '',
+    ...(page === undefined
+      ? []
+      : [`  ${page}`, '  is the lab in your browser: watch it, kill a node, see its pods come back.', '']),
+    ...commandLines([
+      [`${KUBELAB} demo${name}`, 'a small application to look at and to break'],
+      [`${KUBELAB} kubectl${name} get pods -A`, 'works without an installed kubectl too'],
+      ...(nodes.length > 1
+        ? [[`${KUBELAB} kill ${nodes.at(-1)?.name}${name} --watch`, 'its pods come back elsewhere'] as const]
+        : []),
+      [`${KUBELAB} status${name}`, 'who leads, what runs where'],
+      ...ownApplicationRows(plan),
+    ]),
+    '',
+    `  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`,
+    `  ${KUBELAB} stop${name} | start${name} | down${name}`,
+    '',
+  ].join('\n');
+}
+
+/** How a user's own images get into the lab, and how what they serve is reached. */
+function ownApplicationRows(plan: LabPlan): [string, string][] {
+  if (plan.driver === 'hollow') return [];
+  const registry = membersOf(plan, 'images')[0]?.published.registry;
+  const web = membersOf(plan, 'lb')[0]?.published.web;
+  const rows: [string, string][] = [
+    [`${KUBELAB} load <image>${nameFlag(plan)}`, "from the host's engine, or a tar"],
+  ];
+  if (registry !== undefined)
+    rows.push([`docker push localhost:${registry}/web:1`, 'a registry that all nodes know']);
+  if (web !== undefined)
+    rows.push([`http://<name>.kubelab.localhost:${web}/`, 'what an Ingress for that host serves']);
+  return rows;
+}

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { LabPlan } from '@kubelab/lab/core/plan';
+import { DockerDriver } from '@kubelab/lab/drivers/docker/driver';
+import { findEngine } from '@kubelab/lab/drivers/docker/probe';
+import { dockerScript, onlyPrograms } from '@kubelab/lab/testing/programs';
+import { answers, ENGINES } from '../doctor/testing/machines.ts';
+import { chooseDriver, requireDriver } from './choose-driver.ts';
+import { hollowNotice } from './hollow-notice.ts';
+
+const STARTING = `if [ "$1" = version ] && mkdir asked; then echo 'request returned 500 Internal Server Error' >&2; exit 1; fi`;
+
+function listener() {
+  const lines: string[] = [];
+  return { mayInstall: false, tell: (line: string) => void lines.push(line), said: () => lines.join('\n') };
+}
+
+for (const name of ['rootless', 'podmanScript', 'podmanSocket', 'remote'] as const) {
+  test(`an engine that cannot run nodes is refused with the ways out, unless it is to be tried: ${name}`, async (t) => {
+    onlyPrograms(t, { docker: dockerScript(ENGINES[name]) });
+    const ways = /does not work here: the .*engine.*\nTo mend that, .*\n.*--driver hollow/;
+    await assert.rejects(chooseDriver(listener()), ways);
+    await assert.rejects(requireDriver('docker', listener()), ways);
+    process.env.KUBELAB_ANY_ENGINE = '1';
+    assert.equal(await chooseDriver(listener()), 'docker');
+  });
+}
+
+test('an engine that is starting is waited for', async (t) => {
+  onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(ENGINES.desktopOnMac)}` });
+  assert.equal(await chooseDriver(listener()), 'docker');
+});
+
+test("a lab that exists waits for its engine too, and starts by the engine's clock", async (t) => {
+  const said = answers({ SystemTime: '2026-03-01T10:00:00.257437376+01:00' });
+  onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(said)}` });
+  assert.equal(await new DockerDriver().wake(listener().tell), Date.UTC(2026, 2, 1, 9, 0, 0, 257));
+});
+
+test('the wait for an engine that hangs has an end', async (t) => {
+  onlyPrograms(t, { docker: `[ "$1" = version ] && exec sleep 30\n${dockerScript(ENGINES.rootful)}` });
+  assert.equal((await findEngine(100)).state, 'waking');
+});
+
+test('hollow nodes raise an alarm, unless they were asked for', async (t) => {
+  onlyPrograms(t, {});
+  const fallen = listener();
+  assert.equal(await chooseDriver(fallen), 'hollow');
+  assert.match(fallen.said(), /THE NODES ARE HOLLOW.*\n.*For real nodes, .*install Docker/);
+  assert.match(
+    await hollowNotice({ name: 'lab', isFallback: true } as LabPlan),
+    /HOLLOW.*\n.*docker is not installed/,
+  );
+  const asked = listener();
+  await requireDriver('hollow', asked);
+  assert.equal(asked.said() + (await hollowNotice({ name: 'lab', driver: 'hollow' } as LabPlan)), '');
+});
+
+test('a lab that fell back says when real nodes have become possible', async (t) => {
+  onlyPrograms(t, { docker: dockerScript(ENGINES.rootful) });
+  const notice = await hollowNotice({ name: 'old', isFallback: true } as LabPlan);
+  assert.match(notice, /POSSIBLE NOW.*\n.*kubelab down --name old.*kubelab up --name old/);
+});

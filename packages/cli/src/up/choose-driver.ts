@@ -1,0 +1,93 @@
+import { createInterface } from 'node:readline/promises';
+import type { Obstacle } from '@kubelab/lab/core/engine';
+import type { DriverName } from '@kubelab/lab/core/plan';
+import { findEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/drivers/docker/probe';
+import type { Probe } from '@kubelab/lab/drivers/driver';
+import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
+import { checkKernel } from '@kubelab/lab/drivers/netns/kernel';
+import { tryRun } from '@kubelab/lab/run';
+import { missingTools } from '@kubelab/lab/tools';
+import { installPackages, PACKAGES } from './apt.ts';
+import { hollowAlarm } from './hollow-notice.ts';
+
+/** Optional tools of nodes, and what does not work without them. */
+const HELPFUL: Readonly<Record<string, string>> = {
+  conntrack: 'UDP clients of a Service go on sending to pods that are gone',
+  iptables: 'on a machine with rules of its own (Docker, ufw) nodes may not reach one another',
+};
+
+interface Choice {
+  readonly mayInstall: boolean;
+  readonly tell: (line: string) => void;
+}
+
+/**
+ * Chooses `docker` if an engine answers, otherwise `netns`, otherwise `hollow`. It prints the choice with its reason, and installs missing
+ * tools if that is allowed. An engine that cannot run nodes is refused, because whoever has one expects real nodes.
+ */
+export async function chooseDriver(choice: Choice): Promise<DriverName> {
+  const { tell } = choice;
+  const engine = await findEngine(WAKING_MS, tell);
+  const docker = obstacleOf(engine);
+  if (docker === undefined) {
+    tell('Driver: docker (an engine answers)');
+    return 'docker';
+  }
+  if (refusal(engine) !== undefined) throw noDocker(docker);
+  const netns = await setUpNetns(choice);
+  if (netns.ok) {
+    tell(`Driver: netns (${docker.why}; nodes run in Linux namespaces with an engine each)`);
+    return 'netns';
+  }
+  tell(`Driver: hollow, nodes without containers (${docker.why}; ${netns.why})`);
+  tell(hollowAlarm([`For real nodes, ${docker.mend}.`]));
+  return 'hollow';
+}
+
+/** Checks that a requested driver works on this machine before anything of the lab is saved. Otherwise throws an error with the reason. */
+export async function requireDriver(driver: DriverName, choice: Choice): Promise<void> {
+  if (driver === 'docker') {
+    const obstacle = obstacleOf(await findEngine(WAKING_MS, choice.tell));
+    if (obstacle !== undefined) throw noDocker(obstacle);
+  }
+  if (driver === 'netns') {
+    const probe = await setUpNetns(choice);
+    if (!probe.ok) throw new Error(`the netns driver does not work here: ${probe.why}`);
+  }
+}
+
+function noDocker({ why, mend }: Obstacle): Error {
+  const netns = '"kubelab up --driver netns" as root has real nodes, and ';
+  const others = `${process.platform === 'linux' ? netns : ''}"kubelab up --driver hollow" has nodes that run no containers`;
+  return new Error(
+    `the docker driver does not work here: ${why}.\nTo mend that, ${mend}.\nWithout an engine, ${others}.`,
+  );
+}
+
+/** Installs missing tools, and returns whether nodes can run in namespaces. */
+async function setUpNetns({ mayInstall, tell }: Choice): Promise<Probe> {
+  const before = await probeNetns();
+  const helpful = await missingTools(Object.keys(HELPFUL));
+  const missing = [...(before.ok ? [] : (before.missing ?? [])), ...helpful];
+  // Without root or without namespaces, installing tools does not help.
+  if (!before.ok && before.missing === undefined) return before;
+  if (missing.length > 0 && (await maySetUp(mayInstall, missing, tell))) await installPackages();
+  const after = before.ok ? before : await probeNetns();
+  if (!after.ok) return after;
+  for (const tool of await missingTools(helpful)) tell(`${tool} is not installed: ${HELPFUL[tool]}`);
+  return checkKernel();
+}
+
+async function maySetUp(
+  mayInstall: boolean,
+  missing: readonly string[],
+  tell: (line: string) => void,
+): Promise<boolean> {
+  if ((await tryRun(['apt-get', '--version'])) === undefined) return false;
+  if (mayInstall || !process.stdin.isTTY) return true;
+  tell(`To run containers kubelab needs ${missing.join(', ')}.`);
+  const question = createInterface({ input: process.stdin, output: process.stdout });
+  const answer = await question.question(`Install ${PACKAGES.join(' ')} with apt-get? [Y/n] `);
+  question.close();
+  return !/^n/i.test(answer.trim());
+}

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { parseFlags } from '@kubelab/component-base';
+import { memberCommand } from '@kubelab/lab/core/member-command';
+import { extendPlan, findMember, type LabPlan, type LabRequest, planLab } from '@kubelab/lab/core/plan';
+import { relocatePlan } from '@kubelab/lab/core/relocate-plan';
+import { PROGRAM_NAMES } from '@kubelab/lab/core/upstream';
+import { chooseParts, partFlags } from './choose-parts.ts';
+import { readConfigFile } from './request.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'kubelab-parts-'));
+after(() => rmSync(folder, { recursive: true }));
+const PROGRAM = '#!/bin/sh\ncase "$1" in --wrong*) echo "Error: unknown flag: --wrong" >&2; exit 1;; esac\n';
+for (const name of Object.values(PROGRAM_NAMES)) writeFileSync(join(folder, name), PROGRAM, { mode: 0o755 });
+const FROM = `--upstream-dir=${folder}`;
+
+const allocate = {
+  port: () => 20_000,
+  apiPort: () => 6443,
+  pagePort: () => 6480,
+  webPorts: () => ({ web: 6080, webTls: 6043 }),
+  subnet: () => 7,
+};
+const REQUEST: LabRequest = {
+  ...{ name: 'lab', driver: 'netns', timings: 'lab', nodeCpu: '4', nodeMemory: '4Gi' },
+  ...{ nodes: 1, etcd: 1, apiservers: 1 },
+};
+
+interface Given extends Partial<LabRequest> {
+  readonly current?: LabPlan;
+  readonly file?: string;
+}
+
+async function up(argv: readonly string[], { current, file, ...given }: Given = {}): Promise<LabPlan> {
+  const path = join(folder, 'lab.yaml');
+  if (file !== undefined) writeFileSync(path, file);
+  const config = await readConfigFile(file && path);
+  const request = { ...REQUEST, ...given };
+  const parts = await chooseParts(parseFlags(partFlags, { argv }), config, request, current);
+  return current === undefined
+    ? planLab({ ...request, parts }, allocate)
+    : extendPlan(current, { ...request, parts }, allocate);
+}
+
+function command(plan: LabPlan, name: string): string[] {
+  const member = findMember(plan, name);
+  assert.ok(member, name);
+  return memberCommand(plan, member, { config: '/config', data: '/data' });
+}
+
+test('a lab without these flags is stored as it always was', async () => {
+  assert.equal(JSON.stringify(await up([])), JSON.stringify(planLab(REQUEST, allocate)));
+});
+
+test("UP-1 upstream's programs listen on the member's own address, and no flag changes that", async () => {
+  const plan = await up(['--upstream=all', FROM]);
+  const listening = (name: string) =>
+    command(plan, name).filter((word) => /^(\/|--bind|--listen)/.test(word));
+  assert.deepEqual(['etcd-1', 'apiserver-1', 'scheduler-1', 'controller-manager-1'].map(listening), [
+    [
+      `${folder}/etcd`,
+      '--listen-client-urls=https://10.89.7.11:2379',
+      '--listen-peer-urls=https://10.89.7.11:2380',
+    ],
+    [`${folder}/kube-apiserver`, '--bind-address=10.89.7.21'],
+    [`${folder}/kube-scheduler`, '--bind-address=10.89.7.41'],
+    [`${folder}/kube-controller-manager`, '--bind-address=10.89.7.51'],
+  ]);
+  for (const arg of [
+    '--apiserver-arg=bind-address=0.0.0.0',
+    '--scheduler-arg=bind_address=::',
+    '--etcd-arg=-listen-peer-urls=x',
+  ])
+    await assert.rejects(up([arg], { current: plan }), /is set by the lab itself/);
+});
+
+test("kubelab's members speak HTTPS to upstream's API server, and the controllers use their own accounts", async () => {
+  const plan = await up(['--upstream=kube-apiserver', FROM]);
+  for (const name of ['node-1', 'scheduler-1', 'controller-manager-1'])
+    assert.ok(command(plan, name).includes('--master=https://10.89.7.21:6443'), name);
+  assert.ok(command(plan, 'controller-manager-1').includes('--use-service-account-credentials=true'));
+});
+
+test("the add-ons come and go with upstream's controller manager, and a lab keeps its choice", async () => {
+  const swapped = await up(['--upstream=controller-manager', FROM], { current: await up([]) });
+  assert.ok(command(swapped, 'addons-1').includes('--cluster-dns-ip=10.96.0.10'));
+  assert.deepEqual(await up([], { current: swapped }), swapped);
+  const back = await up(['--upstream=none'], { current: swapped });
+  assert.deepEqual([back.upstream, findMember(back, 'addons-1')], [undefined, undefined]);
+  assert.equal(relocatePlan(swapped, 'restored', allocate).upstream, undefined);
+});
+
+test("a flag takes precedence over the file and over the lab's value, until none takes it away", async () => {
+  const file =
+    'upstream: [scheduler]\nupstreamDir: .\napiserverExtraArgs: {event-ttl: 5m, etcd-compaction-interval: 9m}';
+  const plan = await up(['--apiserver-arg=event-ttl=7m'], { file });
+  assert.deepEqual(plan.upstream, { scheduler: join(folder, 'kube-scheduler') });
+  const times = (each: LabPlan) => command(each, 'apiserver-1').filter((word) => /ttl|compaction/.test(word));
+  assert.deepEqual(times(plan), ['--event-ttl=7m', '--etcd-compaction-interval=9m']);
+  assert.deepEqual(times(await up(['--apiserver-arg=none'], { current: plan })), [
+    '--etcd-compaction-interval=1800s',
+  ]);
+});
+
+test('what cannot work is refused with its reason', async () => {
+  const current = await up([]);
+  const cases: [readonly string[], Given, RegExp][] = [
+    [['--upstream=kubelet'], {}, /invalid argument "kubelet"/],
+    [['--upstream=etcd', '--upstream-dir=/no/where'], {}, /no program etcd in \/no\/where/],
+    [[FROM], {}, /no part is named/],
+    [['--upstream=all', FROM], { driver: 'docker' }, /are containers/],
+    [['--upstream=all', FROM], { controlPlanePods: true }, /control plane of pods/],
+    [['--upstream=all', FROM], { ipFamily: 'ipv6' }, /listens on one address/],
+    [['--upstream=all', FROM], { current }, /cannot read its files/],
+    [['--upstream=all', FROM, '--scheduler-arg=wrong'], {}, /does not start: Error: unknown flag/],
+    [['--apiserver-arg=event-tl=5m'], {}, /"--apiserver-arg" flag: unknown flag/],
+    [['--apiserver-arg=event-ttl=5m'], { current, driver: 'docker' }, /keep the flags/],
+    [['--store=127.0.0.1:2379'], {}, /not the URL of a store/],
+    [['--store=https://127.0.0.1:2379'], {}, /authority .* is missing/],
+    [['--store=http://127.0.0.1:2379', '--store-ca-file=ca.crt'], {}, /not the URL of a store/],
+    [['--store=https://127.0.0.1:2379', '--store-ca-file=/no/ca.crt'], {}, /cannot be used: .*\/no\/ca.crt/],
+    [['--store=http://127.0.0.1:2379', '--upstream=etcd'], {}, /has no store members/],
+    [['--store=http://127.0.0.1:2379'], { current }, /has a store of its own/],
+    [[], { file: 'store: {caFile: ca.crt}' }, /store.urls: .* missing/],
+  ];
+  for (const [argv, given, sentence] of cases) await assert.rejects(up(argv, given), sentence);
+});

@@ -1,0 +1,232 @@
+import { execFile } from 'node:child_process';
+
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { errorMessage, type FlagSpecs, type Flags, parseFlags, UsageError } from '@kubelab/component-base';
+import { splitKubeletArg } from '../core/kubelet-args.ts';
+import { labNetworks } from '@kubelab/lab/core/ip-family';
+import type { LabPlan, LabRequest } from '@kubelab/lab/core/plan';
+import type { LabConfig } from '@kubelab/lab/core/settings';
+import {
+  isSetByLab,
+  isUpstream,
+  type OutsideStore,
+  type Part,
+  type PartArgs,
+  type PartChoices,
+  PARTS,
+  PROGRAM_NAMES,
+  readParts,
+  withArgs,
+} from '@kubelab/lab/core/upstream';
+import { requireUnusedStore } from './outside-store.ts';
+import { findProgram, isProgram } from '@kubelab/lab/tools';
+
+const argFlag = (whose: string, example: string) =>
+  ({
+    type: 'list',
+    keepsCommas: true,
+    default: [],
+    description: `flag of the ${whose}, such as ${example}; may be repeated`,
+  }) as const;
+
+/** The flags of `up` that choose the programs of the control plane. */
+export const partFlags = {
+  upstream: {
+    type: 'list',
+    default: [],
+    description:
+      "parts that are Kubernetes' and etcd's own programs: etcd,apiserver,scheduler,controller-manager, all or none (docs/upstream.md)",
+  },
+  'upstream-dir': { type: 'string', description: 'folder with those programs; default: PATH' },
+  store: {
+    type: 'list',
+    default: [],
+    description: 'URLs of an etcd cluster that exists, as the store of a new lab',
+  },
+  'store-ca-file': { type: 'string', description: "CA of that cluster's certificates" },
+  'store-cert-file': { type: 'string', description: 'client certificate for that cluster' },
+  'store-key-file': { type: 'string', description: 'key of the client certificate' },
+  'etcd-arg': argFlag("store's members", 'snapshot-count=1000'),
+  'apiserver-arg': argFlag('API servers', 'event-ttl=10m'),
+  'scheduler-arg': argFlag('schedulers', 'config=/path/to/profiles.yaml'),
+  'controller-manager-arg': argFlag('controller managers', 'terminated-pod-gc-threshold=100'),
+} as const satisfies FlagSpecs;
+
+export type PartFlags = Flags<typeof partFlags> & { readonly etcd?: number | undefined };
+type Wanted = Pick<LabRequest, 'driver' | 'controlPlanePods' | 'ipFamily' | 'network'>;
+
+const ANSWER_MS = 60_000;
+
+/**
+ * The programs of a lab's control plane and their flags, from the flags of `up`, its file and the existing lab, in this order. Everything
+ * that can be known beforehand is checked here, so that a wrong choice changes no lab. Throws usage errors.
+ */
+export async function chooseParts(
+  flags: PartFlags,
+  config: LabConfig,
+  wanted: Wanted,
+  current: LabPlan | undefined,
+): Promise<PartChoices> {
+  const named = flags.upstream.length > 0 ? readParts(flags.upstream, '"--upstream" flag') : config.upstream;
+  const parts = named ?? PARTS.filter((part) => isUpstream(current ?? {}, part));
+  const folder = flags['upstream-dir'] ?? config.upstreamDir;
+  if (flags['upstream-dir'] !== undefined && parts.length === 0)
+    throw new UsageError(
+      '"--upstream-dir" says where programs are, but no part is named',
+      '"--upstream all" names all four',
+    );
+  const store = storeOf(flags, config) ?? current?.store;
+  if (parts.length > 0) requireProcesses("upstream's programs", wanted);
+  if (store !== undefined) requireProcesses('a store outside the lab', wanted);
+  if (store !== undefined && (parts.includes('etcd') || (flags.etcd ?? config.etcd) !== undefined))
+    throw new UsageError(
+      'a lab with "--store" has no store members',
+      'leave out "--etcd", and etcd in "--upstream"',
+    );
+  if (parts.includes('apiserver')) requireIpv4First(wanted, current);
+  if (current !== undefined) requireSameStore(current, parts.includes('etcd'), store);
+
+  const upstream: Partial<Record<Part, string>> = {};
+  for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
+  const extraArgs = argsOf(flags, config, current?.extraArgs);
+  if (store !== undefined && extraArgs.etcd !== undefined)
+    throw new UsageError('a lab with "--store" has no store members that could take flags');
+  const argsChange = JSON.stringify(extraArgs) !== JSON.stringify(current?.extraArgs ?? {});
+  if (current !== undefined && argsChange && (wanted.driver === 'docker' || wanted.controlPlanePods === true))
+    throw new UsageError(
+      `the control plane of lab "${current.name}" runs in containers, which keep the flags that they were made with`,
+      'another --name',
+    );
+  for (const part of PARTS) await checkArgs(part, upstream[part], extraArgs[part]);
+  if (current === undefined && store !== undefined) await requireUnusedStore(store);
+  return { upstream: unlessEmpty(upstream), store, extraArgs: unlessEmpty(extraArgs) };
+}
+
+function unlessEmpty<T extends object>(value: T): T | undefined {
+  return Object.keys(value).length === 0 ? undefined : value;
+}
+
+function requireProcesses(what: string, { driver, controlPlanePods }: Wanted): void {
+  if (driver === 'docker')
+    throw new UsageError(
+      `the members of the docker driver are containers, which cannot use ${what}`,
+      '"--driver netns" and "--driver hollow" can',
+    );
+  if (controlPlanePods === true)
+    throw new UsageError(`a control plane of pods cannot use ${what}`, 'leave out "--control-plane pods"');
+}
+
+/** The balancer reaches API servers by IPv4, and pods by the first family of the Services. */
+function requireIpv4First({ ipFamily, network }: Wanted, current: LabPlan | undefined): void {
+  const { serviceCidr } = current ?? labNetworks(ipFamily ?? 'ipv4', network);
+  if (serviceCidr.split(',')[0]?.includes(':') === true)
+    throw new UsageError(
+      'kube-apiserver listens on one address, and in a lab whose first IP family is IPv6 it would need two',
+      '"--ip-family dual" works with it',
+    );
+}
+
+function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore | undefined): void {
+  const hint = 'another --name; "kubelab export" writes the objects as manifests for it';
+  if (isUpstream(current, 'etcd') !== isEtcd)
+    throw new UsageError(
+      `the store of lab "${current.name}" is ${isEtcd ? "kubelab's" : 'etcd'}, and the other one cannot read its files`,
+      `${isEtcd ? 'leave etcd out of' : 'keep etcd in'} "--upstream", or use ${hint}`,
+    );
+  if (store !== undefined && current.store === undefined)
+    throw new UsageError(`lab "${current.name}" has a store of its own`, hint);
+}
+
+/** A lab keeps the program that it has, unless a folder is named or the program is gone. */
+async function programFor(part: Part, folder: string | undefined, had: string | undefined): Promise<string> {
+  const name = PROGRAM_NAMES[part];
+  const known = folder === undefined ? had : join(resolve(folder), name);
+  if (known !== undefined && (await isProgram(known))) return known;
+  const found = folder === undefined ? await findProgram(name) : undefined;
+  if (found !== undefined) return found;
+  throw new UsageError(
+    `there is no program ${name} in ${folder ?? 'PATH'}`,
+    '"--upstream-dir" names its folder; docs/upstream.md says where to get it',
+  );
+}
+
+function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined {
+  const file = (name: 'ca' | 'cert' | 'key') => {
+    const path = flags[`store-${name}-file`];
+    return path === undefined ? config.store?.[`${name}File`] : resolve(path);
+  };
+  const urls = flags.store.length > 0 ? flags.store : (config.store?.urls ?? []);
+  const files = { caFile: file('ca'), certFile: file('cert'), keyFile: file('key') };
+  const hasFiles = Object.values(files).some((path) => path !== undefined);
+  if (urls.length === 0) {
+    if (hasFiles)
+      throw new UsageError('the certificates of a store are named, but not its URLs', '"--store" names them');
+    return undefined;
+  }
+  const scheme = hasFiles || urls[0]?.startsWith('http:') !== true ? 'https' : 'http';
+  const wrong = urls.find((url) => !new RegExp(`^${scheme}://[^/@]+:\\d+$`).test(url));
+  if (wrong !== undefined)
+    throw new UsageError(`"${wrong}" is not the URL of a store`, `${scheme}://host:port is expected`);
+  if (scheme === 'https' && files.caFile === undefined)
+    throw new UsageError(
+      "the authority of the store's certificates is missing",
+      '"--store-ca-file" names it',
+    );
+  if ((files.certFile === undefined) !== (files.keyFile === undefined))
+    throw new UsageError(
+      'a client certificate and its key go together',
+      '"--store-cert-file" and "--store-key-file" name them',
+    );
+  return { urls, ...files };
+}
+
+/** What is given for a part replaces what the lab had for it, so the word `none` takes all away. */
+function argsOf(flags: PartFlags, config: LabConfig, had: PartArgs = {}): PartArgs {
+  return Object.fromEntries(
+    PARTS.flatMap((part) => {
+      const words = flags[`${part}-arg`];
+      const ofFile = config.extraArgs?.[part];
+      const given = Object.fromEntries(words.filter((word) => word !== 'none').map(splitKubeletArg));
+      const args =
+        words.length === 0 && ofFile === undefined ? had[part] : unlessEmpty({ ...ofFile, ...given });
+      return args === undefined ? [] : [[part, args]];
+    }),
+  );
+}
+
+const OWN_FLAGS: Readonly<Record<Part, () => Promise<FlagSpecs>>> = {
+  etcd: async () => (await import('@kubelab/etcd-lite/flags')).etcdFlags,
+  apiserver: async () => (await import('@kubelab/apiserver/flags')).FLAGS,
+  scheduler: async () => (await import('@kubelab/scheduler/flags')).flags,
+  'controller-manager': async () => (await import('@kubelab/controller-manager/flags')).flagSpecs,
+};
+
+/** Each program judges its own flags. Upstream's read them all before they answer `--version`, which also shows that they run here. */
+async function checkArgs(part: Part, program: string | undefined, args: PartArgs[Part]): Promise<void> {
+  const own = Object.keys(args ?? {}).find((name) => isSetByLab(part, name));
+  // UP-1: no flag moves a program to another address.
+  if (own !== undefined) throw new UsageError(`--${own} of the ${part} is set by the lab itself`);
+  const argv = withArgs([], args);
+  if (program !== undefined) {
+    await promisify(execFile)(program, [...argv, '--version'], { timeout: ANSWER_MS }).catch(
+      (error: unknown) => {
+        const { stderr = '' } = error as { stderr?: string };
+        const lines = stderr.split('\n').filter((line) => line.trim() !== '');
+        const reason = lines.find((line) => /^(error: |flag provided|invalid )/i.test(line)) ?? lines[0];
+        throw new UsageError(`${program} does not start: ${reason ?? errorMessage(error)}`);
+      },
+    );
+  } else if (args !== undefined) {
+    const specs = Object.entries(await OWN_FLAGS[part]());
+    try {
+      parseFlags(
+        Object.fromEntries(specs.map(([name, { type, description }]) => [name, { type, description }])),
+        { argv },
+      );
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      throw new UsageError(`invalid argument for "--${part}-arg" flag: ${error.message}`, error.hint);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { composePlan } from '@kubelab/lab/compose/plan';
+import { type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import type { MemberStatus } from '@kubelab/lab/drivers/driver';
+import type { OpenLab } from '@kubelab/lab/open';
+import { onlyPrograms } from '@kubelab/lab/testing/programs';
+import { explainFailure } from './explain-failure.ts';
+import { FailingMembers } from './failing.ts';
+
+function explain(status: () => Promise<ReadonlyMap<string, MemberStatus>>): Promise<string> {
+  const plan = composePlan();
+  const lastLines = (_: unknown, { name }: MemberPlan) =>
+    Promise.resolve([
+      `{"level":"error","msg":"${name} cannot start","err":{"message":"EACCES"}}`,
+      'a plain line',
+      '',
+    ]);
+  const lab = { plan, folder: { path: '/labs/lab' }, driver: { status, lastLines } } as unknown as OpenLab;
+  const failing = new FailingMembers(lab, new Map());
+  failing.awaited = membersOf(plan, 'node').slice(1);
+  return explainFailure(lab, failing);
+}
+
+test('a failed start shows the member that keeps ending, and only the rows that matter', async (t) => {
+  onlyPrograms(t, {});
+  const text = await explain(() =>
+    Promise.resolve(new Map([['etcd-3', { state: 'restarting', restarts: 2 }]])),
+  );
+  assert.match(text, /last lines of etcd-3.*\n {2}error: etcd-3 cannot start: EACCES\n {2}a plain line\n/);
+  assert.match(text, /WRONG +engine/);
+  assert.doesNotMatch(text, /^(ok|note) /m);
+});
+
+test('if no member ends, it shows the one that was waited for', async (t) => {
+  onlyPrograms(t, {});
+  assert.match(await explain(() => Promise.resolve(new Map())), /last lines of node-2/);
+});
+
+test('an engine that is gone leaves the rows', async (t) => {
+  onlyPrograms(t, {});
+  assert.match(await explain(() => Promise.reject(new Error('gone'))), /^\n.*doctor" finds:\nWRONG/);
+});

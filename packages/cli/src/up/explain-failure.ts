@@ -1,0 +1,36 @@
+import { readableLine } from '@kubelab/lab/core/last-error';
+import type { OpenLab } from '@kubelab/lab/open';
+import { asCalled } from '../as-called.ts';
+import { nameFlag } from '../core/name-flag.ts';
+import { judge } from '../doctor/core/judge.ts';
+import { renderRows } from '../doctor/core/render.ts';
+import { gatherFacts } from '../doctor/gather.ts';
+import type { FailingMembers } from './failing.ts';
+
+const LINES_SHOWN = 12;
+
+/** What helps after a failed start: the last lines of the member that failed, and what is wrong with the machine. */
+export async function explainFailure(lab: OpenLab, failing: FailingMembers): Promise<string> {
+  // Whatever made the start fail may make these fail too, and must not be hidden by them.
+  const parts = await Promise.allSettled([memberLines(lab, failing), machineRows(lab)]);
+  return parts.map((part) => (part.status === 'fulfilled' ? part.value : '')).join('');
+}
+
+async function memberLines(lab: OpenLab, failing: FailingMembers): Promise<string> {
+  const member = await failing.suspect();
+  if (member === undefined) return '';
+  const lines = (await lab.driver.lastLines(lab, member)).filter((line) => line.trim() !== '');
+  if (lines.length === 0) return '';
+  const title = asCalled(
+    `The last lines of ${member.name} ("kubelab logs ${member.name}${nameFlag(lab.plan)}" has all):`,
+  );
+  return ['', title, ...lines.slice(-LINES_SHOWN).map((line) => `  ${readableLine(line)}`), ''].join('\n');
+}
+
+async function machineRows({ folder, plan }: OpenLab): Promise<string> {
+  const rows = judge(await gatherFacts({ folder, plan, driver: plan.driver }));
+  const matter = rows.filter(({ level }) => level === 'wrong' || level === 'warning');
+  const text =
+    matter.length === 0 ? 'finds nothing wrong with this machine.\n' : `finds:\n${renderRows(matter)}`;
+  return asCalled(`\n"kubelab doctor" ${text}\n`);
+}

@@ -1,0 +1,47 @@
+import { lastError } from '@kubelab/lab/core/last-error';
+import type { MemberPlan } from '@kubelab/lab/core/plan';
+import type { MemberStatus } from '@kubelab/lab/drivers/driver';
+import type { OpenLab } from '@kubelab/lab/open';
+import { nameFlag } from '../core/name-flag.ts';
+
+/** A member that has ended this often during the wait will not recover by itself. */
+const ENDS_MAX = 5;
+
+/** Finds members that have ended repeatedly since `before`. */
+export class FailingMembers {
+  readonly #lab: OpenLab;
+  readonly #before: ReadonlyMap<string, MemberStatus>;
+  /** The members that the start is waiting for. */
+  awaited: readonly MemberPlan[] = [];
+
+  constructor(lab: OpenLab, before: ReadonlyMap<string, MemberStatus>) {
+    this.#lab = lab;
+    this.#before = before;
+  }
+
+  /** The member whose log most likely tells why the start has failed. */
+  async suspect(): Promise<MemberPlan | undefined> {
+    return (await this.#worst())?.member ?? this.awaited[0];
+  }
+
+  async #worst(): Promise<{ readonly member: MemberPlan; readonly ends: number } | undefined> {
+    const states = await this.#lab.driver.status(this.#lab);
+    const counts = this.#lab.plan.members.map((member) => {
+      const since = this.#before.get(member.name)?.restarts ?? 0;
+      return { member, ends: (states.get(member.name)?.restarts ?? 0) - since };
+    });
+    return counts.filter(({ ends }) => ends > 0).toSorted((a, b) => b.ends - a.ends)[0];
+  }
+
+  /** A line about the member that fails most, with its last error. Throws an error when the member will not recover. */
+  async describe(): Promise<string | undefined> {
+    const worst = await this.#worst();
+    if (worst === undefined) return undefined;
+    const reason = lastError(await this.#lab.driver.lastLines(this.#lab, worst.member));
+    const text = `${worst.member.name} has ended ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
+    // On a busy machine a leader often renews its lease too late. It starts again, and there is nothing to repair.
+    if (worst.ends < ENDS_MAX || reason.includes('leader election lost')) return text;
+    const name = nameFlag(this.#lab.plan);
+    throw new Error(`${text} ("kubelab logs ${worst.member.name}${name}" shows more)`);
+  }
+}

@@ -1,0 +1,33 @@
+import type { LabPlan } from '@kubelab/lab/core/plan';
+import { findEngine, obstacleOf } from '@kubelab/lab/drivers/docker/probe';
+import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
+import { checkKernel } from '@kubelab/lab/drivers/netns/kernel';
+import { asCalled } from '../as-called.ts';
+import { nameFlag } from '../core/name-flag.ts';
+
+const RULE = '!'.repeat(100);
+
+/** Frames the news that nodes are hollow, because such a lab looks like one that works. */
+export function hollowAlarm(lines: readonly string[]): string {
+  const alarm = 'THE NODES ARE HOLLOW: pods are shown as Running, but no container runs and nothing answers.';
+  return [RULE, ...[alarm, ...lines].map((line) => `!!  ${line}`), RULE].join('\n');
+}
+
+/** The last words of a start: nothing, unless the lab has hollow nodes that nobody asked for. */
+export async function hollowNotice(plan: LabPlan): Promise<string> {
+  if (plan.isFallback !== true) return '';
+  const name = nameFlag(plan);
+  const renew = `"kubelab down${name}" deletes this lab, and "kubelab up${name}" makes one with real nodes.`;
+  const keep = `To keep your objects, "kubelab export <folder>${name}" first writes them as manifests.`;
+  const docker = obstacleOf(await findEngine());
+  const isPossible = docker === undefined || ((await probeNetns()).ok && (await checkKernel()).ok);
+  const lines = isPossible
+    ? ['REAL NODES ARE POSSIBLE NOW on this machine.', renew, keep]
+    : [
+        `Why: ${docker.why}.`,
+        `For real nodes, ${docker.mend}.`,
+        `Then ${renew}`,
+        '"kubelab doctor" tells more.',
+      ];
+  return asCalled(`\n${hollowAlarm(lines)}\n`);
+}

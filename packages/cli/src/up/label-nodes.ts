@@ -1,0 +1,37 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Node } from '@kubelab/api';
+import { MARKS_FILE, marksPatch } from '@kubelab/lab/core/node-marks';
+import { membersOf } from '@kubelab/lab/core/plan';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { OpenLab } from '@kubelab/lab/open';
+import { adminClient } from '../cluster/clients.ts';
+import { setStopping, STOPPING } from '../cluster/end-pods.ts';
+
+/** Sets the labels and taints from the lab's configuration on new nodes. */
+export async function labelNodes(lab: OpenLab): Promise<void> {
+  const client = await adminClient(lab);
+  try {
+    const nodes = new Map((await client.list(Node)).items.map((node) => [node.metadata.name, node]));
+    for (const member of membersOf(lab.plan, 'node')) {
+      const { name, node: settings = {} } = member;
+      const node = nodes.get(name);
+      if (node?.spec.taints?.some(({ key }) => key === STOPPING.key) === true)
+        await setStopping(lab, member, false);
+      const patch = node === undefined ? undefined : marksPatch(node, settings);
+      if (patch !== undefined) await client.patch(Node, { name }, patch, { type: 'merge' });
+    }
+  } finally {
+    client.close();
+  }
+  await recordMarks(lab);
+}
+
+/** Tells the lab's members what a Node gets that is deleted and registers again. */
+export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
+  const marks = membersOf(plan, 'node').map(({ name, node }) => [
+    name,
+    { labels: node?.labels, taints: node?.taints },
+  ]);
+  await writeFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
+}

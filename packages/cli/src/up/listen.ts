@@ -1,0 +1,27 @@
+import { networkInterfaces } from 'node:os';
+import { UsageError } from '@kubelab/component-base';
+import type { ApiListener } from '@kubelab/lab/core/plan';
+
+const ANY = '0.0.0.0';
+/** Of engines and of labs: other machines do not reach these. */
+const INNER = /^(docker|br-|veth|cni|virbr|kubelab)/;
+
+/** Where the API is to be reached besides loopback, by an address of this machine or by all of them. */
+export function apiListener(address: string | undefined): ApiListener | undefined {
+  if (address === undefined) return undefined;
+  if (address === '127.0.0.1' || address === 'localhost')
+    return { address: '127.0.0.1', names: ['127.0.0.1'] };
+  const own = Object.entries(networkInterfaces()).flatMap(([name, list]) =>
+    INNER.test(name)
+      ? []
+      : (list ?? [])
+          .filter(({ family, internal }) => family === 'IPv4' && !internal)
+          .map((each) => each.address),
+  );
+  if (address === ANY && own.length > 0) return { address, names: own };
+  if (own.includes(address)) return { address, names: [address] };
+  throw new UsageError(
+    `"${address}" is no IPv4 address of this machine`,
+    own.length === 0 ? 'it has none but loopback' : `it has ${own.join(', ')}; ${ANY} takes all`,
+  );
+}

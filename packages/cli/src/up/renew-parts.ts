@@ -1,0 +1,16 @@
+import { memberCommand } from '@kubelab/lab/core/member-command';
+import { findMember, type LabPlan, type MemberPlan } from '@kubelab/lab/core/plan';
+import type { OpenLab } from '@kubelab/lab/open';
+
+/** Stops the members that get another program or other flags by a new choice of parts, or that are no longer needed. */
+export async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
+  const choices = ({ upstream, store, extraArgs }: LabPlan) => JSON.stringify([upstream, store, extraArgs]);
+  if (choices(before) === choices(lab.plan)) return;
+  const command = (plan: LabPlan, member: MemberPlan | undefined) =>
+    JSON.stringify(member && memberCommand(plan, member, { config: '', data: '' }));
+  const states = await lab.driver.status(lab);
+  for (const member of before.members.toReversed()) {
+    const isSame = command(before, member) === command(lab.plan, findMember(lab.plan, member.name));
+    if (!isSame && (states.get(member.name)?.state ?? 'down') !== 'down') await lab.driver.stop(lab, member);
+  }
+}

@@ -1,0 +1,205 @@
+import { dirname, resolve } from 'node:path';
+import { UsageError } from '@kubelab/component-base';
+import { readText } from '@kubelab/component-base/text';
+import { controlPlaneNodes, workerCount } from '@kubelab/lab/core/control-plane-pods';
+import { IP_FAMILIES, type LabIpFamily } from '@kubelab/lab/core/ip-family';
+import {
+  CONTROL_PLANE_MAX,
+  type DriverName,
+  type LabPlan,
+  type LabRequest,
+  type MemberKind,
+  membersOf,
+  type NodeRuntime,
+  NODES_MAX,
+  type Timings,
+} from '@kubelab/lab/core/plan';
+import { parseQuantity } from '@kubelab/lab/core/quantity';
+import type { LabConfig } from '@kubelab/lab/core/settings';
+import { expandK3dVariables } from '../core/k3d-config.ts';
+import { readKubeletArgs } from '../core/kubelet-args.ts';
+import { readLabConfig } from '../core/lab-config.ts';
+import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
+import { apiListener } from './listen.ts';
+
+/** The flags of `up`. */
+export interface UpFlags {
+  readonly nodes?: number | undefined;
+  readonly etcd?: number | undefined;
+  readonly apiservers?: number | undefined;
+  readonly driver?: string | undefined;
+  readonly timings?: string | undefined;
+  readonly runtime?: string | undefined;
+  readonly 'ip-family'?: string | undefined;
+  readonly 'node-cpu'?: string | undefined;
+  readonly 'node-memory'?: string | undefined;
+  readonly 'insecure-port'?: number | undefined;
+  readonly 'control-plane'?: string | undefined;
+  readonly 'kept-logs'?: string | undefined;
+  readonly 'kubelet-arg'?: readonly string[] | undefined;
+  readonly listen?: string | undefined;
+  readonly 'feature-gates'?: readonly string[] | undefined;
+  readonly 'runtime-config'?: readonly string[] | undefined;
+}
+
+const FILE_BYTES_MAX = 1 << 20;
+const NO_CONFIG: LabConfig = { notices: [] };
+
+/** Reads a lab's configuration file. Paths in it are relative to the file, and in a file of kind to the working folder. */
+export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
+  if (path === undefined) return NO_CONFIG;
+  const text = await readText(path, FILE_BYTES_MAX).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') throw new UsageError(`there is no file ${path}`);
+    throw error.code === 'EISDIR' ? new UsageError(`${path} is a folder`) : error;
+  });
+  const { yamlValue } = await import('../yaml-file.ts');
+  const expanded = expandK3dVariables(text, process.env);
+  const config = readLabConfig(yamlValue(expanded.text, path), path, (patch) =>
+    yamlValue(patch, `${path}: a patch`),
+  );
+  const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), file);
+  const { registries, nodes, store, upstreamDir } = config;
+  const ifNamed = (file: string | undefined) => file && absolute(file);
+  return {
+    ...config,
+    upstreamDir: ifNamed(upstreamDir),
+    store: store && {
+      urls: store.urls,
+      caFile: ifNamed(store.caFile),
+      certFile: ifNamed(store.certFile),
+      keyFile: ifNamed(store.keyFile),
+    },
+    notices: [...expanded.notices, ...config.notices],
+    nodes: nodes?.map((node) => ({
+      ...node,
+      mounts: node.mounts?.map((mount) => ({ ...mount, hostPath: absolute(mount.hostPath) })),
+    })),
+    registries:
+      registries === undefined
+        ? undefined
+        : { ...registries, certificates: registries.certificates?.map(absolute) },
+  };
+}
+
+/**
+ * Merges the settings for a lab. Flags take precedence over the file, the file over the existing lab, and that over the defaults. Throws
+ * usage errors.
+ */
+export function requestOf(
+  name: string,
+  flags: UpFlags,
+  config: LabConfig,
+  current: LabPlan | undefined,
+): Omit<LabRequest, 'driver'> & { readonly driver: DriverName | undefined } {
+  const driver = driverName(flags.driver) ?? config.driver;
+  const have = (kind: MemberKind) => (current === undefined ? undefined : membersOf(current, kind).length);
+  const etcd = count('etcd', flags.etcd ?? config.etcd, CONTROL_PLANE_MAX);
+  if (current !== undefined) {
+    if (driver !== undefined && driver !== current.driver)
+      throw new UsageError(
+        `lab "${name}" runs on the ${current.driver} driver`,
+        `another --name, or "kubelab down --name ${name}", which deletes it with all that is in it`,
+      );
+    if (etcd !== undefined && etcd !== have('etcd'))
+      throw new UsageError(
+        `lab "${name}" has ${have('etcd')} store members`,
+        'a store is not resized by "up"',
+      );
+  }
+  const runtime = runtimeName(flags.runtime) ?? config.runtime;
+  if (current !== undefined && runtime !== undefined && runtime !== (current.runtime ?? 'docker'))
+    throw new UsageError(`the nodes of lab "${name}" run ${current.runtime ?? 'docker'}`, 'another --name');
+  const ipFamily = ipFamilyName(flags['ip-family']) ?? config.ipFamily;
+  if (current !== undefined && ipFamily !== undefined && ipFamily !== (current.ipFamily ?? 'ipv4'))
+    throw new UsageError(`lab "${name}" has the IP family ${current.ipFamily ?? 'ipv4'}`, 'another --name');
+  return {
+    name,
+    ipFamily,
+    runtime: runtime ?? current?.runtime,
+    driver: current?.driver ?? driver,
+    timings: timingsName(flags.timings) ?? config.timings ?? 'lab',
+    nodes:
+      count('nodes', flags.nodes ?? config.nodes?.length, NODES_MAX) ??
+      (current === undefined ? 3 : workerCount(current)),
+    controlPlanePods: controlPlanePods(name, flags['control-plane'], current),
+    etcd: etcd ?? have('etcd') ?? 3,
+    apiservers:
+      count('apiservers', flags.apiservers ?? config.apiservers, CONTROL_PLANE_MAX) ?? have('apiserver') ?? 2,
+    nodeCpu: quantity('node-cpu', flags['node-cpu'], NODE_CPU_MIN) ?? current?.nodeCpu ?? '4',
+    nodeMemory:
+      quantity('node-memory', flags['node-memory'], NODE_MEMORY_MIN) ?? current?.nodeMemory ?? '4Gi',
+    keptLogs: quantity('kept-logs', flags['kept-logs'], '0'),
+    insecurePort: count('insecure-port', flags['insecure-port'] ?? config.insecurePort, PORT_MAX),
+    apiPort: config.apiPort,
+    listen: apiListener(flags.listen ?? config.apiAddress),
+    nodeSettings: config.nodes,
+    kubeletExtraArgs: {
+      ...config.kubeletExtraArgs,
+      ...readKubeletArgs(flags['kubelet-arg'] ?? []),
+    },
+    network: config.network,
+    registries: config.registries,
+    featureGates: switches(config.featureGates, flags['feature-gates']),
+    runtimeConfig: switches(config.runtimeConfig, flags['runtime-config']),
+  };
+}
+
+/** Merges the switches of the file with those of the flags, which take precedence. Undefined means unchanged. */
+function switches(
+  file: readonly string[] | undefined,
+  flags: readonly string[] = [],
+): readonly string[] | undefined {
+  const all = [...(file ?? []), ...flags];
+  return all.length === 0 ? undefined : all;
+}
+
+/** Whether the control plane runs as pods. This cannot be changed for an existing lab. */
+function controlPlanePods(name: string, text: string | undefined, current: LabPlan | undefined): boolean {
+  if (text !== undefined && text !== 'pods' && text !== 'processes')
+    throw new UsageError(`invalid argument "${text}" for "--control-plane" flag`, 'processes or pods');
+  if (current === undefined) return text === 'pods';
+  const hasPods = controlPlaneNodes(current).size > 0;
+  if (text !== undefined && (text === 'pods') !== hasPods)
+    throw new UsageError(
+      `the control plane of lab "${name}" runs as ${hasPods ? 'pods' : 'processes'}`,
+      'another --name',
+    );
+  return hasPods;
+}
+
+export function driverName(text: string | undefined): DriverName | undefined {
+  if (text === undefined || text === 'docker' || text === 'netns' || text === 'hollow') return text;
+  throw new UsageError(`invalid argument "${text}" for "--driver" flag`, 'docker, netns or hollow');
+}
+
+function runtimeName(text: string | undefined): NodeRuntime | undefined {
+  if (text === undefined || text === 'docker' || text === 'containerd') return text;
+  throw new UsageError(`invalid argument "${text}" for "--runtime" flag`, 'docker or containerd');
+}
+
+function ipFamilyName(text: string | undefined): LabIpFamily | undefined {
+  const known = IP_FAMILIES.find((family) => family === text);
+  if (text === undefined || known !== undefined) return known;
+  throw new UsageError(`invalid argument "${text}" for "--ip-family" flag`, IP_FAMILIES.join(', '));
+}
+
+function timingsName(text: string | undefined): Timings | undefined {
+  if (text === undefined || text === 'lab' || text === 'kubernetes') return text;
+  throw new UsageError(`invalid argument "${text}" for "--timings" flag`, 'lab or kubernetes');
+}
+
+function count(flag: string, value: number | undefined, most: number): number | undefined {
+  if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= most)) return value;
+  throw new UsageError(
+    `invalid argument "${value}" for "--${flag}" flag`,
+    `a whole number from 1 to ${most}`,
+  );
+}
+
+function quantity(flag: string, text: string | undefined, least: string): string | undefined {
+  if (text === undefined || (parseQuantity(text) ?? 0) >= (parseQuantity(least) ?? 0)) return text;
+  throw new UsageError(
+    `invalid argument "${text}" for "--${flag}" flag`,
+    `a quantity such as 2, 500m or 4Gi, at least ${least}`,
+  );
+}

@@ -1,0 +1,33 @@
+import { ClusterRole, ClusterRoleBinding, isStatus, Role, RoleBinding } from '@kubelab/api';
+import { additionsToUpstream } from '@kubelab/apiserver/lab-roles';
+import { readApiText } from '@kubelab/lab/api';
+import type { OpenLab } from '@kubelab/lab/open';
+import { adminClient } from '../cluster/clients.ts';
+
+const apiGroup = 'rbac.authorization.k8s.io';
+
+/** Gives upstream's API server the roles and bindings that the lab's other members need. Those that exist are left as they are. */
+export async function addLabRoles(lab: OpenLab): Promise<void> {
+  // The server is ready once it has written its own roles and namespaces.
+  await readApiText(lab, '/readyz').catch((error: Error) => {
+    const waiting = error.message.match(/(?<=\[-\])\S+/g);
+    throw waiting === null ? error : new Error(`kube-apiserver waits for ${waiting.join(', ')}`);
+  });
+  const client = await adminClient(lab);
+  const unlessThere = (created: Promise<unknown>) =>
+    created.catch((error: unknown) => {
+      if (!isStatus(error, 'AlreadyExists')) throw error;
+    });
+  try {
+    for (const { name, namespace, role = name, rules, subjects } of additionsToUpstream()) {
+      const metadata = namespace === undefined ? { name } : { name, namespace };
+      const [roles, bindings] =
+        namespace === undefined ? [ClusterRole, ClusterRoleBinding] : [Role, RoleBinding];
+      if (rules !== undefined) await unlessThere(client.create<Role>(roles, { metadata, rules: [...rules] }));
+      const roleRef = { apiGroup, kind: roles.kind, name: role };
+      await unlessThere(client.create<RoleBinding>(bindings, { metadata, roleRef, subjects: [...subjects] }));
+    }
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,139 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { getCondition, Node } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base';
+import { type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import type { OpenLab } from '@kubelab/lab/open';
+import { adminClient, storeClient } from '../cluster/clients.ts';
+import { registersItself } from '../core/kubelet-args.ts';
+import type { FailingMembers } from './failing.ts';
+
+const POLL_MS = 100;
+/** The longest start on a cold machine that also has to compile. */
+export const READY_MS = 180_000;
+
+/** The interval at which failing members are looked for. */
+const FAILING_MS = 1000;
+
+/** Waits for the lab. It prints what is still missing, and stops when a member keeps failing. */
+export interface Waiter {
+  readonly lab: OpenLab;
+  readonly failing: FailingMembers;
+  readonly waitMs: number;
+  readonly tell: (line: string) => void;
+}
+
+/** Polls until `check` returns undefined. Its text says what is still missing, and becomes the error message after the timeout. */
+async function until(
+  what: string,
+  { failing, waitMs, tell }: Waiter,
+  check: () => Promise<string | undefined>,
+): Promise<void> {
+  const startMs = performance.now();
+  let lookedMs = startMs;
+  let last = '';
+  let failure: string | undefined;
+  while (performance.now() < startMs + waitMs) {
+    let missing = await check().catch(errorMessage);
+    if (missing === undefined) return;
+    if (performance.now() - lookedMs > FAILING_MS) {
+      failure = await failing.describe();
+      lookedMs = performance.now();
+    }
+    if (failure !== undefined) missing = `${missing} (${failure})`;
+    if (missing !== last) tell(missing);
+    last = missing;
+    await delay(POLL_MS);
+  }
+  throw new Error(`${what} not within ${waitMs / 1000} s: ${last}`);
+}
+
+/** The system's own words within gRPC's message about a failed connection. */
+function connectionError(text: string): string {
+  return /Last error: (?:Error: )?(.+?)\.? Resolution note:/.exec(text)?.[1] ?? text;
+}
+
+/** Waits until the store has a leader. */
+export async function storeReady(waiter: Waiter): Promise<void> {
+  const client = await storeClient(waiter.lab);
+  waiter.failing.awaited = membersOf(waiter.lab.plan, 'etcd');
+  try {
+    await until('the store was ready', waiter, () =>
+      client.range({ key: Buffer.from('/registry/health') }).then(
+        () => undefined,
+        (error: unknown) => `the store does not answer yet: ${connectionError(errorMessage(error))}`,
+      ),
+    );
+  } finally {
+    client.close();
+  }
+}
+
+/** Waits until upstream's API server is ready, and gives it the lab's roles. */
+export async function rolesReady(waiter: Waiter): Promise<void> {
+  const { addLabRoles } = await import('./upstream-roles.ts');
+  waiter.failing.awaited = membersOf(waiter.lab.plan, 'apiserver');
+  await until('kube-apiserver was ready', waiter, () => addLabRoles(waiter.lab).then(() => undefined));
+}
+
+/**
+ * Waits until the API answers through the balancer and every started node is Ready. A node in `started` must have reported its status after
+ * that start, because the API still has the status from before the stop.
+ */
+export async function nodesReady(
+  waiter: Waiter,
+  started: ReadonlySet<string>,
+  sinceMs: number,
+): Promise<void> {
+  const { lab } = waiter;
+  const client = await adminClient(lab);
+  const expected = expectedNodes(lab);
+  try {
+    await until('all nodes were Ready', waiter, async () => {
+      waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
+      const nodes = await client.list(Node);
+      const ready = new Set(
+        nodes.items
+          .filter((node) => isReady(node, started.has(node.metadata.name) ? sinceMs : 0))
+          .map((node) => node.metadata.name),
+      );
+      const missing = expected.filter(({ name }) => !ready.has(name));
+      waiter.failing.awaited = missing;
+      return missing.length === 0 ? undefined : `waiting for ${missing.map(({ name }) => name).join(', ')}`;
+    });
+  } finally {
+    client.close();
+  }
+}
+
+/** Nodes that take part by themselves. Another one waits for the Node object that somebody makes for it. */
+function expectedNodes({ plan, state }: OpenLab): MemberPlan[] {
+  return membersOf(plan, 'node').filter(
+    ({ name, node }) => !state.down.includes(name) && registersItself(node?.kubeletExtraArgs),
+  );
+}
+
+/** Waits until every node's DNS resolves the API's own Service. */
+export async function dnsReady(waiter: Waiter): Promise<void> {
+  const { lab } = waiter;
+  const nodes = expectedNodes(lab);
+  const name = `kubernetes.default.svc.${lab.plan.clusterDomain}`;
+  await until('DNS answered', waiter, async () => {
+    const answers = await Promise.all(nodes.map((node) => lab.driver.resolves(lab, node, name)));
+    const silent = nodes.filter((_, i) => answers[i] !== true);
+    waiter.failing.awaited = silent;
+    return silent.length === 0
+      ? undefined
+      : `waiting for DNS on ${silent.map((node) => node.name).join(', ')}`;
+  });
+}
+
+/** Heartbeat times have whole seconds. `sinceMs` is a time of the members' clock. */
+const CLOCK_SLACK_MS = 2000;
+
+function isReady(node: Node, sinceMs: number): boolean {
+  const ready = getCondition(node.status?.conditions, 'Ready');
+  return (
+    ready?.status === 'True' &&
+    Date.parse(ready.lastHeartbeatTime ?? '') >= Math.max(0, sinceMs - CLOCK_SLACK_MS)
+  );
+}

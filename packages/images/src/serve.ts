@@ -1,0 +1,70 @@
+import { createReadStream } from 'node:fs';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { inspectInEngine, saveFromEngine } from '@kubelab/lab/images/engine';
+import type { ImageStore } from '@kubelab/lab/images/store';
+import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
+
+/** Kubelets take this id for any image. The toolbox's own id is only known once it is packed, which may take longer than they wait. */
+const UNKNOWN_ID = { id: 'any' };
+
+/**
+ * `GET /v1/images/inspect?name=` → `{id}`, `GET /v1/images/save?name=` → a `docker save` archive; 404 when no engine has it.
+ * IMG-1: only a node's identity (`system:node:…`) is served. The host's engine is asked first, because it has the latest build of an image.
+ * The toolbox is made here, unless the user has an image of that name. With `&scope=loaded` only images that were loaded count.
+ */
+export function serveImages(store: ImageStore) {
+  return async (identity: string, request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    if (!identity.startsWith('system:node:')) {
+      response.writeHead(403).end('only nodes are served\n');
+      return;
+    }
+    const url = new URL(request.url ?? '/', 'https://images');
+    const name = url.searchParams.get('name') ?? '';
+    if (request.method !== 'GET' || name === '') {
+      response.writeHead(400).end('GET with ?name= is expected\n');
+      return;
+    }
+    const isLoadedOnly = url.searchParams.get('scope') === 'loaded';
+    switch (url.pathname) {
+      case '/v1/images/inspect':
+        return inspect(name, isLoadedOnly, response);
+      case '/v1/images/save':
+        return save(name, isLoadedOnly, response);
+      default:
+        response.writeHead(404).end();
+    }
+  };
+
+  async function inspect(name: string, isLoadedOnly: boolean, response: ServerResponse): Promise<void> {
+    const own = name === TOOLBOX_IMAGE ? UNKNOWN_ID : undefined;
+    const found = isLoadedOnly
+      ? await store.find(name)
+      : ((await inspectInEngine(name)) ?? (await store.find(name)) ?? own);
+    if (found === undefined) response.writeHead(404).end();
+    else
+      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ id: found.id }));
+  }
+
+  async function save(name: string, isLoadedOnly: boolean, response: ServerResponse): Promise<void> {
+    const archive = await (isLoadedOnly ? openStored(name) : open(name));
+    if (archive === undefined) {
+      response.writeHead(404).end();
+      return;
+    }
+    response.writeHead(200, { 'content-type': 'application/x-tar' });
+    await pipeline(archive, response);
+  }
+
+  async function open(name: string): Promise<Readable | undefined> {
+    const fromEngine = (await inspectInEngine(name)) === undefined ? undefined : await saveFromEngine(name);
+    if (fromEngine !== undefined) return fromEngine;
+    return (await openStored(name)) ?? (name === TOOLBOX_IMAGE ? openToolbox() : undefined);
+  }
+
+  async function openStored(name: string): Promise<Readable | undefined> {
+    const stored = await store.find(name);
+    return stored === undefined ? undefined : createReadStream(store.path(stored));
+  }
+}

@@ -1,0 +1,115 @@
+import { createHash } from 'node:crypto';
+import { createReadStream, existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { imageConfig } from '@kubelab/lab/images/image-config';
+import { tryRun } from '@kubelab/lab/run';
+import { findProgram } from '@kubelab/lab/tools';
+import { type Pack, pack } from 'tar-stream';
+
+/** The name is below `localhost`, so that a node never pulls a stranger's image while the image server is down. */
+export const TOOLBOX_IMAGE = 'localhost/kubelab-toolbox:1';
+
+/** These are taken where the machine has no busybox, so that a user can still look around in a pod. */
+const BASIC_PROGRAMS = ['sh', 'cat', 'env', 'ls', 'sleep'];
+/** Before version 2.34, glibc loads these libraries when it first resolves a name, so `ldd` does not list them. */
+const RESOLVER_LIBRARIES = ['libnss_dns.so.2', 'libnss_files.so.2', 'libresolv.so.2'];
+const TEXTS = {
+  'etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/sh\n',
+  'etc/group': 'root:x:0:\nnogroup:x:65534:\n',
+  'etc/nsswitch.conf': 'hosts: files dns\n',
+};
+const CHUNK_BYTES = 1 << 20;
+/** All entries have one time, so that the same files always give the same image. */
+const mtime = new Date(0);
+
+interface Contents {
+  /** The machine's files by their paths in the image. */
+  readonly files: ReadonlyMap<string, string>;
+  /** The names under which busybox is called. */
+  readonly applets: readonly string[];
+  readonly libraryFolders: readonly string[];
+}
+
+/**
+ * The toolbox as a `docker save` archive: the Node that runs this process, and busybox or a few basic programs. It is packed from this
+ * machine's files while it is read, so it takes no room in the lab's folder or its backups.
+ */
+export async function openToolbox(): Promise<Readable> {
+  const contents = await findContents();
+  // The archive states the layer's size before its bytes, so the layer is packed twice.
+  let size = 0;
+  for await (const chunk of layerOf(contents)) size += (chunk as Buffer).length;
+  return packed(async (archive) => {
+    const hash = createHash('sha256');
+    const layer = layerOf(contents).on('data', (chunk: Buffer) => hash.update(chunk));
+    await pipeline(layer, archive.entry({ name: 'layer.tar', size, mtime }));
+    const config = imageConfig(hash.digest('hex'), {
+      Env: ['PATH=/bin', `LD_LIBRARY_PATH=${contents.libraryFolders.join(':')}`],
+      Cmd: ['sh'],
+    });
+    archive.entry({ name: `${config.digest}.json`, mtime }, config.text);
+    const manifest = [{ Config: `${config.digest}.json`, RepoTags: [TOOLBOX_IMAGE], Layers: ['layer.tar'] }];
+    archive.entry({ name: 'manifest.json', mtime }, JSON.stringify(manifest));
+  });
+}
+
+async function findContents(): Promise<Contents> {
+  const busybox = await findProgram('busybox');
+  const programs = new Map([['bin/node', process.execPath]]);
+  for (const name of busybox === undefined ? BASIC_PROGRAMS : ['busybox']) {
+    const path = await findProgram(name);
+    if (path !== undefined) programs.set(`bin/${name}`, path);
+  }
+  const linked = (await Promise.all([...programs.values()].map(librariesOf))).flat();
+  const libraryFolders = [...new Set(linked.map((path) => dirname(path)))];
+  const resolvers = libraryFolders.flatMap((folder) => RESOLVER_LIBRARIES.map((name) => join(folder, name)));
+  const libraries = [...linked, ...resolvers.filter((path) => existsSync(path))];
+  const applets = busybox === undefined ? '' : ((await tryRun([busybox, '--list'])) ?? '');
+  return {
+    files: new Map([...programs, ...libraries.map((path) => [path.slice(1), path] as const)]),
+    applets: applets.split('\n').filter((name) => name !== '' && name !== 'busybox'),
+    libraryFolders,
+  };
+}
+
+/** `ldd` fails for a static program, which needs no library. */
+async function librariesOf(program: string): Promise<string[]> {
+  const lines = (await tryRun(['ldd', program])) ?? '';
+  // musl and newer versions of glibc write "path => path" for the loader, which is looked for at the first one.
+  return [...lines.matchAll(/(?<=^\s*|=> )\/.*?(?= => | \(0x)/gm)].map(([path]) => join(path));
+}
+
+function layerOf({ files, applets }: Contents): Readable {
+  return packed(async (layer) => {
+    const folders = [...files.keys(), ...Object.keys(TEXTS)].flatMap(foldersAbove);
+    for (const name of new Set([...folders, 'root']))
+      layer.entry({ name, type: 'directory', mode: 0o755, mtime });
+    layer.entry({ name: 'tmp', type: 'directory', mode: 0o1777, mtime });
+    for (const [name, text] of Object.entries(TEXTS)) layer.entry({ name, mtime }, text);
+    for (const name of applets)
+      layer.entry({ name: `bin/${name}`, type: 'symlink', linkname: 'busybox', mtime });
+    for (const [name, path] of files) {
+      const entry = layer.entry({ name, size: (await stat(path)).size, mode: 0o755, mtime });
+      await pipeline(createReadStream(path, { highWaterMark: CHUNK_BYTES }), entry);
+    }
+  });
+}
+
+/** `usr/lib/libc.so` → `usr`, `usr/lib` */
+function foldersAbove(path: string): string[] {
+  const folder = dirname(path);
+  return folder === '.' ? [] : [...foldersAbove(folder), folder];
+}
+
+/** A tar that `fill` writes while it is read. A failure of `fill` is an error of the stream. */
+function packed(fill: (tar: Pack) => Promise<void>): Readable {
+  const tar = pack();
+  fill(tar).then(
+    () => tar.finalize(),
+    (error: unknown) => tar.destroy(error as Error),
+  );
+  return Readable.from(tar, { objectMode: false });
+}

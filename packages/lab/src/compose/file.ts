@@ -1,0 +1,201 @@
+import { ANY_ENGINE } from '../core/engine.ts';
+import { memberCidrIpv6 } from '../core/ip-family.ts';
+import { memberCommand } from '../core/member-command.ts';
+import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { PROXY_VARIABLES } from '../core/proxies.ts';
+import {
+  CONTAINER_PATHS,
+  IPV6_SYSCTLS,
+  NODE_ENTRY,
+  NODE_PRIVILEGES,
+  nodeLimits,
+  SHARED_VOLUMES,
+  WITHOUT_SELINUX_LABEL,
+} from '../drivers/docker/containers.ts';
+import { PUBLIC_BASE } from '../drivers/docker/image.ts';
+import { MTU_OPTION } from '../drivers/docker/network.ts';
+import {
+  API_PORT_VARIABLE,
+  composePlan,
+  PAGE_PORT_VARIABLE,
+  REGISTRY_PORT,
+  REGISTRY_PORT_VARIABLE,
+  WEB_PORT_VARIABLE,
+  WEB_PORTS_WORD,
+  WEB_TLS_PORT_VARIABLE,
+} from './plan.ts';
+
+const IMAGE = 'kubelab:latest';
+const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`;
+
+type Service = Readonly<Record<string, unknown>>;
+
+/** The content of `docker-compose.yml` as data. Each process is a service and has the same command as with the docker driver. */
+export function composeFile(): Readonly<Record<string, unknown>> {
+  const plan = composePlan();
+  const members = Object.fromEntries(plan.members.map((member) => [member.name, serviceOf(plan, member)]));
+  const volumes = plan.members
+    .filter(({ kind }) => kind === 'etcd' || kind === 'node')
+    .map(({ name }) => [name, {}] as const);
+  return {
+    services: { init: initService(), ...members, kubectl: kubectlService(plan) },
+    volumes: { ...Object.fromEntries(volumes), shared: {} },
+  };
+}
+
+/** What a lab with IPv6 has otherwise than `docker-compose.yml`, as a file that Compose merges into that one. */
+export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string, unknown>> {
+  const plan = composePlan(undefined, family);
+  const base = composePlan();
+  const usual = new Set(base.members.map((member) => commandOf(base, member).join('\n')));
+  const members = plan.members.flatMap((member) => {
+    const command = commandOf(plan, member);
+    if (member.kind === 'node') return [[member.name, { command, sysctls: IPV6_SYSCTLS }] as const];
+    return usual.has(command.join('\n')) ? [] : [[member.name, { command }] as const];
+  });
+  return {
+    services: {
+      init: { command: [...initService().command, `--ip-family=${family}`] },
+      ...Object.fromEntries(members),
+    },
+    // The engine chooses the IPv4 network itself.
+    networks: { default: { enable_ipv6: true, ipam: { config: [{ subnet: memberCidrIpv6(plan) }] } } },
+  };
+}
+
+/** Smaller packets for the lab's network. It is a file of its own, because Compose refuses an existing network whose options differ. */
+export function composeMtuOverlay(): Readonly<Record<string, unknown>> {
+  return { networks: { default: { driver_opts: { [MTU_OPTION]: `\${KUBELAB_MTU:-1280}` } } } };
+}
+
+function initService() {
+  return {
+    image: IMAGE,
+    pull_policy: 'never',
+    build: {
+      context: '.',
+      dockerfile: 'images/Dockerfile',
+      args: {
+        // `npm run images` builds a base image where there is no registry, and writes its name to .env
+        NODE_BASE: `\${NODE_BASE:-${PUBLIC_BASE}}`,
+        ...fromShell([...PROXY_VARIABLES, 'NPM_CONFIG_REGISTRY', 'npm_config_registry']),
+      },
+    },
+    security_opt: [WITHOUT_SELINUX_LABEL],
+    environment: fromShell([ANY_ENGINE]),
+    command: ['compose-init', '--owner-of=/project/docker-compose.yml', `--api-port=${API_PORT_VARIABLE}`],
+    volumes: ['./lab:/lab', './docker-compose.yml:/project/docker-compose.yml:ro', ENGINE_SOCKET],
+  };
+}
+
+/**
+ * `docker compose run --rm kubectl get nodes`. The profile keeps `up` from starting it. It depends on no service, because Compose would
+ * then start members that were killed on purpose. The project's folder is its working folder, so that `-f` finds files there.
+ */
+function kubectlService(plan: LabPlan): Service {
+  const servers = membersOf(plan, 'lb').map((balancer) => `--server=https://${inside(balancer, 'rest')}`);
+  return {
+    image: IMAGE,
+    pull_policy: 'never',
+    profiles: ['tools'],
+    entrypoint: ['kubectl', ...servers],
+    // Compose passes the machine's proxy on to containers, and the lab is not reached through it.
+    environment: { KUBECONFIG: '/project/lab/kubeconfig', NO_PROXY: membersOf(plan, 'lb')[0]?.name },
+    working_dir: '/project',
+    volumes: ['.:/project'],
+    // With SELinux the alternative is to relabel the whole project.
+    security_opt: ['label=disable'],
+  };
+}
+
+/** Compose fills a variable without a value from the user's shell or `.env`, and leaves it out if it is set in neither. */
+function fromShell(names: readonly string[]): Record<string, null> {
+  return Object.fromEntries(names.map((name) => [name, null]));
+}
+
+/** Nodes reach the registry under the same name as the machine does. */
+function commandOf(plan: LabPlan, member: MemberPlan): string[] {
+  return memberCommand(plan, member, CONTAINER_PATHS).map((word) =>
+    word
+      .replace(`=127.0.0.1:${REGISTRY_PORT}=`, `=127.0.0.1:${REGISTRY_PORT_VARIABLE}=`)
+      .replace(
+        `--published-web-ports=${WEB_PORTS_WORD}`,
+        `--published-web-ports=${WEB_PORT_VARIABLE}:${WEB_TLS_PORT_VARIABLE}`,
+      ),
+  );
+}
+
+function serviceOf(plan: LabPlan, member: MemberPlan): Service {
+  const command = commandOf(plan, member);
+  const common = {
+    image: IMAGE,
+    // The service `init` builds the image; no registry has it.
+    pull_policy: 'never',
+    hostname: member.name,
+    restart: 'unless-stopped',
+    security_opt: [WITHOUT_SELINUX_LABEL],
+    stop_grace_period: '20s',
+    depends_on: dependencies(plan, member),
+    ...ports(member),
+  };
+  const config = `./lab/members/${member.name}:${CONTAINER_PATHS.config}:ro`;
+  switch (member.kind) {
+    case 'etcd':
+      return { ...common, command, volumes: [config, `${member.name}:${CONTAINER_PATHS.data}`] };
+    case 'images':
+      return {
+        ...common,
+        command,
+        volumes: [config, `./lab/images:${CONTAINER_PATHS.data}`, ENGINE_SOCKET],
+      };
+    case 'dashboard':
+      // The dashboard writes its URL with the access key to its log, because no command of kubelab prints it here.
+      return {
+        ...common,
+        command: [...command, `--print-url=http://127.0.0.1:${PAGE_PORT_VARIABLE}`],
+        volumes: [config],
+      };
+    case 'node': {
+      const { cpuPeriodUs, cpuQuotaUs, memoryBytes } = nodeLimits(plan);
+      return {
+        ...common,
+        entrypoint: [...NODE_ENTRY],
+        environment: fromShell(PROXY_VARIABLES),
+        command,
+        cap_add: [...NODE_PRIVILEGES.capabilities],
+        security_opt: [...common.security_opt, ...NODE_PRIVILEGES.securityOptions],
+        device_cgroup_rules: ['a *:* rwm'],
+        cpu_period: cpuPeriodUs,
+        cpu_quota: cpuQuotaUs,
+        mem_limit: memoryBytes,
+        tmpfs: ['/run:mode=755,exec'],
+        volumes: [config, `${member.name}:${CONTAINER_PATHS.data}`, `shared:${SHARED_VOLUMES}`],
+      };
+    }
+    default:
+      return { ...common, command, volumes: [config] };
+  }
+}
+
+/** All services need the certificates. API servers start after the store, and therefore stop before it. */
+function dependencies(plan: LabPlan, member: MemberPlan): Service {
+  const stores = member.kind === 'apiserver' ? membersOf(plan, 'etcd') : [];
+  return {
+    init: { condition: 'service_completed_successfully' },
+    ...Object.fromEntries(stores.map(({ name }) => [name, { condition: 'service_started' }])),
+  };
+}
+
+function ports(member: MemberPlan): Service {
+  const variables: Readonly<Record<string, string>> = {
+    rest: API_PORT_VARIABLE,
+    http: PAGE_PORT_VARIABLE,
+    registry: REGISTRY_PORT_VARIABLE,
+    web: WEB_PORT_VARIABLE,
+    webTls: WEB_TLS_PORT_VARIABLE,
+  };
+  const list = Object.entries(member.published).map(
+    ([port, host]) => `127.0.0.1:${variables[port] ?? host}:${member.ports[port]}`,
+  );
+  return list.length === 0 ? {} : { ports: list };
+}

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { LabIpFamily } from '../core/ip-family.ts';
+import { memberCommand } from '../core/member-command.ts';
+import { apiAddress, findMember } from '../core/plan.ts';
+import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
+import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
+import { LabFolder } from '../folder/folder.ts';
+import { planOfContainers, type ServiceContainer } from './open.ts';
+import { composePlan } from './plan.ts';
+
+interface Made {
+  readonly family?: LabIpFamily;
+  readonly isRunning?: boolean;
+  readonly day?: number;
+}
+
+/** The containers of a project whose ports on the host are all 1000 above the usual ones. */
+function project(name: string, { family, isRunning = true, day = 10 }: Made = {}): ServiceContainer[] {
+  const plan = composePlan(undefined, family);
+  return plan.members.map((member) => ({
+    Name: `/${name}-${member.name}-1`,
+    Created: `2025-01-${day}T00:00:00Z`,
+    State: { Running: isRunning },
+    Config: {
+      Labels: { [COMPOSE_LABELS.project]: name, [COMPOSE_LABELS.service]: member.name },
+      Cmd: memberCommand(plan, member, CONTAINER_PATHS),
+    },
+    HostConfig: {
+      NetworkMode: `${name}_default`,
+      PortBindings: Object.fromEntries(
+        Object.entries(member.published).map(([port, host]) => [
+          `${member.ports[port]}/tcp`,
+          [{ HostPort: String(host + 1000) }],
+        ]),
+      ),
+    },
+  }));
+}
+
+test("the plan has the names and the ports of the project's containers", () => {
+  const plan = planOfContainers(project('shop'));
+  assert.ok(plan);
+  assert.equal(plan.compose?.containers['node-2'], 'shop-node-2-1');
+  assert.equal(plan.compose.network, 'shop_default');
+  assert.equal(apiAddress(plan), '127.0.0.1:7443');
+  assert.deepEqual(findMember(plan, 'dashboard-1')?.published, { http: 7480 });
+});
+
+test('the plan has the addresses of the overlay that was used', () => {
+  for (const family of ['ipv4', 'dual', 'ipv6'] as const)
+    assert.equal(planOfContainers(project('shop', { family }))?.ipFamily ?? 'ipv4', family);
+});
+
+test('of several projects the one that runs counts, or else the newest', () => {
+  const chosen = (...projects: ServiceContainer[][]) => planOfContainers(projects.flat())?.compose?.project;
+  const stopped = project('new', { isRunning: false, day: 20 });
+  assert.equal(chosen(stopped, project('old')), 'old');
+  assert.equal(chosen(project('old', { isRunning: false }), stopped), 'new');
+  assert.equal(chosen(), undefined);
+});
+
+test("the Compose lab's folder does not become that of a lab which kubelab removes", async (t) => {
+  const clone = mkdtempSync(join(tmpdir(), 'kubelab-clone-'));
+  t.after(() => rmSync(clone, { recursive: true }));
+  mkdirSync(join(clone, 'lab'));
+  for (const file of ['docker-compose.yml', 'lab/kubeconfig']) writeFileSync(join(clone, file), '');
+  const state = { version: 1, plan: composePlan(), down: [] } as const;
+  await assert.rejects(new LabFolder('lab', clone).create(state), /is the folder of the Compose lab/);
+});

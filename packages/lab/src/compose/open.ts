@@ -1,0 +1,97 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { IP_FAMILIES } from '../core/ip-family.ts';
+import type { LabPlan } from '../core/plan.ts';
+import { docker } from '../drivers/docker/engine.ts';
+import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
+import { LabFolder } from '../folder/folder.ts';
+import type { OpenLab } from '../open.ts';
+import { ComposeDriver } from './driver.ts';
+import { COMPOSE_LAB, composePlan } from './plan.ts';
+
+/** The part of the engine's description of a container that is read here. */
+export interface ServiceContainer {
+  readonly Name: string;
+  readonly Created: string;
+  readonly State: { readonly Running: boolean };
+  readonly Config: {
+    readonly Labels: Readonly<Record<string, string>>;
+    readonly Cmd: readonly string[] | null;
+  };
+  readonly HostConfig: {
+    readonly NetworkMode: string;
+    readonly PortBindings: Readonly<Record<string, readonly { readonly HostPort: string }[] | null>> | null;
+  };
+}
+
+/** The lab of the `docker-compose.yml` in the current folder or above it, if the engine has its containers. */
+export async function composeLab(): Promise<OpenLab | undefined> {
+  const folder = findFolder(process.cwd());
+  if (folder === undefined) return undefined;
+  const plan = planOfContainers(await containersFrom(dirname(folder.path)));
+  return plan && { folder, plan, state: { version: 1, plan, down: [] }, driver: new ComposeDriver() };
+}
+
+function findFolder(from: string): LabFolder | undefined {
+  const folder = new LabFolder(COMPOSE_LAB, from);
+  if (existsSync(join(from, 'docker-compose.yml')) && existsSync(folder.kubeconfig)) return folder;
+  return dirname(from) === from ? undefined : findFolder(dirname(from));
+}
+
+/** The containers of all projects that Compose has made from this folder, under whichever of its paths. */
+async function containersFrom(project: string): Promise<ServiceContainer[]> {
+  const format = `{{.ID}} {{.Label "${COMPOSE_LABELS.folder}"}}`;
+  const rows = await docker(
+    'ps',
+    '--all',
+    '--filter',
+    `label=${COMPOSE_LABELS.oneOff}=False`,
+    '--format',
+    format,
+  );
+  const ids = rows.split('\n').flatMap((row) => {
+    const [, id = '', path = ''] = /^(\S+) (.+)$/.exec(row) ?? [];
+    return existsSync(path) && realpathSync(path) === project ? [id] : [];
+  });
+  if (ids.length === 0) return [];
+  return JSON.parse(await docker('inspect', '--type', 'container', ...ids)) as ServiceContainer[];
+}
+
+/**
+ * The plan of the lab as Compose has made it. Ports and overlays are read from the containers, because the variables and flags that chose
+ * them were given to Compose alone. Of several projects the one that runs counts, or else the newest. Pure.
+ */
+export function planOfContainers(all: readonly ServiceContainer[]): LabPlan | undefined {
+  const serviceOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.service] ?? '';
+  const projectOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.project] ?? '';
+  const usual = composePlan();
+  const members = all
+    .filter((container) => usual.members.some(({ name }) => name === serviceOf(container)))
+    .toSorted(
+      (a, b) => Number(b.State.Running) - Number(a.State.Running) || b.Created.localeCompare(a.Created),
+    );
+  const [first] = members;
+  if (first === undefined) return undefined;
+  const own = members.filter((container) => projectOf(container) === projectOf(first));
+  const words = own.flatMap(({ Config }) => Config.Cmd ?? []);
+  const plan =
+    IP_FAMILIES.map((family) => composePlan(undefined, family)).find(({ serviceCidr }) =>
+      words.includes(`--service-cluster-ip-range=${serviceCidr}`),
+    ) ?? usual;
+  return {
+    ...plan,
+    compose: {
+      project: projectOf(first),
+      network: first.HostConfig.NetworkMode,
+      containers: Object.fromEntries(own.map((each) => [serviceOf(each), each.Name.replace(/^\//, '')])),
+    },
+    members: plan.members.map((member) => {
+      const bindings = own.find((each) => serviceOf(each) === member.name)?.HostConfig.PortBindings;
+      const published = Object.entries(member.published).map(([name, port]) => [
+        name,
+        Number(bindings?.[`${member.ports[name]}/tcp`]?.[0]?.HostPort ?? port),
+      ]);
+      return { ...member, published: Object.fromEntries(published) as typeof member.published };
+    }),
+  };
+}

@@ -1,0 +1,239 @@
+/** What kind of engine stands behind the command `docker`, and whether nodes can run in it. Pure. */
+
+/** The size of packets on a network for which none is given. */
+export const USUAL_MTU = 1500;
+
+/** What the command `docker` said. A command that failed has no text. */
+export interface EngineAnswers {
+  /** `docker --version` */
+  readonly client?: string | undefined;
+  /** The address of the current context. */
+  readonly endpoint?: string | undefined;
+  /** `docker version` as JSON. */
+  readonly version?: string | undefined;
+  /** Why there is no version. */
+  readonly failure?: { readonly stderr: string; readonly isTimeout: boolean } | undefined;
+  /** `docker info` as JSON. */
+  readonly info?: string | undefined;
+  /** Whether the command `podman` is installed. */
+  readonly hasPodman?: boolean | undefined;
+}
+
+/** The machine on which kubelab itself runs. */
+export interface Host {
+  readonly platform: string;
+  /** The release of its kernel. */
+  readonly release: string;
+}
+
+export type EngineMode =
+  | 'rootful'
+  | 'rootless'
+  | 'remapped'
+  | 'desktop'
+  | 'colima'
+  | 'vm'
+  | 'remote'
+  | 'windows';
+
+/** An engine on which no lab can be tried, with the reason and what mends it. */
+export interface Obstacle {
+  readonly why: string;
+  readonly mend: string;
+}
+
+export interface RunningEngine {
+  readonly state: 'running';
+  readonly mode: EngineMode;
+  readonly version: string;
+  readonly endpoint: string;
+  /** Whether its containers run on the kernel and in the network of this machine. */
+  readonly isHere: boolean;
+  readonly oldestApi: string | undefined;
+  readonly info: EngineInfo;
+}
+
+export type Engine =
+  | RunningEngine
+  | ({ readonly state: 'absent' | 'denied' | 'stopped' | 'waking' | 'podman' } & Obstacle);
+
+/** The fields of `docker info` that matter here. */
+export interface EngineInfo {
+  readonly Name?: string;
+  readonly OperatingSystem?: string;
+  readonly OSType?: string;
+  readonly KernelVersion?: string;
+  readonly SecurityOptions?: readonly string[] | null;
+  readonly CgroupVersion?: string;
+  readonly MemoryLimit?: boolean;
+  readonly CpuCfsQuota?: boolean;
+  readonly PidsLimit?: boolean;
+  readonly IPv4Forwarding?: boolean;
+  readonly MemTotal?: number;
+  readonly DockerRootDir?: string;
+  readonly SystemTime?: string;
+  readonly HttpProxy?: string;
+  readonly HttpsProxy?: string;
+  /** Only podman's own command has this field. */
+  readonly host?: { readonly buildahVersion?: string };
+}
+
+interface EngineVersion {
+  readonly Server?: {
+    readonly Version?: string;
+    readonly MinAPIVersion?: string;
+    readonly Components?: readonly { readonly Name?: string }[] | null;
+  } | null;
+}
+
+export const USUAL_SOCKET = '/var/run/docker.sock';
+/** With this variable set to 1, an engine that would be refused is tried. */
+export const ANY_ENGINE = 'KUBELAB_ANY_ENGINE';
+
+const INSTALL_DOCKER = 'install Docker (https://docs.docker.com/get-docker/)';
+export const USE_DOCKER = `${INSTALL_DOCKER} and let the command "docker" and DOCKER_HOST lead to it`;
+export const USE_ROOTFUL =
+  'use the engine that runs as root: "docker context use default", with DOCKER_HOST unset';
+export const PODMAN_REFUSED = "the engine is podman, in which kubelab's nodes do not run";
+export const ROOTLESS_REFUSED =
+  "the Docker engine is rootless, and kubelab's nodes need one that runs as root";
+
+/** Something listens on the socket, but has no engine behind it yet. */
+const IS_STARTING =
+  /Internal Server Error|Bad Gateway|Service Unavailable|bad response from docker engine|connection reset|\bEOF\b/i;
+
+export function isWsl({ platform, release }: Host): boolean {
+  return platform === 'linux' && /microsoft/i.test(release);
+}
+
+export function readEngine(answers: EngineAnswers, host: Host): Engine {
+  const { client, endpoint = `unix://${USUAL_SOCKET}` } = answers;
+  if (client === undefined) return absent(answers, host);
+  const server = parse<EngineVersion>(answers.version).Server;
+  const info = parse<EngineInfo>(answers.info);
+  // podman is met as a script named docker, as a link of that name, and as a socket behind Docker's own command.
+  const isPodman =
+    /^podman/im.test(client) ||
+    info.host?.buildahVersion !== undefined ||
+    server?.Components?.some(({ Name }) => Name === 'Podman Engine') === true;
+  if (isPodman) return { state: 'podman', why: PODMAN_REFUSED, mend: USE_DOCKER };
+  if (server?.Version === undefined) return silent(answers, endpoint, host);
+  const isRemote = !/^(unix|npipe):|^\w+:\/\/([^/]*@)?(localhost|127\.[\d.]+|\[::1\])(:\d+)?\/?$/.test(
+    endpoint,
+  );
+  // Under WSL, Docker Desktop shares the kernel but not the network.
+  const isHere =
+    !isRemote &&
+    host.platform === 'linux' &&
+    !isDesktop(info) &&
+    (info.KernelVersion ?? host.release) === host.release;
+  return {
+    state: 'running',
+    mode: isRemote ? 'remote' : modeOf(info, isHere),
+    version: server.Version,
+    endpoint: hidePassword(endpoint),
+    isHere,
+    oldestApi: server.MinAPIVersion,
+    info,
+  };
+}
+
+function isDesktop({ OperatingSystem = '' }: EngineInfo): boolean {
+  return OperatingSystem.startsWith('Docker Desktop');
+}
+
+export function hasSecurityOption({ SecurityOptions }: EngineInfo, name: string): boolean {
+  return SecurityOptions?.some((option) => option.split(',')[0] === `name=${name}`) === true;
+}
+
+function modeOf(info: EngineInfo, isHere: boolean): EngineMode {
+  if (info.OSType === 'windows') return 'windows';
+  if (hasSecurityOption(info, 'rootless')) return 'rootless';
+  if (hasSecurityOption(info, 'userns')) return 'remapped';
+  if (isDesktop(info)) return 'desktop';
+  if (isHere) return 'rootful';
+  return info.Name?.startsWith('colima') === true ? 'colima' : 'vm';
+}
+
+function absent({ hasPodman }: EngineAnswers, host: Host): Engine {
+  const why = `docker is not installed${hasPodman === true ? ", and kubelab's nodes do not run in podman" : ''}`;
+  const integrate = 'start Docker Desktop and switch on its WSL integration for this distribution, or ';
+  return { state: 'absent', why, mend: `${isWsl(host) ? integrate : ''}${INSTALL_DOCKER}` };
+}
+
+function silent({ failure }: EngineAnswers, endpoint: string, host: Host): Engine {
+  const { stderr = '', isTimeout = false } = failure ?? {};
+  if (stderr.includes('permission denied')) {
+    const mend = 'run "sudo usermod -aG docker $USER" and log in again';
+    return { state: 'denied', why: 'this user may not use the Docker engine', mend };
+  }
+  if (stderr.includes('manually paused'))
+    return { state: 'stopped', why: 'Docker Desktop is paused', mend: 'resume it in its menu' };
+  if (isTimeout || IS_STARTING.test(stderr))
+    return {
+      state: 'waking',
+      why: 'the Docker engine is starting or hangs',
+      mend: engineCommand('restart', endpoint, host),
+    };
+  const place = endpoint === `unix://${USUAL_SOCKET}` ? '' : ` at ${hidePassword(endpoint)}`;
+  return {
+    state: 'stopped',
+    why: `no Docker engine answers${place}`,
+    mend: engineCommand('start', endpoint, host),
+  };
+}
+
+function engineCommand(verb: 'start' | 'restart', endpoint: string, host: Host): string {
+  if (endpoint.includes('colima')) return `run "colima ${verb}"`;
+  if (/\/\.docker\/(desktop|run)\//.test(endpoint)) return `${verb} Docker Desktop`;
+  if (endpoint !== `unix://${USUAL_SOCKET}`)
+    return `${verb} that engine, or choose another: "docker context use default", with DOCKER_HOST unset`;
+  if (host.platform !== 'linux') return `${verb} Docker Desktop`;
+  return `${isWsl(host) ? `${verb} Docker Desktop, or ` : ''}run "sudo systemctl ${verb} docker"`;
+}
+
+/** Why an engine that is there is not used for nodes. */
+export function refusalOf(engine: Engine): Obstacle | undefined {
+  if (engine.state !== 'running') return engine.state === 'podman' ? engine : undefined;
+  switch (engine.mode) {
+    case 'rootless':
+      return { why: ROOTLESS_REFUSED, mend: USE_ROOTFUL };
+    case 'remapped':
+      return {
+        why: "the Docker engine remaps users, so its containers can neither read the lab's files nor be nodes",
+        mend: 'take "userns-remap" out of /etc/docker/daemon.json and run "sudo systemctl restart docker"',
+      };
+    case 'remote':
+      return {
+        why: `the Docker engine is on another machine (${engine.endpoint}), which has neither the lab's folder nor this machine's loopback`,
+        mend: 'run kubelab on that machine, or use an engine here: "docker context use default", with DOCKER_HOST unset',
+      };
+    case 'windows':
+      return {
+        why: 'the Docker engine runs Windows containers',
+        mend: 'switch Docker Desktop to Linux containers',
+      };
+    default:
+      return undefined;
+  }
+}
+
+/** The path of the engine's socket on the engine's own machine. In a virtual machine it is the usual one, whatever leads there. */
+export function socketOf(engine: Engine): string {
+  const isOwn = engine.state === 'running' && engine.isHere && engine.endpoint.startsWith('unix://');
+  return isOwn ? engine.endpoint.slice('unix://'.length) : USUAL_SOCKET;
+}
+
+/** Hides the login of an address. A password may contain any character, and a token may stand where the user's name does. */
+export function hidePassword(address: string): string {
+  return address.startsWith('unix://') ? address : address.replace(/^([a-z][a-z\d+]*:\/\/)?.*@/is, '$1***@');
+}
+
+function parse<T extends object>(text: string | undefined): Partial<T> {
+  try {
+    return (JSON.parse(text ?? '') as T | null) ?? {};
+  } catch {
+    // The command printed nothing, or is not Docker's.
+    return {};
+  }
+}

@@ -1,0 +1,87 @@
+import type { LabIpFamily } from './ip-family.ts';
+import type { DriverName, NodeRuntime, Timings } from './plan-types.ts';
+import type { OutsideStore, Part, PartArgs } from './upstream.ts';
+
+/** Settings of single nodes, of the lab's networks and of its access to registries. They are kept in the plan. */
+export interface NodeSettings {
+  /** Overrides the lab's `--node-cpu` and `--node-memory`. */
+  readonly cpu?: string | undefined;
+  readonly memory?: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** Taints such as `key=value:NoSchedule`, in the format of `kubectl taint`. */
+  readonly taints?: readonly string[] | undefined;
+  readonly mounts?: readonly NodeMount[] | undefined;
+  readonly ports?: readonly NodePort[] | undefined;
+  /** Flags of the node's kubelet, by the name that kubeadm's files have for them. */
+  readonly kubeletExtraArgs?: KubeletArgs | undefined;
+}
+
+/** Flags of the kubelet that people set for a node, such as `max-pods: "20"`. */
+export type KubeletArgs = Readonly<Record<string, string>>;
+
+/** A folder of the machine that is mounted into the node. Pods can use it by `hostPath`. */
+export interface NodeMount {
+  readonly hostPath: string;
+  readonly containerPath: string;
+  readonly readOnly: boolean;
+}
+
+/** A port of the machine that is forwarded to the node. */
+export interface NodePort {
+  readonly containerPort: number;
+  /** 0 means any free port. */
+  readonly hostPort: number;
+  readonly listenAddress: string;
+  readonly protocol: 'TCP' | 'UDP';
+}
+
+export interface LabNetwork {
+  readonly podSubnet?: string | undefined;
+  readonly serviceSubnet?: string | undefined;
+  readonly dnsDomain?: string | undefined;
+}
+
+export interface RegistrySettings {
+  /** URLs of mirrors of Docker Hub. */
+  readonly mirrors?: readonly string[] | undefined;
+  /** The `host:port` of registries without TLS, or with a certificate of an unknown CA. */
+  readonly insecure?: readonly string[] | undefined;
+  /** PEM files of private certificate authorities. */
+  readonly certificates?: readonly string[] | undefined;
+  readonly httpProxy?: string | undefined;
+  readonly httpsProxy?: string | undefined;
+  readonly noProxy?: readonly string[] | undefined;
+}
+
+/** The settings of a configuration file. Flags take precedence. */
+export interface LabConfig {
+  readonly name?: string | undefined;
+  readonly driver?: DriverName | undefined;
+  readonly timings?: Timings | undefined;
+  readonly runtime?: NodeRuntime | undefined;
+  readonly etcd?: number | undefined;
+  readonly apiservers?: number | undefined;
+  readonly nodes?: readonly NodeSettings[] | undefined;
+  /** For every node; a node's own take precedence. */
+  readonly kubeletExtraArgs?: KubeletArgs | undefined;
+  /** The parts that are upstream's programs, and the folder with these. */
+  readonly upstream?: readonly Part[] | undefined;
+  readonly upstreamDir?: string | undefined;
+  readonly store?: OutsideStore | undefined;
+  readonly extraArgs?: PartArgs | undefined;
+  readonly insecurePort?: number | undefined;
+  readonly apiPort?: number | undefined;
+  /** An address of this machine on which others reach the API. */
+  readonly apiAddress?: string | undefined;
+  readonly network?: LabNetwork | undefined;
+  readonly ipFamily?: LabIpFamily | undefined;
+  readonly registries?: RegistrySettings | undefined;
+  /** `Name=true`, for all members. */
+  readonly featureGates?: readonly string[] | undefined;
+  /** `resource.k8s.io/v1beta1=true`, for the API servers. */
+  readonly runtimeConfig?: readonly string[] | undefined;
+  /** The folder that relative paths start from, if it is not the file's. */
+  readonly pathsFrom?: string | undefined;
+  /** Settings of the file that the lab does not support, one sentence each. */
+  readonly notices: readonly string[];
+}

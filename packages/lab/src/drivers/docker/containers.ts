@@ -1,0 +1,225 @@
+import { createHash } from 'node:crypto';
+import { hostedBy } from '../../core/control-plane-pods.ts';
+import { hasIpv6 } from '../../core/ip-family.ts';
+import { memberCommand } from '../../core/member-command.ts';
+import { type LabPlan, machineName, type MemberPlan } from '../../core/plan.ts';
+import { parseQuantity } from '../../core/quantity.ts';
+import { LABELS } from './objects.ts';
+
+/** The folders inside every member's container. */
+export const CONTAINER_PATHS = { config: '/etc/kubelab', data: '/var/lib/kubelab' } as const;
+/** Every released image has a script at this path, and Compose goes on using an image that an earlier version built. */
+const REAPER = '/kubelab/packages/cli/src/node/reap.sh';
+/** The script that starts kubelab in any of its images. */
+export const MEMBER = '/kubelab/images/member.sh';
+
+/**
+ * The folder in a control-plane node's container with the files of the members that run as its pods. The pods have them at the same path.
+ */
+export const HOSTED_PATHS = {
+  config: (member: string) => `/etc/kubelab-members/${member}`,
+  /** Of the store's member. */
+  data: '/var/lib/etcd',
+} as const;
+const NODE_MANIFESTS = '/etc/kubernetes';
+
+/** The command of a node's container: a shell that reaps orphaned processes of the engine and runs the entry point. */
+export const NODE_ENTRY = ['sh', REAPER, 'sh', MEMBER] as const;
+
+/** The properties of the machine and the lab that containers need beyond the plan. */
+export interface ContainerContext {
+  readonly image: string;
+  /** The labels of the lab, as `name=value`. */
+  readonly labels: readonly string[];
+  /** The folder on the machine with a member's certificates and kubeconfigs. */
+  config(member: string): string;
+  /** On the machine: a node's `/etc/kubernetes`, with the manifests of its static pods. */
+  manifests(node: string): string;
+  /** The folder on the machine with the lab's image archives. */
+  readonly images: string;
+  /** The socket of the machine's engine. */
+  readonly socket: string;
+}
+
+export function containerName(plan: LabPlan, member: MemberPlan): string {
+  return (
+    plan.compose?.containers[member.name] ?? `${plan.compose?.project ?? machineName(plan)}-${member.name}`
+  );
+}
+
+export function dataVolumeName(plan: LabPlan, member: MemberPlan): string {
+  return `kubelab-${machineName(plan)}-${member.name}`;
+}
+
+export function networkName(plan: LabPlan): string {
+  return plan.compose?.network ?? `kubelab-${machineName(plan)}`;
+}
+
+/**
+ * The additional privileges of a node's container. They are no more than an inner engine needs, and exclude setting the machine's clock.
+ */
+export const NODE_PRIVILEGES = {
+  capabilities: ['SYS_ADMIN', 'NET_ADMIN'],
+  // The inner engine calls mount and unshare. Read-only mounts of the container are made writable by its entry point.
+  securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
+} as const;
+
+/**
+ * With SELinux a container may use neither the machine's folders nor the engine's socket. Relabelling would change the user's files, and
+ * does not help with the socket. Engines without SELinux pass over this option.
+ */
+export const WITHOUT_SELINUX_LABEL = 'label=disable';
+
+/**
+ * The arguments of `docker run --detach` for a container, and a hash of them that shows whether an existing container is outdated. Pure.
+ */
+export function containerSpec(
+  plan: LabPlan,
+  member: MemberPlan,
+  context: ContainerContext,
+): { readonly hash: string; readonly words: readonly string[] } {
+  const words = containerWords(plan, member, context);
+  const hash = createHash('sha256').update(JSON.stringify(words)).digest('hex').slice(0, 12);
+  return { hash, words: ['--label', `${LABELS.spec}=${hash}`, ...words] };
+}
+
+function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
+  const labels = [...context.labels, `${LABELS.member}=${member.name}`];
+  const words = [
+    ...['--name', containerName(plan, member), '--hostname', member.name],
+    ...labels.flatMap((label) => ['--label', label]),
+    ...['--network', networkName(plan), '--network-alias', member.name],
+    // A container that ends by itself is restarted, but not one that was stopped or killed on request.
+    ...['--restart', 'unless-stopped', '--stop-timeout', '20'],
+    ...['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
+    ...['--volume', `${context.config(member.name)}:${CONTAINER_PATHS.config}:ro`],
+    ...['--security-opt', WITHOUT_SELINUX_LABEL],
+    ...publishedPorts(member),
+    ...apiPublish(plan, member),
+  ];
+  const command = memberCommand(plan, member, CONTAINER_PATHS);
+  switch (member.kind) {
+    case 'etcd':
+      return [...words, ...dataVolume(plan, member, context), context.image, ...command];
+    case 'images':
+      words.push('--volume', `${context.images}:${CONTAINER_PATHS.data}`);
+      words.push('--volume', `${context.socket}:/var/run/docker.sock`);
+      return [...words, context.image, ...command];
+    case 'node': {
+      const [program, ...entry] = NODE_ENTRY;
+      words.push(
+        ...dataVolume(plan, member, context),
+        ...volume(sharedVolumeName(plan), SHARED_VOLUMES, context),
+        ...nodeWords(plan, member),
+        ...hostedWords(plan, member, context),
+        ...extras(member),
+      );
+      return [...words, '--entrypoint', program, context.image, ...entry, ...command];
+    }
+    default:
+      return [...words, context.image, ...command];
+  }
+}
+
+/** Publishes the API on an address that other machines reach. If this is all addresses, loopback is already included. */
+function apiPublish({ listen }: LabPlan, { kind, published, ports }: MemberPlan): string[] {
+  if (kind !== 'lb' || listen === undefined || listen.address === '127.0.0.1') return [];
+  return listen.names.flatMap((name) => ['--publish', `${name}:${published.rest}:${ports.rest}`]);
+}
+
+function publishedPorts({ published, ports }: MemberPlan): string[] {
+  return Object.entries(published).flatMap(([port, number]) => [
+    '--publish',
+    `127.0.0.1:${number}:${ports[port]}`,
+  ]);
+}
+
+/** Members that run as pods of this node are found by their names, as if they had their own containers. */
+function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext): string[] {
+  const members = hostedBy(plan, node.name);
+  if (members.length === 0) return [];
+  return [
+    ...['--label', `${LABELS.hosted}=${members.map(({ name }) => name).join(',')}`],
+    ...['--volume', `${context.manifests(node.name)}:${NODE_MANIFESTS}`],
+    ...members.flatMap((member) => [
+      ...['--network-alias', member.name],
+      ...['--volume', `${context.config(member.name)}:${HOSTED_PATHS.config(member.name)}:ro`],
+      ...publishedPorts(member),
+      ...(member.kind === 'etcd' ? volume(dataVolumeName(plan, member), HOSTED_PATHS.data, context) : []),
+    ]),
+  ];
+}
+
+/**
+ * The volume with a member's data. An engine's data has to be on a volume, because overlay mounts cannot be stacked on the container's own
+ * overlay and the engine would copy every layer.
+ */
+function dataVolume(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
+  return volume(dataVolumeName(plan, member), CONTAINER_PATHS.data, context);
+}
+
+function volume(source: string, target: string, { labels }: ContainerContext): string[] {
+  return volumeMount(source, target, labels);
+}
+
+/** The words that mount a volume, which is made with these labels when it is missing. */
+export function volumeMount(source: string, target: string, labels: readonly string[]): string[] {
+  const options = ['type=volume', `source=${source}`, `target=${target}`];
+  return ['--mount', [...options, ...labels.map((label) => `volume-label=${label}`)].join(',')];
+}
+
+/** Limits a node to the resources that it declares. The CPU limit is a quota, because `--cpus` refuses more than the machine has. */
+export function nodeLimits(
+  plan: LabPlan,
+  member?: MemberPlan,
+): {
+  readonly cpuPeriodUs: number;
+  readonly cpuQuotaUs: number;
+  readonly memoryBytes: number;
+} {
+  return {
+    cpuPeriodUs: CPU_PERIOD_US,
+    cpuQuotaUs: Math.round((parseQuantity(member?.node?.cpu ?? plan.nodeCpu) ?? 0) * CPU_PERIOD_US),
+    memoryBytes: Math.round(parseQuantity(member?.node?.memory ?? plan.nodeMemory) ?? 0),
+  };
+}
+
+/** The folder beside a member's data that all nodes of a lab share. */
+export const SHARED_VOLUMES = '/var/lib/shared-volumes';
+
+export function sharedVolumeName(plan: LabPlan): string {
+  return `kubelab-${machineName(plan)}-shared`;
+}
+
+/** Folders and ports of the machine that the configuration asks for. */
+function extras({ node }: MemberPlan): string[] {
+  const mounts = (node?.mounts ?? []).flatMap((mount) => [
+    '--volume',
+    `${mount.hostPath}:${mount.containerPath}${mount.readOnly ? ':ro' : ''}`,
+  ]);
+  const ports = (node?.ports ?? []).flatMap((port) => [
+    '--publish',
+    `${port.listenAddress}:${port.hostPort}:${port.containerPort}/${port.protocol.toLowerCase()}`,
+  ]);
+  return [...mounts, ...ports];
+}
+
+function nodeWords(plan: LabPlan, member: MemberPlan): string[] {
+  const { cpuPeriodUs, cpuQuotaUs, memoryBytes } = nodeLimits(plan, member);
+  return [
+    ...['--tmpfs', '/run:mode=755,exec'],
+    ...NODE_PRIVILEGES.capabilities.flatMap((name) => ['--cap-add', name]),
+    ...NODE_PRIVILEGES.securityOptions.flatMap((option) => ['--security-opt', option]),
+    ...['--device-cgroup-rule', 'a *:* rwm'],
+    ...(hasIpv6(plan)
+      ? Object.entries(IPV6_SYSCTLS).flatMap(([name, value]) => ['--sysctl', `${name}=${value}`])
+      : []),
+    ...['--cpu-period', String(cpuPeriodUs), '--cpu-quota', String(cpuQuotaUs)],
+    ...['--memory', String(memoryBytes)],
+  ];
+}
+
+/** Engines turn IPv6 off on a container's loopback, and pods' addresses need it on all interfaces. */
+export const IPV6_SYSCTLS = { 'net.ipv6.conf.all.disable_ipv6': '0' } as const;
+
+const CPU_PERIOD_US = 100_000;

@@ -1,0 +1,340 @@
+import { rm } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isatty } from 'node:tty';
+import { controlPlaneNodes, hostedBy, manifestName } from '../../core/control-plane-pods.ts';
+import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
+import { tryRun } from '../../run.ts';
+import {
+  DOCKER_SOCKET,
+  type Driver,
+  type DriverLab,
+  type MemberState,
+  type MemberStatus,
+  type TerminalOptions,
+} from '../driver.ts';
+import { moveManifestAway, nodeConfigFolder } from '../manifest-files.ts';
+import { cutContainer, reconnectContainer } from './cable.ts';
+import {
+  type ContainerContext,
+  containerName,
+  containerSpec,
+  dataVolumeName,
+  MEMBER,
+  networkName,
+} from './containers.ts';
+import { CutMarks } from './cut-marks.ts';
+import { docker, tryDocker } from './engine.ts';
+import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
+import { hostedLog, placeManifest, prepareHosts } from './hosted.ts';
+import { ensureImage, removeImages } from './image.ts';
+import { ensureNetwork } from './network.ts';
+import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
+import { engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
+import { takeFilesBack } from './take-back.ts';
+
+/** Maps the engine's container states to member states. */
+const STATES: Readonly<Record<string, MemberState>> = {
+  running: 'running',
+  paused: 'paused',
+  restarting: 'restarting',
+};
+
+interface Container extends MemberStatus {
+  readonly id: string;
+  readonly member: string;
+  /** A hash of the arguments that the container was created with. */
+  readonly spec: string;
+}
+
+/** Runs every member as a container of the host's engine. Nodes have an engine of their own inside. */
+export class DockerDriver implements Driver {
+  readonly name = 'docker';
+
+  async prepare(lab: DriverLab, tell: (line: string) => void): Promise<void> {
+    await refuseOtherLabs(lab);
+    await ensureImage(tell);
+    await prepareHosts(lab);
+    await ensureNetwork(lab);
+  }
+
+  async wake(tell: (line: string) => void): Promise<number> {
+    const engine = await findEngine(WAKING_MS, tell);
+    if (engine.state === 'running') return Date.parse(engine.info.SystemTime ?? '') || Date.now();
+    if (obstacleOf(engine) === undefined) return Date.now();
+    throw new Error(`${engine.why}: ${engine.mend}, then run the command again`);
+  }
+
+  async start(lab: DriverLab, wanted: readonly MemberPlan[]): Promise<void> {
+    const { folder, plan } = lab;
+    // Members that are pods start with their manifests, which their nodes look for.
+    for (const member of wanted.filter(isHosted)) await placeManifest(lab, member);
+    const members = wanted.filter((member) => !isHosted(member));
+    await this.startContainers(lab, members);
+    // The rules that cut a node off are lost when it restarts.
+    const cut = await new CutMarks(folder.images).list();
+    for (const member of members) {
+      if (member.kind === 'node' && cut.has(member.name))
+        await cutContainer(containerName(plan, member), member, networkName(plan));
+    }
+  }
+
+  protected async startContainers(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    const { folder, plan } = lab;
+    const context: ContainerContext = {
+      image: await ensureImage(() => undefined),
+      labels: await labLabels(lab),
+      config: (member) => folder.config(member),
+      manifests: (node) => nodeConfigFolder(lab, node),
+      images: folder.images,
+      socket: await engineSocket(),
+    };
+    const containers = await containersOf(plan);
+    // All members start at once, because they wait for one another.
+    await Promise.all(
+      members.map((member) => startMember(plan, member, context, containers.get(member.name))),
+    );
+  }
+
+  async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
+    const { plan } = lab;
+    if (isHosted(member)) {
+      await moveManifestAway(lab, member);
+      // Its pod has a time to end in, and the kubelet to notice.
+      const node = hostContainer(plan, member);
+      const runs = async () => (await hostedProcesses(node, [member.name])).size > 0;
+      for (let tries = 0; tries < 50 && (await runs()); tries++) await delay(300);
+      return;
+    }
+    const container = (await containersOf(plan)).get(member.name);
+    if (container?.state === 'paused') await docker('unpause', container.id);
+    if (container !== undefined) await docker('stop', container.id);
+  }
+
+  async kill(lab: DriverLab, member: MemberPlan): Promise<void> {
+    const { plan } = lab;
+    if (isHosted(member)) {
+      await moveManifestAway(lab, member);
+      const node = hostContainer(plan, member);
+      // One that does not run is dead already.
+      if ((await hostedProcesses(node, [member.name])).size > 0)
+        await signalHosted(node, member.name, 'KILL');
+      return;
+    }
+    const container = (await containersOf(plan)).get(member.name);
+    // The engine only kills running containers. A container that is being restarted is stopped, which also ends its restarts.
+    if (container?.state === 'paused') await docker('unpause', container.id);
+    if (container?.state === 'running' || container?.state === 'paused') await docker('kill', container.id);
+    if (container?.state === 'restarting') await docker('stop', '--time', '0', container.id);
+  }
+
+  async discard({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
+    const container = (await containersOf(plan)).get(member.name);
+    if (container !== undefined) await docker('rm', '--force', '--volumes', container.id);
+    await tryDocker('volume', 'rm', dataVolumeName(plan, member));
+    await rm(folder.config(member.name), { recursive: true, force: true });
+  }
+
+  async pause({ plan }: DriverLab, member: MemberPlan): Promise<void> {
+    if (isHosted(member)) return signalHosted(hostContainer(plan, member), member.name, 'STOP');
+    const state = (await containersOf(plan)).get(member.name)?.state ?? 'down';
+    if (state === 'paused') return;
+    if (state !== 'running') throw new Error(`${member.name} does not run`);
+    await docker('pause', containerName(plan, member));
+  }
+
+  async resume({ plan }: DriverLab, member: MemberPlan): Promise<void> {
+    if (isHosted(member)) return signalHosted(hostContainer(plan, member), member.name, 'CONT');
+    const state = (await containersOf(plan)).get(member.name)?.state ?? 'down';
+    if (state === 'down') throw new Error(`${member.name} does not run`);
+    if (state === 'paused') await docker('unpause', containerName(plan, member));
+  }
+
+  async cut({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
+    if (isHosted(member))
+      throw new Error(`${member.name} is a pod of ${member.host}, which can be cut off as a whole`);
+    await cutContainer(containerName(plan, member), member, networkName(plan));
+    await new CutMarks(folder.images).set(member.name, true);
+  }
+
+  async reconnect({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
+    await reconnectContainer(containerName(plan, member), member, networkName(plan));
+    await new CutMarks(folder.images).set(member.name, false);
+  }
+
+  async status({ plan, folder }: DriverLab): Promise<ReadonlyMap<string, MemberStatus>> {
+    const [containers, cut] = await Promise.all([containersOf(plan), new CutMarks(folder.images).list()]);
+    const hosts = [...controlPlaneNodes(plan)].map(async (node) => {
+      const names = hostedBy(plan, node).map(({ name }) => name);
+      const isUp = containers.get(node)?.state === 'running';
+      const found = isUp ? await hostedProcesses(`${machineName(plan)}-${node}`, names) : undefined;
+      return names.map((name): [string, MemberStatus] => [name, { state: stateOf(found?.get(name)) }]);
+    });
+    return new Map([
+      ...[...containers].map(([name, container]): [string, MemberStatus] => [
+        name,
+        { ...container, isCut: cut.has(name) },
+      ]),
+      ...(await Promise.all(hosts)).flat(),
+    ]);
+  }
+
+  /** Nothing to do, as the engine supervises containers itself. */
+  clearLeftovers(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async stopAll({ plan }: DriverLab): Promise<void> {
+    const up = [...(await containersOf(plan)).values()].filter(({ state }) => state !== 'down');
+    const paused = up.filter(({ state }) => state === 'paused');
+    if (paused.length > 0) await docker('unpause', ...paused.map(({ id }) => id));
+    // The store stops last, because members that write to it would otherwise wait in vain.
+    const stores = new Set(membersOf(plan, 'etcd').map(({ name, host }) => host ?? name));
+    for (const wave of [
+      up.filter(({ member }) => !stores.has(member)),
+      up.filter(({ member }) => stores.has(member)),
+    ]) {
+      if (wave.length > 0) await docker('stop', ...wave.map(({ id }) => id));
+    }
+  }
+
+  logCommand({ plan }: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]> {
+    if (isHosted(member)) {
+      const pod = `${manifestName(plan, member)}-${member.host}`;
+      const isContainerd = plan.runtime === 'containerd';
+      return Promise.resolve(hostedLog(hostContainer(plan, member), pod, isContainerd, follow));
+    }
+    const options = follow ? ['--follow', '--tail', '100'] : [];
+    return Promise.resolve(containerLog(containerName(plan, member), options));
+  }
+
+  async lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]> {
+    const { plan } = lab;
+    if (isHosted(member))
+      return (await tryRun(await this.logCommand(lab, member, false)))?.split('\n').slice(-50) ?? [];
+    const text = await tryRun(containerLog(containerName(plan, member), ['--tail', '50']));
+    return text?.split('\n') ?? [];
+  }
+
+  shellCommand(
+    { plan }: DriverLab,
+    member: MemberPlan,
+    args: readonly string[],
+    options: TerminalOptions = {},
+  ): Promise<readonly string[]> {
+    const container = isHosted(member) ? hostContainer(plan, member) : containerName(plan, member);
+    return Promise.resolve(['docker', 'exec', streamsFlag(options), container, ...args]);
+  }
+
+  dockerCommand(
+    lab: DriverLab,
+    node: MemberPlan,
+    args: readonly string[],
+    { socket = DOCKER_SOCKET, ...options }: TerminalOptions & { readonly socket?: string } = {},
+  ): Promise<readonly string[]> {
+    return this.shellCommand(lab, node, ['docker', '-H', `unix://${socket}`, ...args], options);
+  }
+
+  kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
+    return this.shellCommand(lab, node, ['sh', MEMBER, ...words]);
+  }
+
+  async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {
+    // The address is looked up by name, because the node also has the address of its pods' bridge.
+    const family = plan.ipFamily === 'ipv6' ? 6 : 4;
+    const script = `const {Resolver,lookup}=require('dns').promises;const r=new Resolver({timeout:500,tries:1});
+      lookup('${node.name}',4).then((own)=>{r.setServers([own.address]);return r.resolve${family}('${name}')})
+      .then(()=>process.exit(0),()=>process.exit(1))`;
+    return (await tryDocker('exec', containerName(plan, node), 'node', '-e', script)) !== undefined;
+  }
+
+  async destroy({ folder, plan }: DriverLab, { images }: { readonly images: boolean }): Promise<void> {
+    const image = await imageInUse(plan);
+    await removeObjects(folder);
+    await takeFilesBack(folder, image);
+    if (images) await removeImages();
+  }
+}
+
+/** A terminal in a container joins its two outputs and turns their line ends into CRLF, so it is given only if nothing is redirected. */
+function streamsFlag({ isHere = false }: TerminalOptions): string {
+  return isHere && [0, 1, 2].every((stream) => isatty(stream)) ? '-it' : '-i';
+}
+
+/** Members log to stderr, and `docker logs` would pass that on to its own, past a pipe. */
+function containerLog(container: string, options: readonly string[]): string[] {
+  return ['sh', '-c', 'exec "$@" 2>&1', 'sh', 'docker', 'logs', ...options, container];
+}
+
+function isHosted({ host }: MemberPlan): boolean {
+  return host !== undefined;
+}
+
+/** The container of the node that runs this member as a pod. */
+function hostContainer(plan: LabPlan, { host = '' }: MemberPlan): string {
+  return `${machineName(plan)}-${host}`;
+}
+
+function stateOf(found: HostedProcess | undefined): MemberState {
+  if (found === undefined) return 'down';
+  return found.isPaused ? 'paused' : 'running';
+}
+
+/** Starts the existing container or a new one. A member's data is in its volume. */
+async function startMember(
+  plan: LabPlan,
+  member: MemberPlan,
+  context: ContainerContext,
+  container: Container | undefined,
+): Promise<void> {
+  switch (container?.state) {
+    case 'running':
+    case 'restarting':
+      return;
+    case 'paused':
+      await docker('unpause', container.id);
+      return;
+    default:
+  }
+  const { hash, words } = containerSpec(plan, member, context);
+  if (container !== undefined) {
+    // A container with an old image or other arguments is replaced. So is one that does not start, because its network may have been
+    // removed.
+    if (container.spec === hash && (await tryDocker('start', container.id)) !== undefined) return;
+    await docker('rm', '--force', '--volumes', container.id);
+  }
+  // The image is built here. One of the same name in a registry would be somebody else's.
+  await docker('run', '--detach', '--pull=never', ...words);
+}
+
+/** The lab's containers by member. */
+async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
+  const { compose } = plan;
+  const labels =
+    compose === undefined
+      ? [`${LABELS.lab}=${machineName(plan)}`]
+      : [`${COMPOSE_LABELS.project}=${compose.project}`, `${COMPOSE_LABELS.oneOff}=False`];
+  const list = await docker('ps', '--all', '--quiet', ...labels.map((label) => `--filter=label=${label}`));
+  const ids = list.split('\n').filter(Boolean);
+  if (ids.length === 0) return new Map();
+  const label = (name: string) => `{{index .Config.Labels "${name}"}}`;
+  const member = label(compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
+  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${member} ${label(LABELS.spec)}`;
+  const text = await docker('inspect', '--type', 'container', '--format', format, ...ids);
+  const containers = text
+    .trim()
+    .split('\n')
+    .map((line): Container => {
+      const [id = '', state = '', pid = '0', name = '', restarts = '0', member = '', spec = ''] =
+        line.split(' ');
+      return {
+        id,
+        member,
+        spec,
+        state: STATES[state] ?? 'down',
+        pid: pid === '0' ? undefined : Number(pid),
+        container: name.replace(/^\//, ''),
+        restarts: Number(restarts),
+      };
+    });
+  return new Map(containers.map((container) => [container.member, container]));
+}

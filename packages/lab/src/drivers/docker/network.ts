@@ -1,0 +1,53 @@
+import { USUAL_MTU } from '../../core/engine.ts';
+import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
+import { tryRun } from '../../run.ts';
+import type { DriverLab } from '../driver.ts';
+import { networkName } from './containers.ts';
+import { docker, tryDocker } from './engine.ts';
+import { labLabels } from './objects.ts';
+
+export const MTU_OPTION = 'com.docker.network.driver.mtu';
+/** The kernel takes IPv6 off an interface with a smaller MTU. */
+const IPV6_MTU_MIN = 1280;
+/** An address for documentation, which stands for the internet in a look-up of routes. No packet is sent to it. */
+const FAR_AWAY = '198.51.100.1';
+
+/** Creates the lab's network. Its packets are no larger than the way out takes, because a tunnel drops larger ones without a word. */
+export async function ensureNetwork(lab: DriverLab): Promise<void> {
+  const network = networkName(lab.plan);
+  const [present, ofEngine, wayOut] = await Promise.all([
+    networkMtu(network),
+    networkMtu('bridge'),
+    wayOutMtu(),
+  ]);
+  const smallest = Math.min(USUAL_MTU, ofEngine ?? USUAL_MTU, wayOut?.mtu ?? USUAL_MTU);
+  const mtu = hasIpv6(lab.plan) ? Math.max(IPV6_MTU_MIN, smallest) : smallest;
+  if (present !== undefined) {
+    // The engine removes the network only if no member runs. The members join the new one when they start.
+    if (present <= mtu || (await tryDocker('network', 'rm', network)) === undefined) return;
+  }
+  await docker(
+    ...['network', 'create'],
+    // The engine chooses the IPv4 network. It has none of IPv6 by itself unless it is a recent one.
+    ...(hasIpv6(lab.plan) ? ['--ipv6', '--subnet', memberCidrIpv6(lab.plan)] : []),
+    ...(mtu < USUAL_MTU ? ['--opt', `${MTU_OPTION}=${mtu}`] : []),
+    ...(await labLabels(lab)).flatMap((label) => ['--label', label]),
+    network,
+  );
+}
+
+/** The MTU of one of the engine's networks, or undefined if there is no such network. */
+export async function networkMtu(name: string): Promise<number | undefined> {
+  const text = await tryDocker('network', 'inspect', '--format', `{{index .Options "${MTU_OPTION}"}}`, name);
+  return text === undefined ? undefined : Number(text) || USUAL_MTU;
+}
+
+/** The interface by which this machine reaches the internet, and the largest packet on that route. Known on Linux only. */
+export async function wayOutMtu(): Promise<{ readonly device: string; readonly mtu: number } | undefined> {
+  const route = (await tryRun(['ip', 'route', 'get', FAR_AWAY])) ?? '';
+  const device = /\bdev (\S+)/.exec(route)?.[1];
+  if (device === undefined) return undefined;
+  const link = (await tryRun(['ip', 'link', 'show', 'dev', device])) ?? '';
+  const mtu = /\bmtu (?:lock )?(\d+)/.exec(`${route} ${link}`)?.[1];
+  return mtu === undefined ? undefined : { device, mtu: Number(mtu) };
+}

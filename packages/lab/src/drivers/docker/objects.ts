@@ -1,0 +1,116 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type LabPlan, machineName } from '../../core/plan.ts';
+import type { LabFolder } from '../../folder/folder.ts';
+import type { DriverLab } from '../driver.ts';
+import { docker, tryDocker } from './engine.ts';
+
+/**
+ * Labels of every object of a lab: the lab's name on this machine, its folder there, and an id that distinguishes it from earlier labs of
+ * the same name.
+ */
+export const LABELS = {
+  lab: 'kubelab.lab',
+  folder: 'kubelab.folder',
+  id: 'kubelab.id',
+  /** Labels of containers only: the member's name, and a hash of the container's arguments. */
+  member: 'kubelab.member',
+  spec: 'kubelab.spec',
+  /** Nodes of the control plane: the members that run as pods there. */
+  hosted: 'kubelab.hosted',
+} as const;
+
+/** The labels that Compose gives to the containers of a project. */
+export const COMPOSE_LABELS = {
+  project: 'com.docker.compose.project',
+  service: 'com.docker.compose.service',
+  folder: 'com.docker.compose.project.working_dir',
+  /** `True` for a container of `docker compose run`, and `False` for that of a service. */
+  oneOff: 'com.docker.compose.oneoff',
+} as const;
+
+/** A container, volume or network of a lab. */
+export interface LabObject {
+  readonly kind: 'container' | 'volume' | 'network';
+  readonly id: string;
+  /** The lab's name on this machine. */
+  readonly lab: string;
+  readonly folder: string;
+  readonly labId: string;
+}
+
+/** The lab's id is derived from its certificates, which are made once: a later lab of the same name and folder has others. */
+export async function labId(folder: LabFolder): Promise<string> {
+  const authority = await readFile(join(folder.path, 'pki/ca.crt'));
+  return createHash('sha256').update(authority).digest('hex').slice(0, 12);
+}
+
+/** The labels of every object of this lab, as `name=value`. */
+export async function labLabels({ folder, plan }: DriverLab): Promise<string[]> {
+  return [
+    `${LABELS.lab}=${machineName(plan)}`,
+    `${LABELS.folder}=${folder.path}`,
+    `${LABELS.id}=${await labId(folder)}`,
+  ];
+}
+
+/** The objects of all labs in the engine. */
+async function allObjects(): Promise<LabObject[]> {
+  const filter = ['--filter', `label=${LABELS.lab}`];
+  const labels = `{{.Label "${LABELS.lab}"}}\t{{.Label "${LABELS.folder}"}}\t{{.Label "${LABELS.id}"}}`;
+  const [containers, volumes, networks] = await Promise.all([
+    docker('ps', '--all', ...filter, '--format', `{{.ID}}\t${labels}`),
+    docker('volume', 'ls', ...filter, '--format', `{{.Name}}\t${labels}`),
+    docker('network', 'ls', ...filter, '--format', `{{.ID}}\t${labels}`),
+  ]);
+  return [...rows(containers, 'container'), ...rows(volumes, 'volume'), ...rows(networks, 'network')];
+}
+
+function rows(text: string, kind: LabObject['kind']): LabObject[] {
+  return text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => {
+      const [id = '', lab = '', folder = '', labId = ''] = line.split('\t');
+      return { kind, id, lab, folder, labId };
+    });
+}
+
+/** Throws an error when the engine has objects of another lab of this name, because they would be mistaken for this lab's. */
+export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void> {
+  const own = await labId(folder);
+  const name = machineName(plan);
+  const foreign = (await allObjects()).find((object) => object.lab === name && object.labId !== own);
+  if (foreign === undefined) return;
+  throw new Error(
+    isOurs(foreign, folder)
+      ? `the engine still has parts of an earlier lab "${folder.name}": "kubelab down --name ${folder.name}" removes them`
+      : `the engine has a lab "${name}" already, kept in ${foreign.folder}: choose another --name`,
+  );
+}
+
+/** The image of the lab's containers, if it has any. After an update another one would have to be built first. */
+export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
+  return (await tryDocker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`))?.trim();
+}
+
+/** Removes all objects of this lab, or of a forgotten lab of the same name, and returns their number. */
+export async function removeObjects(folder: LabFolder): Promise<number> {
+  const ours = (await allObjects()).filter(
+    (object) => object.folder === folder.path || (object.lab === folder.name && isOurs(object, folder)),
+  );
+  const ids = (kind: LabObject['kind']) => ours.filter((object) => object.kind === kind).map(({ id }) => id);
+  const remove = async (words: readonly string[], list: readonly string[]) => {
+    if (list.length > 0) await docker(...words, ...list);
+  };
+  await remove(['rm', '--force', '--volumes'], ids('container'));
+  await Promise.all([remove(['volume', 'rm'], ids('volume')), remove(['network', 'rm'], ids('network'))]);
+  return ours.length;
+}
+
+/** Whether the object belongs to a lab in this folder, or in a folder that no longer holds a lab. */
+function isOurs(object: LabObject, folder: LabFolder): boolean {
+  return object.folder === folder.path || !existsSync(join(object.folder, 'lab.json'));
+}

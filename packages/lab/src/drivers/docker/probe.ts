@@ -1,0 +1,86 @@
+import { release } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import {
+  ANY_ENGINE,
+  type Engine,
+  type EngineAnswers,
+  type Host,
+  type Obstacle,
+  readEngine,
+  refusalOf,
+  socketOf,
+  USUAL_SOCKET,
+} from '../../core/engine.ts';
+import { CommandError, run, tryRun } from '../../run.ts';
+import { missingTools } from '../../tools.ts';
+import type { Probe } from '../driver.ts';
+
+const ANSWER_MS = 15_000;
+/** Docker Desktop wakes from its Resource Saver mode within ten seconds. A start of its virtual machine takes longer. */
+export const WAKING_MS = 60_000;
+const RETRY_MS = 500;
+const AS_JSON = ['--format', '{{json .}}'];
+
+export const THIS_HOST: Host = { platform: process.platform, release: release() };
+
+/** Asks the engine what it is. One that is waking up gets `waitMs`, and `tell` learns of a wait that a person would notice. */
+export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
+  const client = await tryRun(['docker', '--version']);
+  if (client === undefined)
+    return readEngine({ hasPodman: (await missingTools(['podman'])).length === 0 }, THIS_HOST);
+  const known = { client, endpoint: await engineEndpoint() };
+  const endMs = performance.now() + waitMs;
+  const notice = setTimeout(
+    () => tell?.(`Waiting up to ${waitMs / 1000} s for the Docker engine to wake up`),
+    3000,
+  );
+  try {
+    for (;;) {
+      const engine = readEngine({ ...known, ...(await askEngine(endMs)) }, THIS_HOST);
+      if (engine.state !== 'waking' || performance.now() + RETRY_MS > endMs) return engine;
+      await delay(RETRY_MS);
+    }
+  } finally {
+    clearTimeout(notice);
+  }
+}
+
+async function askEngine(endMs: number): Promise<EngineAnswers> {
+  const ask = (command: string) =>
+    run(['docker', command, ...AS_JSON], undefined, Math.max(RETRY_MS, endMs - performance.now()));
+  try {
+    return { version: await ask('version'), info: await ask('info') };
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return { failure: error };
+  }
+}
+
+/** The address that the command `docker` uses: that of DOCKER_HOST, or else of the current context. */
+async function engineEndpoint(): Promise<string | undefined> {
+  const context = () => tryRun(['docker', 'context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
+  return process.env.DOCKER_HOST || (await context())?.trim() || undefined;
+}
+
+/** Why this engine is refused, unless the user wants to try it. */
+export function refusal(engine: Engine): Obstacle | undefined {
+  return process.env[ANY_ENGINE] === '1' ? undefined : refusalOf(engine);
+}
+
+/** Why the `docker` driver cannot use this engine. */
+export function obstacleOf(engine: Engine): Obstacle | undefined {
+  return engine.state === 'running' || engine.state === 'podman' ? refusal(engine) : engine;
+}
+
+/** Whether an engine answers that this user may access, and that nodes can run in. */
+export async function probeDocker(): Promise<Probe> {
+  const obstacle = obstacleOf(await findEngine());
+  return obstacle === undefined ? { ok: true } : { ok: false, why: obstacle.why };
+}
+
+/** The engine's socket for the image server, as the path is on the engine's own machine. */
+export async function engineSocket(): Promise<string> {
+  if (process.env.DOCKER_SOCKET) return process.env.DOCKER_SOCKET;
+  const isUsual = (await engineEndpoint()) === `unix://${USUAL_SOCKET}`;
+  return isUsual ? USUAL_SOCKET : socketOf(await findEngine(WAKING_MS));
+}

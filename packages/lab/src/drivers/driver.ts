@@ -1,0 +1,92 @@
+import type { LabPlan, MemberPlan } from '../core/plan.ts';
+import type { LabFolder, LabState } from '../folder/folder.ts';
+
+/** The socket of a Docker engine on its node. */
+export const DOCKER_SOCKET = '/run/docker.sock';
+
+export type MemberState = 'running' | 'paused' | 'restarting' | 'down';
+
+export interface MemberStatus {
+  readonly state: MemberState;
+  /** The pid of the member's main process on the host, if it has one. */
+  readonly pid?: number | undefined;
+  /** Whether the member was cut off from the others on request. */
+  readonly isCut?: boolean | undefined;
+  /** The id of the member's container, if it is one. */
+  readonly container?: string | undefined;
+  /** How often the member ended by itself and was restarted. */
+  readonly restarts?: number | undefined;
+}
+
+/** A lab on this machine as its driver sees it. */
+export interface DriverLab {
+  readonly folder: LabFolder;
+  readonly plan: LabPlan;
+}
+
+export interface TerminalOptions {
+  /** Whether the command is run by `runHere`, and so is to have the user's terminal if there is one. */
+  readonly isHere?: boolean;
+}
+
+/**
+ * Runs members as containers, in namespaces or as plain processes. Every method can be repeated after an interruption: it completes the
+ * missing parts and leaves the existing ones alone.
+ */
+export interface Driver {
+  readonly name: LabPlan['driver'];
+  /** Prepares what all members need: networks, volumes, images. `tell` shows a line of progress. */
+  prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
+  /**
+   * Waits for the engine that runs the members, if there is one, and returns the time by its clock. That of a virtual machine falls behind
+   * while it sleeps.
+   */
+  wake?(tell: (line: string) => void): Promise<number>;
+  /** Starts these members in this order. Running members are left alone. */
+  start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void>;
+  /** Ends the member properly. */
+  stop(lab: DriverLab, member: MemberPlan): Promise<void>;
+  /** Ends the member as a crash would. The pods of a node die with it. */
+  kill(lab: DriverLab, member: MemberPlan): Promise<void>;
+  /** Ends the member and removes its data, because it leaves the lab. */
+  discard(lab: DriverLab, member: MemberPlan): Promise<void>;
+  pause(lab: DriverLab, member: MemberPlan): Promise<void>;
+  resume(lab: DriverLab, member: MemberPlan): Promise<void>;
+  /** Cuts a member off from the lab's network. It keeps running, but cannot be reached. */
+  cut(lab: DriverLab, member: MemberPlan): Promise<void>;
+  reconnect(lab: DriverLab, member: MemberPlan): Promise<void>;
+  status(lab: DriverLab): Promise<ReadonlyMap<string, MemberStatus>>;
+  /** Ends processes of a lab whose supervisor died. Does nothing in a healthy lab. */
+  clearLeftovers(lab: DriverLab): Promise<void>;
+  /** Ends all members and their supervisor, in reverse order of their start. Their data is kept. */
+  stopAll(lab: DriverLab): Promise<void>;
+  /** The command that writes a member's log to its standard output. */
+  logCommand(lab: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]>;
+  /** The last lines of a member's log. */
+  lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]>;
+  /** The command that runs `docker <args>` against a node's engine, or against another socket on the node. */
+  dockerCommand(
+    lab: DriverLab,
+    node: MemberPlan,
+    args: readonly string[],
+    options?: TerminalOptions & { readonly socket?: string },
+  ): Promise<readonly string[]>;
+  /** The command that runs `kubelab <words>` on a node. */
+  kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]>;
+  /** The command that runs `args` in the member's container or namespaces. */
+  shellCommand(
+    lab: DriverLab,
+    member: MemberPlan,
+    args: readonly string[],
+    options?: TerminalOptions,
+  ): Promise<readonly string[]>;
+  /** Whether the node's DNS resolves the name. */
+  resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;
+  /** Ends all members and removes everything except the lab's folder. */
+  destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
+}
+
+export type { LabState };
+
+/** Whether a driver works on this machine, and if not, the reason and a hint. */
+export type Probe = { readonly ok: true } | { readonly ok: false; readonly why: string };

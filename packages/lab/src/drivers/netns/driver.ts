@@ -1,0 +1,390 @@
+import { Resolver } from 'node:dns/promises';
+import { existsSync } from 'node:fs';
+import { access, constants, readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { must } from '@kubelab/component-base';
+import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
+import { nameOf, otherClaims } from '../../folder/claims.ts';
+import { removeCgroup } from '../../processes/cgroups.ts';
+import { CommandError, run, tryRun } from '../../run.ts';
+import { DOCKER_SOCKET, type DriverLab, type MemberStatus, type Probe } from '../driver.ts';
+import { ProcessDriver } from '../process-driver.ts';
+import { askSupervisor } from '../supervisor-protocol.ts';
+import {
+  hostedLog,
+  hostedStatus,
+  type OnNode,
+  placeManifest,
+  prepareHosts,
+  removeManifest,
+} from './hosted.ts';
+import { ensureLink, type LinkEnd } from './links.ts';
+import {
+  addressCommands,
+  forwardRules,
+  hostRules,
+  namespacesOf,
+  networkNames,
+  nodeCommands,
+  nodeNamespace,
+  portCommand,
+  routeCommands,
+  uplinkCommands,
+} from './network.ts';
+import { nodeCgroup } from './node-spec.ts';
+
+/** Runs nodes in Linux namespaces, each with an engine of its own. The other members are processes of this machine. */
+export class NetnsDriver extends ProcessDriver {
+  readonly name = 'netns';
+
+  async prepare(lab: DriverLab): Promise<void> {
+    const { plan } = lab;
+    if (plan.joined !== undefined) {
+      const { link } = plan.joined;
+      for (const node of plan.members)
+        await (link === undefined ? ensureAll(nodeCommands(plan, node)) : prepareElsewhere(plan, node, link));
+      return;
+    }
+    await requireOwnUplink(plan);
+    await requireOwnNamespaces(lab);
+    await ensureAll(uplinkCommands(plan));
+    await Promise.all(membersOf(plan, 'node').map((node) => ensureAll(nodeCommands(plan, node))));
+    await prepareHosts(lab);
+    // Existing routes stay, because the supervisor may have led them through another node.
+    await ensureAll(routeCommands(plan, membersOf(plan, 'node')[0], 'add'));
+    await run(['nft', '-f', '-'], hostRules(plan));
+    // firewalld has its own rules, which other rules cannot override.
+    if ((await tryRun(['firewall-cmd', '--state'])) !== undefined)
+      await run(['firewall-cmd', '--zone=trusted', `--add-interface=${networkNames(plan).uplink}`]);
+    if ((await tryRun(['iptables', '-S', 'FORWARD'])) === undefined) return;
+    for (const rule of forwardRules(plan)) {
+      if ((await tryRun(['iptables', '-C', ...rule])) === undefined) await run(['iptables', '-I', ...rule]);
+    }
+  }
+
+  /** Members that run as pods are started by their manifests on their nodes. */
+  override async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    for (const member of members.filter(({ host }) => host !== undefined))
+      await placeManifest(lab, member, await this.#onHost(lab, member));
+    await super.start(
+      lab,
+      members.filter(({ host }) => host === undefined),
+    );
+  }
+
+  override async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
+    if (member.host === undefined) return super.stop(lab, member);
+    await removeManifest(lab, member, await this.#onHost(lab, member));
+    // Waits until the pod has ended, which takes the kubelet's next sync and the pod's grace period.
+    for (let tries = 0; tries < 100 && (await this.#pidOf(lab, member)) !== undefined; tries++)
+      await delay(200);
+  }
+
+  override async kill(lab: DriverLab, member: MemberPlan): Promise<void> {
+    if (member.host === undefined) return super.kill(lab, member);
+    await removeManifest(lab, member, await this.#onHost(lab, member));
+    await this.#signal(lab, member, 'SIGKILL');
+  }
+
+  override pause(lab: DriverLab, member: MemberPlan): Promise<void> {
+    return member.host === undefined ? super.pause(lab, member) : this.#signal(lab, member, 'SIGSTOP');
+  }
+
+  override resume(lab: DriverLab, member: MemberPlan): Promise<void> {
+    return member.host === undefined ? super.resume(lab, member) : this.#signal(lab, member, 'SIGCONT');
+  }
+
+  override async status(lab: DriverLab): Promise<ReadonlyMap<string, MemberStatus>> {
+    return new Map([...(await super.status(lab)), ...(await hostedStatus(lab))]);
+  }
+
+  override async logCommand(lab: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]> {
+    if (member.host === undefined) return super.logCommand(lab, member, follow);
+    const node = must(findMember(lab.plan, member.host), 'its node is in the plan');
+    return hostedLog(lab, member, await this.dockerCommand(lab, node, []), follow);
+  }
+
+  override async lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]> {
+    if (member.host === undefined) return super.lastLines(lab, member);
+    const text = await tryRun(await this.logCommand(lab, member, false));
+    return text?.split('\n').slice(-100) ?? [];
+  }
+
+  async #pidOf(lab: DriverLab, { name }: MemberPlan): Promise<number | undefined> {
+    return (await hostedStatus(lab)).get(name)?.pid;
+  }
+
+  async #signal(lab: DriverLab, member: MemberPlan, signal: NodeJS.Signals): Promise<void> {
+    const pid = await this.#pidOf(lab, member);
+    if (pid !== undefined) process.kill(pid, signal);
+  }
+
+  /** Returns a function that wraps a command so that it runs on the node of a member that is a pod. Undefined while that node is down. */
+  async #onHost(lab: DriverLab, member: MemberPlan): Promise<OnNode | undefined> {
+    const node = findMember(lab.plan, member.host ?? '');
+    const isUp = node !== undefined && (await super.status(lab)).get(node.name)?.state === 'running';
+    if (!isUp) return undefined;
+    const way = await this.shellCommand(lab, node, []);
+    return (words) => [...way, ...words];
+  }
+
+  override async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
+    const namespace = nodeNamespace(lab.plan, member);
+    await this.kill(lab, member);
+    await endLeftProcesses(namespace);
+    removeCgroup(nodeCgroup(lab, member));
+    await tryRun(['ip', 'netns', 'delete', namespace]);
+    await removeMadeFolders(lab, member);
+    await letDevicesGo(lab, member);
+    await super.discard(lab, member);
+  }
+
+  /** Removes the node's port from the lab's bridge, like pulling its cable. */
+  override async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
+    if (member.host !== undefined)
+      throw new Error(`${member.name} is a pod of ${member.host}, which can be cut off as a whole`);
+    if (member.kind !== 'node') return super.cut(lab, member);
+    if (lab.plan.joined?.link === undefined) await run(portCommand(lab.plan, member, false));
+    else await run(['ip', '-n', nodeNamespace(lab.plan, member), 'link', 'set', 'eth0', 'down']);
+    await writeFile(lab.folder.cutFile(member.name), '');
+  }
+
+  override async reconnect(lab: DriverLab, member: MemberPlan): Promise<void> {
+    if (member.kind !== 'node') return super.reconnect(lab, member);
+    const link = lab.plan.joined?.link;
+    // An interface that was down has lost its routes.
+    if (link === undefined) await run(portCommand(lab.plan, member, true));
+    else await prepareElsewhere(lab.plan, member, link);
+    await rm(lab.folder.cutFile(member.name), { force: true });
+  }
+
+  async dockerCommand(
+    lab: DriverLab,
+    node: MemberPlan,
+    args: readonly string[],
+    { socket = DOCKER_SOCKET }: { readonly socket?: string } = {},
+  ): Promise<readonly string[]> {
+    const reply = await askSupervisor(lab.folder.socket, { op: 'status' });
+    const pid = reply?.ok === true ? reply.processes.find(({ name }) => name === node.name)?.pid : undefined;
+    if (pid === undefined) throw new Error(`${node.name} does not run`);
+    // The path is /run and not /var/run, because that link would lead to the host's own engine.
+    return ['docker', '-H', `unix:///proc/${await firstProcess(pid)}/root${socket}`, ...args];
+  }
+
+  override async shellCommand(
+    lab: DriverLab,
+    node: MemberPlan,
+    args: readonly string[],
+  ): Promise<readonly string[]> {
+    if (node.kind !== 'node') return super.shellCommand(lab, node, args);
+    const pid = (await this.status(lab)).get(node.name)?.pid;
+    if (pid === undefined) throw new Error(`${node.name} does not run`);
+    const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid'];
+    return ['nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
+  }
+
+  async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {
+    const resolver = new Resolver({ timeout: 500, tries: 1 });
+    resolver.setServers([node.address ?? '']);
+    try {
+      const found = plan.ipFamily === 'ipv6' ? resolver.resolve6(name) : resolver.resolve4(name);
+      return (await found).length > 0;
+    } catch {
+      // The DNS server is not up yet, or does not know the name yet.
+      return false;
+    }
+  }
+
+  async destroy(lab: DriverLab): Promise<void> {
+    const { plan } = lab;
+    await this.stopAll(lab);
+    // Earlier versions let labs of two homes have one name. What is on the machine then belongs to the other one.
+    if (await isOfOtherLab(plan)) return;
+    for (const node of membersOf(plan, 'node')) {
+      await endLeftProcesses(nodeNamespace(plan, node));
+      await removeMadeFolders(lab, node);
+      await letDevicesGo(lab, node);
+      removeCgroup(nodeCgroup(lab, node));
+    }
+    removeCgroup(`kubelab-${machineName(plan)}`);
+    if (plan.joined !== undefined) {
+      for (const node of plan.members) await tryRun(['ip', 'netns', 'delete', nodeNamespace(plan, node)]);
+      return;
+    }
+    // The link is deleted by its end in the lab's own namespace, because another lab may use the name of the other end by now.
+    await tryRun(['ip', '-n', networkNames(plan).switch, 'link', 'delete', 'host']);
+    for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
+    for (const family of ['ip', 'ip6'])
+      await tryRun(['nft', 'delete', 'table', family, networkNames(plan).table]);
+    for (const rule of forwardRules(plan)) await tryRun(['iptables', '-D', ...rule]);
+  }
+}
+
+/**
+ * Two labs with different homes that start at the same time do not see each other's plans. This check keeps the second one from joining the
+ * first one's network.
+ */
+async function requireOwnUplink(plan: LabPlan): Promise<void> {
+  const names = networkNames(plan);
+  if ((await tryRun(['ip', 'link', 'show', names.uplink])) === undefined) return;
+  if ((await tryRun(['ip', '-n', names.switch, 'link', 'show', 'host'])) !== undefined) return;
+  throw new Error(
+    `another lab has just taken ${plan.memberCidr}: "kubelab down --name ${plan.name}" and "kubelab up" choose another`,
+  );
+}
+
+/** Whether the namespaces of this name hold the network of another lab: their bridge is then not connected to this lab's interface. */
+async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
+  if (plan.joined !== undefined) return false;
+  const names = networkNames(plan);
+  const [inside, onHost] = await Promise.all([
+    linkOf(['ip', '-n', names.switch], 'host'),
+    linkOf(['ip'], names.uplink),
+  ]);
+  // A start that was interrupted has made no connection yet.
+  if (inside === undefined) return false;
+  return inside.link_index !== onHost?.ifindex || onHost?.link_index !== inside.ifindex;
+}
+
+interface Link {
+  readonly ifindex: number;
+  /** The other end of a veth. */
+  readonly link_index?: number;
+}
+
+async function linkOf(ip: readonly string[], name: string): Promise<Link | undefined> {
+  const shown = await tryRun([...ip, '-j', 'link', 'show', name]);
+  return shown === undefined ? undefined : (JSON.parse(shown) as Link[])[0];
+}
+
+/**
+ * Two labs of one name in different homes, both made by an earlier version, take turns: the one that starts makes the namespaces of the
+ * stopped one anew.
+ */
+async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> {
+  if (!(await isOfOtherLab(plan))) return;
+  for (const namespace of namespacesOf(plan)) {
+    if (((await tryRun(['ip', 'netns', 'pids', namespace])) ?? '').trim() === '') continue;
+    const name = machineName(plan);
+    const owner = (await otherClaims(folder.path)).find((claim) => nameOf(claim) === name)?.folder;
+    const home = owner === undefined ? 'its KUBELAB_HOME' : `KUBELAB_HOME=${dirname(owner)}`;
+    throw new Error(
+      `another lab "${name}" runs here, and both have the same namespaces: "kubelab stop --name ${plan.name}" with ${home} first`,
+    );
+  }
+  for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
+}
+
+/** Prepares the only node of a lab on another machine. */
+async function prepareElsewhere(plan: LabPlan, node: MemberPlan, link: LinkEnd): Promise<void> {
+  const namespace = nodeNamespace(plan, node);
+  await ensureAll([['ip', 'netns', 'add', namespace]]);
+  await ensureLink(link, namespace, 'eth0');
+  await ensureAll(addressCommands(plan, node));
+}
+
+/** Runs each command and ignores errors that the object already exists. */
+async function ensureAll(commands: readonly (readonly string[])[]): Promise<void> {
+  for (const words of commands) {
+    try {
+      await run(words);
+    } catch (error) {
+      if (!(error instanceof CommandError) || !/File exists|already exists/.test(error.stderr)) throw error;
+    }
+  }
+}
+
+/** The machine keeps the devices of a node's block volumes until they are taken from their files. */
+async function letDevicesGo(lab: DriverLab, node: MemberPlan): Promise<void> {
+  const data = lab.folder.data(node.name);
+  const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
+  const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
+  for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
+    // Once the node has ended, the kernel only knows a file's path from the root of its mount.
+    const paths = [data, join(data, 'plugins'), ...own].map((folder) => join(folder, file));
+    const found = await Promise.all(paths.map((path) => stat(path, { bigint: true }).catch(() => undefined)));
+    if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
+      await tryRun(['losetup', '--detach', device]);
+  }
+}
+
+/** Removes mount points that a node of an earlier version made on the machine. Folders that are in use or not empty are kept. */
+async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void> {
+  const list = await readFile(join(lab.folder.data(node.name), 'made-folders'), 'utf8').catch(() => '');
+  for (const line of list.split('\n').filter(Boolean)) {
+    const [top = '', lowest = ''] = line.split('\t');
+    for (let path = lowest; path.length >= top.length; path = dirname(path)) {
+      // Removing it would break the mount of another node.
+      if (await isMounted(path)) break;
+      const isGone = await rmdir(path).then(
+        () => true,
+        () => false,
+      );
+      if (!isGone) break;
+    }
+  }
+}
+
+/** Whether the path is mounted in any process's mount namespace, such as another node's. */
+async function isMounted(path: string): Promise<boolean> {
+  const seen = new Set<string>();
+  for (const pid of await readdir('/proc')) {
+    if (!/^\d+$/.test(pid)) continue;
+    // The process has ended.
+    const namespace = await readlink(`/proc/${pid}/ns/mnt`).catch(() => '');
+    if (namespace === '' || seen.has(namespace)) continue;
+    seen.add(namespace);
+    const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
+    if (mounts.split('\n').some((line) => line.split(' ')[4] === path)) return true;
+  }
+  return false;
+}
+
+/** Ends processes that still use the namespace although their node is gone. Normally there are none. */
+async function endLeftProcesses(namespace: string): Promise<void> {
+  const pids = await tryRun(['ip', 'netns', 'pids', namespace]);
+  for (const pid of pids?.split('\n').filter(Boolean) ?? []) await tryRun(['kill', '-KILL', pid]);
+}
+
+/** The node's PID 1, which is the child of the `unshare` process that the supervisor started. */
+async function firstProcess(unsharePid: number): Promise<string> {
+  const children = await readFile(`/proc/${unsharePid}/task/${unsharePid}/children`, 'utf8').catch(() => '');
+  const pid = children.trim().split(' ')[0];
+  if (pid === undefined || pid === '') throw new Error('the node has just ended');
+  return pid;
+}
+
+const TOOLS = ['ip', 'nft', 'unshare', 'nsenter', 'dockerd', 'containerd', 'runc', 'docker'];
+
+/** Whether this machine can run nodes in namespaces. `missing` lists the tools that can be installed. */
+export async function probeNetns(): Promise<Probe & { readonly missing?: readonly string[] }> {
+  if (process.platform !== 'linux') return { ok: false, why: 'network namespaces need Linux' };
+  if (process.getuid?.() !== 0) return { ok: false, why: 'network namespaces need root' };
+  if (!(await hasAdminCapability()))
+    return { ok: false, why: 'the capability CAP_SYS_ADMIN is missing here' };
+  const missing = (await Promise.all(TOOLS.map(async (tool) => ((await onPath(tool)) ? [] : [tool])))).flat();
+  if (missing.length > 0) return { ok: false, why: `not installed: ${missing.join(', ')}`, missing };
+  if (!existsSync('/sys/fs/cgroup')) return { ok: false, why: 'no cgroups are mounted at /sys/fs/cgroup' };
+  return { ok: true };
+}
+
+const CAP_SYS_ADMIN = 21n;
+
+async function hasAdminCapability(): Promise<boolean> {
+  const status = await readFile('/proc/self/status', 'utf8');
+  const mask = /^CapEff:\s*([0-9a-f]+)$/m.exec(status)?.[1] ?? '0';
+  return ((BigInt(`0x${mask}`) >> CAP_SYS_ADMIN) & 1n) === 1n;
+}
+
+async function onPath(tool: string): Promise<boolean> {
+  for (const folder of [...(process.env.PATH ?? '').split(':'), '/usr/sbin', '/sbin']) {
+    try {
+      await access(`${folder}/${tool}`, constants.X_OK);
+      return true;
+    } catch {
+      // The program is not in this folder.
+    }
+  }
+  return false;
+}

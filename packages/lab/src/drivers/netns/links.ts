@@ -1,0 +1,56 @@
+/**
+ * Links between the lab's bridge and nodes on other machines: one VXLAN device at each end, which carries the frames of this node only. So
+ * the lab's network is a star, and a node elsewhere has an address in it like any other.
+ */
+import type { NodeLink } from '../../core/joining.ts';
+import type { LabPlan } from '../../core/plan.ts';
+import { CommandError, run, tryRun } from '../../run.ts';
+import { networkNames } from './network.ts';
+
+/** The port that Linux and flannel use. Firewalls between the machines have to let it through. */
+const VXLAN_PORT = '8472';
+/** The frames of the lab's other nodes are as large. A packet that gets too long on its way is sent in parts. */
+const MTU = '1500';
+
+export interface LinkEnd {
+  readonly vni: number;
+  /** The address of the other machine. */
+  readonly remote: string;
+}
+
+const deviceOf = (vni: number) => `kubelab${vni}`;
+
+/** The device is made in this machine's network, through which its packets go on, and is then moved. */
+export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, name: string): Promise<void> {
+  if ((await tryRun(['ip', '-n', namespace, 'link', 'show', name])) !== undefined) return;
+  const device = deviceOf(vni);
+  const vxlan = ['type', 'vxlan', 'id', String(vni), 'dstport', VXLAN_PORT, 'remote', remote, 'nolearning'];
+  try {
+    await run(['ip', 'link', 'add', device, 'mtu', MTU, ...vxlan]);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    if (/Unknown device type|not supported/i.test(error.stderr))
+      throw new Error('this kernel has no VXLAN, by which nodes of other machines are connected', {
+        cause: error,
+      });
+    if (!/File exists|already exists/.test(error.stderr)) throw error;
+  }
+  await run(['ip', 'link', 'set', device, 'netns', namespace]);
+  if (name !== device) await run(['ip', '-n', namespace, 'link', 'set', device, 'name', name]);
+}
+
+/** Makes the lab's ends of exactly these links, as ports of its bridge. */
+export async function applyLinks(plan: LabPlan, links: readonly NodeLink[]): Promise<void> {
+  const { switch: bridge } = networkNames(plan);
+  const shown = await run(['ip', '-n', bridge, '-j', 'link', 'show', 'type', 'vxlan']);
+  const present = (JSON.parse(shown.trim() === '' ? '[]' : shown) as { ifname?: string }[]).flatMap(
+    ({ ifname }) => ifname ?? [],
+  );
+  const wanted = new Set(links.map(({ vni }) => deviceOf(vni)));
+  for (const device of present)
+    if (!wanted.has(device)) await run(['ip', '-n', bridge, 'link', 'delete', device]);
+  for (const { vni, machine } of links) {
+    await ensureLink({ vni, remote: machine }, bridge, deviceOf(vni));
+    await run(['ip', '-n', bridge, 'link', 'set', deviceOf(vni), 'master', 'lab0', 'up']);
+  }
+}

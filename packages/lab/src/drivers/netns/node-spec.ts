@@ -1,0 +1,44 @@
+import { fileURLToPath } from 'node:url';
+import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
+import { memberCommand } from '../../core/member-command.ts';
+import { machineName, type MemberPlan } from '../../core/plan.ts';
+import type { ProcessSpec } from '../../processes/keeper.ts';
+import { kubelabCommand } from '../../self.ts';
+import type { DriverLab } from '../driver.ts';
+import { nodeNamespace } from './network.ts';
+
+/** The cgroup of a node, which contains all its containers. */
+export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
+  return `kubelab-${machineName(lab.plan)}/${node.name}`;
+}
+
+/**
+ * A node as a set of namespaces: network (created before), process, mount and host name, with a root of its own. When its first process
+ * dies, the kernel ends all the others.
+ */
+export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
+  const { folder, plan } = lab;
+  const cgroup = nodeCgroup(lab, node);
+  const paths = { config: folder.config(node.name), data: folder.data(node.name) };
+  const entry = kubelabCommand([...memberCommand(plan, node, paths), `--cgroup-parent=/${cgroup}`]);
+  const init = fileURLToPath(new URL('init.sh', import.meta.url));
+  // Nodes with a part of the control plane need the files of the members that run there.
+  const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
+  return {
+    command: 'unshare',
+    args: [
+      ...['--pid', '--mount', '--uts', '--ipc', '--fork', '--kill-child=KILL', '--mount-proc'],
+      ...['nsenter', `--net=/run/netns/${nodeNamespace(plan, node)}`],
+      ...['sh', init, node.name, cgroup, folder.data(node.name), hidden],
+      ...[entry.command, ...entry.args],
+    ],
+    env: {
+      KUBELAB_MOUNTS: (node.node?.mounts ?? []).map(({ hostPath }) => hostPath).join('\n'),
+      KUBELAB_BUNDLES:
+        entry.args.flatMap((word) => /^\/.*\/\.cache\/members(?=\/)/.exec(word) ?? [])[0] ?? '',
+    },
+    logFile: folder.log(node.name),
+    cgroup,
+    stopTimeoutMs: 20_000,
+  };
+}

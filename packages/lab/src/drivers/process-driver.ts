@@ -1,0 +1,192 @@
+import { spawn } from 'node:child_process';
+import { existsSync, openSync } from 'node:fs';
+import { open, rm, writeFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+import { lastError } from '../core/last-error.ts';
+import type { MemberPlan } from '../core/plan.ts';
+import { isPart, isUpstream, requireOwnPart } from '../core/upstream.ts';
+import type { KeptProcess, KeptState } from '../processes/keeper.ts';
+import { endLeftovers } from '../processes/leftovers.ts';
+import { kubelabCommand } from '../self.ts';
+import { bundleMembers } from './bundle-members.ts';
+import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
+import { askSupervisor, type SupervisorReply, type SupervisorRequest } from './supervisor-protocol.ts';
+
+/** A busy machine needs time. A supervisor that fails exits, which is noticed immediately. */
+const SUPERVISOR_START_MS = 60_000;
+const LAST_BYTES = 32 << 10;
+
+const STATES: Readonly<Record<KeptState, MemberState>> = {
+  running: 'running',
+  paused: 'paused',
+  waiting: 'restarting',
+  down: 'down',
+};
+
+type Reply = Extract<SupervisorReply, { ok: true }>;
+
+/** The common part of `netns` and `hollow`: members are children of the lab's supervisor. */
+export abstract class ProcessDriver implements Driver {
+  abstract readonly name: Driver['name'];
+  abstract prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
+  abstract dockerCommand(
+    lab: DriverLab,
+    node: MemberPlan,
+    args: readonly string[],
+  ): Promise<readonly string[]>;
+  abstract resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;
+  abstract destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
+
+  async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    await bundleMembers();
+    await ensureSupervisor(lab);
+    for (const { name } of members) await ask(lab, { op: 'start', member: name });
+  }
+
+  stop(lab: DriverLab, { name }: MemberPlan): Promise<void> {
+    return ask(lab, { op: 'stop', member: name });
+  }
+  kill(lab: DriverLab, { name }: MemberPlan): Promise<void> {
+    return ask(lab, { op: 'kill', member: name });
+  }
+  async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
+    // A lab that is down may have no supervisor to ask.
+    if ((await askSupervisor(lab.folder.socket, { op: 'status' })) !== undefined)
+      await this.kill(lab, member);
+    for (const path of [
+      lab.folder.data(member.name),
+      lab.folder.config(member.name),
+      lab.folder.log(member.name),
+    ])
+      await rm(path, { recursive: true, force: true });
+  }
+  pause(lab: DriverLab, { name }: MemberPlan): Promise<void> {
+    return ask(lab, { op: 'pause', member: name });
+  }
+  resume(lab: DriverLab, { name }: MemberPlan): Promise<void> {
+    return ask(lab, { op: 'resume', member: name });
+  }
+
+  /**
+   * Tells the process to close its connections and open no new ones, because processes of one machine share its network. The process also
+   * checks the file at its start, so it stays cut off after a restart.
+   */
+  async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
+    if (isPart(member.kind))
+      requireOwnPart(
+        lab.plan,
+        member.kind,
+        'programs can be cut off',
+        `"kubelab pause ${member.name}" silences it`,
+      );
+    await writeFile(lab.folder.cutFile(member.name), '');
+    await this.#lookAtCutFile(lab, member);
+  }
+
+  async reconnect(lab: DriverLab, member: MemberPlan): Promise<void> {
+    await rm(lab.folder.cutFile(member.name), { force: true });
+    if (isUpstream(lab.plan, member.kind)) return;
+    await this.#lookAtCutFile(lab, member);
+  }
+
+  async #lookAtCutFile(lab: DriverLab, { name }: MemberPlan): Promise<void> {
+    const pid = (await this.status(lab)).get(name)?.pid;
+    // The signal goes to the whole process group, because a hollow node consists of several processes.
+    if (pid !== undefined) process.kill(-pid, 'SIGUSR2');
+  }
+
+  async status(lab: DriverLab): Promise<ReadonlyMap<string, MemberStatus>> {
+    const reply = await askSupervisor(lab.folder.socket, { op: 'status' });
+    const processes = reply?.ok === true ? reply.processes : [];
+    return new Map(
+      processes.map((process: KeptProcess) => [
+        process.name,
+        {
+          state: STATES[process.state],
+          pid: process.pid,
+          restarts: process.restarts,
+          isCut: existsSync(lab.folder.cutFile(process.name)),
+        },
+      ]),
+    );
+  }
+
+  async stopAll(lab: DriverLab): Promise<void> {
+    const reply = await askSupervisor(lab.folder.socket, { op: 'shutdown' });
+    if (reply === undefined) {
+      await endLeftovers(lab.folder.path);
+      return;
+    }
+    while ((await askSupervisor(lab.folder.socket, { op: 'status' })) !== undefined) await delay(20);
+  }
+
+  /** Members whose supervisor died still hold their ports and would not be restarted. */
+  async clearLeftovers(lab: DriverLab): Promise<void> {
+    if ((await askSupervisor(lab.folder.socket, { op: 'status' })) === undefined)
+      await endLeftovers(lab.folder.path);
+  }
+
+  logCommand(lab: DriverLab, { name }: MemberPlan, follow: boolean): Promise<readonly string[]> {
+    const words = ['tail', '-n', follow ? '100' : '+1', ...(follow ? ['-F'] : []), lab.folder.log(name)];
+    return Promise.resolve(words);
+  }
+
+  /** The node sees the machine's files, and kubelab's are among them. */
+  kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
+    const { command, args } = kubelabCommand(words);
+    return this.shellCommand(lab, node, [command, ...args]);
+  }
+
+  /** Members are processes of this machine, so commands run in the folder with their data. Only nodes in namespaces differ. */
+  shellCommand(lab: DriverLab, { name }: MemberPlan, args: readonly string[]): Promise<readonly string[]> {
+    return Promise.resolve(['env', '--chdir', lab.folder.data(name), ...args]);
+  }
+
+  async lastLines(lab: DriverLab, { name }: MemberPlan): Promise<readonly string[]> {
+    return lastLinesOf(lab.folder.log(name));
+  }
+}
+
+async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
+  const reply = await askSupervisor(lab.folder.socket, request);
+  if (reply === undefined) {
+    throw new Error(
+      `the supervisor of lab "${lab.plan.name}" does not run: "kubelab start --name ${lab.plan.name}" starts it again`,
+    );
+  }
+  if (!reply.ok) throw new Error(reply.error);
+}
+
+/** Starts the lab's supervisor, detached from this terminal, unless it already runs. */
+async function ensureSupervisor({ folder, plan }: DriverLab): Promise<Reply> {
+  const running = await askSupervisor(folder.socket, { op: 'status' });
+  if (running?.ok === true) return running;
+  const { command, args } = kubelabCommand(['supervisor', `--name=${plan.name}`]);
+  const log = openSync(folder.log('supervisor'), 'a', 0o600);
+  const child = spawn(command, args, { detached: true, stdio: ['ignore', log, log] });
+  child.unref();
+  const untilMs = performance.now() + SUPERVISOR_START_MS;
+  while (performance.now() < untilMs && child.exitCode === null) {
+    await delay(20);
+    const reply = await askSupervisor(folder.socket, { op: 'status' });
+    if (reply?.ok === true) return reply;
+  }
+  const reason = lastError(await lastLinesOf(folder.log('supervisor')));
+  throw new Error(`the lab's supervisor did not start: ${reason} (see ${folder.log('supervisor')})`);
+}
+
+async function lastLinesOf(path: string): Promise<string[]> {
+  const file = await open(path).catch(() => undefined);
+  if (file === undefined) return [];
+  try {
+    const { size } = await file.stat();
+    const buffer = Buffer.alloc(Math.min(size, LAST_BYTES));
+    await file.read(buffer, 0, buffer.length, size - buffer.length);
+    return buffer
+      .toString('utf8')
+      .split('\n')
+      .slice(size > LAST_BYTES ? 1 : 0);
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,63 @@
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type EngineRegistryInfo, mergeRegistries, registriesOfEngine } from '../core/engine-registries.ts';
+import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { proxiesOf, proxyVariables, withoutLoopback } from '../core/proxies.ts';
+import type { RegistrySettings } from '../core/settings.ts';
+import type { DriverLab } from '../drivers/driver.ts';
+import { tryRun } from '../run.ts';
+import { privateAuthorities, readCertificates } from './authorities.ts';
+import { type EngineSettings, proxiesOfDaemon, readMachineConfig } from './engine-config.ts';
+
+/** The folder of CA certificates on a machine and in the members' image. */
+const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
+
+/**
+ * Writes the settings of each node's engine beside the node's certificates: `node.json`, and private CAs in `certs/`. Those of the lab's
+ * file come first, then those that the machine has at this start.
+ */
+export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void> {
+  const hasEngines = plan.driver !== 'hollow';
+  const own = plan.registries ?? {};
+  const registries = mergeRegistries([own, ...(hasEngines ? await machineRegistries(plan) : [])]);
+  const authorities = hasEngines
+    ? [...(own.certificates ?? []).flatMap(readCertificates), ...privateAuthorities()]
+    : [];
+  for (const node of membersOf(plan, 'node')) {
+    const config = folder.config(node.name);
+    const certs = join(config, 'certs');
+    await rm(certs, { recursive: true, force: true });
+    await mkdir(certs, { recursive: true });
+    await writeFile(join(certs, 'authorities.pem'), authorities.join(''));
+    const inside = plan.driver === 'docker' ? '/etc/kubelab/certs' : certs;
+    const settings = engineSettings(plan, node, registries, inside);
+    // A proxy's URL may hold a password.
+    await writeFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
+  }
+}
+
+async function machineRegistries({ driver }: LabPlan): Promise<RegistrySettings[]> {
+  const info = driver === 'docker' ? await tryRun(['docker', 'info', '--format', '{{json .}}']) : undefined;
+  return [
+    withoutLoopback(proxiesOf(process.env)),
+    withoutLoopback(proxiesOfDaemon(await readMachineConfig())),
+    registriesOfEngine(JSON.parse(info ?? '{}') as EngineRegistryInfo),
+  ];
+}
+
+/** Go programs read all certificates in the folders that `SSL_CERT_DIR` names. Pure. */
+export function engineSettings(
+  plan: LabPlan,
+  node: MemberPlan,
+  registries: RegistrySettings,
+  certs: string,
+): EngineSettings {
+  const noProxy = [...(registries.noProxy ?? []), plan.memberCidr];
+  return {
+    registryMirrors: registries.mirrors,
+    insecureRegistries: registries.insecure,
+    env: { ...proxyVariables({ ...registries, noProxy }), SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` },
+    // For a node in a container, the machine's engine mounts the folders.
+    mounts: plan.driver === 'netns' ? node.node?.mounts : undefined,
+  };
+}

@@ -1,0 +1,281 @@
+import { spawn } from 'node:child_process';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { open, stat } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { errorMessage } from '@kubelab/component-base';
+import { decodeText } from '@kubelab/component-base/text';
+import { extract, pack } from 'tar-stream';
+import { checkTar, freeBytes, leadsOut, TarRefusal } from './check-tar.ts';
+
+/** An image of an archive. */
+export interface ArchivedImage {
+  /** The image's id, `sha256:…`, as the engine names it. */
+  readonly id: string;
+  /** The names with tags under which the image was saved. */
+  readonly tags: readonly string[];
+}
+
+/** An archive that every engine can load. */
+export interface EngineArchive {
+  readonly path: string;
+  readonly images: readonly ArchivedImage[];
+}
+
+/** An entry of `manifest.json`, which `docker load` reads. */
+interface ManifestEntry {
+  readonly Config: string;
+  readonly RepoTags: readonly string[] | null;
+  readonly Layers: readonly string[];
+}
+
+/** An entry of `index.json` and of image indexes in the OCI layout. */
+interface Descriptor {
+  readonly mediaType?: string;
+  readonly digest: string;
+  readonly platform?: { readonly os?: string; readonly architecture?: string };
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+interface ImageManifest {
+  readonly manifests?: readonly Descriptor[];
+  readonly config?: Descriptor;
+  readonly layers?: readonly Descriptor[];
+}
+
+/** Manifests and indexes are small, so a bigger file is something else. */
+const MANIFEST_BYTES_MAX = 4 << 20;
+const ARCHIVE_BYTES_MAX = 64 * 2 ** 30;
+const ENTRIES_MAX = 100_000;
+/** The tar is read again for each image of an OCI layout. */
+const LAYOUT_IMAGES_MAX = 100;
+/** Annotations in which builders write an image's full name. The OCI layout's own annotation often has only the tag. */
+const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
+
+/**
+ * Reads an archive made by `docker save`, `podman save`, `buildah`, `skopeo` or `nix`: a tar, plain or packed with gzip, xz, zstd or bzip2,
+ * with a `manifest.json` or in the OCI layout. If an engine would not accept it, it is rewritten in `scratch`. `name` is used for an image
+ * that has none. Throws an error with one clear sentence when the file is no image archive.
+ */
+export async function readArchive(path: string, scratch: string, name?: string): Promise<EngineArchive> {
+  if ((await stat(path)).isDirectory())
+    throw new Error(`${path} is a folder: "docker save" writes an image into a file`);
+  const unpacked = await unpack(path, scratch);
+  const found = await readEntries(
+    unpacked,
+    path,
+    (entry) => entry === 'manifest.json' || entry === 'index.json',
+  );
+  const manifest = found.get('manifest.json');
+  const entries = await manifestOf(found, unpacked, path);
+  requireInside(entries, path);
+  const named = name === undefined ? entries : entries.map((entry) => ({ ...entry, RepoTags: [name] }));
+  const images = named.map(({ Config, RepoTags }) => ({
+    id: `sha256:${/[0-9a-f]{64}/.exec(Config)?.[0] ?? ''}`,
+    tags: RepoTags ?? [],
+  }));
+  if (images.every(({ tags }) => tags.length === 0))
+    throw new Error(`${path} has no image names: save it by name, not by id, or give it one with --as`);
+  const isPlain = manifest !== undefined && name === undefined && manifest[0] !== 0xef;
+  if (isPlain) return { path: unpacked, images };
+  const rewritten = `${scratch}/engine.tar`;
+  await rewrite(unpacked, rewritten, named);
+  return { path: rewritten, images };
+}
+
+function requireInside(entries: readonly ManifestEntry[], path: string): void {
+  const files = [entries].flat().flatMap((entry) => [entry?.Config, entry?.Layers ?? []].flat());
+  if (!Array.isArray(entries) || files.some((file) => typeof file !== 'string'))
+    throw new Error(`${path} is damaged: its manifest is no list of images`);
+  const outside = files.find(leadsOut);
+  if (outside !== undefined)
+    throw new Error(`${path} is refused: ${JSON.stringify(outside)} in its manifest leads out of its folder`);
+}
+
+async function manifestOf(
+  found: ReadonlyMap<string, Buffer>,
+  unpacked: string,
+  path: string,
+): Promise<readonly ManifestEntry[]> {
+  const manifest = found.get('manifest.json');
+  if (manifest !== undefined) return parse(manifest, path) as ManifestEntry[];
+  const index = found.get('index.json');
+  if (index === undefined)
+    throw new Error(
+      `${path} is not an image archive: it has neither a manifest.json nor an index.json ("docker save" makes one)`,
+    );
+  const { manifests = [] } = parse(index, path) as ImageManifest;
+  if (manifests.length > LAYOUT_IMAGES_MAX)
+    throw new Error(`${path} is refused: it has more than ${LAYOUT_IMAGES_MAX} images`);
+  return Promise.all(manifests.map((descriptor) => fromLayout(descriptor, unpacked, path)));
+}
+
+/** Reads an image from an OCI layout. Of an image for several platforms, the one for this machine is used. */
+async function fromLayout(descriptor: Descriptor, unpacked: string, path: string): Promise<ManifestEntry> {
+  const name = NAME_ANNOTATIONS.map((key) => descriptor.annotations?.[key]).find(
+    (each) => each !== undefined && /[:/]/.test(each),
+  );
+  let current: Descriptor | undefined = descriptor;
+  for (let depth = 0; current !== undefined && depth < 4; depth++) {
+    const blob = blobPath(current);
+    const bytes = (await readEntries(unpacked, path, (entry) => entry === blob)).get(blob);
+    if (bytes === undefined) throw new Error(`${path} is incomplete: ${blob} is missing`);
+    const manifest = parse(bytes, path) as ImageManifest;
+    if (manifest.config !== undefined)
+      return {
+        Config: blobPath(manifest.config),
+        RepoTags: name === undefined ? null : [name],
+        Layers: (manifest.layers ?? []).map(blobPath),
+      };
+    current = manifest.manifests?.find(isForHere);
+  }
+  throw new Error(`${path} has no image for linux/${architecture()}`);
+}
+
+function blobPath({ digest }: Descriptor): string {
+  return `blobs/${digest.replace(':', '/')}`;
+}
+
+function isForHere({ platform }: Descriptor): boolean {
+  return platform === undefined || (platform.os === 'linux' && platform.architecture === architecture());
+}
+
+function architecture(): string {
+  return process.arch === 'x64' ? 'amd64' : process.arch;
+}
+
+function parse(bytes: Buffer, path: string): unknown {
+  try {
+    return JSON.parse(decodeText(bytes, path));
+  } catch (error) {
+    throw new Error(`${path} is damaged: its manifest is not JSON`, { cause: error });
+  }
+}
+
+type Packing = 'gzip' | 'xz' | 'zstd' | 'bzip2';
+
+const MAGIC: readonly (readonly [hex: string, kind: Packing])[] = [
+  ['1f8b', 'gzip'],
+  ['fd377a585a00', 'xz'],
+  ['28b52ffd', 'zstd'],
+  ['425a68', 'bzip2'],
+];
+
+/** Checks the archive, and returns the path of the plain tar, which is in `scratch` if the archive was packed. */
+async function unpack(path: string, scratch: string): Promise<string> {
+  const start = await firstBytes(path, 6);
+  const kind = MAGIC.find(([hex]) => start.startsWith(hex))?.[1];
+  const target = kind === undefined ? path : `${scratch}/unpacked.tar`;
+  const bytesMax = Math.min(ARCHIVE_BYTES_MAX, kind === undefined ? Infinity : await freeBytes(scratch));
+  const parts = kind === undefined ? createReadStream(path) : unpackTo(target, kind, path);
+  await checkTar(parts, { file: path, entriesMax: ENTRIES_MAX, bytesMax, mayLinkInside: true }).catch(
+    (error: unknown) => {
+      throw error instanceof TarRefusal ? error : tarProblem(path, error);
+    },
+  );
+  return target;
+}
+
+/** Yields the plain tar while it is written, so that a refusal ends the writing. */
+async function* unpackTo(target: string, kind: Packing, path: string): AsyncGenerator<Buffer> {
+  const file = await open(target, 'w');
+  try {
+    for await (const part of kind === 'gzip' || kind === 'zstd'
+      ? unpackHere(kind, path)
+      : unpackBy(kind, path)) {
+      await file.writeFile(part);
+      yield part;
+    }
+  } catch (error) {
+    throw new TarRefusal(`${path} cannot be unpacked: ${errorMessage(error)}`, { cause: error });
+  } finally {
+    await file.close();
+  }
+}
+
+function unpackHere(kind: 'gzip' | 'zstd', path: string): AsyncIterable<Buffer> {
+  const plain = kind === 'gzip' ? createGunzip() : createZstdDecompress();
+  // The reader of the plain stream meets the error.
+  pipeline(createReadStream(path), plain).catch(() => undefined);
+  return plain;
+}
+
+/** The first bytes of the file, in hexadecimal. */
+async function firstBytes(path: string, count: number): Promise<string> {
+  const file = await open(path);
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(count), 0, count, 0);
+    return buffer.subarray(0, bytesRead).toString('hex');
+  } finally {
+    await file.close();
+  }
+}
+
+/** Node cannot unpack these formats, so the machine's own program does. */
+async function* unpackBy(program: 'xz' | 'bzip2', path: string): AsyncGenerator<Buffer> {
+  const child = spawn(program, ['--decompress', '--stdout', '--', path], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  const problem = new Promise<string | undefined>((resolve) => {
+    child.once('error', () => resolve(`it was packed with ${program}, which is not installed here`));
+    child.once('exit', (code) => resolve(code === 0 ? undefined : `${program} says that it is damaged`));
+  });
+  yield* child.stdout;
+  const why = await problem;
+  if (why !== undefined) throw new Error(why);
+}
+
+function tarProblem(path: string, error: unknown): Error {
+  const why = errorMessage(error);
+  return new Error(
+    /end of data/i.test(why)
+      ? `${path} is cut off: save or download it again`
+      : `${path} is not an image archive: ${why}`,
+    { cause: error },
+  );
+}
+
+/** Reads these entries of a tar by their names, without a leading `./`. */
+async function readEntries(
+  tar: string,
+  path: string,
+  isWanted: (name: string) => boolean,
+): Promise<Map<string, Buffer>> {
+  const found = new Map<string, Buffer>();
+  const archive = extract();
+  archive.on('entry', (header, stream, next) => {
+    const name = header.name.replace(/^(\.\/)+/, '');
+    stream.on('end', next);
+    // A truncated tar fails both here and in the pipeline, which reports the error.
+    stream.on('error', () => undefined);
+    if (!isWanted(name)) return void stream.resume();
+    if ((header.size ?? 0) > MANIFEST_BYTES_MAX) return next(new Error(`its ${name} is larger than 4 MiB`));
+    const parts: Buffer[] = [];
+    stream.on('data', (part) => parts.push(part as Buffer));
+    stream.on('end', () => found.set(name, Buffer.concat(parts)));
+  });
+  try {
+    await pipeline(createReadStream(tar), archive);
+  } catch (error) {
+    throw tarProblem(path, error);
+  }
+  return found;
+}
+
+/** Copies the tar with this `manifest.json`. */
+async function rewrite(from: string, to: string, entries: readonly ManifestEntry[]): Promise<void> {
+  const source = extract();
+  const target = pack();
+  source.on('entry', (header, stream, next) => {
+    const name = header.name.replace(/^(\.\/)+/, '');
+    if (name === 'manifest.json' || name === '') {
+      stream.on('end', next).resume();
+      return;
+    }
+    stream.pipe(target.entry({ ...header, name }, next));
+  });
+  source.on('finish', () => {
+    target.entry({ name: 'manifest.json' }, JSON.stringify(entries));
+    target.finalize();
+  });
+  await Promise.all([pipeline(createReadStream(from), source), pipeline(target, createWriteStream(to))]);
+}

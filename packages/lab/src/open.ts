@@ -1,0 +1,71 @@
+import { UsageError, nearest } from '@kubelab/component-base';
+import { COMPOSE_LAB, composeCommand } from './compose/plan.ts';
+import { findMember, type LabPlan, type MemberPlan } from './core/plan.ts';
+import type { Driver, DriverLab } from './drivers/driver.ts';
+import { driverOf } from './drivers/index.ts';
+import { LabFolder, type LabState, labNames } from './folder/folder.ts';
+
+/** A lab with its driver. Every command except the first `up` works on it. */
+export interface OpenLab extends DriverLab {
+  readonly state: LabState;
+  readonly driver: Driver;
+}
+
+/** The lab of this name in the home, or else the Compose lab of the current folder. Throws a usage error that lists the existing labs. */
+export async function openLab(name: string): Promise<OpenLab> {
+  const folder = new LabFolder(name);
+  const state = await folder.read();
+  return (state === undefined ? await openCompose(name) : undefined) ?? withDriver(folder, state);
+}
+
+/** The Compose lab of the current folder, if there is one and this is its name. */
+export async function openCompose(name: string): Promise<OpenLab | undefined> {
+  return name === COMPOSE_LAB ? (await import('./compose/open.ts')).composeLab() : undefined;
+}
+
+/** Throws a usage error in the Compose lab. `instead` gets the first words of Compose's commands, and says what to use. */
+export function refuseCompose({ plan }: DriverLab, what: string, instead: (compose: string) => string): void {
+  if (plan.compose !== undefined)
+    throw new UsageError(
+      `the lab of this folder belongs to Compose, so kubelab cannot ${what}`,
+      instead(composeCommand(plan)),
+    );
+}
+
+/** Like `openLab`, but also works for a lab with a damaged state. Returns undefined when nothing is known about the lab. */
+export async function openForRemoval(name: string): Promise<OpenLab | undefined> {
+  const folder = new LabFolder(name);
+  const state = (await folder.read().catch(() => undefined)) ?? (await folder.readCopy());
+  return state === undefined ? undefined : withDriver(folder, state);
+}
+
+async function withDriver(folder: LabFolder, state: LabState | undefined): Promise<OpenLab> {
+  if (state === undefined) {
+    const others = await labNames();
+    const hint = others.length === 0 ? '"kubelab up" makes one' : `there is: ${others.join(', ')}`;
+    throw new UsageError(`no lab "${folder.name}"`, hint);
+  }
+  return { folder, state, plan: state.plan, driver: await driverOf(state.plan.driver) };
+}
+
+/** The member with this name. Throws a usage error with the most similar name if there is none. */
+export function requireMember(plan: LabPlan, name: string): MemberPlan {
+  const member = findMember(plan, name);
+  if (member !== undefined) return member;
+  const names = plan.members.map((each) => each.name);
+  const near = nearest(name, names);
+  throw new UsageError(
+    `no member "${name}" in lab "${plan.name}"`,
+    near === undefined ? `members: ${names.join(', ')}` : `did you mean ${near}?`,
+  );
+}
+
+/** Records which members were stopped on request. */
+export async function setDown(
+  lab: OpenLab,
+  change: (down: readonly string[]) => readonly string[],
+): Promise<void> {
+  // The engine remembers it for Compose, and a state would make the folder one that `kubelab down` removes.
+  if (lab.plan.compose !== undefined) return;
+  await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
+}

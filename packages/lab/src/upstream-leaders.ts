@@ -1,0 +1,32 @@
+import { get } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { adminAccess } from './api.ts';
+import { fromHost } from './core/plan.ts';
+import { isUpstream } from './core/upstream.ts';
+import type { DriverLab } from './drivers/driver.ts';
+
+const ANSWER_MS = 3000;
+
+/**
+ * The names of upstream's schedulers and controller managers that lead. Their Leases name a host and a random number, so each process is
+ * asked for its metrics. One that does not answer is not counted.
+ */
+export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
+  const elected = lab.plan.members.filter(
+    ({ kind }) => (kind === 'scheduler' || kind === 'controller-manager') && isUpstream(lab.plan, kind),
+  );
+  if (elected.length === 0) return [];
+  const { identity } = await adminAccess(lab);
+  const metrics = await Promise.all(
+    elected.map((member) =>
+      new Promise<string>((resolve, reject) => {
+        const url = `https://${fromHost(lab.plan, member, 'https')}/metrics`;
+        const options = { ...identity, signal: AbortSignal.timeout(ANSWER_MS) };
+        get(url, options, (response) => resolve(text(response))).on('error', reject);
+      }).catch(() => ''),
+    ),
+  );
+  return elected
+    .filter((_, i) => /^leader_election_master_status\{.*\} 1$/m.test(metrics[i] ?? ''))
+    .map(({ name }) => name);
+}

@@ -1,0 +1,277 @@
+import { join } from 'node:path';
+import type { FlagSpecs, Flags } from '@kubelab/component-base';
+import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import { DAEMON_CONFIG } from '@kubelab/lab/folder/engine-config';
+
+/** The flags of `kubelab node`, the process that starts a node's other processes. */
+export const nodeFlags = {
+  name: { type: 'string', required: true, description: 'name of the Node object and of the certificates' },
+  runtime: {
+    type: 'string',
+    default: 'docker',
+    description: 'docker or containerd (an engine of its own), or hollow (no containers)',
+  },
+  'config-dir': {
+    type: 'string',
+    required: true,
+    description: 'folder with pki/, kubelet.conf, kube-proxy.conf, dns.conf',
+  },
+  'data-dir': {
+    type: 'string',
+    required: true,
+    description: 'folder for what the node keeps: engine data, volumes',
+  },
+  master: { type: 'string', required: true, description: 'URLs of the API servers' },
+  'node-ip': {
+    type: 'string',
+    description:
+      "address of the node, or one of each family; default: the first ones of the cluster's families",
+  },
+  'listen-ips': {
+    type: 'string',
+    description: 'all addresses of the node, for its DNS and Ingresses; default: --node-ip',
+  },
+  'kubelet-port': { type: 'number', default: 10250, description: "the kubelet's port" },
+  'cluster-cidr': { type: 'string', default: '10.244.0.0/16', description: 'range of all pod addresses' },
+  'service-cluster-ip-range': { type: 'string', default: '10.96.0.0/16', description: 'range of ClusterIPs' },
+  'cluster-dns': { type: 'string', default: '10.96.0.10', description: 'ClusterIP of kube-dns' },
+  'cluster-domain': { type: 'string', default: 'cluster.local', description: 'domain of the cluster' },
+  'node-capacity': {
+    type: 'string',
+    default: 'cpu=4,memory=4Gi,pods=110',
+    description: 'what the node declares',
+  },
+  'node-lease-duration-seconds': {
+    type: 'number',
+    default: 40,
+    description: 'the kubelet renews its Lease every quarter of it',
+  },
+  'node-status-update-frequency': {
+    type: 'duration',
+    default: 10_000,
+    description: 'how often node status is computed',
+  },
+  'images-endpoint': { type: 'string', description: "URL of the lab's image server" },
+  'published-web-ports': {
+    type: 'string',
+    description: 'ports of the machine that lead to 80 and 443 here, such as 6080:6043',
+  },
+  'registry-forward': {
+    type: 'string',
+    description:
+      "host:port,…=host:port: the lab's registry under the names that it has and had on the machine",
+  },
+  'bootstrap-kubeconfig': {
+    type: 'string',
+    description: 'kubeconfig with the token by which a node that joins gets its certificates',
+  },
+  'pod-cidr': {
+    type: 'string',
+    description: 'range of the pods, for a node that starts before there is an API to give it one',
+  },
+  'removed-pod-logs-max': {
+    type: 'string',
+    description: 'size of the logs that are kept of pods that are gone',
+  },
+  'cgroup-parent': { type: 'string', description: 'cgroup for the containers of this node' },
+  'kubelet-arg': {
+    type: 'list',
+    keepsCommas: true,
+    default: [],
+    description: 'flag of the kubelet as name=value, in place of the one that it gets otherwise',
+  },
+  ...featureGatesFlag,
+} as const satisfies FlagSpecs;
+
+export type NodeFlags = Flags<typeof nodeFlags>;
+
+/** One process of a node: either `kubelab` with these words or another program. */
+export interface ChildCommand {
+  readonly name: 'kubelet' | 'kube-proxy' | 'dns' | 'ingress' | 'dockerd' | 'containerd';
+  /** Absent means kubelab itself. */
+  readonly program?: string;
+  readonly args: readonly string[];
+  readonly env?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The folder of static pods, as with kubeadm. A hollow node has no /etc of its own. */
+export const MANIFESTS = '/etc/kubernetes/manifests';
+
+/** The file in which the kubelet passes the pod CIDR to the process that starts the engine. */
+export function podCidrFile(flags: NodeFlags): string {
+  return `${flags['data-dir']}/pod-cidr`;
+}
+
+const ENDPOINTS: Readonly<Record<string, string>> = {
+  docker: 'unix:///run/docker.sock',
+  containerd: 'unix:///run/containerd/containerd.sock',
+  hollow: 'hollow',
+};
+
+/** Both are lists with a comma. */
+export interface NodeAddresses {
+  /** Those in the Node object. */
+  readonly nodeIp: string;
+  /** Those on which the node's servers listen, if there are more. */
+  readonly listenIps?: string | undefined;
+}
+
+export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
+  const pki = `${flags['config-dir']}/pki`;
+  const images = flags['images-endpoint'];
+  const bootstrap = flags['bootstrap-kubeconfig'];
+  const words: Record<string, string | number> = {
+    kubeconfig: `${flags['config-dir']}/kubelet.conf`,
+    master: flags.master,
+    'hostname-override': flags.name,
+    'node-ip': nodeIp,
+    // A node with two families answers on both.
+    address: listenIps === undefined ? nodeIp : '::',
+    port: flags['kubelet-port'],
+    'root-dir': `${flags['data-dir']}/kubelet`,
+    // The folder is beside those of all nodes.
+    'shared-volumes-dir': join(flags['data-dir'], '..', 'shared-volumes'),
+    'container-runtime-endpoint': ENDPOINTS[flags.runtime] ?? 'unix:///run/docker.sock',
+    // As with kubeadm, pods use the primary family for DNS queries.
+    'cluster-dns': splitList(flags['cluster-dns'])[0] ?? '',
+    'cluster-domain': flags['cluster-domain'],
+    'client-ca-file': `${pki}/ca.crt`,
+    ...(bootstrap === undefined
+      ? { 'tls-cert-file': `${pki}/kubelet.crt`, 'tls-private-key-file': `${pki}/kubelet.key` }
+      : { 'bootstrap-kubeconfig': bootstrap }),
+    'pod-cidr-file': podCidrFile(flags),
+    'cluster-cidr': flags['cluster-cidr'],
+    'node-capacity': flags['node-capacity'],
+    'node-lease-duration-seconds': flags['node-lease-duration-seconds'],
+    'node-status-update-frequency': `${flags['node-status-update-frequency']}ms`,
+    'manage-network': String(flags.runtime !== 'hollow'),
+    'pod-manifest-path': `${flags.runtime === 'hollow' ? flags['data-dir'] : ''}${MANIFESTS}`,
+  };
+  const keptLogs = flags['removed-pod-logs-max'];
+  if (keptLogs !== undefined) words['removed-pod-logs-max'] = keptLogs;
+  const gates = flags['feature-gates'];
+  if (gates.length > 0) words['feature-gates'] = gates.join(',');
+  if (flags['pod-cidr'] !== undefined) words['pod-cidr'] = flags['pod-cidr'];
+  // Otherwise the node would show the machine's own logs.
+  if (flags.runtime === 'hollow') words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
+  else {
+    // The disk belongs to the machine. Its fill level is no reason to evict a lab's pods or remove its images.
+    words['eviction-hard'] = 'memory.available<100Mi';
+    words['eviction-pressure-transition-period'] = '30s';
+    words['image-gc-high-threshold'] = 100;
+    // Both engines manage cgroups themselves here.
+    words['cgroup-root'] = flags['cgroup-parent'] ?? '/';
+  }
+  if (images !== undefined) {
+    words['images-endpoint'] = images;
+    words['images-ca-file'] = `${pki}/ca.crt`;
+    // A node that joined has this certificate once it was issued.
+    const issued = `${flags['data-dir']}/kubelet/pki/kubelet-client-current.pem`;
+    words['images-client-cert'] = bootstrap === undefined ? `${pki}/kubelet-client.crt` : issued;
+    words['images-client-key'] = bootstrap === undefined ? `${pki}/kubelet-client.key` : issued;
+  }
+  for (const text of flags['kubelet-arg']) {
+    const [name = '', ...value] = text.split('=');
+    words[name] = value.join('=');
+  }
+  return { name: 'kubelet', args: ['kubelet', ...flagWords(words)] };
+}
+
+export function proxyCommand(flags: NodeFlags, { nodeIp }: NodeAddresses): ChildCommand {
+  const words = {
+    kubeconfig: `${flags['config-dir']}/kube-proxy.conf`,
+    master: flags.master,
+    'hostname-override': flags.name,
+    'node-ip': nodeIp,
+    'bind-address': splitList(nodeIp)[0] ?? '',
+    'cluster-cidr': flags['cluster-cidr'],
+    'service-cluster-ip-range': flags['service-cluster-ip-range'],
+  };
+  return { name: 'kube-proxy', args: ['kube-proxy', ...flagWords(words)] };
+}
+
+export function dnsCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
+  const words = {
+    kubeconfig: `${flags['config-dir']}/dns.conf`,
+    master: flags.master,
+    'node-name': flags.name,
+    'node-ip': listenIps ?? nodeIp,
+    'bind-address': splitList(nodeIp)[0] ?? '',
+    'cluster-domain': flags['cluster-domain'],
+    'service-cluster-ip-range': flags['service-cluster-ip-range'],
+  };
+  return { name: 'dns', args: ['dns', ...flagWords(words)] };
+}
+
+/**
+ * The process that serves HTTP to clients outside the cluster. Browsers resolve every name below `localhost` to this machine, where the
+ * lab's balancer accepts the connection.
+ */
+export function ingressCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
+  const pki = `${flags['config-dir']}/pki`;
+  const words = {
+    kubeconfig: `${flags['config-dir']}/ingress.conf`,
+    master: flags.master,
+    'node-name': flags.name,
+    'node-ip': listenIps ?? nodeIp,
+    'bind-address': splitList(nodeIp)[0] ?? '',
+    'cluster-domain': flags['cluster-domain'],
+    'tls-cert-file': `${pki}/ingress.crt`,
+    'tls-private-key-file': `${pki}/ingress.key`,
+    'publish-status-address': 'localhost',
+    ...(flags['published-web-ports'] === undefined
+      ? {}
+      : { 'published-ports': flags['published-web-ports'] }),
+  };
+  return { name: 'ingress', args: ['ingress', ...flagWords(words)] };
+}
+
+/** The node's engine. Its default bridge uses the pod CIDR. Rules, routes and masquerading are managed by the kubelet and kube-proxy. */
+export function dockerdCommand(
+  flags: NodeFlags,
+  podCidr: string,
+  env: Readonly<Record<string, string>> = {},
+  mtu = 1500,
+): ChildCommand {
+  const parent = flags['cgroup-parent'];
+  const words = {
+    'config-file': DAEMON_CONFIG,
+    host: 'unix:///run/docker.sock',
+    'data-root': `${flags['data-dir']}/docker`,
+    'exec-root': '/run/docker',
+    pidfile: '/run/docker.pid',
+    ...bridgeNetworks(podCidr),
+    mtu,
+    iptables: 'false',
+    // Since version 27 the rules for IPv6 are on, whatever `iptables` says.
+    ip6tables: 'false',
+    'ip-masq': 'false',
+    'userland-proxy': 'false',
+    'exec-opt': 'native.cgroupdriver=cgroupfs',
+    'log-level': 'warn',
+    ...(parent === undefined ? {} : { 'cgroup-parent': parent }),
+  };
+  return { name: 'dockerd', program: 'dockerd', args: flagWords(words), env };
+}
+
+/** An engine's bridge always has an IPv4 network: in an IPv6 cluster one that leads nowhere. */
+const UNUSED_IPV4 = '169.254.77.0/24';
+
+/** The engine's bridge takes the pod networks; `podCidr` has a comma between those of two families. */
+function bridgeNetworks(podCidr: string): Record<string, string> {
+  const four = ofFamily(podCidr, 'IPv4') ?? UNUSED_IPV4;
+  const six = ofFamily(podCidr, 'IPv6');
+  return { bip: bridgeAddress(four), ...(six === undefined ? {} : { ipv6: 'true', 'fixed-cidr-v6': six }) };
+}
+
+/** The first address of the CIDR with its prefix length: `10.244.3.0/24` → `10.244.3.1/24`. */
+export function bridgeAddress(podCidr: string): string {
+  const network = parseNetwork(podCidr);
+  if (network === undefined) throw new Error(`"${podCidr}" is no network`);
+  return `${addressAt(network, 1)}/${network.prefixBits}`;
+}
+
+function flagWords(flags: Readonly<Record<string, string | number>>): string[] {
+  return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+}

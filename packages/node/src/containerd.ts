@@ -1,0 +1,122 @@
+import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
+import type { EngineSettings } from '@kubelab/lab/folder/engine-config';
+import type { ChildCommand, NodeFlags } from './children.ts';
+
+export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
+
+/** With these files `crictl` and `nerdctl` find the node's pods without flags. */
+const CLIENT_FILES = {
+  '/etc/crictl.yaml': `runtime-endpoint: unix://${CONTAINERD_SOCKET}\nimage-endpoint: unix://${CONTAINERD_SOCKET}\n`,
+  '/etc/nerdctl/nerdctl.toml': 'namespace = "k8s.io"\n',
+};
+
+/** Prepares containerd with its CRI plugin as the node's only engine, and the pods' network with CNI. */
+export async function prepareContainerd(
+  flags: NodeFlags,
+  podCidr: string,
+  settings: EngineSettings,
+): Promise<ChildCommand> {
+  const folder = join(flags['data-dir'], 'containerd');
+  const plugins = join(folder, 'cni');
+  await mkdir(join(plugins, 'net.d'), { recursive: true });
+  const program = fileURLToPath(new URL('cni-bridge.sh', import.meta.url));
+  for (const name of ['kubelab-bridge', 'loopback']) {
+    await copyFile(program, join(plugins, name));
+    await chmod(join(plugins, name), 0o755);
+  }
+  await writeFile(join(plugins, 'net.d/10-kubelab.conflist'), `${JSON.stringify(networkConfig(podCidr))}\n`);
+  const hosts = join(folder, 'hosts');
+  await rm(hosts, { recursive: true, force: true });
+  for (const [host, text] of registryHosts(settings)) {
+    await mkdir(join(hosts, host), { recursive: true });
+    await writeFile(join(hosts, host, 'hosts.toml'), text);
+  }
+  for (const [path, text] of Object.entries(CLIENT_FILES)) {
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, text);
+  }
+  const config = join(folder, 'config.toml');
+  await writeFile(config, containerdConfig(folder, plugins, hosts));
+  return {
+    name: 'containerd',
+    program: 'containerd',
+    args: ['--config', config, '--log-level', 'warn'],
+    env: settings.env,
+  };
+}
+
+/** The plugin makes addresses of both families from one number; for IPv6 it puts the number behind `prefix6`. */
+export function networkConfig(podCidr: string) {
+  const six = parseNetwork(ofFamily(podCidr, 'IPv6') ?? '');
+  const plugin = {
+    type: 'kubelab-bridge',
+    subnet: ofFamily(podCidr, 'IPv4') ?? '',
+    ...(six === undefined ? {} : { prefix6: prefixOf(six), mask6: String(six.prefixBits) }),
+  };
+  return { cniVersion: '0.4.0', name: 'kubelab', plugins: [plugin] };
+}
+
+/** Seven groups and a colon, all written out. */
+function prefixOf({ first }: IpNetwork): string {
+  const groups = [112n, 96n, 80n, 64n, 48n, 32n, 16n].map((shift) =>
+    ((first >> shift) & 0xffffn).toString(16),
+  );
+  return `${groups.join(':')}:`;
+}
+
+/**
+ * The `hosts.toml` of each registry with settings of its own. Networks, which Docker's list may have too, are left out, because
+ * containerd knows registries by name only. Pure.
+ */
+export function registryHosts({ registryMirrors, insecureRegistries }: EngineSettings): Map<string, string> {
+  const text = (value: string) => JSON.stringify(value);
+  const files = new Map<string, string>();
+  if (registryMirrors !== undefined && registryMirrors.length > 0) {
+    const mirrors = registryMirrors.map(
+      (url) => `[host.${text(url)}]\n  capabilities = ["pull", "resolve"]\n`,
+    );
+    files.set('docker.io', `server = "https://registry-1.docker.io"\n${mirrors.join('')}`);
+  }
+  // Without TLS, or with a certificate of an unknown CA.
+  for (const host of insecureRegistries?.filter((name) => !name.includes('/')) ?? []) {
+    const ways = [`https://${host}`, `http://${host}`].map(
+      (url) => `[host.${text(url)}]\n  capabilities = ["pull", "resolve", "push"]\n  skip_verify = true\n`,
+    );
+    files.set(host, `server = ${text(`https://${host}`)}\n${ways.join('')}`);
+  }
+  return files;
+}
+
+/** The configuration file of containerd. `hosts` is the folder with the settings of registries. Pure. */
+export function containerdConfig(folder: string, plugins: string, hosts: string): string {
+  const text = (value: string) => JSON.stringify(value);
+  const cri = 'plugins."io.containerd.grpc.v1.cri"';
+  return `version = 2
+root = ${text(join(folder, 'root'))}
+state = "/run/containerd"
+# Would only warn that it is not configured.
+disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
+
+[grpc]
+  address = ${text(CONTAINERD_SOCKET)}
+
+[${cri}]
+  sandbox_image = "docker.io/kubelab/pause:1"
+  # A node in a container may not lower the scores of its own processes.
+  restrict_oom_score_adj = true
+  disable_apparmor = true
+  [${cri}.registry]
+    config_path = ${text(hosts)}
+  [${cri}.cni]
+    bin_dir = ${text(plugins)}
+    conf_dir = ${text(join(plugins, 'net.d'))}
+  [${cri}.containerd]
+    snapshotter = "overlayfs"
+    default_runtime_name = "runc"
+    [${cri}.containerd.runtimes.runc]
+      runtime_type = "io.containerd.runc.v2"
+`;
+}

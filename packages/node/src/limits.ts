@@ -1,0 +1,43 @@
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parseQuantity } from '@kubelab/lab/core/quantity';
+
+const CGROUPS = '/sys/fs/cgroup';
+const CPU_PERIOD_US = 100_000;
+
+/** The resources that a node may use, as files of its cgroup. `capacity` is the declared size: `cpu=4,memory=4Gi,pods=110`. Pure. */
+export function limitFiles(
+  capacity: string,
+  isUnified: boolean,
+): readonly (readonly [file: string, value: string])[] {
+  const declared = new Map(capacity.split(',').map((part) => part.split('=') as [string, string]));
+  const cpu = parseQuantity(declared.get('cpu') ?? '');
+  const memory = parseQuantity(declared.get('memory') ?? '');
+  const quota = cpu === undefined ? undefined : String(Math.round(cpu * CPU_PERIOD_US));
+  const bytes = memory === undefined ? undefined : String(Math.round(memory));
+  return [
+    ...(quota === undefined
+      ? []
+      : isUnified
+        ? ([['cpu.max', `${quota} ${CPU_PERIOD_US}`]] as const)
+        : ([
+            ['cpu/cpu.cfs_period_us', String(CPU_PERIOD_US)],
+            ['cpu/cpu.cfs_quota_us', quota],
+          ] as const)),
+    ...(bytes === undefined
+      ? []
+      : ([[isUnified ? 'memory.max' : 'memory/memory.limit_in_bytes', bytes]] as const)),
+  ];
+}
+
+/** Limits a node in a cgroup of this machine to the size that it declares. For a container its engine sets the limits. */
+export async function enforceLimits(cgroup: string, capacity: string): Promise<void> {
+  const isUnified = existsSync(join(CGROUPS, 'cgroup.controllers'));
+  for (const [file, value] of limitFiles(capacity, isUnified)) {
+    const [controller, name] = file.split('/');
+    const path =
+      name === undefined ? join(CGROUPS, cgroup, file) : join(CGROUPS, controller ?? '', cgroup, name);
+    await writeFile(path, value);
+  }
+}

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { suite, test } from 'node:test';
+import { silentLogger } from '@kubelab/component-base';
+import {
+  daemonConfig,
+  engineEnvironment,
+  proxiesOfDaemon,
+  withMachineSettings,
+} from '@kubelab/lab/folder/engine-config';
+import { dockerdCommand, type NodeFlags } from './children.ts';
+import { registryHosts } from './containerd.ts';
+import { limitFiles } from './limits.ts';
+import { delegateUnified } from './prepare.ts';
+
+suite('the surroundings of a node', () => {
+  test("a node's engine learns from the machine's how to reach registries, and nothing else", () => {
+    const host = {
+      'exec-opts': ['native.cgroupdriver=systemd'],
+      'data-root': '/mnt/docker',
+      bip: '172.30.0.1/24',
+      'registry-mirrors': ['https://mirror.example'],
+    };
+    assert.deepEqual(daemonConfig(host, {}), { 'registry-mirrors': ['https://mirror.example'] });
+    assert.deepEqual(
+      daemonConfig(host, {
+        registryMirrors: ['http://10.0.0.1:5000'],
+        insecureRegistries: ['localhost:5001'],
+      }),
+      {
+        'registry-mirrors': ['http://10.0.0.1:5000', 'https://mirror.example'],
+        'insecure-registries': ['localhost:5001'],
+      },
+    );
+    assert.deepEqual(daemonConfig(undefined, {}), {});
+  });
+
+  test('containerd learns the same, with a file for each registry', () => {
+    const host = {
+      'registry-mirrors': ['https://mirror.example'],
+      'insecure-registries': ['registry.lan:5000', '10.0.0.0/8'],
+    };
+    const files = registryHosts(withMachineSettings(host, {}));
+    assert.deepEqual([...files.keys()], ['docker.io', 'registry.lan:5000']);
+    assert.match(
+      files.get('docker.io') ?? '',
+      /^server = "https:\/\/registry-1.*\n\[host."https:\/\/mirror.example"\]/,
+    );
+    assert.match(
+      files.get('registry.lan:5000') ?? '',
+      /\[host."http:\/\/registry.lan:5000"\]\n.*\n {2}skip_verify = true/,
+    );
+  });
+
+  test('an engine gets the proxy of the lab, or else of its surroundings, but none on a loopback', () => {
+    const set = (settings: Record<string, string>, inherited: Record<string, string>) =>
+      Object.entries(engineEnvironment({ env: settings }, inherited, ['10.244.0.0/16']))
+        .filter(([, value]) => value !== '')
+        .map(([name, value]) => `${name}=${value}`);
+    assert.deepEqual(set({}, { https_proxy: 'http://shell:3128', no_proxy: '.corp, intranet' }), [
+      'HTTPS_PROXY=http://shell:3128',
+      'NO_PROXY=.corp,intranet,localhost,127.0.0.1,10.244.0.0/16',
+    ]);
+    assert.equal(set({ HTTP_PROXY: 'lab:1' }, { HTTPS_PROXY: 'shell:1' })[0], 'HTTP_PROXY=lab:1');
+    assert.deepEqual(set({}, { http_proxy: 'localhost:3128', HTTPS_PROXY: 'http://127.0.0.1:3128' }), []);
+    // An empty variable hides the one that the engine would inherit.
+    assert.equal(engineEnvironment({}, { http_proxy: 'localhost:3128' }, []).http_proxy, '');
+    assert.equal(proxiesOfDaemon({ proxies: { 'https-proxy': 'http://a:1' } }).httpsProxy, 'http://a:1');
+  });
+
+  test('with cgroup v2 the node’s processes leave the root group before it hands controllers down', async (t) => {
+    const root = await mkdtemp(join(tmpdir(), 'cgroups-'));
+    t.after(() => rm(root, { recursive: true }));
+    await delegateUnified(silentLogger, root);
+    assert.deepEqual(await readdir(root), []); // version 1
+    await writeFile(join(root, 'cgroup.controllers'), 'cpu memory pids\n');
+    await writeFile(join(root, 'cgroup.procs'), '7\n');
+    await delegateUnified(silentLogger, root);
+    assert.equal(await readFile(join(root, 'init/cgroup.procs'), 'utf8'), '7');
+    assert.equal(await readFile(join(root, 'cgroup.subtree_control'), 'utf8'), '+cpu +memory +pids');
+  });
+
+  test('a node is held to the CPU and memory that it declares', () => {
+    const capacity = 'cpu=500m,memory=2Gi,pods=110';
+    assert.deepEqual(limitFiles(capacity, true), [
+      ['cpu.max', '50000 100000'],
+      ['memory.max', '2147483648'],
+    ]);
+    assert.deepEqual(limitFiles(capacity, false), [
+      ['cpu/cpu.cfs_period_us', '100000'],
+      ['cpu/cpu.cfs_quota_us', '50000'],
+      ['memory/memory.limit_in_bytes', '2147483648'],
+    ]);
+  });
+});
+
+test('the node’s engine writes no firewall rules for either family', () => {
+  const { args } = dockerdCommand({ 'data-dir': '/data' } as NodeFlags, '10.244.1.0/24,fd00:10:244:1::/64');
+  assert.deepEqual(
+    args.filter((word) => word.includes('tables')),
+    ['--iptables=false', '--ip6tables=false'],
+  );
+});

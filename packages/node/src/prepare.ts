@@ -1,0 +1,142 @@
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { errorMessage, type Logger } from '@kubelab/component-base';
+import type { NodeMount } from '@kubelab/lab/core/settings';
+import { MANIFESTS, type NodeFlags } from './children.ts';
+import { enforceLimits } from './limits.ts';
+
+const run = promisify(execFile);
+
+/** Kernel settings of the node's own network namespace. A missing file means that the kernel lacks the feature. */
+const SYSCTLS = [
+  ['net/ipv4/ip_forward', '1'],
+  ['net/bridge/bridge-nf-call-iptables', '1'],
+  ['net/bridge/bridge-nf-call-ip6tables', '1'],
+  // Makes NodePorts reachable on 127.0.0.1.
+  ['net/ipv4/conf/all/route_localnet', '1'],
+] as const;
+
+const PLUGIN_DIR = '/var/lib/kubelet';
+
+/** Prepares a node's environment for its engine. Every step can be repeated. */
+export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> {
+  await mkdir(join(flags['data-dir'], 'docker'), { recursive: true });
+  await mkdir(join(flags['data-dir'], 'kubelet'), { recursive: true });
+  await mkdir(MANIFESTS, { recursive: true });
+  // Files that a killed engine left behind, with which it would refuse to start.
+  for (const stale of [
+    ...['/run/docker', '/run/docker.pid', '/run/docker.sock'],
+    ...['/run/containerd', '/run/kubelab-cni'],
+  ])
+    await rm(stale, { recursive: true, force: true });
+  await makeWritable(log);
+  // Each node has its own logs, which survive a restart.
+  await mkdir(join(flags['data-dir'], 'log'), { recursive: true });
+  await run('mount', ['--bind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
+    log.warn('the node has no log folder of its own', { err: errorMessage(error) });
+  });
+  // Volume drivers expect the kubelet's folder at its usual path.
+  const plugins = join(flags['data-dir'], 'plugins');
+  await mkdir(plugins, { recursive: true });
+  await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
+    log.error('volume drivers do not find the kubelet', { err: errorMessage(error) });
+  });
+  // Makes mounts propagate to pods that ask for it. This is limited to the node.
+  await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
+    log.debug('mounts are not shared with pods', { err: errorMessage(error) });
+  });
+  // With a cgroup of its own below the machine's, the node does not need to delegate controllers, and the root cgroup belongs to the
+  // machine.
+  const cgroup = flags['cgroup-parent'];
+  if (cgroup === undefined) await delegateUnified(log);
+  else
+    await enforceLimits(cgroup, flags['node-capacity']).catch((error: unknown) => {
+      log.warn('the node is not held to its CPU and memory', { err: errorMessage(error) });
+    });
+  for (const [path, value] of SYSCTLS) {
+    await writeFile(`/proc/sys/${path}`, value).catch((error: unknown) => {
+      log.debug('kernel setting left as it is', { path, err: errorMessage(error) });
+    });
+  }
+}
+
+/** Where the first process of a node in namespaces has left the configured folders and files of the machine, by their numbers. */
+const WAITING_MOUNTS = '/run/kubelab/mounts';
+
+/** Puts them in their places. A node does not start without one, because pods would write to its own files instead. */
+export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
+  // A mount inside another one comes after it.
+  const inOrder = [...mounts.entries()].toSorted(
+    ([, a], [, b]) => a.containerPath.length - b.containerPath.length,
+  );
+  for (const [index, { hostPath, containerPath, readOnly }] of inOrder) {
+    const waiting = join(WAITING_MOUNTS, String(index));
+    try {
+      await bind(waiting, containerPath);
+      if (readOnly) await run('mount', ['-o', 'remount,bind,ro', containerPath]);
+      await run('umount', [waiting]);
+    } catch (error) {
+      throw new Error(`${hostPath} cannot be mounted at ${containerPath}: ${errorMessage(error)}`, {
+        cause: error,
+      });
+    }
+  }
+}
+
+async function bind(source: string, target: string): Promise<void> {
+  const isFolder = (await stat(source)).isDirectory();
+  await mkdir(isFolder ? target : dirname(target), { recursive: true });
+  if (!existsSync(target)) await writeFile(target, '');
+  await run('mount', ['--bind', source, target]);
+}
+
+const CGROUPS = '/sys/fs/cgroup';
+
+/** In a container, cgroups and kernel settings are read-only. A bind remount makes them writable without the privileged flag. */
+async function makeWritable(log: Logger): Promise<void> {
+  const folders = await readdir(CGROUPS, { withFileTypes: true });
+  const hierarchies = folders.some(({ name }) => name === 'cgroup.controllers')
+    ? [CGROUPS]
+    : folders.filter((entry) => entry.isDirectory()).map(({ name }) => join(CGROUPS, name));
+  for (const path of ['/proc/sys', '/sys', ...hierarchies]) {
+    await run('mount', ['-o', 'remount,bind,rw', path]).catch((error: unknown) => {
+      log.debug('mount left as it is', { path, err: errorMessage(error) });
+    });
+  }
+}
+
+/** With cgroup v2, processes may only be in leaf groups. They are moved into one before controllers are delegated. */
+export async function delegateUnified(log: Logger, root = CGROUPS): Promise<void> {
+  const available = await readFile(join(root, 'cgroup.controllers'), 'utf8').catch(() => undefined);
+  if (available === undefined) return;
+  try {
+    const controllers = available.trim().split(/\s+/);
+    const wanted = controllers.map((name) => `+${name}`).join(' ');
+    // The kernel refuses the write if a process enters the root group after the move, so both are repeated.
+    for (let triesLeft = DELEGATE_TRIES; ; triesLeft--) {
+      await emptyRootGroup(root);
+      try {
+        await writeFile(join(root, 'cgroup.subtree_control'), wanted);
+        return;
+      } catch (error) {
+        if (triesLeft === 0) throw error;
+      }
+    }
+  } catch (error) {
+    log.warn('cgroups could not be delegated', { err: errorMessage(error) });
+  }
+}
+
+const DELEGATE_TRIES = 5;
+
+async function emptyRootGroup(root: string): Promise<void> {
+  const pids = (await readFile(join(root, 'cgroup.procs'), 'utf8')).trim().split('\n');
+  await mkdir(join(root, 'init'), { recursive: true });
+  for (const pid of pids) {
+    // The process may have ended by now, which is fine too.
+    await writeFile(join(root, 'init', 'cgroup.procs'), pid).catch(() => undefined);
+  }
+}

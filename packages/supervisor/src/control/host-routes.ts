@@ -1,0 +1,67 @@
+import { errorMessage, type Logger } from '@kubelab/component-base';
+import { docker } from '@kubelab/lab/drivers/docker/engine';
+import { type Container, kindOf } from './container-lab.ts';
+
+/** Other routes of the machine to the same networks come first, and so do those of `netns` labs, which start at the same number. */
+const ROUTE_METRIC = 10_000;
+
+type RouteNode = Pick<Container, 'member' | 'state' | 'address' | 'gateway'>;
+
+/**
+ * Keeps the machine's routes to the pods and Services of a lab of containers. They lead through one of its running nodes, and through
+ * another one when that node is stopped or killed. The kernel removes them together with the lab's network.
+ */
+export class HostRoutes {
+  readonly #networks: readonly string[];
+  readonly #log: Logger;
+  #via = '';
+  #isBusy = false;
+  #latest: readonly RouteNode[] = [];
+
+  constructor(networks: readonly string[], log: Logger) {
+    this.#networks = networks;
+    this.#log = log;
+  }
+
+  /** To be called whenever the containers have been listed. `image` is one with the program `ip`. */
+  async follow(image: string, containers: readonly RouteNode[]): Promise<void> {
+    this.#latest = containers;
+    if (this.#networks.length === 0 || this.#isBusy) return;
+    this.#isBusy = true;
+    try {
+      // Another node may be needed by the time that the routes are there.
+      for (;;) {
+        const node = chooseNode(this.#latest, this.#via);
+        if (node === undefined || node.address === this.#via) return;
+        // Only a container in the machine's own network can change the machine's routes.
+        const options = ['--rm', '--network', 'host', '--cap-add', 'NET_ADMIN', '--entrypoint', 'sh'];
+        await docker('run', ...options, image, '-ec', routeScript(this.#networks, node));
+        this.#via = node.address;
+        this.#log.info('the machine reaches pods and Services', { through: node.member });
+      }
+    } catch (error) {
+      // Everything else in the lab works without the routes, and the next list of the containers is another chance.
+      this.#log.warn('the machine has no routes to pods and Services', { err: errorMessage(error) });
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+}
+
+/** The node that the routes lead through now, as long as it runs. */
+export function chooseNode<T extends RouteNode>(containers: readonly T[], via: string): T | undefined {
+  const running = containers.filter(
+    ({ member, state, address }) => kindOf(member) === 'node' && state === 'running' && address !== '',
+  );
+  return (
+    running.find(({ address }) => address === via) ??
+    running.toSorted((a, b) => a.member.localeCompare(b.member))[0]
+  );
+}
+
+/** Each lab has its own metric, so that no lab replaces the routes of another one. */
+export function routeScript(networks: readonly string[], { address, gateway }: RouteNode): string {
+  const [, second = 0, third = 0] = gateway.split('.').map(Number);
+  const metric = ROUTE_METRIC + second * 256 + third;
+  return networks.map((cidr) => `ip route replace ${cidr} via ${address} metric ${metric}`).join('\n');
+}

@@ -1,0 +1,64 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '@kubelab/lab/core/node-marks';
+import type { MemberApi } from './member-api.ts';
+
+/** The pause after a change or a failure, which keeps a lab of many nodes from listing them all the time. */
+const PAUSE_MS = 2000;
+
+interface Nodes {
+  readonly metadata: { readonly resourceVersion: string };
+  readonly items: readonly MarkedNode[];
+}
+
+type MarksByNode = Readonly<Record<string, NodeMarks>>;
+
+export interface KeepMarksOptions {
+  readonly api: MemberApi;
+  readonly server: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly marks: () => Promise<MarksByNode>;
+}
+
+/** The marks that `up` has recorded in this folder of images. There are none until it has marked the nodes itself. */
+export async function recordedMarks(images: string): Promise<MarksByNode> {
+  return JSON.parse(await readFile(join(images, MARKS_FILE), 'utf8').catch(() => '{}')) as MarksByNode;
+}
+
+/** Gives the lab's labels and taints to each Node that registers, also again after it was deleted. Returns a function that stops it. */
+export function keepMarks({ api, server, clock, log, marks }: KeepMarksOptions): () => void {
+  const url = `${server}/api/v1/nodes`;
+  let timer: Timer | undefined;
+  let isStopped = false;
+  const later = () => {
+    if (!isStopped) timer = clock.setTimer(PAUSE_MS, () => void mark());
+  };
+  const mark = async () => {
+    try {
+      const { metadata, items } = (await api.ask('GET', url)) as Nodes;
+      const wanted = new Map(Object.entries(await marks()));
+      for (const node of items) {
+        const own = wanted.get(node.metadata.name);
+        const patch = own === undefined ? undefined : marksPatch(node, own);
+        if (patch !== undefined) await api.ask('PATCH', `${url}/${node.metadata.name}`, patch);
+      }
+      if (isStopped) return;
+      // Any event ends the watch, and its end causes a new comparison.
+      const watch = api.watch(`${url}?watch=true&resourceVersion=${metadata.resourceVersion}`, {
+        event: () => watch.destroy(),
+        close: later,
+      });
+    } catch (error) {
+      log.debug('nodes are not marked yet', { err: errorMessage(error) });
+      later();
+    }
+  };
+  void mark();
+  return () => {
+    isStopped = true;
+    timer?.cancel();
+    api.close();
+  };
+}

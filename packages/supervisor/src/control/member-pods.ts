@@ -1,0 +1,151 @@
+import type { ClientRequest } from 'node:http';
+import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import type { KeptProcess } from '@kubelab/lab/processes/keeper';
+import {
+  hasStateChanged,
+  isSamePod,
+  type MemberPod,
+  type MemberPodStatus,
+  memberPodStatus,
+  MEMBERS_SCHEDULER,
+  type WantedPod,
+} from '../core/member-pods.ts';
+import { MemberApi } from './member-api.ts';
+
+const PODS = '/api/v1/namespaces/kube-system/pods';
+const OURS = `fieldSelector=${encodeURIComponent(`spec.schedulerName=${MEMBERS_SCHEDULER}`)}`;
+/** The interval at which the members' processes are checked, which needs no request. */
+const LOOK_MS = 1000;
+/** The delay before a failed write is repeated. The API server may be the member that is down. */
+const RETRY_MS = 2000;
+
+/** The current state of a lab's members. */
+export interface ShownLab {
+  /** The API's URL, `https://host:port`. */
+  readonly server: string;
+  readonly wanted: readonly WantedPod[];
+  readonly processes: readonly KeptProcess[];
+}
+
+export interface MemberPodsOptions {
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** The folder with `ca.crt`, `members.crt` and `members.key`. */
+  readonly pki: string;
+  /** Called once a second, so it has to be cheap. Returns undefined if there is nothing to show. */
+  read(): Promise<ShownLab | undefined>;
+}
+
+interface PodList {
+  readonly metadata: { readonly resourceVersion: string };
+  readonly items: readonly MemberPod[];
+}
+
+/**
+ * Keeps the pods that represent the lab's members up to date. It writes when a member changes, and when a watch reports that another client
+ * has changed such a pod. When idle it holds one connection.
+ */
+export class MemberPods {
+  readonly #options: MemberPodsOptions;
+  /** The last status of each pod, so that a pod which was deleted comes back with its restart count. */
+  readonly #statuses = new Map<string, MemberPodStatus>();
+  readonly #api: MemberApi;
+  #server = '';
+  #watch: ClientRequest | undefined;
+  #seen = '';
+  #timer: Timer | undefined;
+  #isStopped = false;
+  #isStale = true;
+  #isTold = false;
+
+  constructor(options: MemberPodsOptions) {
+    this.#options = options;
+    this.#api = new MemberApi(options.pki);
+  }
+
+  start(): void {
+    this.#lookAfter(LOOK_MS);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#watch?.destroy();
+    this.#api.close();
+  }
+
+  #lookAfter(delayMs: number): void {
+    if (!this.#isStopped) this.#timer = this.#options.clock.setTimer(delayMs, () => void this.#look());
+  }
+
+  async #look(): Promise<void> {
+    try {
+      const lab = await this.#options.read();
+      const seen = JSON.stringify(lab);
+      if (lab !== undefined && (this.#isStale || seen !== this.#seen)) {
+        this.#isStale = false;
+        await this.#reconcile(lab);
+        this.#seen = seen;
+      }
+      this.#isTold = false;
+      this.#lookAfter(LOOK_MS);
+    } catch (error) {
+      this.#isStale = true;
+      if (!this.#isTold && !this.#isStopped)
+        this.#options.log.info('the pods of members are not written yet', { err: errorMessage(error) });
+      this.#isTold = true;
+      this.#lookAfter(RETRY_MS);
+    }
+  }
+
+  async #reconcile({ server, wanted: all, processes }: ShownLab): Promise<void> {
+    const { clock } = this.#options;
+    this.#server = server;
+    const { metadata, items } = (await this.#ask('GET', `${PODS}?${OURS}`)) as PodList;
+    const found = new Map(items.map((pod) => [pod.metadata.name, pod]));
+    for (const wanted of all) {
+      const { name } = wanted.pod.metadata;
+      let pod = found.get(name);
+      found.delete(name);
+      const before = pod?.status?.containerStatuses === undefined ? this.#statuses.get(name) : pod.status;
+      if (pod !== undefined && !isSamePod(pod, wanted.pod)) {
+        await this.#delete(name);
+        // `kubectl delete` waits for good if the pod is back before its watch has begun, so the next pass makes it.
+        if (pod.metadata.deletionTimestamp !== undefined) {
+          this.#isStale = true;
+          continue;
+        }
+        pod = undefined;
+      }
+      if (pod === undefined) await this.#ask('POST', PODS, wanted.pod);
+      const process = processes.find((each) => each.name === wanted.member.name);
+      const status = memberPodStatus(wanted, process, before, clock.now());
+      if (hasStateChanged(pod?.status, status))
+        await this.#ask('PATCH', `${PODS}/${name}/status`, { status });
+      this.#statuses.set(name, status);
+    }
+    for (const name of found.keys()) await this.#delete(name);
+    this.#follow(metadata.resourceVersion);
+  }
+
+  #delete(name: string): Promise<unknown> {
+    return this.#ask('DELETE', `${PODS}/${name}?gracePeriodSeconds=0`);
+  }
+
+  /** Any event, and the end of the watch, causes a new comparison. */
+  #follow(resourceVersion: string): void {
+    if (this.#watch !== undefined || this.#isStopped) return;
+    const path = `${PODS}?${OURS}&watch=true&resourceVersion=${resourceVersion}`;
+    this.#watch = this.#api.watch(`${this.#server}${path}`, {
+      event: () => (this.#isStale = true),
+      close: () => {
+        this.#watch = undefined;
+        this.#isStale = true;
+      },
+    });
+  }
+
+  #ask(method: string, path: string, body?: unknown): Promise<unknown> {
+    return this.#api.ask(method, `${this.#server}${path}`, body);
+  }
+}

@@ -1,0 +1,158 @@
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import { createServer, type Server } from 'node:https';
+import type { TLSSocket } from 'node:tls';
+import { errorMessage } from '@kubelab/component-base';
+import type { MemberKind } from '@kubelab/lab/core/plan';
+import type { MemberState } from '@kubelab/lab/drivers/driver';
+import type { LastFault } from '@kubelab/lab/last-fault';
+import { isOperation, type Operation, OPERATIONS } from '@kubelab/lab/operate';
+import { DASHBOARD_USER } from '@kubelab/pki/names';
+import { logRequestOf } from '../core/member-log.ts';
+import { type MemberUsage, usageSummary } from './member-usage.ts';
+import { type MemberLog, sendMemberLog } from './serve-member-log.ts';
+
+/** A member as the dashboard shows it. */
+export interface ControlledMember {
+  readonly name: string;
+  readonly kind: MemberKind;
+  readonly state: MemberState;
+  readonly pid?: number | undefined;
+  readonly isCut: boolean;
+  readonly store?: StoreStatus | undefined;
+  /** The path of upstream's program, if the member is not kubelab's own. */
+  readonly program?: string | undefined;
+  /** Present for upstream's schedulers and controller managers that lead, because their Leases do not name them. */
+  readonly isLeader?: true | undefined;
+}
+
+/** The status that a member of the store reports. It contains no stored data. */
+export interface StoreStatus {
+  readonly id: string;
+  readonly leader: string;
+  readonly isLearner: boolean;
+  readonly term: number;
+  /** The index of the last committed log entry, and of the last applied one. */
+  readonly index: number;
+  readonly appliedIndex: number;
+  readonly revision: number;
+  readonly dbSizeBytes: number;
+}
+
+export interface ControlledLab {
+  readonly name: string;
+  readonly driver: string;
+  readonly members: readonly ControlledMember[];
+  readonly lastFault?: LastFault | undefined;
+}
+
+/** The operations of the service on one lab. */
+export interface LabControl {
+  read(): Promise<ControlledLab>;
+  /** Throws an error with a readable sentence if the operation is not possible. */
+  operate(member: string, operation: Operation): Promise<void>;
+  /** The last entries of a store member's log, in the format of the store. */
+  log?(member: string): Promise<unknown>;
+  /** The log of the member that this pod represents. For a node it is the log of one of its processes. */
+  podLog?(podName: string): Promise<PodLog | undefined>;
+  /** The CPU and memory of the members that are shown as pods. */
+  usage?(): Promise<readonly MemberUsage[]>;
+}
+
+export interface PodLog {
+  readonly log: MemberLog;
+  readonly component: string | undefined;
+}
+
+/** The certificate with which API servers connect to kubelets, and to the lab for its members' logs and usage. */
+const API_SERVER_USER = 'kube-apiserver-kubelet-client';
+
+/**
+ * `GET /v1/lab` and `POST /v1/members/<name>/<operation>`.
+ * CTRL-1: only the dashboard's identity is served, and only members of this lab can be operated on. API servers may read members' logs
+ * and usage.
+ */
+export async function serveControl(
+  control: LabControl,
+  identity: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const reply = (code: number, body: unknown) =>
+    response.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+  if (identity === API_SERVER_USER) {
+    if (request.url === '/stats/summary')
+      reply(200, usageSummary((await control.usage?.()) ?? [], new Date().toISOString()));
+    else await servePodLog(control, request, response);
+    return;
+  }
+  if (identity !== DASHBOARD_USER) {
+    reply(403, { message: 'only the dashboard is served' });
+    return;
+  }
+  const [, version, what, member = '', operation = ''] = (request.url ?? '').split('/');
+  const { method } = request;
+  try {
+    if (version === 'v1' && what === 'lab' && method === 'GET') reply(200, await control.read());
+    else if (version === 'v1' && what === 'members' && operation === 'log' && method === 'GET')
+      reply(200, (await control.log?.(decodeURIComponent(member))) ?? { entries: [] });
+    else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });
+    else if (method !== 'POST') reply(405, { message: 'POST is expected' });
+    else if (!isOperation(operation)) reply(404, { message: `operations: ${OPERATIONS.join(', ')}` });
+    else {
+      await control.operate(decodeURIComponent(member), operation);
+      reply(200, {});
+    }
+  } catch (error) {
+    reply(409, { message: errorMessage(error) });
+  }
+}
+
+/** `GET /containerLogs/kube-system/<pod>/<container>`, as a kubelet serves it. */
+async function servePodLog(
+  control: LabControl,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const url = new URL(request.url ?? '/', 'https://members');
+  const [, what, , pod = ''] = url.pathname.split('/');
+  try {
+    const found = what === 'containerLogs' ? await control.podLog?.(decodeURIComponent(pod)) : undefined;
+    if (found === undefined) response.writeHead(404).end(`pod "${pod}" stands for no member of this lab`);
+    else
+      await sendMemberLog(found.log, found.component, logRequestOf(url.searchParams, Date.now()), response);
+  } catch (error) {
+    if (response.headersSent) response.destroy();
+    else response.writeHead(500).end(errorMessage(error));
+  }
+}
+
+/** The user name in a client's certificate. */
+export function identityOf(request: IncomingMessage): string {
+  return String((request.socket as TLSSocket).getPeerCertificate().subject?.CN ?? '');
+}
+
+export interface ControlFiles {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** Serves the service on loopback, for labs whose members are processes of this machine. */
+export async function listenForControl(
+  control: LabControl,
+  files: ControlFiles,
+  port: number,
+): Promise<Server> {
+  const listener: RequestListener = (request, response) => {
+    void serveControl(control, identityOf(request), request, response);
+  };
+  const server = createServer(
+    { ...files, requestCert: true, rejectUnauthorized: true, minVersion: 'TLSv1.2' },
+    listener,
+  );
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(port, '127.0.0.1', resolve);
+  });
+  return server;
+}

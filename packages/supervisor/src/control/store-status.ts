@@ -1,0 +1,125 @@
+import { readFile } from 'node:fs/promises';
+import { Agent, request } from 'node:https';
+import { join } from 'node:path';
+import { fromHost, membersOf } from '@kubelab/lab/core/plan';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { StoreStatus } from './serve.ts';
+
+/** A member that takes longer to answer is shown without its status. */
+const ANSWER_MS = 700;
+
+/** etcd's JSON gateway sends numbers as text and leaves out zeros. */
+interface StatusJson {
+  readonly header?: { readonly member_id?: string; readonly revision?: string };
+  readonly leader?: string;
+  readonly isLearner?: boolean;
+  readonly raftTerm?: string;
+  readonly raftIndex?: string;
+  readonly raftAppliedIndex?: string;
+  readonly dbSize?: string;
+}
+
+/** The addresses of the store's members and the certificate for requests to them. */
+export interface StoreAccess {
+  /** URLs by member name. */
+  readonly urls: ReadonlyMap<string, string>;
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+/**
+ * Reads the status of the store's members from their JSON gateway, because a gRPC client would be too large for the supervisor. Connections
+ * are reused and closed when idle.
+ */
+export class StoreReader {
+  readonly #open: () => Promise<StoreAccess>;
+  #access: Promise<StoreAccess & { readonly agent: Agent }> | undefined;
+
+  constructor(open: () => Promise<StoreAccess>) {
+    this.#open = open;
+  }
+
+  /** Returns the status by member name, without members that do not answer. */
+  async read(): Promise<ReadonlyMap<string, StoreStatus>> {
+    const names = [...(await this.#connect()).urls.keys()];
+    const answers = await Promise.allSettled(
+      names.map((name) => this.#ask(name, '/v3/maintenance/status', {})),
+    );
+    return new Map(
+      answers.flatMap((answer, i) =>
+        answer.status === 'fulfilled' ? [[names[i] ?? '', toStatus(answer.value as StatusJson)]] : [],
+      ),
+    );
+  }
+
+  /** Reads a member's report on its Raft state and the end of its log. */
+  get(name: string, path: string): Promise<unknown> {
+    return this.#ask(name, path, undefined);
+  }
+
+  #connect(): Promise<StoreAccess & { readonly agent: Agent }> {
+    this.#access ??= this.#open().then(
+      (access) => {
+        const { ca, cert, key } = access;
+        return {
+          ...access,
+          agent: new Agent({ keepAlive: true, maxSockets: 2, timeout: 10_000, ca, cert, key }),
+        };
+      },
+      (error: unknown) => {
+        this.#access = undefined;
+        throw error;
+      },
+    );
+    return this.#access;
+  }
+
+  async #ask(name: string, path: string, body: unknown): Promise<unknown> {
+    const { urls, agent } = await this.#connect();
+    const base = urls.get(name);
+    if (base === undefined) throw new Error(`no store member "${name}"`);
+    const url = `${base}${path}`;
+    const headers = { 'content-type': 'application/json' };
+    return new Promise((resolve, reject) => {
+      const outgoing = request(
+        url,
+        { method: body === undefined ? 'GET' : 'POST', agent, headers, timeout: ANSWER_MS },
+        (response) => {
+          let text = '';
+          response.setEncoding('utf8').on('data', (part: string) => (text += part));
+          response.once('error', reject).once('end', () => {
+            if (response.statusCode === 200) resolve(JSON.parse(text));
+            else reject(new Error(text));
+          });
+        },
+      );
+      outgoing.once('timeout', () => outgoing.destroy(new Error(`${name} does not answer`)));
+      outgoing.once('error', reject);
+      outgoing.end(body === undefined ? undefined : JSON.stringify(body));
+    });
+  }
+}
+
+/** Access to the store of a lab on this machine, as its administrator. */
+export async function storeOfFolder({ folder, plan }: DriverLab): Promise<StoreAccess> {
+  const [ca = '', cert = '', key = ''] = await Promise.all(
+    ['ca.crt', 'admin.crt', 'admin.key'].map((file) => readFile(join(folder.path, 'pki/etcd', file), 'utf8')),
+  );
+  const members = membersOf(plan, 'etcd');
+  const urls = new Map(members.map((member) => [member.name, `https://${fromHost(plan, member, 'client')}`]));
+  return { urls, ca, cert, key };
+}
+
+function toStatus(json: StatusJson): StoreStatus {
+  return {
+    id: json.header?.member_id ?? '',
+    leader: json.leader ?? '0',
+    isLearner: json.isLearner === true,
+    term: Number(json.raftTerm ?? 0),
+    index: Number(json.raftIndex ?? 0),
+    appliedIndex: Number(json.raftAppliedIndex ?? 0),
+    revision: Number(json.header?.revision ?? 0),
+    dbSizeBytes: Number(json.dbSize ?? 0),
+  };
+}

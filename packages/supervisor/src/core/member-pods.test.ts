@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { suite, test } from 'node:test';
+import { isMemberPod, isMirrorPod, type Pod } from '@kubelab/api';
+import { type Allocator, type DriverName, planLab } from '@kubelab/lab/core/plan';
+import type { KeptProcess } from '@kubelab/lab/processes/keeper';
+import {
+  hasStateChanged,
+  isSamePod,
+  memberPods,
+  type MemberPodStatus,
+  memberPodStatus,
+} from './member-pods.ts';
+
+function planned(driver: DriverName) {
+  let port = 20_000;
+  const next = () => port++;
+  const allocate: Allocator = {
+    port: next,
+    apiPort: next,
+    pagePort: next,
+    webPorts: () => ({ web: next(), webTls: next() }),
+    subnet: () => 7,
+  };
+  const size = { nodes: 2, etcd: 1, apiservers: 1, nodeCpu: '4', nodeMemory: '4Gi' };
+  return planLab({ name: 'lab', driver, timings: 'lab', ...size }, allocate);
+}
+
+const podsOf = (driver: DriverName) => memberPods(planned(driver), (member) => `/lab/${member}`);
+
+suite('pods that stand for members', () => {
+  test('there is one for each member of the control plane, and two for each node that has containers', () => {
+    const names = podsOf('netns').map(({ pod }) => pod.metadata.name);
+    assert.deepEqual(names.toSorted(), [
+      'dns-node-1',
+      'dns-node-2',
+      'etcd-1',
+      'kube-apiserver-1',
+      'kube-controller-manager-1',
+      'kube-proxy-node-1',
+      'kube-proxy-node-2',
+      'kube-scheduler-1',
+    ]);
+    assert.equal(podsOf('hollow').length, 4);
+    const dns = podsOf('netns').find(({ pod }) => pod.metadata.name === 'dns-node-1');
+    assert.deepEqual(dns?.pod.metadata.labels, { 'k8s-app': 'kube-dns' });
+  });
+
+  test('each names a node: its own, or that of the control plane, which is no Node', () => {
+    const nodes = Object.fromEntries(
+      podsOf('netns').map(({ pod }) => [pod.metadata.name, pod.spec.nodeName]),
+    );
+    assert.equal(nodes['kube-proxy-node-2'], 'node-2');
+    assert.equal(nodes['kube-apiserver-1'], 'control-plane');
+    const [{ pod } = {}] = podsOf('netns');
+    assert.ok(pod && isMemberPod(pod as unknown as Pod) && isMirrorPod(pod as unknown as Pod));
+  });
+
+  test('a pod whose labels somebody has changed, or that is being deleted, is not the same any more', () => {
+    const [wanted] = podsOf('netns');
+    assert.ok(wanted);
+    assert.ok(isSamePod(structuredClone(wanted.pod), wanted.pod));
+    const deletionTimestamp = '2026-01-01T00:00:00Z';
+    const deleted = { ...wanted.pod, metadata: { ...wanted.pod.metadata, deletionTimestamp } };
+    assert.ok(!isSamePod(deleted, wanted.pod));
+    const changed = { ...wanted.pod, metadata: { ...wanted.pod.metadata, labels: { component: 'mine' } } };
+    assert.ok(!isSamePod(changed, wanted.pod));
+  });
+
+  test('MEMBERS-1 the status follows the process: running, paused, killed, and back with a restart', () => {
+    const wanted = podsOf('netns').find(({ member }) => member.kind === 'scheduler');
+    assert.ok(wanted);
+    let nowMs = Date.UTC(2026, 0, 1);
+    let status: MemberPodStatus | undefined;
+    const observe = (process: Omit<KeptProcess, 'name' | 'restarts'>) => {
+      nowMs += 5000;
+      const before = status;
+      status = memberPodStatus(wanted, { name: 'scheduler-1', restarts: 0, ...process }, before, nowMs);
+      const [container] = status.containerStatuses ?? [];
+      const [state = ''] = Object.keys(container?.state ?? {});
+      return [hasStateChanged(before, status), state, container?.ready, container?.restartCount];
+    };
+    const exitCode = () => status?.containerStatuses?.[0]?.state?.terminated?.exitCode;
+
+    assert.deepEqual(observe({ state: 'running', pid: 10 }), [true, 'running', true, 0]);
+    assert.deepEqual(observe({ state: 'running', pid: 10 }), [false, 'running', true, 0]);
+    assert.equal(status?.podIP, wanted.member.address);
+    assert.deepEqual(observe({ state: 'paused', pid: 10 }), [true, 'running', false, 0]);
+    assert.deepEqual(observe({ state: 'down', lastEnd: 'SIGKILL' }), [true, 'terminated', false, 0]);
+    assert.equal(exitCode(), 137);
+    assert.deepEqual(observe({ state: 'down', lastEnd: 'SIGKILL' }), [false, 'terminated', false, 0]);
+    assert.deepEqual(observe({ state: 'running', pid: 11 }), [true, 'running', true, 1]);
+    assert.deepEqual(observe({ state: 'waiting', lastEnd: 'exit 1' }), [true, 'waiting', false, 1]);
+    assert.deepEqual(observe({ state: 'running', pid: 12 }), [true, 'running', true, 2]);
+    assert.equal(status?.containerStatuses?.[0]?.lastState?.terminated?.exitCode, 1);
+  });
+
+  test('a member that was down before anybody looked has never ended', () => {
+    const [wanted] = podsOf('netns');
+    assert.ok(wanted);
+    const status = memberPodStatus(wanted, undefined, undefined, 0);
+    assert.deepEqual(status.containerStatuses?.[0]?.state, { waiting: { reason: 'Stopped' } });
+  });
+});

@@ -1,0 +1,300 @@
+/**
+ * The pods in `kube-system` that represent the lab's members, as mirror pods represent the control plane of kubeadm. Pure.
+ *
+ * A node's kube-proxy and DNS are on that node. The control plane runs beside the nodes and survives each of them, so its pods name a place
+ * that is not a Node. As mirror pods they are passed over by `kubectl drain`, and they tolerate whatever befalls a node.
+ */
+import { rfc3339 } from '@kubelab/component-base';
+import { memberCommand } from '@kubelab/lab/core/member-command';
+import type { LabPlan, MemberKind, MemberPlan } from '@kubelab/lab/core/plan';
+import { isUpstream } from '@kubelab/lab/core/upstream';
+import type { KeptProcess } from '@kubelab/lab/processes/keeper';
+
+/** The name of `@kubelab/api`, which the supervisor does not load. As it never changes, it also serves to select these pods. */
+export const MEMBERS_SCHEDULER = 'kubelab-members';
+
+/** The node name of the control plane's pods. Programs take a pod without a node name for one that waits to be scheduled. */
+const CONTROL_PLANE = 'control-plane';
+
+export interface MemberPod {
+  readonly metadata: {
+    readonly deletionTimestamp?: string | undefined;
+    readonly name: string;
+    readonly namespace: string;
+    readonly labels: Readonly<Record<string, string>>;
+    readonly annotations: Readonly<Record<string, string>>;
+  };
+  readonly spec: {
+    readonly containers: readonly {
+      readonly name: string;
+      readonly image: string;
+      readonly command: readonly string[];
+    }[];
+    readonly nodeName?: string | undefined;
+    readonly [field: string]: unknown;
+  };
+  readonly status?: MemberPodStatus | undefined;
+}
+
+export interface MemberPodStatus {
+  readonly phase?: string | undefined;
+  readonly startTime?: string | undefined;
+  readonly podIP?: string | undefined;
+  readonly containerStatuses?: readonly MemberContainerStatus[] | undefined;
+  readonly [field: string]: unknown;
+}
+
+interface Terminated {
+  readonly exitCode: number;
+  readonly reason: string;
+  readonly startedAt?: string | undefined;
+  readonly finishedAt: string;
+  readonly containerID?: string | undefined;
+}
+
+interface ContainerState {
+  readonly running?: { readonly startedAt: string } | undefined;
+  readonly waiting?: { readonly reason: string; readonly message?: string | undefined } | undefined;
+  readonly terminated?: Terminated | undefined;
+}
+
+interface MemberContainerStatus {
+  readonly ready: boolean;
+  readonly restartCount: number;
+  readonly containerID?: string | undefined;
+  readonly state?: ContainerState | undefined;
+  readonly lastState?: ContainerState | undefined;
+  readonly [field: string]: unknown;
+}
+
+interface Part {
+  /** Upstream's name of the component, with which the pod's name starts. */
+  readonly component: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+const controlPlane = (component: string): Part => ({
+  component,
+  labels: { component, tier: 'control-plane' },
+});
+const onNode = (component: string, app = component): Part => ({ component, labels: { 'k8s-app': app } });
+
+const PARTS: Readonly<Partial<Record<MemberKind, readonly Part[]>>> = {
+  etcd: [controlPlane('etcd')],
+  apiserver: [controlPlane('kube-apiserver')],
+  scheduler: [controlPlane('kube-scheduler')],
+  'controller-manager': [controlPlane('kube-controller-manager')],
+  node: [onNode('kube-proxy'), onNode('dns', 'kube-dns')],
+};
+
+/** A pod that should exist, and the member that it represents. */
+export interface WantedPod {
+  readonly member: ShownMember;
+  readonly pod: MemberPod;
+}
+
+/** The properties of a member that its pod needs. */
+export type ShownMember = Pick<MemberPlan, 'name' | 'kind' | 'index' | 'address'>;
+
+/** The pods for the members of this plan. A hollow node has neither a kube-proxy nor DNS. */
+export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
+  return plan.members.flatMap((member) => {
+    if (member.kind === 'node' && plan.driver === 'hollow') return [];
+    // The member already runs as a pod.
+    if (member.host !== undefined) return [];
+    // Upstream's controller manager deletes every pod whose node does not exist.
+    if (member.kind !== 'node' && isUpstream(plan, 'controller-manager')) return [];
+    const paths = { config: configOf(member.name), data: `data/${member.name}` };
+    return podsOfMember(member, () => memberCommand(plan, member, paths));
+  });
+}
+
+/** The pods for one member. */
+export function podsOfMember(member: ShownMember, command: () => readonly string[]): WantedPod[] {
+  return (PARTS[member.kind] ?? []).map(({ component, labels }) => {
+    // A node chooses the flags of its processes itself, so only the component's name is shown.
+    const words = member.kind === 'node' ? [component] : command();
+    // Upstream's programs are named by their paths.
+    const start = words[0]?.startsWith('/') === true ? [] : ['kubelab'];
+    return {
+      member,
+      pod: {
+        metadata: {
+          name: podNameOf(component, member),
+          namespace: 'kube-system',
+          labels,
+          annotations: {
+            'kubernetes.io/config.mirror': member.name,
+            'kubelab.dev/member': member.name,
+            'kubelab.dev/log': `kubelab logs ${member.name}`,
+          },
+        },
+        spec: {
+          schedulerName: MEMBERS_SCHEDULER,
+          nodeName: member.kind === 'node' ? member.name : CONTROL_PLANE,
+          priorityClassName: member.kind === 'node' ? 'system-node-critical' : 'system-cluster-critical',
+          tolerations: [{ operator: 'Exists', effect: 'NoExecute' }],
+          hostNetwork: true,
+          automountServiceAccountToken: false,
+          containers: [{ name: component, image: 'kubelab', command: [...start, ...words] }],
+        },
+      },
+    };
+  });
+}
+
+function podNameOf(component: string, { kind, name, index }: ShownMember): string {
+  return `${component}-${kind === 'node' ? name : index}`;
+}
+
+/** The member that a pod represents, and for a node also which of its processes. */
+export function memberOfPod<M extends ShownMember>(
+  members: readonly M[],
+  podName: string,
+): { readonly member: M; readonly component: string | undefined } | undefined {
+  for (const member of members) {
+    const part = PARTS[member.kind]?.find(({ component }) => podNameOf(component, member) === podName);
+    if (part !== undefined) return { member, component: member.kind === 'node' ? part.component : undefined };
+  }
+  return undefined;
+}
+
+/** Whether the existing pod still matches the wanted one. Most fields of a pod cannot be changed, so otherwise it is replaced. */
+export function isSamePod(found: MemberPod, wanted: MemberPod): boolean {
+  // A deleted pod waits for the end of its containers, which no kubelet will report.
+  return found.metadata.deletionTimestamp === undefined && identityOf(found) === identityOf(wanted);
+}
+
+function identityOf({ metadata, spec }: MemberPod): string {
+  const labels = Object.entries(metadata.labels ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+  return JSON.stringify([spec.nodeName, labels, spec.containers.map(({ name, command }) => [name, command])]);
+}
+
+/**
+ * The pod's status, derived from its member's process and the previous status.
+ * MEMBERS-1: as long as the process is the same and in the same state, so is the status.
+ */
+export function memberPodStatus(
+  { member, pod }: WantedPod,
+  process: KeptProcess | undefined,
+  before: MemberPodStatus | undefined,
+  nowMs: number,
+): MemberPodStatus {
+  const now = rfc3339(nowMs);
+  const [old] = before?.containerStatuses ?? [];
+  const container = { ...containerStatus(process, old, now), name: pod.spec.containers[0]?.name };
+  const isReady = container.ready;
+  const status = isReady ? 'True' : 'False';
+  const condition = (type: string) => ({
+    type,
+    status,
+    lastTransitionTime: now,
+    ...(isReady ? {} : { reason: 'ContainersNotReady', message: `${member.name} does not run` }),
+  });
+  // Only set for members with an address of their own, as members on loopback would all share one.
+  const { address } = member;
+  const hasAddress = address !== undefined && !address.startsWith('127.');
+  return {
+    phase: 'Running',
+    startTime: before?.startTime ?? now,
+    conditions: [
+      {
+        ...{ type: 'PodScheduled', status: 'True', lastTransitionTime: before?.startTime ?? now },
+        ...(member.kind === 'node'
+          ? {}
+          : {
+              reason: 'RunsBesideNodes',
+              message: `${member.name} is a process of the lab and is on no Node`,
+            }),
+      },
+      { type: 'Initialized', status: 'True', lastTransitionTime: before?.startTime ?? now },
+      condition('Ready'),
+      condition('ContainersReady'),
+    ],
+    ...(hasAddress ? { hostIP: address, podIP: address, podIPs: [{ ip: address }] } : {}),
+    containerStatuses: [{ image: 'kubelab', imageID: '', started: isReady, ...container }],
+  };
+}
+
+function containerStatus(
+  process: KeptProcess | undefined,
+  old: MemberContainerStatus | undefined,
+  now: string,
+): MemberContainerStatus {
+  const restartCount = old?.restartCount ?? 0;
+  const pid = process?.pid ?? 0;
+  const ended = old === undefined ? undefined : endOf(old, process?.lastEnd, now);
+  if (pid !== 0) {
+    const containerID = `kubelab://${pid}`;
+    const ready = process?.state === 'running';
+    const startedAt = old?.state?.running?.startedAt;
+    if (old?.containerID === containerID && startedAt !== undefined)
+      return {
+        ready,
+        restartCount,
+        containerID,
+        state: { running: { startedAt } },
+        lastState: old.lastState ?? {},
+      };
+    return {
+      ready,
+      // The first process that is observed is not a restart.
+      restartCount: old?.containerID === undefined ? restartCount : restartCount + 1,
+      containerID,
+      state: { running: { startedAt: now } },
+      lastState: ended === undefined ? {} : { terminated: ended },
+    };
+  }
+  const rest = { ready: false, restartCount, containerID: old?.containerID };
+  const lastState = ended === undefined ? {} : { terminated: ended };
+  if (process?.state === 'waiting')
+    return {
+      ...rest,
+      state: { waiting: { reason: 'CrashLoopBackOff', message: process.lastEnd } },
+      lastState,
+    };
+  // The member was already down when it was first observed.
+  if (ended === undefined) return { ...rest, state: { waiting: { reason: 'Stopped' } }, lastState };
+  return { ...rest, state: { terminated: ended }, lastState: old?.lastState ?? {} };
+}
+
+/** How the container's last process ended. Undefined when there was none. */
+function endOf(old: MemberContainerStatus, how: string | undefined, now: string): Terminated | undefined {
+  if (old.containerID === undefined) return undefined;
+  const known =
+    old.state?.terminated ?? (old.state?.waiting === undefined ? undefined : old.lastState?.terminated);
+  if (known !== undefined) return known;
+  const exitCode = exitCodeOf(how);
+  return {
+    exitCode,
+    reason: exitCode === 0 ? 'Completed' : 'Error',
+    startedAt: old.state?.running?.startedAt,
+    finishedAt: now,
+    containerID: old.containerID,
+  };
+}
+
+/** Converts `exit 1` or a signal's name to an exit code as a shell does. An end that was not observed counts as a kill. */
+function exitCodeOf(how = 'SIGKILL'): number {
+  const code = /^exit (\d+)$/.exec(how)?.[1];
+  if (code !== undefined) return Number(code);
+  return how === 'SIGTERM' ? 143 : 137;
+}
+
+/** Whether the status has to be written. A change of times alone is no reason. */
+export function hasStateChanged(before: MemberPodStatus | undefined, status: MemberPodStatus): boolean {
+  return stateText(before) !== stateText(status);
+}
+
+function stateText(status: MemberPodStatus | undefined): string {
+  const [container] = status?.containerStatuses ?? [];
+  const { running, waiting, terminated } = container?.state ?? {};
+  const state = running !== undefined ? 'running' : (terminated?.finishedAt ?? waiting?.reason);
+  return JSON.stringify([
+    status?.podIP,
+    container?.ready,
+    container?.restartCount,
+    container?.containerID,
+    state,
+  ]);
+}
