@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, existsSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
+import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
+import {
+  circles,
+  importsOfOptionalParts,
+  mainsThatDoMore,
+  spreadsOfLiterals,
+  unexplainedModuleState,
+} from './tidy/structure.ts';
 
-/** House rules that no linter knows: layers, pure cores, and invariants that are named in three places. */
+/** House rules that no linter knows: layers, the structure inside a package, pure cores, and invariants that are named in three places. */
 const ROOT = resolve(import.meta.dirname, '..');
 const PACKAGES = join(ROOT, 'packages');
 
@@ -37,34 +45,13 @@ const LAYERS: Readonly<Record<string, number>> = {
 
 const LINE_LENGTH_MAX = 140;
 
-interface SourceFile {
-  readonly pkg: string;
-  /** Path relative to the repository. */
-  readonly path: string;
-  readonly text: string;
-  readonly isTest: boolean;
-}
-
-function sourceFiles(): SourceFile[] {
-  return readdirSync(PACKAGES).flatMap((pkg) =>
-    readdirSync(join(PACKAGES, pkg, 'src'), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.ts') && !name.startsWith('generated/'))
-      .map((name) => {
-        const path = join(PACKAGES, pkg, 'src', name);
-        const isTest = /\.test\.ts$|(^|\/)testing\//.test(name);
-        return { pkg, path: relative(ROOT, path), text: readFileSync(path, 'utf8'), isTest };
-      }),
-  );
-}
-
-const files = sourceFiles();
+const everything = readSourceFiles(ROOT);
+const files = everything.filter(({ path }) => /^packages\/[^/]+\/src\//.test(path));
 const sources = files.filter(({ isTest }) => !isTest);
 
-function importsOf(file: SourceFile): string[] {
-  const statements = file.text.matchAll(
-    /^(?:import|export)\s[^;']*?from '([^']+)'|^import '([^']+)'|\bimport\('([^']+)'\)/gm,
-  );
-  return [...statements].map(([, from, bare, lazy]) => from ?? bare ?? lazy ?? '');
+/** Packages that do not hold a rule yet. */
+function except(packages: string, places: readonly string[]): string[] {
+  return places.filter((place) => !packages.split(' ').includes(sourceFile(place, '').pkg));
 }
 
 function packageOf(specifier: string): string | undefined {
@@ -89,6 +76,33 @@ suite('tidy', () => {
       }),
     );
     assert.deepEqual(wrong, []);
+  });
+
+  test('no files import each other in a circle, by types either', () => {
+    const notYet =
+      'apiserver cli controller-manager dashboard etcd-lite ingress kube-proxy kubelet raft-consensus rpc sim node images supervisor';
+    assert.deepEqual(except(notYet, circles(everything)), []);
+  });
+
+  test('an optional part is imported only by optional/parts.ts and by other parts', () => {
+    assert.deepEqual(importsOfOptionalParts(everything), []);
+  });
+
+  test("a member's main file only calls runComponent(member, argv), or says what concerns the process", () => {
+    const notYet =
+      'apiserver cli controller-manager dashboard dns etcd-lite ingress kube-proxy kubelet lb scheduler node images supervisor';
+    assert.deepEqual(except(notYet, mainsThatDoMore(everything)), []);
+  });
+
+  test('a let at the top of a module has a comment that says why it belongs to the process or page', () => {
+    const notYet = 'api cli dashboard etcd-lite rpc node images supervisor';
+    assert.deepEqual(except(notYet, unexplainedModuleState(everything)), []);
+  });
+
+  test('no literal is spread', () => {
+    const notYet =
+      'api apiserver bench cli controller-manager dns etcd-lite images ingress kube-proxy kubelet scheduler scripts sim tests node images supervisor';
+    assert.deepEqual(except(notYet, spreadsOfLiterals(everything)), []);
   });
 
   test('a package imports only what its package.json names', () => {

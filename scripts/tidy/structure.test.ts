@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { sourceFile } from './source-files.ts';
+import {
+  circles,
+  importsOfOptionalParts,
+  mainsThatDoMore,
+  spreadsOfLiterals,
+  unexplainedModuleState,
+} from './structure.ts';
+
+const SRC = 'packages/p/src/';
+
+function found(rule: typeof circles, texts: Readonly<Record<string, string>>): string[] {
+  const files = Object.entries(texts).map(([name, text]) => sourceFile(SRC + name, text));
+  return rule(files).map((place) => place.replaceAll(SRC, ''));
+}
+
+/** Written in two pieces, so that the house rules do not take it for an import of this file. */
+const lazily = (path: string) => `await import${`('${path}')`};`;
+
+test('a circle is found once, also through types and lazy imports', () => {
+  const texts = {
+    'a.ts': "import type { B } from './in/b.ts';",
+    'in/b.ts': "export { c } from '../c.ts';",
+    'c.ts': lazily('./a.ts'),
+    'd.ts': "import './a.ts';",
+  };
+  assert.deepEqual(found(circles, texts), ['a.ts → in/b.ts → c.ts → a.ts']);
+});
+
+test('a literal may be spread only after something was computed from it', () => {
+  const text = ["f({ …{ a: '}', b: { c } }, d });", 'f(…[a, b].map(g), …(x && { a }));', '[…[a,\nb]];'];
+  assert.deepEqual(found(spreadsOfLiterals, { 'a.ts': text.join('\n').replaceAll('…', '...') }), [
+    'a.ts:1',
+    'a.ts:3',
+  ]);
+});
+
+test('an optional part is imported only by the list of parts, by other parts and by tests', () => {
+  const texts = {
+    'optional/parts.ts': lazily('./csi/index.ts'),
+    'optional/devices/index.ts': "import '../csi/index.ts';",
+    'optional/part.ts': "import './csi/index.ts';",
+    'a.test.ts': "import './optional/csi/index.ts';",
+    'a.ts': "import './optional/parts.ts';\nimport type { T } from './optional/csi/index.ts';",
+  };
+  assert.deepEqual(found(importsOfOptionalParts, texts), [
+    'optional/part.ts imports optional/csi/index.ts',
+    'a.ts imports optional/csi/index.ts',
+  ]);
+});
+
+test('a main file runs its member, and gives a reason for anything else', () => {
+  const main = (body: string) =>
+    `import { m } from './m.ts';\nexport async function main(argv: string[]) {\n${body}\n}\nif (import.meta.main) await main([]);`;
+  const texts = {
+    'plain.ts': main('await runComponent(m, argv);'),
+    'explained.ts': main('// The heap belongs to the process.\ntune();\nawait runComponent(m, argv);'),
+    'unexplained.ts': main('tune();\nawait runComponent(m, argv);'),
+    'inline.ts': main('await runComponent({ start }, argv);'),
+  };
+  assert.deepEqual(found(mainsThatDoMore, texts), ['unexplained.ts', 'inline.ts']);
+});
+
+test('a variable of a module says why the process may share it', () => {
+  const text = '/** A cache for the whole process. */\nlet a;\nlet b;\n\n/** The count. */\nlet c;\n';
+  assert.deepEqual(found(unexplainedModuleState, { 'a.ts': text }), ['a.ts:5']);
+});
