@@ -142,31 +142,40 @@ export class Pipeline {
     warnings: Set<string>,
     trace: Trace,
   ): Promise<ApiResponse> {
-    const { user, access } = await this.#identify(request, info, trace);
-    const { record } = trace;
-    const entered = this.#deps.limiter.enter(info, user);
-    const seat = entered instanceof Promise ? await entered : entered;
+    // #region request
+    const { user, access } = await this.#identify(request, info, trace); // or 401 Unauthorized
+    const seat = await this.#deps.limiter.enter(info, user); // or 429 Too Many Requests
     trace.headers = seat.headers;
     try {
-      await this.#authorize(access, record);
-      const relayed = await this.#deps.aggregator.relay(request, info.path, user);
-      if (relayed !== undefined) return relayed;
-      if (!info.isResource) return await this.#deps.nonResource.handle(request, info, user);
-      const call = await this.#call(record?.observed ?? request, info, user, warnings, record?.annotations);
-      const output = outputFor(call);
-      const outcome: Outcome = await outcomeAs(call.resource, await this.#deps.dispatcher.dispatch(call));
-      const nowMs = () => this.#deps.clock.now();
-      const projection = {
-        output,
-        resource: call.resource,
-        query: request.query,
-        nowMs,
-        omitsManagedFields: request.omitsManagedFields === true,
-      };
-      return await respond(outcome, projection, [...warnings]);
+      await this.#authorize(access, trace.record); // or 403 Forbidden
+      return await this.#serve(request, { info, user }, warnings, trace);
     } finally {
       seat.leave();
     }
+    // #endregion
+  }
+
+  async #serve(
+    request: ApiRequest,
+    { info, user }: Admitted,
+    warnings: Set<string>,
+    { record }: Trace,
+  ): Promise<ApiResponse> {
+    const { aggregator, nonResource, dispatcher, clock } = this.#deps;
+    const relayed = await aggregator.relay(request, info.path, user);
+    if (relayed !== undefined) return relayed;
+    if (!info.isResource) return await nonResource.handle(request, info, user);
+    const call = await this.#call(record?.observed ?? request, info, user, warnings, record?.annotations);
+    const output = outputFor(call);
+    const outcome: Outcome = await outcomeAs(call.resource, await dispatcher.dispatch(call));
+    const projection = {
+      output,
+      resource: call.resource,
+      query: request.query,
+      nowMs: () => clock.now(),
+      omitsManagedFields: request.omitsManagedFields === true,
+    };
+    return await respond(outcome, projection, [...warnings]);
   }
 
   /** The audit log has the user who sent the request, and the one whom it impersonates. */

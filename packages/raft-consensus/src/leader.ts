@@ -149,6 +149,7 @@ export function ownLogWritten(core: Core): void {
   if (self?.updateTo(stable) === true) commitByQuorum(core);
 }
 
+// #region commit
 /** RAFT-4: only entries of our own term commit by counting (Raft §5.4.2); earlier ones commit with them. */
 export function commitByQuorum(core: Core): void {
   const { log } = core;
@@ -158,8 +159,9 @@ export function commitByQuorum(core: Core): void {
   assert(index >= leading.firstIndex, 'RAFT-4', `entry ${index} of an earlier term would commit by counting`);
   leading.uncommittedBytes -= log.bytesOf(log.commit + 1, index);
   log.commitTo(index);
-  leading.isAppendDue = true;
+  leading.isAppendDue = true; // The followers learn of it with the next message.
 }
+// #endregion
 
 function handleAppendResponse(core: Core, message: AppendResponseMessage, progress: Progress): void {
   const leading = core.leadership();

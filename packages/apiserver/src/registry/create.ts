@@ -61,63 +61,89 @@ export async function storeNew(
 ): Promise<CacheEntry> {
   const { resource } = call;
   const { objects, admission } = registry;
-  const applied = takeManagedFields(object);
-  applyDefaults(resource, object);
-  // Determined before admission, because fields that the cluster adds have no manager.
-  const managedFields =
-    owners === 'applied' ? applied : trackCreate(resource, object, trackingOf(call, objects.clock));
   const attributes = attributesOf(call, 'CREATE', object, undefined);
-  await admission.admit(attributes);
+  const applied = takeManagedFields(object);
+  // It is called before admission, because fields that the cluster adds have no manager.
+  const findManagers = () =>
+    owners === 'applied' ? applied : trackCreate(resource, object, trackingOf(call, objects.clock));
+  const store = dryRun ? pretendToCreate : createCharged;
+  // #region admission
+  applyDefaults(resource, object);
+  const managers = findManagers(); // They record which client has set which field.
+  await admission.admit(attributes); // Plugins and webhooks may change the object.
+  complete(call, registry, object); // It gets its uid and time of creation, and loses its status.
+  return withClaims(registry, resource, object, async (claims) => {
+    refuseInvalid(registry, resource, object, undefined); // or 422 Unprocessable Entity
+    for (const text of warningsFor(resource, object)) call.warnings.add(text);
+    await admission.validate(attributes); // They may refuse it now, but no longer change it.
+    for (const guard of registry.guards) await guard.validate?.(attributes);
+    return store(registry, attributes, withManagedFields(object, managers), claims);
+  });
+  // #endregion
+}
+
+function complete({ resource, info }: Call, registry: Registry, object: KubeObject): void {
   // Webhooks see objects without a generated name, and may change from what it is generated, but not the namespace.
-  if (resource.namespaced && object.metadata.namespace !== call.info.namespace) throw wrongNamespace();
+  if (resource.namespaced && object.metadata.namespace !== info.namespace) throw wrongNamespace();
   giveIdentity(registry, object);
   prepareForCreate(resource, object);
   registry.gated.dropDisabled(resource, object, undefined);
-  const key = resource.namespaced
-    ? `${object.metadata.namespace}/${object.metadata.name}`
-    : object.metadata.name;
-  const allocator = registry.allocators.find((candidate) => candidate.handles(resource));
-  const asked = allocator === undefined ? object : structuredClone(object);
+}
+
+/** Gives a Service its addresses and ports, and calls `write` with the keys that claim them, until no other Service is quicker. */
+function withClaims(
+  { allocators }: Registry,
+  resource: ServedResource,
+  object: KubeObject,
+  write: (claims: RelatedKeys | undefined) => Promise<CacheEntry>,
+): Promise<CacheEntry> {
+  const allocator = allocators.find((candidate) => candidate.handles(resource));
+  if (allocator === undefined) return write(undefined);
+  const asked = structuredClone(object);
   return withAllocation(
     allocator,
     () => asked,
-    async (allocate) => {
-      // Another attempt starts with the original object, without the values chosen before.
-      if (asked !== object) Object.assign(object, structuredClone(asked));
-      const relatedKeys = allocate(object, undefined);
-      refuseInvalid(registry, resource, object, undefined);
-      for (const text of warningsFor(resource, object)) call.warnings.add(text);
-      await admission.validate(attributes);
-      for (const guard of registry.guards) await guard.validate?.(attributes);
-      const owned = withManagedFields(object, managedFields);
-      if (!dryRun)
-        return createCharged(registry, attributes, relatedKeys, (all) =>
-          objects.create(resource, key, owned, all),
-        );
-      await admission.charge(attributes);
-      if (objects.of(resource).get(key) !== undefined)
-        throw errors.alreadyExists(resource, object.metadata.name);
-      await objects.checkClaims(relatedKeys);
-      return CacheEntry.fromStored(key, 0, encodeForStore(owned), 'ADDED');
-    },
+    // Each attempt starts with the original object, without the values chosen before.
+    (allocate) => write(allocate(Object.assign(object, structuredClone(asked)), undefined)),
     (error) => error instanceof ClaimTakenError,
   );
 }
 
+function keyOf(resource: ServedResource, { metadata }: KubeObject): string {
+  return resource.namespaced ? `${metadata.namespace}/${metadata.name}` : metadata.name;
+}
+
+/** A dry run is refused as the write would be, and stores nothing. */
+async function pretendToCreate(
+  { objects, admission }: Registry,
+  attributes: Attributes,
+  object: KubeObject,
+  claims: RelatedKeys | undefined,
+): Promise<CacheEntry> {
+  const { resource } = attributes;
+  const key = keyOf(resource, object);
+  await admission.charge(attributes);
+  if (objects.of(resource).get(key) !== undefined) throw errors.alreadyExists(resource, object.metadata.name);
+  await objects.checkClaims(claims);
+  return CacheEntry.fromStored(key, 0, encodeForStore(object), 'ADDED');
+}
+
 /** Stores the object together with its charges. If another object was charged meanwhile, the charges are recalculated. */
 async function createCharged(
-  { admission }: Registry,
+  { objects, admission }: Registry,
   attributes: Attributes,
-  relatedKeys: RelatedKeys | undefined,
-  create: (all: RelatedKeys | undefined) => Promise<CacheEntry>,
+  object: KubeObject,
+  claims: RelatedKeys | undefined,
 ): Promise<CacheEntry> {
+  const { resource } = attributes;
+  const key = keyOf(resource, object);
   for (let attempt = 1; ; attempt++) {
     const charge = await admission.charge(attributes);
     try {
-      return await create(withAmendments(relatedKeys, charge?.amend));
+      return await objects.create(resource, key, object, withAmendments(claims, charge?.amend));
     } catch (error) {
       if (!(error instanceof AmendmentConflictError)) throw error;
-      if (attempt === CHARGE_ATTEMPTS_MAX) throw errors.conflict(attributes.resource, attributes.name);
+      if (attempt === CHARGE_ATTEMPTS_MAX) throw errors.conflict(resource, attributes.name);
     } finally {
       charge?.settle();
     }

@@ -289,15 +289,16 @@ export class Objects {
       change.type === 'put' ? encodeForStore(await toStored(resource, change.object), current) : undefined;
     const op: StoreOp =
       value === undefined ? { type: 'delete', key: storeKey } : await this.#put(resource, storeKey, value);
+    // #region guarded-write
+    // A key that does not exist has the revision 0.
+    const isUnchanged = { key: storeKey, modRevision: current?.revision ?? 0 };
+    const areFree = claims.map((claim) => ({ key: claim.key, modRevision: 0 }));
     const result = await this.#store.txn({
-      compare: [
-        { key: storeKey, modRevision: current?.revision ?? 0 },
-        ...claims.map((claim) => ({ key: claim.key, modRevision: 0 })),
-        ...(change.with?.amend ?? []),
-      ],
+      compare: [isUnchanged, ...areFree, ...(change.with?.amend ?? [])],
       success: [op, ...relatedKeyOps(change.with)],
-      failure: [storeKey, ...claims.map((claim) => claim.key)],
+      failure: [storeKey, ...claims.map((claim) => claim.key)], // These keys are read instead.
     });
+    // #endregion
     if (result.succeeded) {
       if (value !== undefined) {
         const entry = this.#written(resource, key, { revision: result.revision, value, type: 'MODIFIED' });

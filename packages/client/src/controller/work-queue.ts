@@ -53,14 +53,16 @@ export class WorkQueue {
     return this.#failureCounts.get(key) ?? 0;
   }
 
+  // #region work-queue
   add(key: ObjectKey): void {
     if (this.#isShutDown) return;
-    this.#cancelWaiting(key); // WQ-3
-    if (this.#dirty.has(key)) return; // WQ-1
+    this.#cancelWaiting(key); // A retry that was planned for later is not needed (WQ-3).
+    if (this.#dirty.has(key)) return; // The key waits already (WQ-1).
     this.#dirty.add(key);
     this.addCount++;
-    if (!this.#processing.has(key)) this.#offer(key); // WQ-2
+    if (!this.#processing.has(key)) this.#offer(key); // Otherwise it waits for that worker (WQ-2).
   }
+  // #endregion
 
   addAfter(key: ObjectKey, delayMs: number): void {
     if (this.#isShutDown) return;

@@ -60,6 +60,7 @@ export class Reflector<T extends KubeObject> {
 
   /** Runs until `signal` is aborted. Only rejects for bugs (a handler that throws). */
   async run(signal: AbortSignal): Promise<void> {
+    // #region list-and-watch
     let resourceVersion: string | undefined;
     while (!signal.aborted) {
       try {
@@ -67,10 +68,11 @@ export class Reflector<T extends KubeObject> {
         for await (const event of this.#watch(resourceVersion, signal)) resourceVersion = this.#apply(event);
       } catch (error) {
         if (signal.aborted) return;
-        if (isStatus(error, 'Expired', 'Gone')) resourceVersion = undefined; // REFL-2
+        if (isStatus(error, 'Expired', 'Gone')) resourceVersion = undefined; // It lists again (REFL-2).
         await this.#pauseAfter(error, signal);
       }
     }
+    // #endregion
   }
 
   async #list(): Promise<string> {

@@ -66,7 +66,7 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
     planScaling(deployment, fresh, old);
   } else {
     if (fresh !== undefined) status = noteFound(status, fresh.set, nowMs);
-    create = planRollout(view, fresh, old);
+    create = isRolling(deployment) ? planRollingUpdate(view, fresh, old) : planRecreate(view, fresh, old);
     if (create !== undefined) status = noteCreated(status, create.metadata.name, nowMs);
     status = withProgress(deployment, status, newSet, sets, nowMs);
   }
@@ -84,20 +84,28 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
   };
 }
 
-/** Returns the set to create if the rollout has none yet. Otherwise scales the sets by one step. */
-function planRollout(
+// #region rollout
+/** `fresh` is the ReplicaSet with the Deployment's present template. If there is none, the one to create is returned. */
+function planRollingUpdate(
+  { deployment }: DeploymentView,
+  fresh: SetDraft | undefined,
+  old: readonly SetDraft[],
+): DeploymentPlan['create'] {
+  const oldSets = old.map((draft) => draft.set);
+  if (fresh === undefined)
+    return newReplicaSet(deployment, oldSets, newSetReplicas(deployment, 0, totalReplicas(old)));
+  planRolling(deployment, fresh, old); // The fresh set grows by a step, or the old ones shrink.
+  return undefined;
+}
+// #endregion
+
+/** The same for the strategy `Recreate`, which makes no new pod before the last old one is gone. */
+function planRecreate(
   { deployment, podsOf }: DeploymentView,
   fresh: SetDraft | undefined,
   old: readonly SetDraft[],
 ): DeploymentPlan['create'] {
   const oldSets = old.map((draft) => draft.set);
-  if (isRolling(deployment)) {
-    if (fresh === undefined)
-      return newReplicaSet(deployment, oldSets, newSetReplicas(deployment, 0, totalReplicas(old)));
-    planRolling(deployment, fresh, old);
-    return undefined;
-  }
-  // Recreate: no new pod before the last old one is gone.
   const standing = old.filter((draft) => draft.replicas > 0);
   for (const draft of standing) scaleTo(draft, deployment, 0);
   if (standing.length > 0 || hasRunningPods(oldSets, podsOf)) return undefined;

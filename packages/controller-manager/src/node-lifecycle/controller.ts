@@ -123,14 +123,17 @@ export function nodeLifecycleController(deps: ControllerDeps, options: NodeLifec
       await readLease(name);
       nowMs = clock.monotonic();
     }
+    // #region silence
     const leftMs = heartbeats.msLeft(name, nowMs);
     let node = seen;
     if (leftMs <= 0) {
+      // The silence is the node's, because this process has just heard from the API server.
       assert(heartbeats.msSinceContact(nowMs) <= heartbeats.contactGapMs, 'NL-3');
       node = await markSilent(seen);
     }
     const waitMs = await taint(node);
     await takePodsOutOfServices(node);
+    // #endregion
     const nextMs = leftMs > 0 ? msUntilNextCheck(leftMs, isSuspect) : options.monitorPeriodMs;
     return { requeueAfterMs: Math.max(1, Math.min(nextMs, waitMs ?? Number.POSITIVE_INFINITY)) };
   }

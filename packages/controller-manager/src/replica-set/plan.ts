@@ -34,13 +34,15 @@ export function planReplicas(
   related: readonly CachedPod[],
   nowMs: number,
 ): ReplicaPlan {
-  const active = owned.filter(isPodActive);
+  // #region replicas
+  const active = owned.filter(isPodActive); // They have not ended, and are not being deleted.
   const missing = wantedReplicas(owner) - active.length;
   if (missing >= 0) return { createCount: Math.min(missing, CREATE_PODS_MAX), toDelete: [] };
   const count = Math.min(-missing, BURST_PODS_MAX);
   const toDelete = podsToDelete(active, related.filter(isPodActive), count, nowMs);
   assert(toDelete.length <= BURST_PODS_MAX, 'RS-3');
   return { createCount: 0, toDelete };
+  // #endregion
 }
 
 export function wantedReplicas(owner: CachedOwner): number {

@@ -47,12 +47,14 @@ export function familiesOf({ spec }: CachedService): readonly IpFamily[] {
     : [ipFamilyOf(spec.clusterIP)];
 }
 
+// #region ready
 export function servingOf(pod: CachedPod, service: CachedService): Serving {
   const serving = isPodReady(pod);
   const terminating = isTerminating(pod);
   const ready = service.spec.publishNotReadyAddresses === true || (serving && !terminating);
   return { ready, serving, terminating };
 }
+// #endregion
 
 /** The port numbers of the pod for each port of the Service. If the pod does not have a named target port, it is left out. */
 export function resolvePorts(service: CachedService, pod: CachedPod): ResolvedPort[] {

@@ -65,6 +65,7 @@ export function taintEvictionController({
         tolerating.delete(key);
         return done;
       }
+      // #region eviction
       const taints = nodes.get(pod.spec.nodeName ?? '')?.spec.taints ?? [];
       const stay = stayUnder(taints, pod.spec.tolerations ?? []);
       if (stay === 'forever') {
@@ -75,6 +76,7 @@ export function taintEvictionController({
         const leftMs = sinceMs(key, pod) + stay.ms - clock.monotonic();
         if (leftMs > 0) return { requeueAfterMs: leftMs };
       }
+      // #endregion
       assert(hasNoExecute(taints), 'TE-1');
       tolerating.delete(key);
       tell(pod, `Marking for deletion Pod ${key}`);

@@ -204,21 +204,26 @@ function spread(
   settings: ProxySettings,
 ): string[] {
   const { ip } = wordsOf(settings);
-  const turn = `numgen random mod ${targets.length}`;
   if (affinitySeconds === undefined) {
-    const places = targets.map(({ address, port }, i) => `${i} : ${address} . ${port}`);
-    return [
-      ...(settings.bridgeBypass ? [`${ip} saddr ${settings.clusterCidr} ${MASQUERADE}`] : []),
-      `meta l4proto ${protocol} dnat ${ip} to ${turn} map { ${places.join(', ')} }`,
-    ];
+    const masquerade = settings.bridgeBypass ? [`${ip} saddr ${settings.clusterCidr} ${MASQUERADE}`] : [];
+    return [...masquerade, toRandomTarget(targets, protocol, ip)];
   }
   const sticky = targets.map(
     (target) =>
       `${ip} saddr @${affinitySet(name, target, affinitySeconds)} goto ${targetChain(name, target)}`,
   );
   const choices = targets.map((target, i) => `${i} : goto ${targetChain(name, target)}`);
-  return [...sticky, `${turn} vmap { ${choices.join(', ')} }`];
+  return [...sticky, `numgen random mod ${targets.length} vmap { ${choices.join(', ')} }`];
 }
+
+// #region packet-rule
+/** The rule that draws a number for a new connection, and replaces its destination (DNAT) by the pod of that number. */
+function toRandomTarget(targets: readonly Target[], protocol: string, ip: string): string {
+  const draw = `numgen random mod ${targets.length}`;
+  const pods = targets.map(({ address, port }, number) => `${number} : ${address} . ${port}`);
+  return `meta l4proto ${protocol} dnat ${ip} to ${draw} map { ${pods.join(', ')} }`;
+}
+// #endregion
 
 function addTarget(
   chains: Map<string, readonly string[]>,

@@ -96,6 +96,7 @@ function planInSandbox(input: PlanInput, sandbox: PodSandbox): PodPlan {
   const kill = [...init.kill];
   const start = [...init.start];
   let runningCount = 0;
+  // #region containers
   for (const spec of pod.spec.containers) {
     const record = records.get(spec.name);
     if (record?.state === 'running') {
@@ -106,6 +107,7 @@ function planInSandbox(input: PlanInput, sandbox: PodSandbox): PodPlan {
       start.push(startOf(input, regular(spec), records));
     }
   }
+  // #endregion
   if (init.isDone && runningCount === 0 && !start.some(({ container }) => container.kind === 'regular')) {
     return { ...nothing, isFinished: true };
   }

@@ -56,12 +56,14 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
 
 async function renew(options: NodeLeaseOptions, known: Lease | undefined, timeoutMs: number): Promise<Lease> {
   const { client, clock, nodeName, durationMs } = options;
+  // #region lease
   const ref = { namespace: LEASE_NAMESPACE, name: nodeName };
   const spec = {
     holderIdentity: nodeName,
     leaseDurationSeconds: Math.ceil(durationMs / 1000),
     renewTime: rfc3339Micro(clock.now()),
   };
+  // #endregion
   const uid = options.node()?.metadata.uid;
   const owner =
     uid === undefined ? {} : { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: nodeName, uid }] };

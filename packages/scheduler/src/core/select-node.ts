@@ -60,6 +60,7 @@ export function findFeasible(
   if (!Array.isArray(filters))
     return { examined: 0, diagnosis: { nodeCount, verdicts: new Map(), preFilter: filters } };
 
+  // #region filter
   const enough = nodesToFind(nodeCount, profile.percentageOfNodesToScore);
   const verdicts = new Map<string, Verdict>();
   const feasible: NodeInfo[] = [];
@@ -70,6 +71,7 @@ export function findFeasible(
     if (verdict === undefined) feasible.push(node);
     else verdicts.set(node.name, verdict);
   }
+  // #endregion
   return feasible.length === 0
     ? { examined, diagnosis: { nodeCount, verdicts } }
     : { examined, feasible, verdicts };
