@@ -1,4 +1,5 @@
 import type { FlagSpecs } from '@kubelab/component-base';
+import { DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { SECURITY_FLAGS } from './security-flags.ts';
 
@@ -37,7 +38,7 @@ export const FLAGS = {
   'tls-private-key-file': { type: 'string', required: true, description: 'key of the serving certificate' },
   'service-cluster-ip-range': {
     type: 'string',
-    default: '10.96.0.0/16',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
     description: 'CIDR of the addresses of Services; with a comma one of each family, the default first',
   },
   'service-node-port-range': {

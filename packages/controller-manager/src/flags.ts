@@ -1,5 +1,6 @@
 import { delegationFlags, servingFlags } from '@kubelab/client';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
+import { DEFAULT_CLUSTER_DNS, DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 
 /** kube-controller-manager's own names and defaults. The last three and `approve-kubelet-serving-certificates` only exist in kubelab. */
@@ -60,7 +61,7 @@ export const flagSpecs = {
   'allocate-node-cidrs': { type: 'boolean', default: true, description: 'give every node a pod network' },
   'cluster-cidr': {
     type: 'string',
-    default: '10.244.0.0/16',
+    default: DEFAULT_POD_CIDRS.IPv4,
     description: 'where pod networks are taken from; with a comma one range of each family',
   },
   'node-cidr-mask-size': {
@@ -79,7 +80,7 @@ export const flagSpecs = {
   },
   'service-cluster-ip-range': {
     type: 'string',
-    default: '10.96.0.0/16',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
     description: 'ClusterIPs; kept out of pod networks',
   },
 
@@ -174,7 +175,7 @@ export const flagSpecs = {
 
   'cluster-dns-ip': {
     type: 'string',
-    default: '10.96.0.10',
+    default: DEFAULT_CLUSTER_DNS,
     description: 'ClusterIP of kube-system/kube-dns, or one of each family; empty: no such Service',
   },
   'load-balancer-range': {
@@ -188,7 +189,7 @@ export const flagSpecs = {
     default: false,
     description: 'give a new cluster the kinds of the Gateway API and the class kubelab',
   },
-  'cluster-domain': { type: 'string', default: 'cluster.local', description: 'DNS domain of the cluster' },
+  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'DNS domain of the cluster' },
   'orphaned-pod-quarantine': {
     type: 'duration',
     default: 40_000,

@@ -6,6 +6,7 @@ import {
   servingFlags,
 } from '@kubelab/client';
 import { type FlagSpecs, metricsText, runComponent, Tally } from '@kubelab/component-base';
+import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
 import { DnsServer } from './server.ts';
 import { followCorefile } from './follow-corefile.ts';
@@ -18,8 +19,8 @@ const flags = {
   'node-name': { type: 'string', description: 'name of this node, for the log' },
   'node-ip': { type: 'string', required: true, description: 'address to listen on; several with commas' },
   port: { type: 'number', default: 53, description: 'UDP and TCP port' },
-  'cluster-domain': { type: 'string', default: 'cluster.local', description: 'domain of the cluster' },
-  'service-cluster-ip-range': { type: 'string', default: '10.96.0.0/16', description: 'range of ClusterIPs' },
+  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'domain of the cluster' },
+  'service-cluster-ip-range': { type: 'string', default: DEFAULT_SERVICE_CIDRS.IPv4, description: 'range of ClusterIPs' },
   upstream: { type: 'list', description: 'servers for all other names; default: those of /etc/resolv.conf' },
   ...servingFlags(9153),
 } as const satisfies FlagSpecs;

@@ -9,6 +9,7 @@ import {
   servingFlags,
 } from '@kubelab/client';
 import { type FlagSpecs, metricsText, runComponent, Tally, UsageError } from '@kubelab/component-base';
+import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
 import { Backends } from './backends.ts';
 import { Certificates } from './certificates.ts';
@@ -28,7 +29,7 @@ const flags = {
     required: true,
     description: 'address to listen on; with several all of them',
   },
-  'cluster-domain': { type: 'string', default: 'cluster.local', description: "the end of Services' names" },
+  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: "the end of Services' names" },
   'http-port': { type: 'number', default: 80, description: 'port for plain HTTP' },
   'https-port': { type: 'number', default: 443, description: 'port for TLS' },
   'tls-cert-file': {

@@ -8,6 +8,7 @@ import {
   servingFlags,
 } from '@kubelab/client';
 import { type FlagSpecs, metricsText, runComponent } from '@kubelab/component-base';
+import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
 import { addressesOf } from './node-addresses.ts';
@@ -30,12 +31,12 @@ const flags = {
   },
   'cluster-cidr': {
     type: 'string',
-    default: '10.244.0.0/16',
+    default: DEFAULT_POD_CIDRS.IPv4,
     description: 'range of pod addresses, or one of each family',
   },
   'service-cluster-ip-range': {
     type: 'string',
-    default: '10.96.0.0/16',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
     description: 'range of ClusterIPs, or one of each family',
   },
   ...servingFlags(10_249),

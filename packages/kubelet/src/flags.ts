@@ -1,4 +1,5 @@
 import type { FlagSpecs } from '@kubelab/component-base';
+import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 
 import { nodeFlags } from './node-flags.ts';
@@ -42,7 +43,7 @@ export const kubeletFlags = {
       'cgroup above those of pods, for an engine with the cgroupfs driver; without it limits of pods as a whole are not enforced',
   },
   'cluster-dns': { type: 'list', default: [], description: 'DNS servers of pods' },
-  'cluster-domain': { type: 'string', default: 'cluster.local', description: 'the cluster’s DNS domain' },
+  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'the cluster’s DNS domain' },
   'resolv-conf': {
     type: 'string',
     default: '/etc/resolv.conf',
@@ -75,7 +76,7 @@ export const kubeletFlags = {
   },
   'cluster-cidr': {
     type: 'string',
-    default: '10.244.0.0/16',
+    default: DEFAULT_POD_CIDRS.IPv4,
     description: 'range of all pods: not masqueraded',
   },
   'images-endpoint': { type: 'string', description: 'URL of the lab’s image server' },

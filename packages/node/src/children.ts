@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { FlagSpecs, Flags } from '@kubelab/component-base';
+import { DEFAULT_CLUSTER_DNS, DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { DAEMON_CONFIG } from '@kubelab/lab/folder/engine-config';
@@ -33,10 +34,10 @@ export const nodeFlags = {
     description: 'all addresses of the node, for its DNS and Ingresses; default: --node-ip',
   },
   'kubelet-port': { type: 'number', default: 10250, description: "the kubelet's port" },
-  'cluster-cidr': { type: 'string', default: '10.244.0.0/16', description: 'range of all pod addresses' },
-  'service-cluster-ip-range': { type: 'string', default: '10.96.0.0/16', description: 'range of ClusterIPs' },
-  'cluster-dns': { type: 'string', default: '10.96.0.10', description: 'ClusterIP of kube-dns' },
-  'cluster-domain': { type: 'string', default: 'cluster.local', description: 'domain of the cluster' },
+  'cluster-cidr': { type: 'string', default: DEFAULT_POD_CIDRS.IPv4, description: 'range of all pod addresses' },
+  'service-cluster-ip-range': { type: 'string', default: DEFAULT_SERVICE_CIDRS.IPv4, description: 'range of ClusterIPs' },
+  'cluster-dns': { type: 'string', default: DEFAULT_CLUSTER_DNS, description: 'ClusterIP of kube-dns' },
+  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'domain of the cluster' },
   'node-capacity': {
     type: 'string',
     default: 'cpu=4,memory=4Gi,pods=110',

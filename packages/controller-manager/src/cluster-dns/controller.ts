@@ -15,6 +15,7 @@ import {
   Service,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
+import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import type { Cached } from '../shared/objects.ts';
 import { onAny } from '../shared/watching.ts';
@@ -32,7 +33,7 @@ export function clusterDnsController(
   /** One address, or one of each family with a comma between them. */
   {
     clusterIp,
-    clusterDomain = 'cluster.local',
+    clusterDomain = DEFAULT_CLUSTER_DOMAIN,
   }: { readonly clusterIp: string; readonly clusterDomain?: string },
 ): ControllerSpec {
   const only = { namespace: NAMESPACE, fieldSelector: `metadata.name=${NAME}` };

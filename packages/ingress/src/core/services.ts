@@ -1,5 +1,6 @@
 import type { EndpointSlice, Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
 import type { Target } from './routes.ts';
 
@@ -47,7 +48,7 @@ export function targetsOf(
   const number = port?.port ?? Number(wanted ?? 80);
   if (Number.isNaN(number) || aliasCount === ALIASES_MAX) return [];
   const host = spec.externalName ?? '';
-  const domain = `.${sources.place?.clusterDomain ?? 'cluster.local'}`;
+  const domain = `.${sources.place?.clusterDomain ?? DEFAULT_CLUSTER_DOMAIN}`;
   const whole = host.replace(/\.$/, '');
   const short = whole.endsWith(domain) ? whole.slice(0, -domain.length) : whole;
   const [, pod, name, namespace] = /^(?:([^.]+)\.)?([^.]+)\.([^.]+)\.svc$/.exec(short) ?? [];

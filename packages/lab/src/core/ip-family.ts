@@ -1,5 +1,6 @@
 /** The address families of a lab's pods, Services and nodes. Members speak to each other by IPv4 in every lab. Pure. */
 import { UsageError } from '@kubelab/component-base';
+import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { addressAt, type IpFamily, ipFamilyOf, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { LabPlan, MemberPlan } from './plan.ts';
 import type { LabNetwork } from './settings.ts';
@@ -13,11 +14,6 @@ const FAMILIES: Readonly<Record<LabIpFamily, readonly IpFamily[]>> = {
   ipv6: ['IPv6'],
   dual: ['IPv4', 'IPv6'],
 };
-const POD_SUBNETS: Readonly<Record<IpFamily, string>> = { IPv4: '10.244.0.0/16', IPv6: 'fd00:10:244::/56' };
-const SERVICE_SUBNETS: Readonly<Record<IpFamily, string>> = {
-  IPv4: '10.96.0.0/16',
-  IPv6: 'fd00:10:96::/112',
-};
 
 /** A node has a /64 of pods. */
 const IPV6_POD_BITS_MAX = 64;
@@ -29,8 +25,8 @@ export interface LabNetworks {
 
 /** The networks of a new lab, with a comma between those of two families. Throws usage errors. */
 export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined): LabNetworks {
-  const pods = subnets('podSubnet', network?.podSubnet, family, POD_SUBNETS);
-  const services = subnets('serviceSubnet', network?.serviceSubnet, family, SERVICE_SUBNETS);
+  const pods = subnets('podSubnet', network?.podSubnet, family, DEFAULT_POD_CIDRS);
+  const services = subnets('serviceSubnet', network?.serviceSubnet, family, DEFAULT_SERVICE_CIDRS);
   const six = pods.find((cidr) => ipFamilyOf(cidr) === 'IPv6');
   if (six !== undefined && (parseNetwork(six)?.prefixBits ?? 0) > IPV6_POD_BITS_MAX)
     throw new UsageError(`podSubnet ${six} has no room for nodes`, 'each node takes a /64 of it');

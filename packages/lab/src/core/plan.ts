@@ -1,3 +1,4 @@
+import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
 import { type LabIpFamily, labNetworks } from './ip-family.ts';
@@ -202,7 +203,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
     dnsIp: splitList(serviceCidr)
       .map((cidr) => nthAddress(cidr, 10))
       .join(','),
-    clusterDomain: request.network?.dnsDomain ?? 'cluster.local',
+    clusterDomain: request.network?.dnsDomain ?? DEFAULT_CLUSTER_DOMAIN,
     nodeCpu: request.nodeCpu,
     nodeMemory: request.nodeMemory,
     ...(request.runtime === undefined ? {} : { runtime: request.runtime }),
