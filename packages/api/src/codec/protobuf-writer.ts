@@ -1,3 +1,5 @@
+import { varintSize, writeVarint } from '@kubelab/component-base/protobuf';
+
 /**
  * Writes Protocol Buffers' wire format from the end to the beginning, so that the length of each message is already known when it has to be
  * written before it.
@@ -28,21 +30,8 @@ export class ProtobufWriter {
 
   /** Negative numbers take ten bytes, because they are two's complement in 64 bits. */
   varint(value: number): void {
-    if (value >= 0 && value < 0x80) {
-      this.#reserve(1);
-      this.#buffer[this.#at] = value;
-      return;
-    }
-    const bytes: number[] = [];
-    if (value >= 0) {
-      for (let rest = value; bytes.length === 0 || rest > 0; rest = Math.floor(rest / 0x80))
-        bytes.push((rest % 0x80) | 0x80);
-    } else {
-      for (let rest = BigInt.asUintN(64, BigInt(value)); rest > 0n; rest >>= 7n)
-        bytes.push(Number(rest & 0x7fn) | 0x80);
-    }
-    bytes.push((bytes.pop() ?? 0) & 0x7f);
-    this.raw(Uint8Array.from(bytes));
+    this.#reserve(varintSize(value));
+    writeVarint(this.#buffer, this.#at, value);
   }
 
   double(value: number): void {

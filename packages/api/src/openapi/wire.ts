@@ -1,3 +1,5 @@
+import { varintSize, writeVarint } from '@kubelab/component-base/protobuf';
+
 /**
  * Writes protobuf's wire format, as far as OpenAPI documents need it. A document contains a hundred thousand small nested messages. So
  * bytes are stored as text with one character for each (`latin1`), because joining strings copies nothing, while buffers would be copied at
@@ -32,8 +34,8 @@ export function toBuffer(bytes: Bytes): Buffer {
 }
 
 function varint(value: number): Bytes {
-  let bytes = '';
-  let rest = value;
-  for (; rest > 0x7f; rest >>>= 7) bytes += String.fromCharCode((rest & 0x7f) | 0x80);
-  return bytes + String.fromCharCode(rest);
+  if (value < 0x80) return String.fromCharCode(value);
+  const bytes = new Uint8Array(varintSize(value));
+  writeVarint(bytes, 0, value);
+  return String.fromCharCode(...bytes);
 }

@@ -1,10 +1,5 @@
+import { bytesFieldSize, numberFieldSize, writeFieldHead, writeNumberField } from '@kubelab/component-base/protobuf';
 import type { KeyVersion } from '../core/mvcc/key-version.ts';
-import {
-  bytesFieldSize,
-  numberFieldSize,
-  writeFieldHead,
-  writeNumberField,
-} from '../core/mvcc/protobuf-bytes.ts';
 import { FRAME_HEADER_BYTES, type Frame, sealFrame } from '../wal/frame.ts';
 import type { FrameBuffer } from '../wal/frame-buffer.ts';
 

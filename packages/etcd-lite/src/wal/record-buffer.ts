@@ -1,11 +1,5 @@
+import { bytesFieldSize, numberFieldSize, writeBytesField, writeFieldHead, writeNumberField } from '@kubelab/component-base/protobuf';
 import type { Init } from '@kubelab/rpc';
-import {
-  bytesFieldSize,
-  numberFieldSize,
-  writeBytesField,
-  writeFieldHead,
-  writeNumberField,
-} from '../core/mvcc/protobuf-bytes.ts';
 import { type WalRecord, type WireEntry, walRecordCodec } from '../wire.ts';
 import { FRAME_HEADER_BYTES, type Frame, sealFrame } from './frame.ts';
 import { FrameBuffer } from './frame-buffer.ts';

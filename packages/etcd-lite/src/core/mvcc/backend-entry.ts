@@ -1,5 +1,5 @@
+import { bytesFieldSize, writeBytesField } from '@kubelab/component-base/protobuf';
 import { isTombstone, KEY_VALUE_TAGS, type KeyVersion } from './key-version.ts';
-import { bytesFieldSize, writeBytesField } from './protobuf-bytes.ts';
 
 /**
  * The format of a version in etcd's database, from which etcd's hashes are computed too. The key is the revision: both of its numbers as

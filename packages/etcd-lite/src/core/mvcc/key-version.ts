@@ -1,14 +1,8 @@
+import { bytesFieldSize, numberFieldSize, writeBytesField, writeFieldHead, writeNumberField } from '@kubelab/component-base/protobuf';
 import { type Int64, WireForm } from '@kubelab/rpc';
 import type { KeyValue, LeaseId } from '@kubelab/rpc/etcd';
 import type { KeyHistory } from './key-history.ts';
 import { KEY_ENCODING, keyBytes } from './keys.ts';
-import {
-  bytesFieldSize,
-  numberFieldSize,
-  writeBytesField,
-  writeFieldHead,
-  writeNumberField,
-} from './protobuf-bytes.ts';
 import type { Slab, Slabs, Tenant } from './slabs.ts';
 import { KEY_VALUE_TAGS, type WireKeyValue, type WireNumbers } from './wire-key-value.ts';
 

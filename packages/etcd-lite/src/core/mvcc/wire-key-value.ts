@@ -1,6 +1,6 @@
 import type { KeyValue } from '@kubelab/rpc/etcd';
 import { KEY_ENCODING, type KeyText } from './keys.ts';
-import { VarintReader } from './protobuf-bytes.ts';
+import { VarintReader } from './varint-reader.ts';
 
 /** Fields of `mvccpb.KeyValue` with their wire types. */
 export const KEY_VALUE_TAGS = {

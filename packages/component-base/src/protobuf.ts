@@ -1,9 +1,9 @@
-import { type Int64, int64 } from '@kubelab/rpc';
-
 /**
- * The part of protobuf that the store's most frequent messages need, written by hand: a general codec would make an
- * object and a copy for each of them.
+ * Writes numbers and bytes in protobuf's wire format, straight into the caller's buffer. The API's codec and the store's most frequent
+ * messages use this, because a general codec would make an object and a copy for each message. A `tag` is a field's first byte.
  */
+
+type Int64 = number | bigint;
 
 export function varintSize(value: Int64): number {
   if (typeof value === 'bigint' || value < 0) return bigVarint(value).length;
@@ -63,64 +63,4 @@ function bigVarint(value: Int64): number[] {
   for (; rest >= 128n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
   bytes.push(Number(rest));
   return bytes;
-}
-
-/** Reads fields in the order in which they are asked for. A missing one is zero or empty. */
-export class VarintReader {
-  readonly #bytes: Uint8Array;
-  #at = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  get at(): number {
-    return this.#at;
-  }
-
-  get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
-  }
-
-  /** Reads a number up to 2^53. */
-  numberField(tag: number): number {
-    return Number(this.int64Field(tag));
-  }
-
-  int64Field(tag: number): Int64 {
-    if (this.#bytes[this.#at] !== tag) return 0;
-    this.#at++;
-    return this.#varint();
-  }
-
-  /** Skips the bytes of a field and returns their number. They end at `at`. */
-  bytesFieldLength(tag: number): number {
-    if (this.#bytes[this.#at] !== tag) return 0;
-    this.#at++;
-    const length = Number(this.#varint());
-    if (this.#at + length > this.#bytes.length) throw new RangeError('a field beyond the end');
-    this.#at += length;
-    return length;
-  }
-
-  #varint(): Int64 {
-    let value = 0;
-    for (let scale = 1; scale < 2 ** 49; scale *= 128) {
-      const byte = this.#bytes[this.#at++] ?? 0;
-      value += (byte & 0x7f) * scale;
-      if (byte < 128) return value;
-    }
-    return this.#longVarint(BigInt(value));
-  }
-
-  /** Reads the bits from the 49th on, which only negative numbers and randomly chosen ids have. */
-  #longVarint(low: bigint): Int64 {
-    let value = low;
-    for (let shift = 49n; shift < 70n; shift += 7n) {
-      const byte = this.#bytes[this.#at++] ?? 0;
-      value |= BigInt(byte & 0x7f) << shift;
-      if (byte < 128) return int64(BigInt.asIntN(64, value));
-    }
-    throw new RangeError('varint longer than ten bytes');
-  }
 }
