@@ -115,6 +115,10 @@ const OBJECT_OPERATORS: Readonly<Record<string, LabelOperator>> = {
   Lt: 'lt',
 };
 
+export function hasKnownOperators(expressions: readonly { readonly operator: string }[]): boolean {
+  return expressions.every(({ operator }) => Object.hasOwn(OBJECT_OPERATORS, operator));
+}
+
 /** Makes a matcher from the object form. Undefined matches nothing, an empty selector everything (`LabelSelectorAsSelector`). */
 export function labelSelectorMatcher(selector: LabelSelectorLike | undefined | null): LabelMatcher {
   if (selector === undefined || selector === null) return nothing;
@@ -136,9 +140,7 @@ export function labelSetMatcher(set: Labels | undefined): LabelMatcher {
 
 /** `metav1.FormatLabelSelector`: formats an object selector for tables, even if a stored one is invalid. */
 export function formatLabelSelector(selector: LabelSelectorLike | undefined | null): string {
-  const isKnown =
-    selector?.matchExpressions?.every(({ operator }) => Object.hasOwn(OBJECT_OPERATORS, operator)) ?? true;
-  if (!isKnown) return '<error>';
+  if (!hasKnownOperators(selector?.matchExpressions ?? [])) return '<error>';
   const text = labelSelectorMatcher(selector).toString();
   return text === '' ? '<none>' : text;
 }

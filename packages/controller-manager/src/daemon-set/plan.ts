@@ -1,20 +1,6 @@
-import {
-  type Affinity,
-  isPodActive,
-  isPodReady,
-  isTerminating,
-  type Node,
-  type NodeSelectorTerm,
-  LabelMatcher,
-  type DaemonSet,
-  type DaemonSetStatus,
-  type PodTemplateSpec,
-  scaledValue,
-  type Toleration,
-} from '@kubelab/api';
+import { type Affinity, isPodActive, isPodReady, isTerminating, type Node, nodeAffinityMatches, type DaemonSet, type DaemonSetStatus, type PodTemplateSpec, scaledValue, type Toleration, untolerated } from '@kubelab/api';
 import { byCreation, conditionsOf, copyOf, type Cached, timeMs } from '../shared/objects.ts';
 import { msUntilAvailable, type CachedPod } from '../shared/pods.ts';
-import { tolerates } from '../taint-eviction/plan.ts';
 
 export type CachedDaemonSet = Cached<DaemonSet>;
 type CachedNode = Cached<Node>;
@@ -93,44 +79,12 @@ export function targetNode({ spec }: CachedPod): string | undefined {
 export type Fit = 'run' | 'stay' | 'never';
 
 export function fitOf({ spec: { template } }: CachedDaemonSet, node: CachedNode): Fit {
-  const { nodeName, nodeSelector, affinity } = template.spec;
-  if ((nodeName ?? '') !== '' && nodeName !== node.metadata.name) return 'never';
-  const labels = node.metadata.labels ?? {};
-  if (!Object.entries(nodeSelector ?? {}).every(([key, value]) => labels[key] === value)) return 'never';
-  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  if (terms !== undefined && !terms.some((term) => matchesTerm(term, node))) return 'never';
+  const { nodeName = '' } = template.spec;
+  if (nodeName !== '' && nodeName !== node.metadata.name) return 'never';
+  if (!nodeAffinityMatches(template, node)) return 'never';
   const tolerations = tolerationsOf(template);
-  const untolerated = (node.spec.taints ?? []).filter(
-    (taint) =>
-      taint.effect !== 'PreferNoSchedule' && !tolerations.some((toleration) => tolerates(toleration, taint)),
-  );
-  if (untolerated.some(({ effect }) => effect === 'NoExecute')) return 'never';
-  return untolerated.length > 0 ? 'stay' : 'run';
-}
-
-const OPERATORS = {
-  In: 'in',
-  NotIn: 'notin',
-  Exists: 'exists',
-  DoesNotExist: '!',
-  Gt: 'gt',
-  Lt: 'lt',
-} as const;
-
-function matchesTerm(term: Cached<NodeSelectorTerm>, node: CachedNode): boolean {
-  const requirements = (list: Cached<NodeSelectorTerm>['matchExpressions']) =>
-    (list ?? []).map(({ key, operator, values }) => ({
-      key,
-      operator: OPERATORS[operator as keyof typeof OPERATORS] ?? 'in',
-      values: values ?? [],
-    }));
-  const byLabel = requirements(term.matchExpressions);
-  const byField = requirements(term.matchFields);
-  if (byLabel.length + byField.length === 0) return false;
-  return (
-    new LabelMatcher(byLabel).matches(node.metadata.labels) &&
-    new LabelMatcher(byField).matches({ [NODE_NAME_FIELD]: node.metadata.name })
-  );
+  if (untolerated(node.spec.taints, tolerations, ['NoExecute']) !== undefined) return 'never';
+  return untolerated(node.spec.taints, tolerations, ['NoSchedule']) === undefined ? 'run' : 'stay';
 }
 
 export interface DaemonPlan {

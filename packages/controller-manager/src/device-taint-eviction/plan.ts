@@ -1,5 +1,4 @@
-import { type DeviceTaint, type ResourceClaim, semanticEqual } from '@kubelab/api';
-import { tolerates } from '../taint-eviction/plan.ts';
+import { type DeviceTaint, type ResourceClaim, semanticEqual, tolerates } from '@kubelab/api';
 import { type Cached, timeMs } from '../shared/objects.ts';
 
 export type AllocatedDevice = NonNullable<

@@ -1,4 +1,4 @@
-import type { Taint, Toleration } from '@kubelab/api';
+import { type Taint, tolerates, type Toleration } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
 type CachedTaint = Cached<Taint>;
@@ -20,13 +20,6 @@ export function stayUnder(taints: readonly CachedTaint[], tolerations: readonly 
   }
   if (shortestMs === Number.POSITIVE_INFINITY) return 'forever';
   return shortestMs === 0 ? 'now' : { ms: shortestMs };
-}
-
-export function tolerates(toleration: CachedToleration, taint: CachedTaint): boolean {
-  if ((toleration.effect ?? '') !== '' && toleration.effect !== taint.effect) return false;
-  if ((toleration.key ?? '') !== '' && toleration.key !== taint.key) return false;
-  if (toleration.operator === 'Exists') return true;
-  return (toleration.key ?? '') !== '' && (toleration.value ?? '') === (taint.value ?? '');
 }
 
 export function hasNoExecute(taints: readonly CachedTaint[] | undefined): boolean {

@@ -1,6 +1,5 @@
 /** The node's own check of a pod that was scheduled to it: upstream's kubelet admission. Pure. */
-import { podRequests, resourceAmounts } from '@kubelab/api';
-import { nodeAffinityMatches } from './node-affinity.ts';
+import { hostPortsClash, hostPortsOf, nodeAffinityMatches, podRequests, resourceAmounts } from '@kubelab/api';
 import { extendedResources } from './node-status.ts';
 import type { NodeObject, PodObject } from './types.ts';
 
@@ -43,7 +42,7 @@ export function admit(
       };
     }
   }
-  if (others.some((other) => shareHostPort(pod, other))) {
+  if (hostPortsClash(hostPortsOf(pod), others.flatMap(hostPortsOf))) {
     return predicateRefusal('NodePorts', "node(s) didn't have free ports for the requested pod ports");
   }
   return undefined;
@@ -76,31 +75,6 @@ export function groupsPolicyRefusal({ spec }: PodObject): Refusal | undefined {
         message: 'SupplementalGroupsPolicy=Strict is not supported in this node',
       }
     : undefined;
-}
-
-/** Whether both use the same port of the node: the same protocol, and overlapping addresses. */
-function shareHostPort(pod: PodObject, other: PodObject): boolean {
-  const taken = hostPorts(other);
-  return hostPorts(pod).some((one) =>
-    taken.some(
-      ({ protocol, port, ip }) =>
-        protocol === one.protocol && port === one.port && (ip === one.ip || ip === ANY || one.ip === ANY),
-    ),
-  );
-}
-
-const ANY = '0.0.0.0';
-
-/** Host ports of containers and sidecars. With the host's network, the API has set each container port as a host port. */
-function hostPorts({ spec }: PodObject) {
-  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
-  return [...spec.containers, ...sidecars].flatMap(({ ports = [] }) =>
-    ports.flatMap(({ hostPort = 0, protocol = 'TCP', hostIP }) =>
-      hostPort === 0
-        ? []
-        : [{ protocol, port: hostPort, ip: hostIP === undefined || hostIP === '' ? ANY : hostIP }],
-    ),
-  );
 }
 
 function add(into: Record<string, number>, more: Readonly<Record<string, number>>): void {

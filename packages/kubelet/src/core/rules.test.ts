@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Service } from '@kubelab/api';
+import { nodeAffinityMatches, type Service } from '@kubelab/api';
 import { admit, groupsPolicyRefusal } from './admission.ts';
 import { Backoff, goDuration } from './backoff.ts';
 import { credentialsFor, parseDockerConfig } from './credentials.ts';
@@ -10,7 +10,6 @@ import { expand } from './expand.ts';
 import { fieldValue, resourceFieldValue } from './field-ref.ts';
 import { archiveNames, imageNameProblem, pullPolicyOf, registryOf, withTag } from './image-names.ts';
 import { attemptOf, containerHash, containerName } from './names.ts';
-import { nodeAffinityMatches } from './node-affinity.ts';
 import { hostPortsOf, nftRules, planRoutes, wantedRoutes } from './node-network.ts';
 import { nodeStatus, parseCapacity } from './node-status.ts';
 import { containerResources, containerSecurity, nonRootProblem } from './resources.ts';

@@ -1,15 +1,4 @@
-import {
-  type DeepReadonly,
-  type LabelMatcher,
-  type LabelSelector,
-  labelSelectorMatcher,
-  nothing,
-  objectKey,
-  type Pod,
-  podRequests,
-  type PodAffinityTerm,
-  type ResourceAmounts,
-} from '@kubelab/api';
+import { type DeepReadonly, type HostPort, hostPortsOf, type LabelMatcher, type LabelSelector, labelSelectorMatcher, nothing, objectKey, type Pod, podRequests, type PodAffinityTerm, type ResourceAmounts } from '@kubelab/api';
 
 export type AnyPod = DeepReadonly<Pod>;
 
@@ -26,12 +15,6 @@ export interface PodInfo {
   readonly antiAffinity: readonly AffinityTerm[];
   readonly preferredAffinity: readonly WeightedTerm[];
   readonly preferredAntiAffinity: readonly WeightedTerm[];
-}
-
-export interface HostPort {
-  readonly ip: string;
-  readonly protocol: string;
-  readonly port: number;
 }
 
 export interface AffinityTerm {
@@ -120,24 +103,4 @@ function nonZeroRequests(pod: AnyPod): { cpu: number; memory: number } {
   });
   const requests = podRequests({ spec: { ...pod.spec, containers: pod.spec.containers.map(withDefaults) } });
   return { cpu: requests['cpu'] ?? 0, memory: requests['memory'] ?? 0 };
-}
-
-function hostPortsOf({ spec }: AnyPod): HostPort[] {
-  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
-  return [...spec.containers, ...sidecars]
-    .flatMap(({ ports }) => ports ?? [])
-    .filter(({ hostPort = 0 }) => hostPort > 0)
-    .map(({ hostIP, protocol, hostPort = 0 }) => ({
-      ip: hostIP || ANY_IP,
-      protocol: protocol ?? 'TCP',
-      port: hostPort,
-    }));
-}
-
-const ANY_IP = '0.0.0.0';
-
-/** Whether both use the same port and protocol on the same address. No address means all addresses. */
-export function portsClash(a: HostPort, b: HostPort): boolean {
-  if (a.port !== b.port || a.protocol !== b.protocol) return false;
-  return a.ip === b.ip || a.ip === ANY_IP || b.ip === ANY_IP;
 }

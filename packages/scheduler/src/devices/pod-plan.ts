@@ -1,7 +1,6 @@
-import { type AllocationResult, podRequests } from '@kubelab/api';
+import { type AllocationResult, nodeSelectorMatcher, podRequests } from '@kubelab/api';
 import type { DevicePlan } from '../core/framework.ts';
 import type { AnyNode } from '../core/node-info.ts';
-import { nodeSelectorMatcher } from '../core/node-selector.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 import { AllocationError, chooseDevices } from '../core/devices/allocate.ts';
 import { readinessOf } from '../core/devices/binding-conditions.ts';

@@ -1,6 +1,5 @@
-import type { DeepReadonly, NodeAffinity } from '@kubelab/api';
+import { type DeepReadonly, type NodeAffinity, nodeSelectorMatcher, requiredNodeAffinity } from '@kubelab/api';
 import type { FilterPlugin } from '../core/framework.ts';
-import { nodeSelectorMatcher, requiredNodeAffinity } from '../core/node-selector.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
 /** spec.nodeSelector and required node affinity, and that which the scheduler's configuration adds to every pod. */

@@ -1,5 +1,5 @@
+import { hostPortsClash } from '@kubelab/api';
 import type { FilterPlugin } from '../core/framework.ts';
-import { portsClash } from '../core/pod-info.ts';
 
 /** Each host port can only be used once on a node. */
 export const nodePorts: FilterPlugin = {
@@ -10,7 +10,7 @@ export const nodePorts: FilterPlugin = {
     if (hostPorts.length === 0) return undefined;
     return (node) => {
       for (const other of node.pods()) {
-        if (other.hostPorts.some((taken) => hostPorts.some((wanted) => portsClash(wanted, taken)))) {
+        if (hostPortsClash(hostPorts, other.hostPorts)) {
           return { reasons: ["node(s) didn't have free ports for the requested pod ports"] };
         }
       }

@@ -1,5 +1,5 @@
+import { tolerates } from '@kubelab/api';
 import type { FilterPlugin } from '../core/framework.ts';
-import { tolerates } from '../core/taints.ts';
 
 const TAINT = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 

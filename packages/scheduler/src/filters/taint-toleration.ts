@@ -1,5 +1,5 @@
+import { untolerated } from '@kubelab/api';
 import type { FilterPlugin } from '../core/framework.ts';
-import { untolerated } from '../core/taints.ts';
 
 const EFFECTS = ['NoSchedule', 'NoExecute'];
 

@@ -1,18 +1,6 @@
-import {
-  bytesOf,
-  type DeepReadonly,
-  findVolume,
-  labelSelectorMatcher,
-  NO_PROVISIONER,
-  type PersistentVolume,
-  type PersistentVolumeClaim,
-  SELECTED_NODE,
-  storageRequest,
-  type TopologySelectorTerm,
-} from '@kubelab/api';
+import { bytesOf, type DeepReadonly, findVolume, labelSelectorMatcher, NO_PROVISIONER, nodeSelectorMatcher, type PersistentVolume, type PersistentVolumeClaim, SELECTED_NODE, storageRequest, type TopologySelectorTerm } from '@kubelab/api';
 import type { ClusterObjects, FilterPlugin, Rejection } from '../core/framework.ts';
 import { type AnyNode } from '../core/node-info.ts';
-import { nodeSelectorMatcher } from '../core/node-selector.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;

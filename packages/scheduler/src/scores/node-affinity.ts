@@ -1,6 +1,5 @@
-import type { DeepReadonly, NodeAffinity } from '@kubelab/api';
+import { type DeepReadonly, type NodeAffinity, nodeSelectorTermMatcher } from '@kubelab/api';
 import type { ScorePlugin } from '../core/framework.ts';
-import { nodeSelectorTermMatcher } from '../core/node-selector.ts';
 import { scaleToMax } from '../core/normalize.ts';
 
 /** Sums the weights of the matching preferred node affinity terms: the pod's own, and those that the configuration adds. */

@@ -1,6 +1,6 @@
+import { tolerates } from '@kubelab/api';
 import type { ScorePlugin } from '../core/framework.ts';
 import { scaleToMax } from '../core/normalize.ts';
-import { tolerates } from '../core/taints.ts';
 
 /** Prefers nodes with fewer untolerated PreferNoSchedule taints. */
 export const taintTolerationScore: ScorePlugin = {

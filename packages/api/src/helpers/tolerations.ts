@@ -1,9 +1,11 @@
-import type { DeepReadonly, Taint, Toleration } from '@kubelab/api';
+/** Which taints of a node or a device a toleration covers. */
+import type { Taint, Toleration } from '../generated/kinds.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
 
 type AnyTaint = DeepReadonly<Taint>;
 type AnyToleration = DeepReadonly<Toleration>;
 
-/** An empty effect tolerates any effect, and an empty key with `Exists` any key. */
+/** An empty effect tolerates any effect, and an empty key with `Exists` any key. An unknown operator tolerates nothing. */
 export function tolerates(toleration: AnyToleration, taint: AnyTaint): boolean {
   const { key = '', effect = '', operator = '', value = '' } = toleration;
   if (effect !== '' && effect !== taint.effect) return false;

@@ -1,0 +1,29 @@
+/** The ports of its node that a pod takes, and when two pods cannot share a node because of them. */
+import type { Pod } from '../generated/kinds.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
+
+export interface HostPort {
+  readonly ip: string;
+  readonly protocol: string;
+  readonly port: number;
+}
+
+const ANY_IP = '0.0.0.0';
+
+/** Host ports of containers and sidecars. With the host's network, the API has set each container port as a host port. */
+export function hostPortsOf({ spec }: DeepReadonly<Pick<Pod, 'spec'>>): HostPort[] {
+  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
+  return [...spec.containers, ...sidecars]
+    .flatMap(({ ports }) => ports ?? [])
+    .filter(({ hostPort = 0 }) => hostPort > 0)
+    .map(({ hostIP, protocol = 'TCP', hostPort = 0 }) => ({ ip: hostIP || ANY_IP, protocol, port: hostPort }));
+}
+
+/** Whether both lists have the same port and protocol on the same address. No address means all addresses. */
+export function hostPortsClash(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
+  return taken.some((a) =>
+    wanted.some(
+      (b) => a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === ANY_IP || b.ip === ANY_IP),
+    ),
+  );
+}

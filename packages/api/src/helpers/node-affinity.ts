@@ -1,0 +1,37 @@
+/** Which nodes a pod, a volume or a device asks for. The scheduler, the kubelet and the DaemonSet controller must agree on this. */
+import type { NodeSelector, NodeSelectorTerm, PodSpec } from '../generated/kinds.ts';
+import { hasKnownOperators, type Labels, labelSelectorMatcher, labelSetMatcher } from '../selectors/labels.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
+
+type NodeLike = { readonly metadata: { readonly name: string; readonly labels?: Labels | undefined } };
+type PodLike = { readonly spec: DeepReadonly<Pick<PodSpec, 'nodeSelector' | 'affinity'>> };
+type NodeMatcher = (node: NodeLike) => boolean;
+
+/** Matches if all expressions and fields of the term do. A term that is empty or has an unknown operator matches nothing. */
+export function nodeSelectorTermMatcher(term: DeepReadonly<NodeSelectorTerm>): NodeMatcher {
+  const { matchExpressions = [], matchFields = [] } = term;
+  const all = [...matchExpressions, ...matchFields];
+  if (all.length === 0 || !hasKnownOperators(all)) return () => false;
+  const labels = labelSelectorMatcher({ matchExpressions });
+  const fields = labelSelectorMatcher({ matchExpressions: matchFields });
+  return ({ metadata }) => labels.matches(metadata.labels) && fields.matches({ 'metadata.name': metadata.name });
+}
+
+/** Matches if any of the terms does. */
+export function nodeSelectorMatcher(selector: DeepReadonly<NodeSelector>): NodeMatcher {
+  const terms = selector.nodeSelectorTerms.map(nodeSelectorTermMatcher);
+  return (node) => terms.some((matches) => matches(node));
+}
+
+/** Combines nodeSelector and required node affinity, for asking about many nodes; undefined if the pod has neither. */
+export function requiredNodeAffinity({ spec: { nodeSelector, affinity } }: PodLike): NodeMatcher | undefined {
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  if (nodeSelector === undefined && required === undefined) return undefined;
+  const labels = labelSetMatcher(nodeSelector);
+  const matchesAffinity = required === undefined ? () => true : nodeSelectorMatcher(required);
+  return (node) => labels.matches(node.metadata.labels) && matchesAffinity(node);
+}
+
+export function nodeAffinityMatches(pod: PodLike, node: NodeLike): boolean {
+  return requiredNodeAffinity(pod)?.(node) ?? true;
+}
