@@ -1,10 +1,9 @@
-import { EndpointSlice, Namespace, Service } from '@kubelab/api';
+import { EndpointSlice, Namespace, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
 import { type ClusterView, dashedAddress } from './core/zone.ts';
 
 const BY_SERVICE = 'service';
 const BY_ADDRESS = 'address';
-const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 /** The names of the cluster's objects, read from caches, with an index for reverse lookups. */
 export function clusterView(

@@ -1,7 +1,6 @@
-import { ConfigMap, EndpointSlice, Secret, Service } from '@kubelab/api';
+import { ConfigMap, EndpointSlice, Secret, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
 
-const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 const BY_SERVICE = 'service';
 
 /** Caches of Services, their endpoints and Secrets. They are only watched while there is a route. */

@@ -1,4 +1,4 @@
-import { EndpointSlice, Node, Service } from '@kubelab/api';
+import { EndpointSlice, isEndpointReady, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import { announcedBy, balancerAddresses } from './core/announce.ts';
@@ -23,7 +23,6 @@ export interface NodeAddresses {
 
 const GATHER_MS = 20;
 const RETRY_MS = 1000;
-const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 /** Announces the addresses of Services of type LoadBalancer in the nodes' own network, each from one node. */
 export class Announcer {
@@ -90,9 +89,7 @@ export class Announcer {
             .byNamespace(metadata.namespace ?? '')
             .filter((slice) => slice.metadata.labels?.[SERVICE_NAME_LABEL] === metadata.name)
             .flatMap(({ endpoints }) =>
-              (endpoints ?? []).flatMap(({ nodeName: node, conditions }) =>
-                node === undefined || conditions?.ready === false ? [] : [node],
-              ),
+              (endpoints ?? []).filter(isEndpointReady).flatMap(({ nodeName: node }) => node ?? []),
             ),
         ),
     );

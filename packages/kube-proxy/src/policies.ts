@@ -1,4 +1,4 @@
-import { EndpointSlice, Namespace, NetworkPolicy, Pod } from '@kubelab/api';
+import { EndpointSlice, Namespace, NetworkPolicy, Pod, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
@@ -116,7 +116,7 @@ export class Policies {
       dnsAddresses: informers
         .of(EndpointSlice)
         .byNamespace('kube-system')
-        .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'kube-dns')
+        .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === 'kube-dns')
         .flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses)),
     });
   }

@@ -1,4 +1,4 @@
-import { EndpointSlice, Node, Service } from '@kubelab/api';
+import { EndpointSlice, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
@@ -100,7 +100,7 @@ export class Proxy {
     const slicesOf = ({ metadata: { namespace = '', name } }: DeepReadonly<Service>) =>
       this.#slices
         .byNamespace(namespace)
-        .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name);
+        .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name);
     const checks = healthChecks(this.#services.list(), slicesOf, this.#deps.nodeName);
     this.#deps.onHealth?.(checks);
     await this.#forgetStaleFlows();

@@ -2,6 +2,7 @@ export * from './conditions.ts';
 export * from './cron-schedule.ts';
 export type * from './deep-readonly.ts';
 export * from './device-taints.ts';
+export * from './endpoints.ts';
 export * from './host-ports.ts';
 export * from './int-or-percent.ts';
 export * from './node-affinity.ts';

@@ -1,4 +1,4 @@
-import { type APIService, EndpointSlice, Service } from '@kubelab/api';
+import { type APIService, EndpointSlice, isEndpointReady, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { Lookup } from '../registry/lookup.ts';
 import type { Ask } from './ask-backend.ts';
@@ -31,7 +31,6 @@ const unavailable = (reason: string, message: string): Examination => ({
   availability: { status: 'False', reason, message },
 });
 
-const SERVICE_NAME = 'kubernetes.io/service-name';
 
 /** Checks in the order of upstream whether the Service exists, has the port and endpoints, and answers with its resources. */
 export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Lookup): Promise<Examination> {
@@ -47,7 +46,7 @@ export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Loo
       return unavailable('ServicePortError', `${place} is not listening on port ${port}`);
     const slices = lookup
       .list(EndpointSlice, namespace)
-      .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME] === name);
+      .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name);
     if (slices.length === 0)
       return unavailable('EndpointsNotFound', `cannot find endpointslices for ${place}`);
     const portName = servicePort.name ?? '';
@@ -83,5 +82,5 @@ export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Loo
 
 function isReady({ endpoints = [], ports = [] }: EndpointSlice, portName: string): boolean {
   const hasPort = ports.some((one) => (one.name ?? '') === portName && one.port !== undefined);
-  return hasPort && endpoints.some(({ conditions }) => conditions?.ready !== false);
+  return hasPort && endpoints.some(isEndpointReady);
 }

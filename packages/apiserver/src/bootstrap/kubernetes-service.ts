@@ -1,11 +1,4 @@
-import {
-  type Endpoints,
-  type EndpointSlice,
-  isStatus,
-  type KubeObject,
-  semanticEqual,
-  Service,
-} from '@kubelab/api';
+import { type Endpoints, type EndpointSlice, isStatus, type KubeObject, semanticEqual, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { findResource } from '@kubelab/api/server';
 import { type Clock, errorMessage, type Logger, must, rfc3339, type Timer } from '@kubelab/component-base';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
@@ -143,7 +136,7 @@ export class MasterService {
     const slice: EndpointSlice = {
       kind: 'EndpointSlice',
       apiVersion: 'discovery.k8s.io/v1',
-      metadata: meta({ 'kubernetes.io/service-name': NAME }),
+      metadata: meta({ [SERVICE_NAME_LABEL]: NAME }),
       addressType: ipFamilyOf(first?.addresses[0] ?? this.#options.clusterIP),
       endpoints: (first?.addresses ?? []).map((ip) => ({ addresses: [ip], conditions: { ready: true } })),
       ports: first?.ports ?? [],

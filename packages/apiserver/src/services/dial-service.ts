@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type DeepReadonly, EndpointSlice, Pod, Service } from '@kubelab/api';
+import { type DeepReadonly, EndpointSlice, isEndpointReady, Pod, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { Random } from '@kubelab/component-base';
 import type { DialPod } from '../proxy/dial-pod.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -13,7 +13,6 @@ export interface ServiceEndpoint {
   readonly pod?: DeepReadonly<Pod> | undefined;
 }
 
-const SERVICE_NAME = 'kubernetes.io/service-name';
 /** If there is a route to the endpoint, it answers within this time. After that, the connection through the node is tried too. */
 const DIRECT_HEAD_START_MS = 100;
 
@@ -30,10 +29,10 @@ export async function serviceEndpoint(
   if (wanted === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
   const endpoints = lookup
     .list(EndpointSlice, namespace)
-    .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME] === name)
+    .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name)
     .flatMap((slice) => {
       const at = (slice.ports ?? []).find((one) => (one.name ?? '') === (wanted.name ?? ''))?.port;
-      const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
+      const ready = (slice.endpoints ?? []).filter(isEndpointReady);
       return at === undefined ? [] : ready.map((endpoint) => ({ endpoint, at }));
     });
   const picked = endpoints[random.int(Math.max(1, endpoints.length))];

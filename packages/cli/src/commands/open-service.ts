@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { EndpointSlice, Ingress, isStatus, Node, Service } from '@kubelab/api';
+import { EndpointSlice, Ingress, isEndpointReady, isStatus, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { DeepReadonly, KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { membersOf } from '@kubelab/lab/core/plan';
@@ -120,12 +120,12 @@ async function chooseEndpoint(
   { metadata }: DeepReadonly<Service>,
   port: { readonly name?: string | undefined },
 ): Promise<PodPort> {
-  const labelSelector = `kubernetes.io/service-name=${metadata.name}`;
+  const labelSelector = `${SERVICE_NAME_LABEL}=${metadata.name}`;
   const { items } = await client.list(EndpointSlice, { namespace: metadata.namespace, labelSelector });
   const pods = items.flatMap(({ endpoints, ports }) => {
     const number = ports?.find(({ name }) => (name ?? '') === (port.name ?? ''))?.port;
-    return (endpoints ?? []).flatMap(({ conditions, targetRef }) =>
-      number === undefined || conditions?.ready === false || targetRef?.kind !== 'Pod'
+    return (endpoints ?? []).filter(isEndpointReady).flatMap(({ targetRef }) =>
+      number === undefined || targetRef?.kind !== 'Pod'
         ? []
         : [{ namespace: targetRef.namespace ?? '', pod: targetRef.name ?? '', port: number }],
     );

@@ -5,15 +5,7 @@
  * Invariants
  *   DNS-1  endpoints are exactly the InternalIPs of the Ready nodes
  */
-import {
-  ConfigMap,
-  Endpoints,
-  EndpointSlice,
-  newControllerRef,
-  Node,
-  semanticEqual,
-  Service,
-} from '@kubelab/api';
+import { ConfigMap, Endpoints, EndpointSlice, newControllerRef, Node, semanticEqual, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
@@ -24,7 +16,7 @@ import { corefile, dnsEndpoints, dnsPorts, dnsService, dnsSubsets, NAME, NAMESPA
 
 const KEY = `${NAMESPACE}/${NAME}`;
 const LABELS = {
-  'kubernetes.io/service-name': NAME,
+  [SERVICE_NAME_LABEL]: NAME,
   'endpointslice.kubernetes.io/managed-by': 'cluster-dns-controller.kubelab',
 };
 

@@ -5,17 +5,7 @@
  * Invariants
  *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose writer keeps slices itself
  */
-import {
-  type Endpoint,
-  Endpoints,
-  EndpointSlice,
-  type EndpointSubset,
-  hashOf,
-  newControllerRef,
-  type NewObject,
-  semanticEqual,
-  Service,
-} from '@kubelab/api';
+import { type Endpoint, Endpoints, EndpointSlice, type EndpointSubset, hashOf, newControllerRef, type NewObject, semanticEqual, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import type { Cached } from '../shared/objects.ts';
 import { isNamespaceTerminating } from '../shared/pod-control.ts';
@@ -24,7 +14,6 @@ import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
 import { deleteSeen } from '../shared/writes.ts';
 
-const SERVICE_NAME = 'kubernetes.io/service-name';
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const MANAGER = 'endpointslicemirroring-controller.k8s.io';
 const SKIP_MIRROR = 'endpointslice.kubernetes.io/skip-mirror';
@@ -40,7 +29,7 @@ export function endpointSliceMirroringController({ client, informers }: Controll
   const slices = informers.of(EndpointSlice);
   slices.addIndex(BY_NAME, (slice) => {
     const labels = slice.metadata.labels ?? {};
-    return labels[MANAGED_BY] === MANAGER ? [`${slice.metadata.namespace}/${labels[SERVICE_NAME]}`] : [];
+    return labels[MANAGED_BY] === MANAGER ? [`${slice.metadata.namespace}/${labels[SERVICE_NAME_LABEL]}`] : [];
   });
 
   return {
@@ -50,7 +39,7 @@ export function endpointSliceMirroringController({ client, informers }: Controll
       enqueueSelf(services, enqueue);
       enqueueSelf(endpoints, enqueue);
       onAny(slices, (slice) => {
-        const { [MANAGED_BY]: manager, [SERVICE_NAME]: name } = slice.metadata.labels ?? {};
+        const { [MANAGED_BY]: manager, [SERVICE_NAME_LABEL]: name } = slice.metadata.labels ?? {};
         if (manager === MANAGER) enqueue(`${slice.metadata.namespace}/${name}`);
       });
     },
@@ -112,7 +101,7 @@ function mirror(source: Cached<Endpoints>): MirrorSlice[] {
           name: `${name.slice(0, 57)}-${suffix}`,
           generateName: `${name.slice(0, 57)}-`,
           namespace,
-          labels: { ...labels, [SERVICE_NAME]: name, [MANAGED_BY]: MANAGER },
+          labels: { ...labels, [SERVICE_NAME_LABEL]: name, [MANAGED_BY]: MANAGER },
           ownerReferences: [newControllerRef(source, Endpoints)],
         },
         addressType,

@@ -1,12 +1,4 @@
-import {
-  type DiscoveryV1EndpointPort,
-  type Endpoint,
-  type EndpointHints,
-  type EndpointSlice,
-  hashOf,
-  type Node,
-  semanticEqual,
-} from '@kubelab/api';
+import { type DiscoveryV1EndpointPort, type Endpoint, type EndpointHints, type EndpointSlice, hashOf, isEndpointReady, type Node, semanticEqual, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
 import {
   familiesOf,
@@ -179,7 +171,7 @@ function hintByZones(
   shares: ReadonlyMap<string, number> | undefined,
 ): string | undefined {
   const ready = endpoints
-    .filter(({ conditions }) => conditions?.ready !== false)
+    .filter(isEndpointReady)
     .toSorted((a, b) => compareText(identity(a), identity(b)));
   const found = allocateZones(
     ready.map(({ zone }) => zone),
@@ -253,7 +245,6 @@ function freeName(service: CachedService, taken: Set<string>): string {
   }
 }
 
-const SERVICE_NAME = 'kubernetes.io/service-name';
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const HEADLESS = 'service.kubernetes.io/headless';
 export const MANAGER = 'endpointslice-controller.k8s.io';
@@ -262,7 +253,7 @@ export function sliceLabels(service: CachedService): Record<string, string> {
   const { [HEADLESS]: _, ...labels } = service.metadata.labels ?? {};
   return {
     ...labels,
-    [SERVICE_NAME]: service.metadata.name,
+    [SERVICE_NAME_LABEL]: service.metadata.name,
     [MANAGED_BY]: MANAGER,
     ...(isHeadless(service) ? { [HEADLESS]: '' } : {}),
   };
@@ -270,5 +261,5 @@ export function sliceLabels(service: CachedService): Record<string, string> {
 
 export function serviceNameOf(slice: CachedSlice): string | undefined {
   const labels = slice.metadata.labels ?? {};
-  return labels[MANAGED_BY] === MANAGER ? labels[SERVICE_NAME] : undefined;
+  return labels[MANAGED_BY] === MANAGER ? labels[SERVICE_NAME_LABEL] : undefined;
 }

@@ -1,3 +1,4 @@
+import { isEndpointReady } from '@kubelab/api/endpoints';
 import {
   controllerOf,
   type EndpointSliceLike,
@@ -99,7 +100,7 @@ export function faultAgeMs(
 export function startStopwatch(fault: Fault, state: ClusterState, nowMs: number): Stopwatch {
   const victims = fault.isNode ? victimsOn(fault.member, state.pods) : new Map<string, string>();
   const slices = state.slices.flatMap((slice) => {
-    const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
+    const ready = (slice.endpoints ?? []).filter(isEndpointReady);
     const leads = ready.some(({ targetRef }) => victims.has(targetRef?.uid ?? ''));
     return leads ? [[slice.metadata.uid ?? slice.metadata.name, ready.length] as const] : [];
   });
@@ -251,7 +252,7 @@ function updatedSlices(memory: Memory, { slices }: ClusterState): number {
   return [...memory.slices].filter(([uid, before]) => {
     const slice = byUid.get(uid);
     if (slice === undefined) return true;
-    const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
+    const ready = (slice.endpoints ?? []).filter(isEndpointReady);
     return ready.length >= before && !ready.some(({ targetRef }) => memory.victims.has(targetRef?.uid ?? ''));
   }).length;
 }

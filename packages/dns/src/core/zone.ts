@@ -1,4 +1,4 @@
-import type { EndpointSlice, Service } from '@kubelab/api';
+import { type EndpointSlice, isEndpointReady, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { formatIp, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 
@@ -241,7 +241,7 @@ function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
     // Slices may hold names, too.
     const ready =
       addressType === 'IPv4' || addressType === 'IPv6'
-        ? (endpoints ?? []).filter(({ conditions }) => all || conditions?.ready !== false)
+        ? (endpoints ?? []).filter((endpoint) => all || isEndpointReady(endpoint))
         : [];
     // An endpoint is also known if the Service has no ports.
     const known =

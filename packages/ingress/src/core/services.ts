@@ -1,4 +1,4 @@
-import type { EndpointSlice, Service } from '@kubelab/api';
+import { endpointsForTraffic, type EndpointSlice, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
@@ -73,9 +73,7 @@ function endpointsOf(
       return [{ target: { host, port, ...from }, conditions }];
     });
   });
-  const ready = candidates.filter(({ conditions }) => conditions?.ready !== false);
-  const serving = candidates.filter(({ conditions }) => conditions?.serving === true);
-  return (ready.length > 0 ? ready : serving)
+  return endpointsForTraffic(candidates)
     .map(({ target }) => target)
     .toSorted((a, b) => `${a.host}:${a.port}`.localeCompare(`${b.host}:${b.port}`));
 }

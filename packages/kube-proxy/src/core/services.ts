@@ -1,4 +1,4 @@
-import type { EndpointSlice, Service } from '@kubelab/api';
+import { type Endpoint, endpointsForTraffic, type EndpointSlice, isEndpointReady, type Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 
@@ -34,7 +34,6 @@ export interface Target {
   readonly port: number;
 }
 
-const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 /**
  * PROXY-1: targets are exactly the ready endpoints. If none is ready, they are the terminating endpoints that still serve.
@@ -167,7 +166,7 @@ interface Nearness {
  * A client therefore always has an endpoint.
  */
 function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
-  const ready = candidates.filter(({ isReady }) => isReady);
+  const ready = candidates.filter(isEndpointReady);
   for (const hint of ['isForNode', 'isForZone'] as const) {
     const near = ready.filter((endpoint) => endpoint[hint] === true);
     if (near.length > 0 && ready.every((endpoint) => endpoint[hint] !== undefined)) return near;
@@ -176,8 +175,7 @@ function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
 }
 
 interface Candidate extends Target, Nearness {
-  readonly isReady: boolean;
-  readonly isServingWhileTerminating: boolean;
+  readonly conditions: DeepReadonly<Endpoint>['conditions'];
   readonly isLocal: boolean;
 }
 
@@ -198,9 +196,7 @@ function endpointsOf(
       found.set(`${address}:${port}`, {
         address,
         port,
-        // An unknown state counts as ready, as the API defines it.
-        isReady: conditions?.ready !== false,
-        isServingWhileTerminating: conditions?.serving !== false && conditions?.terminating === true,
+        conditions,
         isLocal: node === nodeName,
         isForNode: meantFor(hints?.forNodes, nodeName),
         isForZone: meantFor(hints?.forZones, zone),
@@ -218,10 +214,7 @@ function meantFor(
 }
 
 function pick(candidates: readonly Candidate[]): Target[] {
-  const ready = candidates.filter(({ isReady }) => isReady);
-  const chosen =
-    ready.length > 0 ? ready : candidates.filter((candidate) => candidate.isServingWhileTerminating);
-  return chosen
+  return endpointsForTraffic(candidates)
     .map(({ address, port }) => ({ address, port }))
     .toSorted((a, b) => a.address.localeCompare(b.address) || a.port - b.port);
 }
@@ -246,8 +239,8 @@ export function healthChecks(
     const port = spec.healthCheckNodePort ?? 0;
     if (port === 0 || spec.externalTrafficPolicy !== 'Local') return [];
     const local = slicesOf(service).flatMap(({ endpoints }) =>
-      (endpoints ?? []).flatMap(({ addresses, conditions, nodeName: node }) =>
-        node === nodeName && conditions?.ready !== false ? addresses.slice(0, 1) : [],
+      (endpoints ?? []).filter(isEndpointReady).flatMap(({ addresses, nodeName: node }) =>
+        node === nodeName ? addresses.slice(0, 1) : [],
       ),
     );
     // A pod with two families is one endpoint all the same.

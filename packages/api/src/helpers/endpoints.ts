@@ -1,0 +1,22 @@
+/** Which endpoints of a Service get traffic. It imports nothing, so that the page can load it as `@kubelab/api/endpoints`. */
+
+/** The label by which an EndpointSlice names its Service. */
+export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
+
+interface EndpointLike {
+  readonly conditions?:
+    | { readonly ready?: boolean | undefined; readonly serving?: boolean | undefined; readonly terminating?: boolean | undefined }
+    | undefined;
+}
+
+/** An unknown state counts as ready, as the API defines it. */
+export function isEndpointReady({ conditions }: EndpointLike): boolean {
+  return conditions?.ready !== false;
+}
+
+/** The ready endpoints. If none is ready, the terminating ones that still serve, so that a rollout drops no request. */
+export function endpointsForTraffic<E extends EndpointLike>(endpoints: readonly E[]): E[] {
+  const ready = endpoints.filter(isEndpointReady);
+  if (ready.length > 0) return ready;
+  return endpoints.filter(({ conditions }) => conditions?.terminating === true && conditions.serving !== false);
+}
