@@ -186,6 +186,13 @@ export function bytesOf(value: string | number): number {
   return Number(divideUp(parseQuantity(value).nanos, NANOS));
 }
 
+/** The amount as a floating-point number, for sizes and curves (`250m` → 0.25); undefined if the text is no quantity. */
+export function quantityValue(text: string): number | undefined {
+  if (!isQuantity(text)) return undefined;
+  const { nanos } = parseQuantity(text);
+  return Number(nanos / NANOS) + Number(nanos % NANOS) / Number(NANOS);
+}
+
 /** Thousandths back to text: 1500 → `1500m`, 2000 → `2`. */
 export function quantityOfMillis(millis: number): string {
   return formatQuantity({ nanos: BigInt(Math.round(millis)) * NANOS_PER_MILLI, format: 'DecimalSI' });

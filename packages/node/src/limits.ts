@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseQuantity } from '@kubelab/lab/core/quantity';
+import { quantityValue } from '@kubelab/api/quantity';
 
 const CGROUPS = '/sys/fs/cgroup';
 const CPU_PERIOD_US = 100_000;
@@ -12,8 +12,8 @@ export function limitFiles(
   isUnified: boolean,
 ): readonly (readonly [file: string, value: string])[] {
   const declared = new Map(capacity.split(',').map((part) => part.split('=') as [string, string]));
-  const cpu = parseQuantity(declared.get('cpu') ?? '');
-  const memory = parseQuantity(declared.get('memory') ?? '');
+  const cpu = quantityValue(declared.get('cpu') ?? '');
+  const memory = quantityValue(declared.get('memory') ?? '');
   const quota = cpu === undefined ? undefined : String(Math.round(cpu * CPU_PERIOD_US));
   const bytes = memory === undefined ? undefined : String(Math.round(memory));
   return [

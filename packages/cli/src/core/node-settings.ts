@@ -1,5 +1,5 @@
+import { quantityValue } from '@kubelab/api/quantity';
 import { NODES_MAX } from '@kubelab/lab/core/plan';
-import { parseQuantity } from '@kubelab/lab/core/quantity';
 import type { KubeletArgs, NodeMount, NodePort, NodeSettings } from '@kubelab/lab/core/settings';
 import { Fields } from './fields.ts';
 import { kubeletArgProblem } from './kubelet-args.ts';
@@ -43,7 +43,7 @@ export function kubeletExtraArgs(fields: Fields): KubeletArgs | undefined {
 
 function quantity(fields: Fields, name: string, least: string): string | undefined {
   const text = fields.text(name);
-  if (text === undefined || (parseQuantity(text) ?? 0) >= (parseQuantity(least) ?? 0)) return text;
+  if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
   return fields.fail(name, `a quantity such as 2, 500m or 4Gi is expected, at least ${least}`);
 }
 

@@ -1,4 +1,5 @@
 import { dirname, resolve } from 'node:path';
+import { quantityValue } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import { controlPlaneNodes, workerCount } from '@kubelab/lab/core/control-plane-pods';
@@ -14,7 +15,6 @@ import {
   NODES_MAX,
   type Timings,
 } from '@kubelab/lab/core/plan';
-import { parseQuantity } from '@kubelab/lab/core/quantity';
 import type { LabConfig } from '@kubelab/lab/core/settings';
 import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readKubeletArgs } from '../core/kubelet-args.ts';
@@ -197,7 +197,7 @@ function count(flag: string, value: number | undefined, most: number): number | 
 }
 
 function quantity(flag: string, text: string | undefined, least: string): string | undefined {
-  if (text === undefined || (parseQuantity(text) ?? 0) >= (parseQuantity(least) ?? 0)) return text;
+  if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
   throw new UsageError(
     `invalid argument "${text}" for "--${flag}" flag`,
     `a quantity such as 2, 500m or 4Gi, at least ${least}`,

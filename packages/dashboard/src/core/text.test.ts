@@ -4,7 +4,6 @@ import { changesBetween, differingFields } from './changes.ts';
 import { fieldParts, lineOfField } from './line-of-field.ts';
 import { entryWords, keyWords } from './log-words.ts';
 import { plainText, withoutColours } from './plain-text.ts';
-import { parseQuantity } from './quantity.ts';
 import { guessRevision, type Known, PRECISION_MS, withMark } from './revisions.ts';
 
 const YAML = `kind: Deployment
@@ -59,11 +58,6 @@ suite('texts of the page', () => {
     const keys = ['/registry/pods/default/a', '/registry/pods/default/b'];
     assert.equal(entryWords({ operation: 'delete', keys }), 'delete of pod default/a and 1 more');
     assert.match(entryWords({ operation: 'new-leader', keys: [] }), /new leader/);
-  });
-
-  test('quantities of the metrics API become numbers', () => {
-    assert.deepEqual(['250m', '64Mi', '2', 'x'].map(parseQuantity), [0.25, 67_108_864, 2, 0]);
-    assert.equal(parseQuantity('12345n').toFixed(9), '0.000012345');
   });
 });
 

@@ -1,6 +1,6 @@
+import { quantityValue } from '@kubelab/api/quantity';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type UPlot from 'uplot';
-import { parseQuantity } from '../../../src/core/quantity.ts';
 import { ApiError, kube, sentenceOf } from '../api/http.ts';
 import type { Kind } from './kinds.ts';
 import type { AnyObject } from './object-page.tsx';
@@ -84,7 +84,7 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
           metrics.usage === undefined
             ? (metrics.containers ?? []).map((each) => each.usage)
             : [metrics.usage];
-        const sum = (of: keyof Usage) => usages.reduce((total, usage) => total + parseQuantity(usage[of]), 0);
+        const sum = (of: keyof Usage) => usages.reduce((total, usage) => total + (quantityValue(usage[of]) ?? 0), 0);
         data[0].push(Date.now() / 1000);
         data[1].push(sum('cpu') * 1000);
         data[2].push(sum('memory') / MIB);

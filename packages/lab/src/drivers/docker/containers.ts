@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
+import { quantityValue } from '@kubelab/api/quantity';
 import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6 } from '../../core/ip-family.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan } from '../../core/plan.ts';
-import { parseQuantity } from '../../core/quantity.ts';
 import { LABELS } from './objects.ts';
 
 /** The folders inside every member's container. */
@@ -179,8 +179,8 @@ export function nodeLimits(
 } {
   return {
     cpuPeriodUs: CPU_PERIOD_US,
-    cpuQuotaUs: Math.round((parseQuantity(member?.node?.cpu ?? plan.nodeCpu) ?? 0) * CPU_PERIOD_US),
-    memoryBytes: Math.round(parseQuantity(member?.node?.memory ?? plan.nodeMemory) ?? 0),
+    cpuQuotaUs: Math.round((quantityValue(member?.node?.cpu ?? plan.nodeCpu) ?? 0) * CPU_PERIOD_US),
+    memoryBytes: Math.round(quantityValue(member?.node?.memory ?? plan.nodeMemory) ?? 0),
   };
 }
 
