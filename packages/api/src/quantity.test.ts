@@ -1,7 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { addQuantities, bytesOf, canonicalQuantity, compareQuantities, cpuMillis, formatQuantity, isQuantity, parseQuantity, quantityOfBytes, quantityOfMillis, quantityValue, subtractQuantities } from './quantity.ts';
+import {
+  addQuantities,
+  bytesOf,
+  canonicalQuantity,
+  compareQuantities,
+  cpuMillis,
+  formatQuantity,
+  isQuantity,
+  parseQuantity,
+  quantityOfBytes,
+  quantityOfMillis,
+  quantityValue,
+  subtractQuantities,
+} from './quantity.ts';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -125,6 +138,13 @@ test('any amount prints in every format without loss', () => {
 });
 
 test('quantities of the metrics API and sizes of nodes become numbers', () => {
-  assert.deepEqual(['250m', '64Mi', '2', '1Pi', 'x', ''].map(quantityValue), [0.25, 67_108_864, 2, 2 ** 50, undefined, undefined]);
+  assert.deepEqual(['250m', '64Mi', '2', '1Pi', 'x', ''].map(quantityValue), [
+    0.25,
+    67_108_864,
+    2,
+    2 ** 50,
+    undefined,
+    undefined,
+  ]);
   assert.equal(quantityValue('12345n')?.toFixed(9), '0.000012345');
 });

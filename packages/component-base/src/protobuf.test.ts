@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bytesFieldSize, numberFieldSize, varintSize, writeBytesField, writeNumberField, writeVarint } from './protobuf.ts';
+import {
+  bytesFieldSize,
+  numberFieldSize,
+  varintSize,
+  writeBytesField,
+  writeNumberField,
+  writeVarint,
+} from './protobuf.ts';
 
 const VARINTS: readonly (readonly [number | bigint, string])[] = [
   [0, '00'],
@@ -21,7 +28,9 @@ test('a varint has seven bits in each byte, lowest first, and a negative one has
 });
 
 test('a field starts with its tag, and is left out if it is zero or empty', () => {
-  const target = Buffer.alloc(numberFieldSize(150) + numberFieldSize(0) + bytesFieldSize(2) + bytesFieldSize(0));
+  const target = Buffer.alloc(
+    numberFieldSize(150) + numberFieldSize(0) + bytesFieldSize(2) + bytesFieldSize(0),
+  );
   let at = writeNumberField(target, 0, 0x08, 150);
   at = writeNumberField(target, at, 0x10, 0);
   at = writeBytesField(target, at, 0x1a, Buffer.from('hi'));

@@ -1,6 +1,11 @@
 import { delegationFlags, servingFlags } from '@kubelab/client';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
-import { DEFAULT_CLUSTER_DNS, DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
+import {
+  DEFAULT_CLUSTER_DNS,
+  DEFAULT_CLUSTER_DOMAIN,
+  DEFAULT_POD_CIDRS,
+  DEFAULT_SERVICE_CIDRS,
+} from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 
 /** kube-controller-manager's own names and defaults. The last three and `approve-kubelet-serving-certificates` only exist in kubelab. */
@@ -189,7 +194,11 @@ export const flagSpecs = {
     default: false,
     description: 'give a new cluster the kinds of the Gateway API and the class kubelab',
   },
-  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'DNS domain of the cluster' },
+  'cluster-domain': {
+    type: 'string',
+    default: DEFAULT_CLUSTER_DOMAIN,
+    description: 'DNS domain of the cluster',
+  },
   'orphaned-pod-quarantine': {
     type: 'duration',
     default: 40_000,

@@ -20,7 +20,11 @@ const flags = {
   'node-ip': { type: 'string', required: true, description: 'address to listen on; several with commas' },
   port: { type: 'number', default: 53, description: 'UDP and TCP port' },
   'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'domain of the cluster' },
-  'service-cluster-ip-range': { type: 'string', default: DEFAULT_SERVICE_CIDRS.IPv4, description: 'range of ClusterIPs' },
+  'service-cluster-ip-range': {
+    type: 'string',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
+    description: 'range of ClusterIPs',
+  },
   upstream: { type: 'list', description: 'servers for all other names; default: those of /etc/resolv.conf' },
   ...servingFlags(9153),
 } as const satisfies FlagSpecs;

@@ -29,7 +29,11 @@ const flags = {
     required: true,
     description: 'address to listen on; with several all of them',
   },
-  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: "the end of Services' names" },
+  'cluster-domain': {
+    type: 'string',
+    default: DEFAULT_CLUSTER_DOMAIN,
+    description: "the end of Services' names",
+  },
   'http-port': { type: 'number', default: 80, description: 'port for plain HTTP' },
   'https-port': { type: 'number', default: 443, description: 'port for TLS' },
   'tls-cert-file': {

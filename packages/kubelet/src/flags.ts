@@ -43,7 +43,11 @@ export const kubeletFlags = {
       'cgroup above those of pods, for an engine with the cgroupfs driver; without it limits of pods as a whole are not enforced',
   },
   'cluster-dns': { type: 'list', default: [], description: 'DNS servers of pods' },
-  'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'the cluster’s DNS domain' },
+  'cluster-domain': {
+    type: 'string',
+    default: DEFAULT_CLUSTER_DOMAIN,
+    description: 'the cluster’s DNS domain',
+  },
   'resolv-conf': {
     type: 'string',
     default: '/etc/resolv.conf',

@@ -1,6 +1,11 @@
 import { join } from 'node:path';
 import type { FlagSpecs, Flags } from '@kubelab/component-base';
-import { DEFAULT_CLUSTER_DNS, DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
+import {
+  DEFAULT_CLUSTER_DNS,
+  DEFAULT_CLUSTER_DOMAIN,
+  DEFAULT_POD_CIDRS,
+  DEFAULT_SERVICE_CIDRS,
+} from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { DAEMON_CONFIG } from '@kubelab/lab/folder/engine-config';
@@ -34,8 +39,16 @@ export const nodeFlags = {
     description: 'all addresses of the node, for its DNS and Ingresses; default: --node-ip',
   },
   'kubelet-port': { type: 'number', default: 10250, description: "the kubelet's port" },
-  'cluster-cidr': { type: 'string', default: DEFAULT_POD_CIDRS.IPv4, description: 'range of all pod addresses' },
-  'service-cluster-ip-range': { type: 'string', default: DEFAULT_SERVICE_CIDRS.IPv4, description: 'range of ClusterIPs' },
+  'cluster-cidr': {
+    type: 'string',
+    default: DEFAULT_POD_CIDRS.IPv4,
+    description: 'range of all pod addresses',
+  },
+  'service-cluster-ip-range': {
+    type: 'string',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
+    description: 'range of ClusterIPs',
+  },
   'cluster-dns': { type: 'string', default: DEFAULT_CLUSTER_DNS, description: 'ClusterIP of kube-dns' },
   'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'domain of the cluster' },
   'node-capacity': {

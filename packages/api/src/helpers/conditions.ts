@@ -17,7 +17,16 @@ export function isConditionTrue(list: readonly ConditionLike[] | undefined, type
   return getCondition(list, type)?.status === 'True';
 }
 
-/** Returns a new list that contains `condition`, at its old position if it had one. `nowText` is in RFC 3339 format. */
+/** The `lastTransitionTime` of a condition that follows `old`. `nowText` is in RFC 3339 format. */
+export function transitionTime(
+  old: Omit<ConditionLike, 'type'> | undefined,
+  status: string,
+  nowText: string,
+): string {
+  return old?.status === status ? (old.lastTransitionTime ?? nowText) : nowText;
+}
+
+/** Returns a new list that contains `condition`, at its old position if it had one. */
 export function setCondition<C extends ConditionLike>(
   list: readonly C[] | undefined,
   condition: C,
@@ -26,9 +35,7 @@ export function setCondition<C extends ConditionLike>(
   const conditions = [...(list ?? [])];
   const index = conditions.findIndex(({ type }) => type === condition.type);
   const old = conditions[index];
-  const isSameStatus = old !== undefined && old.status === condition.status;
-  const lastTransitionTime = isSameStatus ? (old.lastTransitionTime ?? nowText) : nowText;
-  const updated = { ...condition, lastTransitionTime };
+  const updated = { ...condition, lastTransitionTime: transitionTime(old, condition.status, nowText) };
   if (old === undefined) conditions.push(updated);
   else conditions[index] = updated;
   return conditions;

@@ -5,7 +5,11 @@ export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 interface EndpointLike {
   readonly conditions?:
-    | { readonly ready?: boolean | undefined; readonly serving?: boolean | undefined; readonly terminating?: boolean | undefined }
+    | {
+        readonly ready?: boolean | undefined;
+        readonly serving?: boolean | undefined;
+        readonly terminating?: boolean | undefined;
+      }
     | undefined;
 }
 
@@ -18,5 +22,7 @@ export function isEndpointReady({ conditions }: EndpointLike): boolean {
 export function endpointsForTraffic<E extends EndpointLike>(endpoints: readonly E[]): E[] {
   const ready = endpoints.filter(isEndpointReady);
   if (ready.length > 0) return ready;
-  return endpoints.filter(({ conditions }) => conditions?.terminating === true && conditions.serving !== false);
+  return endpoints.filter(
+    ({ conditions }) => conditions?.terminating === true && conditions.serving !== false,
+  );
 }

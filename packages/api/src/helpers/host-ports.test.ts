@@ -17,6 +17,11 @@ test('host ports clash on the same protocol and overlapping addresses only', () 
 });
 
 test('a sidecar holds its host port, and an init container that ends does not', () => {
-  const initContainers = [container({ hostPort: 1 }), { ...container({ hostPort: 2 }), restartPolicy: 'Always' }];
-  assert.deepEqual(hostPortsOf({ spec: { containers: [], initContainers } }), [{ ip: '0.0.0.0', protocol: 'TCP', port: 2 }]);
+  const initContainers = [
+    container({ hostPort: 1 }),
+    { ...container({ hostPort: 2 }), restartPolicy: 'Always' },
+  ];
+  assert.deepEqual(hostPortsOf({ spec: { containers: [], initContainers } }), [
+    { ip: '0.0.0.0', protocol: 'TCP', port: 2 },
+  ]);
 });

@@ -16,14 +16,21 @@ export function hostPortsOf({ spec }: DeepReadonly<Pick<Pod, 'spec'>>): HostPort
   return [...spec.containers, ...sidecars]
     .flatMap(({ ports }) => ports ?? [])
     .filter(({ hostPort = 0 }) => hostPort > 0)
-    .map(({ hostIP, protocol = 'TCP', hostPort = 0 }) => ({ ip: hostIP || ANY_IP, protocol, port: hostPort }));
+    .map(({ hostIP, protocol = 'TCP', hostPort = 0 }) => ({
+      ip: hostIP || ANY_IP,
+      protocol,
+      port: hostPort,
+    }));
 }
 
 /** Whether both lists have the same port and protocol on the same address. No address means all addresses. */
 export function hostPortsClash(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
   return taken.some((a) =>
     wanted.some(
-      (b) => a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === ANY_IP || b.ip === ANY_IP),
+      (b) =>
+        a.port === b.port &&
+        a.protocol === b.protocol &&
+        (a.ip === b.ip || a.ip === ANY_IP || b.ip === ANY_IP),
     ),
   );
 }

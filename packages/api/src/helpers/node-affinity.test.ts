@@ -4,7 +4,9 @@ import type { NodeSelectorTerm } from '../generated/kinds.ts';
 import { nodeAffinityMatches } from './node-affinity.ts';
 
 const node = { metadata: { name: 'a', labels: { disk: 'ssd', cores: '8' } } };
-const label = (key: string, operator: string, ...values: string[]) => ({ matchExpressions: [{ key, operator, values }] });
+const label = (key: string, operator: string, ...values: string[]) => ({
+  matchExpressions: [{ key, operator, values }],
+});
 const named = (name: string) => ({ matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] });
 const affinity = (...nodeSelectorTerms: NodeSelectorTerm[]) => ({
   nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },

@@ -1,6 +1,11 @@
 /** Which nodes a pod, a volume or a device asks for. The scheduler, the kubelet and the DaemonSet controller must agree on this. */
 import type { NodeSelector, NodeSelectorTerm, PodSpec } from '../generated/kinds.ts';
-import { hasKnownOperators, type Labels, labelSelectorMatcher, labelSetMatcher } from '../selectors/labels.ts';
+import {
+  hasKnownOperators,
+  type Labels,
+  labelSelectorMatcher,
+  labelSetMatcher,
+} from '../selectors/labels.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
 type NodeLike = { readonly metadata: { readonly name: string; readonly labels?: Labels | undefined } };
@@ -14,7 +19,8 @@ export function nodeSelectorTermMatcher(term: DeepReadonly<NodeSelectorTerm>): N
   if (all.length === 0 || !hasKnownOperators(all)) return () => false;
   const labels = labelSelectorMatcher({ matchExpressions });
   const fields = labelSelectorMatcher({ matchExpressions: matchFields });
-  return ({ metadata }) => labels.matches(metadata.labels) && fields.matches({ 'metadata.name': metadata.name });
+  return ({ metadata }) =>
+    labels.matches(metadata.labels) && fields.matches({ 'metadata.name': metadata.name });
 }
 
 /** Matches if any of the terms does. */

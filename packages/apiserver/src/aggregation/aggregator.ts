@@ -3,7 +3,7 @@
  * an APIService for each of this server's own group versions, and reports which ones are available.
  * Reads: apiservices (cache). Writes: apiservices and their status.
  */
-import { APIService, errors, isStatus, type KubeObject } from '@kubelab/api';
+import { APIService, errors, isStatus, type KubeObject, transitionTime } from '@kubelab/api';
 import type { RemoteDocument, ServedResource } from '@kubelab/api/server';
 import { errorMessage, rfc3339, type Timer } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
@@ -225,8 +225,7 @@ export class Aggregator {
       objects.update(this.#resource, name, (current) => {
         if (current === undefined) return { type: 'none' };
         const before = conditionOf(current.object as APIService);
-        const lastTransitionTime =
-          before?.status === condition.status ? before.lastTransitionTime : rfc3339(objects.clock.now());
+        const lastTransitionTime = transitionTime(before, condition.status, rfc3339(objects.clock.now()));
         const conditions = [{ type: 'Available', lastTransitionTime, ...condition }];
         return { type: 'put', object: { ...current.copy(), status: { conditions } } as KubeObject };
       }),

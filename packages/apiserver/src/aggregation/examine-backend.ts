@@ -31,7 +31,6 @@ const unavailable = (reason: string, message: string): Examination => ({
   availability: { status: 'False', reason, message },
 });
 
-
 /** Checks in the order of upstream whether the Service exists, has the port and endpoints, and answers with its resources. */
 export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Lookup): Promise<Examination> {
   const { group = '', version = '', service } = spec;

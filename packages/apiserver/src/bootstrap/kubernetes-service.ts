@@ -1,4 +1,12 @@
-import { type Endpoints, type EndpointSlice, isStatus, type KubeObject, semanticEqual, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import {
+  type Endpoints,
+  type EndpointSlice,
+  isStatus,
+  type KubeObject,
+  semanticEqual,
+  Service,
+  SERVICE_NAME_LABEL,
+} from '@kubelab/api';
 import { findResource } from '@kubelab/api/server';
 import { type Clock, errorMessage, type Logger, must, rfc3339, type Timer } from '@kubelab/component-base';
 import { ipFamilyOf } from '@kubelab/component-base/ip';

@@ -4,6 +4,7 @@ import {
   type CustomResourceDefinitionCondition,
   type CustomResourceDefinitionNames,
   semanticEqual,
+  setCondition,
 } from '@kubelab/api';
 import { caBundleProblem } from '../admission/webhooks/client-config.ts';
 import { approvalOf } from './approval.ts';
@@ -24,15 +25,7 @@ export const isEstablished = (crd: CustomResourceDefinition): boolean =>
   conditionOf(crd, 'Established')?.status === 'True';
 
 export function withCondition(status: Status | undefined, condition: Condition, now: string): Status {
-  const conditions = status?.conditions ?? [];
-  const old = conditions.find(({ type }) => type === condition.type);
-  const lastTransitionTime = old?.status === condition.status ? (old.lastTransitionTime ?? now) : now;
-  const next = { lastTransitionTime, ...condition };
-  return {
-    ...status,
-    conditions:
-      old === undefined ? [...conditions, next] : conditions.map((item) => (item === old ? next : item)),
-  };
+  return { ...status, conditions: setCondition(status?.conditions, condition, now) };
 }
 
 /**

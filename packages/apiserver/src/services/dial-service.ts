@@ -1,6 +1,13 @@
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type DeepReadonly, EndpointSlice, isEndpointReady, Pod, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import {
+  type DeepReadonly,
+  EndpointSlice,
+  isEndpointReady,
+  Pod,
+  Service,
+  SERVICE_NAME_LABEL,
+} from '@kubelab/api';
 import type { Random } from '@kubelab/component-base';
 import type { DialPod } from '../proxy/dial-pod.ts';
 import type { Lookup } from '../registry/lookup.ts';

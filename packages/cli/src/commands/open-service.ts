@@ -1,5 +1,13 @@
 import { connect } from 'node:net';
-import { EndpointSlice, Ingress, isEndpointReady, isStatus, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import {
+  EndpointSlice,
+  Ingress,
+  isEndpointReady,
+  isStatus,
+  Node,
+  Service,
+  SERVICE_NAME_LABEL,
+} from '@kubelab/api';
 import type { DeepReadonly, KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { membersOf } from '@kubelab/lab/core/plan';
@@ -124,11 +132,13 @@ async function chooseEndpoint(
   const { items } = await client.list(EndpointSlice, { namespace: metadata.namespace, labelSelector });
   const pods = items.flatMap(({ endpoints, ports }) => {
     const number = ports?.find(({ name }) => (name ?? '') === (port.name ?? ''))?.port;
-    return (endpoints ?? []).filter(isEndpointReady).flatMap(({ targetRef }) =>
-      number === undefined || targetRef?.kind !== 'Pod'
-        ? []
-        : [{ namespace: targetRef.namespace ?? '', pod: targetRef.name ?? '', port: number }],
-    );
+    return (endpoints ?? [])
+      .filter(isEndpointReady)
+      .flatMap(({ targetRef }) =>
+        number === undefined || targetRef?.kind !== 'Pod'
+          ? []
+          : [{ namespace: targetRef.namespace ?? '', pod: targetRef.name ?? '', port: number }],
+      );
   });
   const chosen = pods[Math.floor(performance.now()) % Math.max(1, pods.length)];
   if (chosen === undefined) throw new Error(`no pod is ready behind Service "${metadata.name}"`);

@@ -5,7 +5,16 @@
  * Invariants
  *   DNS-1  endpoints are exactly the InternalIPs of the Ready nodes
  */
-import { ConfigMap, Endpoints, EndpointSlice, newControllerRef, Node, semanticEqual, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import {
+  ConfigMap,
+  Endpoints,
+  EndpointSlice,
+  newControllerRef,
+  Node,
+  semanticEqual,
+  Service,
+  SERVICE_NAME_LABEL,
+} from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';

@@ -1,4 +1,17 @@
-import { type Affinity, isPodActive, isPodReady, isTerminating, type Node, nodeAffinityMatches, type DaemonSet, type DaemonSetStatus, type PodTemplateSpec, scaledValue, type Toleration, untolerated } from '@kubelab/api';
+import {
+  type Affinity,
+  isPodActive,
+  isPodReady,
+  isTerminating,
+  type Node,
+  nodeAffinityMatches,
+  type DaemonSet,
+  type DaemonSetStatus,
+  type PodTemplateSpec,
+  scaledValue,
+  type Toleration,
+  untolerated,
+} from '@kubelab/api';
 import { byCreation, conditionsOf, copyOf, type Cached, timeMs } from '../shared/objects.ts';
 import { msUntilAvailable, type CachedPod } from '../shared/pods.ts';
 

@@ -1,4 +1,4 @@
-import { type DeploymentCondition, type DeploymentStatus, getCondition } from '@kubelab/api';
+import { type DeploymentCondition, type DeploymentStatus, getCondition, transitionTime } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import { sum, timeMs } from '../shared/objects.ts';
 import type { CachedSet } from './draft.ts';
@@ -82,7 +82,7 @@ export function withCondition(
   if (old?.status === next.status && old.reason === next.reason && options.evenIfSame !== true)
     return conditions;
   const nowText = rfc3339(nowMs);
-  const lastTransitionTime = old?.status === next.status ? (old.lastTransitionTime ?? nowText) : nowText;
+  const lastTransitionTime = transitionTime(old, next.status, nowText);
   const others = conditions.filter(({ type }) => type !== next.type);
   return [...others, { ...next, lastUpdateTime: nowText, lastTransitionTime }];
 }

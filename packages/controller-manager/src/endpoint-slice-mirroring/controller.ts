@@ -5,7 +5,18 @@
  * Invariants
  *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose writer keeps slices itself
  */
-import { type Endpoint, Endpoints, EndpointSlice, type EndpointSubset, hashOf, newControllerRef, type NewObject, semanticEqual, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import {
+  type Endpoint,
+  Endpoints,
+  EndpointSlice,
+  type EndpointSubset,
+  hashOf,
+  newControllerRef,
+  type NewObject,
+  semanticEqual,
+  Service,
+  SERVICE_NAME_LABEL,
+} from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import type { Cached } from '../shared/objects.ts';
 import { isNamespaceTerminating } from '../shared/pod-control.ts';
@@ -29,7 +40,9 @@ export function endpointSliceMirroringController({ client, informers }: Controll
   const slices = informers.of(EndpointSlice);
   slices.addIndex(BY_NAME, (slice) => {
     const labels = slice.metadata.labels ?? {};
-    return labels[MANAGED_BY] === MANAGER ? [`${slice.metadata.namespace}/${labels[SERVICE_NAME_LABEL]}`] : [];
+    return labels[MANAGED_BY] === MANAGER
+      ? [`${slice.metadata.namespace}/${labels[SERVICE_NAME_LABEL]}`]
+      : [];
   });
 
   return {

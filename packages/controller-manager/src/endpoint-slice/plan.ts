@@ -1,4 +1,14 @@
-import { type DiscoveryV1EndpointPort, type Endpoint, type EndpointHints, type EndpointSlice, hashOf, isEndpointReady, type Node, semanticEqual, SERVICE_NAME_LABEL } from '@kubelab/api';
+import {
+  type DiscoveryV1EndpointPort,
+  type Endpoint,
+  type EndpointHints,
+  type EndpointSlice,
+  hashOf,
+  isEndpointReady,
+  type Node,
+  semanticEqual,
+  SERVICE_NAME_LABEL,
+} from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
 import {
   familiesOf,
@@ -170,9 +180,7 @@ function hintByZones(
   endpoints: readonly Endpoint[],
   shares: ReadonlyMap<string, number> | undefined,
 ): string | undefined {
-  const ready = endpoints
-    .filter(isEndpointReady)
-    .toSorted((a, b) => compareText(identity(a), identity(b)));
+  const ready = endpoints.filter(isEndpointReady).toSorted((a, b) => compareText(identity(a), identity(b)));
   const found = allocateZones(
     ready.map(({ zone }) => zone),
     shares,

@@ -18,6 +18,7 @@ import {
   objectKey,
   Pod,
   semanticEqual,
+  setCondition,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
@@ -188,9 +189,6 @@ function withSuspended(job: CachedJob, conditions: JobCondition[], now: string):
   const isSuspended = job.spec.suspend === true && !isFinished(job);
   if (isSuspended === (old?.status === 'True') || (old === undefined && !isSuspended)) return conditions;
   const [reason, message] = isSuspended ? ['JobSuspended', 'Job suspended'] : ['JobResumed', 'Job resumed'];
-  const times = { lastProbeTime: now, lastTransitionTime: now };
-  const suspended = { type: 'Suspended', status: isSuspended ? 'True' : 'False', reason, message, ...times };
-  return old === undefined
-    ? [...conditions, suspended]
-    : conditions.map((condition) => (condition === old ? suspended : condition));
+  const status = isSuspended ? 'True' : 'False';
+  return setCondition(conditions, { type: 'Suspended', status, reason, message, lastProbeTime: now }, now);
 }

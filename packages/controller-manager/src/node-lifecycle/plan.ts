@@ -1,4 +1,4 @@
-import { getCondition, type Node, type NodeCondition, type Taint } from '@kubelab/api';
+import { getCondition, type Node, type NodeCondition, setCondition, type Taint } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
 export type CachedNode = Cached<Node>;
@@ -29,28 +29,19 @@ export function readiness(node: CachedNode): 'True' | 'False' | 'Unknown' {
 
 /** The conditions of a node with a silent kubelet: all Unknown. The heartbeat times stay and show when the kubelet last reported. */
 export function silentConditions(node: CachedNode, nowText: string): NodeCondition[] {
-  const conditions: NodeCondition[] = (node.status?.conditions ?? []).map((condition) => ({ ...condition }));
+  let conditions: NodeCondition[] = (node.status?.conditions ?? []).map((condition) => ({ ...condition }));
   for (const type of KUBELET_CONDITIONS) {
-    const index = conditions.findIndex((condition) => condition.type === type);
-    const old = conditions[index];
-    if (old === undefined) {
-      conditions.push({
-        type,
-        status: 'Unknown',
-        reason: 'NodeStatusNeverUpdated',
-        message: 'Kubelet never posted node status.',
-        lastHeartbeatTime: node.metadata.creationTimestamp,
-        lastTransitionTime: nowText,
-      });
-    } else if (old.status !== 'Unknown') {
-      conditions[index] = {
-        ...old,
-        status: 'Unknown',
-        reason: 'NodeStatusUnknown',
-        message: 'Kubelet stopped posting node status.',
-        lastTransitionTime: nowText,
-      };
-    }
+    const old = getCondition(conditions, type);
+    if (old?.status === 'Unknown') continue;
+    const why =
+      old === undefined
+        ? {
+            reason: 'NodeStatusNeverUpdated',
+            message: 'Kubelet never posted node status.',
+            lastHeartbeatTime: node.metadata.creationTimestamp,
+          }
+        : { ...old, reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' };
+    conditions = setCondition(conditions, { ...why, type, status: 'Unknown' }, nowText);
   }
   return conditions;
 }

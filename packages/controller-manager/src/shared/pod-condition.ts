@@ -1,4 +1,4 @@
-import { getCondition, Pod, type PodCondition } from '@kubelab/api';
+import { getCondition, Pod, type PodCondition, transitionTime } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { refOf } from './objects.ts';
 import type { CachedPod } from './pods.ts';
@@ -14,8 +14,7 @@ export async function setPodCondition(
   nowText: string,
 ): Promise<void> {
   const old = getCondition(pod.status?.conditions, condition.type);
-  const isSameStatus = old?.status === condition.status;
-  const lastTransitionTime = (isSameStatus ? old.lastTransitionTime : undefined) ?? nowText;
+  const lastTransitionTime = transitionTime(old, condition.status, nowText);
   // `Ready` is the kubelet's condition, and keeps the generation that the kubelet has seen.
   const observed = condition.type === 'Ready' ? {} : { observedGeneration: pod.metadata.generation };
   const patch = {

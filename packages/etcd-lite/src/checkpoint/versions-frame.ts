@@ -1,4 +1,9 @@
-import { bytesFieldSize, numberFieldSize, writeFieldHead, writeNumberField } from '@kubelab/component-base/protobuf';
+import {
+  bytesFieldSize,
+  numberFieldSize,
+  writeFieldHead,
+  writeNumberField,
+} from '@kubelab/component-base/protobuf';
 import type { KeyVersion } from '../core/mvcc/key-version.ts';
 import { FRAME_HEADER_BYTES, type Frame, sealFrame } from '../wal/frame.ts';
 import type { FrameBuffer } from '../wal/frame-buffer.ts';

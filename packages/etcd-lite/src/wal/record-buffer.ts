@@ -1,4 +1,10 @@
-import { bytesFieldSize, numberFieldSize, writeBytesField, writeFieldHead, writeNumberField } from '@kubelab/component-base/protobuf';
+import {
+  bytesFieldSize,
+  numberFieldSize,
+  writeBytesField,
+  writeFieldHead,
+  writeNumberField,
+} from '@kubelab/component-base/protobuf';
 import type { Init } from '@kubelab/rpc';
 import { type WalRecord, type WireEntry, walRecordCodec } from '../wire.ts';
 import { FRAME_HEADER_BYTES, type Frame, sealFrame } from './frame.ts';

@@ -1,4 +1,11 @@
-import { type Endpoint, endpointsForTraffic, type EndpointSlice, isEndpointReady, type Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import {
+  type Endpoint,
+  endpointsForTraffic,
+  type EndpointSlice,
+  isEndpointReady,
+  type Service,
+  SERVICE_NAME_LABEL,
+} from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 
@@ -33,7 +40,6 @@ export interface Target {
   readonly address: string;
   readonly port: number;
 }
-
 
 /**
  * PROXY-1: targets are exactly the ready endpoints. If none is ready, they are the terminating endpoints that still serve.
@@ -239,9 +245,9 @@ export function healthChecks(
     const port = spec.healthCheckNodePort ?? 0;
     if (port === 0 || spec.externalTrafficPolicy !== 'Local') return [];
     const local = slicesOf(service).flatMap(({ endpoints }) =>
-      (endpoints ?? []).filter(isEndpointReady).flatMap(({ addresses, nodeName: node }) =>
-        node === nodeName ? addresses.slice(0, 1) : [],
-      ),
+      (endpoints ?? [])
+        .filter(isEndpointReady)
+        .flatMap(({ addresses, nodeName: node }) => (node === nodeName ? addresses.slice(0, 1) : [])),
     );
     // A pod with two families is one endpoint all the same.
     const countOf = (family: IpFamily) =>

@@ -3,9 +3,11 @@ import { rfc3339 } from '@kubelab/component-base';
 import {
   amountOf,
   canonicalQuantity,
+  getCondition,
   type NodeCondition,
   type NodeStatus,
   resourceAmounts,
+  transitionTime,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 
@@ -133,8 +135,7 @@ function conditions({
 }: NodeStatusInput): NodeCondition[] {
   const now = rfc3339(nowMs);
   const condition = (type: string, status: string, reason: string, message: string): NodeCondition => {
-    const before = previous?.conditions?.find((entry) => entry.type === type);
-    const lastTransitionTime = before?.status === status ? (before.lastTransitionTime ?? now) : now;
+    const lastTransitionTime = transitionTime(getCondition(previous?.conditions, type), status, now);
     return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime };
   };
   const problems = [

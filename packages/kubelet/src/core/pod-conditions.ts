@@ -1,3 +1,4 @@
+import { getCondition, transitionTime } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ResizeProblem } from './resize.ts';
 import type { ContainerStatus, PodCondition, PodObject } from './types.ts';
@@ -36,7 +37,11 @@ export function podConditions(input: ConditionsInput): PodCondition[] {
   return [
     ...ours.map((condition) => ({
       ...condition,
-      lastTransitionTime: transitionTime(input, condition), // STATUS-2
+      lastTransitionTime: transitionTime(
+        getCondition(input.previous, condition.type),
+        condition.status,
+        input.now,
+      ), // STATUS-2
       ...(generation === undefined ? {} : { observedGeneration: generation }),
     })),
     ...others,
@@ -73,13 +78,6 @@ interface Verdict {
   readonly status: string;
   readonly reason?: string;
   readonly message?: string;
-}
-
-function transitionTime({ previous, now }: ConditionsInput, { type, status }: Verdict): string {
-  const before = previous.find((condition) => condition.type === type);
-  return before?.status === status && before.lastTransitionTime !== undefined
-    ? before.lastTransitionTime
-    : now;
 }
 
 function initializedCondition(input: ConditionsInput): Verdict {

@@ -1,4 +1,17 @@
-import { type DeepReadonly, type HostPort, hostPortsOf, type LabelMatcher, type LabelSelector, labelSelectorMatcher, nothing, objectKey, type Pod, podRequests, type PodAffinityTerm, type ResourceAmounts } from '@kubelab/api';
+import {
+  type DeepReadonly,
+  type HostPort,
+  hostPortsOf,
+  type LabelMatcher,
+  type LabelSelector,
+  labelSelectorMatcher,
+  nothing,
+  objectKey,
+  type Pod,
+  podRequests,
+  type PodAffinityTerm,
+  type ResourceAmounts,
+} from '@kubelab/api';
 
 export type AnyPod = DeepReadonly<Pod>;
 

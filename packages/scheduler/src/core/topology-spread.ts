@@ -1,5 +1,14 @@
 /** Code that the filter and the score of PodTopologySpread share: the constraints of a pod, and the pods and nodes that count for them. */
-import { type DeepReadonly, isTerminating, type LabelMatcher, labelSelectorMatcher, labelSetMatcher, requiredNodeAffinity, type TopologySpreadConstraint, untolerated } from '@kubelab/api';
+import {
+  type DeepReadonly,
+  isTerminating,
+  type LabelMatcher,
+  labelSelectorMatcher,
+  labelSetMatcher,
+  requiredNodeAffinity,
+  type TopologySpreadConstraint,
+  untolerated,
+} from '@kubelab/api';
 import type { ClusterView } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { AnyPod } from './pod-info.ts';

@@ -1,4 +1,9 @@
-import { type DeepReadonly, type NodeAffinity, nodeSelectorMatcher, requiredNodeAffinity } from '@kubelab/api';
+import {
+  type DeepReadonly,
+  type NodeAffinity,
+  nodeSelectorMatcher,
+  requiredNodeAffinity,
+} from '@kubelab/api';
 import type { FilterPlugin } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 

@@ -1,4 +1,16 @@
-import { bytesOf, type DeepReadonly, findVolume, labelSelectorMatcher, NO_PROVISIONER, nodeSelectorMatcher, type PersistentVolume, type PersistentVolumeClaim, SELECTED_NODE, storageRequest, type TopologySelectorTerm } from '@kubelab/api';
+import {
+  bytesOf,
+  type DeepReadonly,
+  findVolume,
+  labelSelectorMatcher,
+  NO_PROVISIONER,
+  nodeSelectorMatcher,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  SELECTED_NODE,
+  storageRequest,
+  type TopologySelectorTerm,
+} from '@kubelab/api';
 import type { ClusterObjects, FilterPlugin, Rejection } from '../core/framework.ts';
 import { type AnyNode } from '../core/node-info.ts';
 import type { AnyPod } from '../core/pod-info.ts';

@@ -84,7 +84,8 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
           metrics.usage === undefined
             ? (metrics.containers ?? []).map((each) => each.usage)
             : [metrics.usage];
-        const sum = (of: keyof Usage) => usages.reduce((total, usage) => total + (quantityValue(usage[of]) ?? 0), 0);
+        const sum = (of: keyof Usage) =>
+          usages.reduce((total, usage) => total + (quantityValue(usage[of]) ?? 0), 0);
         data[0].push(Date.now() / 1000);
         data[1].push(sum('cpu') * 1000);
         data[2].push(sum('memory') / MIB);

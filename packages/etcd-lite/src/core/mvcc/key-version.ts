@@ -1,4 +1,10 @@
-import { bytesFieldSize, numberFieldSize, writeBytesField, writeFieldHead, writeNumberField } from '@kubelab/component-base/protobuf';
+import {
+  bytesFieldSize,
+  numberFieldSize,
+  writeBytesField,
+  writeFieldHead,
+  writeNumberField,
+} from '@kubelab/component-base/protobuf';
 import { type Int64, WireForm } from '@kubelab/rpc';
 import type { KeyValue, LeaseId } from '@kubelab/rpc/etcd';
 import type { KeyHistory } from './key-history.ts';

@@ -1,3 +1,4 @@
+import { transitionTime } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { condition, type Condition, type GatewayClass } from './types.ts';
 
@@ -92,10 +93,8 @@ export function keepTimes(before: unknown, after: unknown, now: string): unknown
   const fields = Object.entries(after).map(([key, value]) => [key, keepTimes(old[key], value, now)]);
   const result = Object.fromEntries(fields) as Record<string, unknown>;
   if (!isCondition(after)) return result;
-  return {
-    ...result,
-    lastTransitionTime: old.status === after.status ? (old.lastTransitionTime ?? now) : now,
-  };
+  const lastTransitionTime = transitionTime(isCondition(old) ? old : undefined, after.status, now);
+  return { ...result, lastTransitionTime };
 }
 
 function isCondition(value: object): value is Condition {

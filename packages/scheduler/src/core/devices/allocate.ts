@@ -4,7 +4,13 @@
  * The search takes one claim after the other, for each claim one request after the other, and for each request the first devices that fit.
  * If the remaining requests cannot be satisfied then, it goes back and tries the next devices.
  */
-import { type DeepReadonly, type DeviceSubRequest, type DeviceTaint, type ExactDeviceRequest, untolerated } from '@kubelab/api';
+import {
+  type DeepReadonly,
+  type DeviceSubRequest,
+  type DeviceTaint,
+  type ExactDeviceRequest,
+  untolerated,
+} from '@kubelab/api';
 import { errorMessage, must } from '@kubelab/component-base';
 import { amountsOf, capacityTaken, isCapacityLeft } from './capacity.ts';
 import { Constraint } from './constraints.ts';

@@ -1,5 +1,12 @@
 /** Collects the devices that a node can use from the ResourceSlices of all drivers: pure. */
-import { type DeepReadonly, type DeviceTaintRule, type NodeSelector, nodeSelectorMatcher, parseQuantity, taintsByRules } from '@kubelab/api';
+import {
+  type DeepReadonly,
+  type DeviceTaintRule,
+  type NodeSelector,
+  nodeSelectorMatcher,
+  parseQuantity,
+  taintsByRules,
+} from '@kubelab/api';
 import type { AnyNode } from '../node-info.ts';
 import { type AnyDevice, type AnySlice, type Candidate, deviceId, type Pool } from './types.ts';
 
