@@ -1,7 +1,7 @@
 /** Rules that a custom resource has of its own. For built-in kinds they are in tables. */
 import type { FieldError } from './field-errors.ts';
 import type { KubeObject } from './meta.ts';
-import type { TablePrinter } from './tables/table.ts';
+import type { TablePrinter } from './kinds/shared/table.ts';
 
 /** Fields that a feature gate allows or forbids. Without any, Kubernetes' defaults apply. */
 export interface ValidationOptions {

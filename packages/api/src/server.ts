@@ -61,4 +61,4 @@ export {
 export { warningsFor } from './warnings/index.ts';
 export { cronError, validate, validateBinding } from './validation/index.ts';
 export { podQosClass } from './helpers/pod-resources.ts';
-export { validateAnnotations, validateLabelSelector, validateLabels } from './validation/labels.ts';
+export { validateAnnotations, validateLabelSelector, validateLabels } from './kinds/shared/labels.ts';

@@ -31,13 +31,13 @@ function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): void {
   if (webhook.clientConfig?.service !== undefined) webhook.clientConfig.service.port ??= HTTPS_PORT;
 }
 
-export function defaultValidatingAdmissionPolicy(policy: ValidatingAdmissionPolicy): void {
+export function defaultPolicy(policy: ValidatingAdmissionPolicy): void {
   policy.spec ??= {};
   policy.spec.failurePolicy ??= 'Fail';
   defaultMatch(policy.spec.matchConstraints);
 }
 
-export function defaultValidatingAdmissionPolicyBinding(binding: ValidatingAdmissionPolicyBinding): void {
+export function defaultPolicyBinding(binding: ValidatingAdmissionPolicyBinding): void {
   defaultMatch(binding.spec?.matchResources);
 }
 

@@ -1,5 +1,5 @@
 import type { DaemonSet } from '../generated/types.ts';
-import { defaultPodTemplate } from './pod-spec.ts';
+import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
 
 export function defaultDaemonSet(set: DaemonSet): void {
   const spec = set.spec;

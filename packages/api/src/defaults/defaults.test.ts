@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeObject } from '../meta.ts';
-import { pullPolicyOf } from './container.ts';
+import { pullPolicyOf } from '../kinds/shared/pod-template/defaults.ts';
 import { applyDefaults } from './index.ts';
 
 const RESOURCES = {

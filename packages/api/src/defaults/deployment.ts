@@ -1,5 +1,5 @@
 import type { Deployment } from '../generated/types.ts';
-import { defaultPodTemplate } from './pod-spec.ts';
+import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
 
 export function defaultDeployment(deployment: Deployment): void {
   const spec = deployment.spec;

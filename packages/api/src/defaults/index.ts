@@ -9,8 +9,8 @@ import type { WithRules } from '../kind-rules.ts';
 import type { KubeObject } from '../meta.ts';
 import {
   defaultMutatingWebhooks,
-  defaultValidatingAdmissionPolicy,
-  defaultValidatingAdmissionPolicyBinding,
+  defaultPolicy,
+  defaultPolicyBinding,
   defaultValidatingWebhooks,
 } from './admission.ts';
 import { defaultCronJob } from './cron-job.ts';
@@ -22,40 +22,51 @@ import { defaultHorizontalPodAutoscaler } from './horizontal-pod-autoscaler.ts';
 import { defaultJob } from './job.ts';
 import { defaultLimitRange } from './limit-range.ts';
 import { defaultEndpoints, defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
-import { defaultPersistentVolume } from './persistent-volume.ts';
 import { defaultStandaloneClaim } from './persistent-volume-claim.ts';
+import { defaultPersistentVolume } from './persistent-volume.ts';
 import { defaultPod } from './pod.ts';
 import { defaultRoleBinding } from './rbac.ts';
 import { defaultReplicaSet } from './replica-set.ts';
 import { defaultReplicationController } from './replication-controller.ts';
 import { defaultService } from './service.ts';
-import * as small from './small-kinds.ts';
+import {
+  defaultConfigMap,
+  defaultCsiDriver,
+  defaultIngressClass,
+  defaultNamespace,
+  defaultNode,
+  defaultPodTemplateKind,
+  defaultPriorityClass,
+  defaultResourceQuota,
+  defaultSecret,
+  defaultStorageClass,
+} from './small-kinds.ts';
 import { defaultStatefulSet } from './stateful-set.ts';
 
-export { mirrorServiceAccount } from './pod-spec.ts';
+export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 
 /** `never`, because each function takes its own kind, which is determined by the table's key. */
 type Default = (object: never) => void;
 
 const DEFAULTS: Readonly<Record<string, Default>> = {
-  configmaps: small.defaultConfigMap,
+  configmaps: defaultConfigMap,
   endpoints: defaultEndpoints,
   limitranges: defaultLimitRange,
-  namespaces: small.defaultNamespace,
-  nodes: small.defaultNode,
+  namespaces: defaultNamespace,
+  nodes: defaultNode,
   persistentvolumeclaims: defaultStandaloneClaim,
   persistentvolumes: defaultPersistentVolume,
   pods: defaultPod,
-  podtemplates: small.defaultPodTemplateKind,
+  podtemplates: defaultPodTemplateKind,
   replicationcontrollers: defaultReplicationController,
-  resourcequotas: small.defaultResourceQuota,
-  secrets: small.defaultSecret,
+  resourcequotas: defaultResourceQuota,
+  secrets: defaultSecret,
   services: defaultService,
-  'mutatingadmissionpolicies.admissionregistration.k8s.io': defaultValidatingAdmissionPolicy,
-  'mutatingadmissionpolicybindings.admissionregistration.k8s.io': defaultValidatingAdmissionPolicyBinding,
+  'mutatingadmissionpolicies.admissionregistration.k8s.io': defaultPolicy,
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io': defaultPolicyBinding,
   'mutatingwebhookconfigurations.admissionregistration.k8s.io': defaultMutatingWebhooks,
-  'validatingadmissionpolicies.admissionregistration.k8s.io': defaultValidatingAdmissionPolicy,
-  'validatingadmissionpolicybindings.admissionregistration.k8s.io': defaultValidatingAdmissionPolicyBinding,
+  'validatingadmissionpolicies.admissionregistration.k8s.io': defaultPolicy,
+  'validatingadmissionpolicybindings.admissionregistration.k8s.io': defaultPolicyBinding,
   'validatingwebhookconfigurations.admissionregistration.k8s.io': defaultValidatingWebhooks,
   'daemonsets.apps': defaultDaemonSet,
   'deployments.apps': defaultDeployment,
@@ -72,10 +83,10 @@ const DEFAULTS: Readonly<Record<string, Default>> = {
   'rolebindings.rbac.authorization.k8s.io': defaultRoleBinding,
   'resourceclaims.resource.k8s.io': defaultResourceClaim,
   'resourceclaimtemplates.resource.k8s.io': defaultResourceClaimTemplate,
-  'ingressclasses.networking.k8s.io': small.defaultIngressClass,
-  'priorityclasses.scheduling.k8s.io': small.defaultPriorityClass,
-  'csidrivers.storage.k8s.io': small.defaultCsiDriver,
-  'storageclasses.storage.k8s.io': small.defaultStorageClass,
+  'ingressclasses.networking.k8s.io': defaultIngressClass,
+  'priorityclasses.scheduling.k8s.io': defaultPriorityClass,
+  'csidrivers.storage.k8s.io': defaultCsiDriver,
+  'storageclasses.storage.k8s.io': defaultStorageClass,
 };
 
 /** Sets the defaults of `object` in place. Kinds without defaults are not changed. */

@@ -1,5 +1,5 @@
 import type { Job, JobSpec } from '../generated/types.ts';
-import { defaultPodTemplate } from './pod-spec.ts';
+import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
 
 const INT32_MAX = 2_147_483_647;
 

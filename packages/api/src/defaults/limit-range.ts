@@ -1,5 +1,5 @@
 import type { LimitRange } from '../generated/types.ts';
-import { canonicalizeResources } from './quantities.ts';
+import { canonicalizeResources } from '../kinds/shared/resources.ts';
 
 /** For containers: the default is the maximum if there is none, and the default request is the default or else the minimum. */
 export function defaultLimitRange(range: LimitRange): void {

@@ -1,6 +1,6 @@
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../generated/types.ts';
+import { canonicalizeResources } from '../kinds/shared/resources.ts';
 import type { NewObject } from '../meta.ts';
-import { canonicalizeResources } from './quantities.ts';
 
 export function defaultClaimSpec(spec: PersistentVolumeClaimSpec): void {
   spec.volumeMode ??= 'Filesystem';

@@ -1,6 +1,6 @@
 import type { PersistentVolume } from '../generated/types.ts';
-import { canonicalizeResources } from './quantities.ts';
-import { defaultDriverSources } from './volume-sources.ts';
+import { canonicalizeResources } from '../kinds/shared/resources.ts';
+import { defaultDriverSources } from '../kinds/shared/volume-sources.ts';
 
 export function defaultPersistentVolume(volume: PersistentVolume): void {
   volume.spec ??= {};

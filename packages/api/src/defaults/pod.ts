@@ -1,5 +1,5 @@
 import type { Pod, PodSpec, ResourceRequirements } from '../generated/types.ts';
-import { defaultHostPorts, defaultPodSpec } from './pod-spec.ts';
+import { defaultHostPorts, defaultPodSpec } from '../kinds/shared/pod-template/defaults.ts';
 
 /** Defaults that only apply to pods and not to templates: requests equal to limits, and service links. */
 export function defaultPod(pod: Pod): void {

@@ -1,5 +1,5 @@
 import type { ReplicaSet } from '../generated/types.ts';
-import { defaultPodTemplate } from './pod-spec.ts';
+import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
 
 export function defaultReplicaSet(set: ReplicaSet): void {
   if (set.spec === undefined) return;

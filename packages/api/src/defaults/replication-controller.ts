@@ -1,5 +1,5 @@
 import type { ReplicationController } from '../generated/types.ts';
-import { defaultPodTemplate } from './pod-spec.ts';
+import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
 
 /** The oldest kind of workload. Its selector and labels default to those of the template. */
 export function defaultReplicationController(controller: ReplicationController): void {

@@ -11,8 +11,8 @@ import type {
   Secret,
   StorageClass,
 } from '../generated/types.ts';
-import { defaultPodTemplate } from './pod-spec.ts';
-import { canonicalizeResources } from './quantities.ts';
+import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
+import { canonicalizeResources } from '../kinds/shared/resources.ts';
 
 /** `stringData` can only be written, and becomes part of `data`. */
 export function defaultSecret(secret: Secret): void {

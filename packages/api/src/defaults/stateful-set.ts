@@ -1,6 +1,6 @@
 import type { StatefulSet } from '../generated/types.ts';
+import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
 import { defaultPersistentVolumeClaim } from './persistent-volume-claim.ts';
-import { defaultPodTemplate } from './pod-spec.ts';
 
 export function defaultStatefulSet(set: StatefulSet): void {
   const spec = set.spec;

@@ -13,7 +13,7 @@ import type {
 } from '../generated/types.ts';
 import type { DeepReadonly } from '../helpers/deep-readonly.ts';
 import type { KubeObject } from '../meta.ts';
-import { isPodResource, matchesName, podMatchesScope, podUsage, missingResources } from './pod.ts';
+import { isPodResource, matchesName, missingResources, podMatchesScope, podUsage } from './pod.ts';
 import type { MutableResourceList } from './resource-list.ts';
 
 export * from './resource-list.ts';

@@ -2,6 +2,7 @@
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../generated/types.ts';
 import type { KubeObject } from '../meta.ts';
+import type { DevicePlace } from '../validation/device-claim-status.ts';
 
 /**
  * Sets the time of taints that have none. For a rule it is the time of the effect, because a claim may tolerate an effect for a while: if
@@ -22,13 +23,6 @@ export function stampTaints(rt: NamedResource, object: KubeObject, now: string, 
       if (isNewEffect && before.timeAdded === taint.timeAdded) taint.timeAdded = now;
     }
   }
-}
-
-interface DevicePlace {
-  readonly driver: string;
-  readonly pool: string;
-  readonly device: string;
-  readonly shareID?: string | undefined;
 }
 
 const placeOf = ({ driver, pool, device, shareID = '' }: DevicePlace) =>

@@ -7,7 +7,6 @@
  *   STR-3  clients cannot change the identity: uid, creationTimestamp and deletion marks come from the stored object
  */
 import { assert } from '@kubelab/component-base';
-import { mirrorServiceAccount } from '../defaults/pod-spec.ts';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type {
   CertificateSigningRequest,
@@ -21,6 +20,7 @@ import type {
   ServiceAccount,
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 import type { KubeObject } from '../meta.ts';
 import { countTemplate } from './daemon-set.ts';
 import { stampTaints } from './devices.ts';

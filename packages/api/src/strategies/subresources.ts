@@ -1,8 +1,9 @@
 /** The fields that each subresource can change. All others are taken from the stored object. */
-import type { CertificateSigningRequest, Container, Namespace, Node, Pod } from '../generated/types.ts';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
-import { keepDeviceStatus } from './devices.ts';
+import type { CertificateSigningRequest, Container, Namespace, Node, Pod } from '../generated/types.ts';
+import { type Fields, replaceAll } from '../kinds/shared/strategy.ts';
 import type { KubeObject } from '../meta.ts';
+import { keepDeviceStatus } from './devices.ts';
 import { dropNodeConfig } from './retired-fields.ts';
 
 /** Changes `object` in place, so that it only differs from `old` in fields that the subresource can change. */
@@ -32,8 +33,6 @@ export function keepToSubresource(
       return;
   }
 }
-
-type Fields = Record<string, unknown>;
 
 /** `/status` only changes the status. */
 function keepToStatus(rt: NamedResource, object: KubeObject, old: KubeObject): void {
@@ -94,10 +93,4 @@ function keepDecisions<T extends { type: string }>(conditions: readonly T[], bef
 function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = csr.status?.conditions;
   replaceAll(csr, { ...old, metadata: csr.metadata, status: { ...old.status, conditions } });
-}
-
-/** Replaces all fields of `object` by those of `source`. */
-function replaceAll(object: KubeObject, source: object): void {
-  for (const key of Object.keys(object)) if (!(key in source)) delete (object as unknown as Fields)[key];
-  Object.assign(object, source);
 }

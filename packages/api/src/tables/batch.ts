@@ -1,8 +1,8 @@
 import type { CronJob, Job } from '../generated/types.ts';
 import { isConditionTrue } from '../helpers/conditions.ts';
+import { ageOf, humanDuration, timestampMs } from '../kinds/shared/age.ts';
+import { boolText, columns, containerCells, NONE, type TablePrinter } from '../kinds/shared/table.ts';
 import { formatLabelSelector } from '../selectors/labels.ts';
-import { ageOf, humanDuration, timestampMs } from './age.ts';
-import { boolText, columns, containerCells, NONE, type TablePrinter } from './table.ts';
 
 export const jobPrinter: TablePrinter<Job> = {
   columns: columns('Name', 'Status', 'Completions', 'Duration', 'Age', '|Containers', '|Images', '|Selector'),

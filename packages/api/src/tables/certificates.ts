@@ -1,5 +1,5 @@
 import type { ClusterTrustBundle, PodCertificateRequest } from '../generated/types.ts';
-import { columns, labelsText, NONE, type TablePrinter } from './table.ts';
+import { columns, labelsText, NONE, type TablePrinter } from '../kinds/shared/table.ts';
 
 export const clusterTrustBundlePrinter: TablePrinter<ClusterTrustBundle> = {
   columns: columns('Name', 'SignerName'),

@@ -14,9 +14,9 @@ import type {
   Subject,
 } from '../generated/types.ts';
 import { ownValue } from '../helpers/own-value.ts';
+import { ageOf, humanDuration } from '../kinds/shared/age.ts';
+import { columns, NONE, type TablePrinter } from '../kinds/shared/table.ts';
 import type { KubeObject } from '../meta.ts';
-import { ageOf, humanDuration } from './age.ts';
-import { columns, NONE, type TablePrinter } from './table.ts';
 
 export const namespacePrinter: TablePrinter<Namespace> = {
   columns: columns('Name', 'Status', 'Age'),

@@ -5,8 +5,8 @@ import type {
   ResourcePoolStatusRequest,
   ResourceSlice,
 } from '../generated/types.ts';
-import { ageOf } from './age.ts';
-import { columns, NONE, type TablePrinter } from './table.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { columns, NONE, type TablePrinter } from '../kinds/shared/table.ts';
 
 export const resourceClaimPrinter: TablePrinter<ResourceClaim> = {
   columns: columns('Name', 'State', 'Age'),

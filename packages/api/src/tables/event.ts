@@ -1,6 +1,6 @@
 import type { Event } from '../generated/types.ts';
-import { ageOf } from './age.ts';
-import { columns, type TablePrinter, UNKNOWN } from './table.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { columns, type TablePrinter, UNKNOWN } from '../kinds/shared/table.ts';
 
 export const eventPrinter: TablePrinter<Event> = {
   columns: columns(

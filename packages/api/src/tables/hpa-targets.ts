@@ -5,7 +5,7 @@ import type {
   MetricTarget,
   MetricValueStatus,
 } from '../generated/types.ts';
-import { NONE, UNKNOWN } from './table.ts';
+import { NONE, UNKNOWN } from '../kinds/shared/table.ts';
 
 const SHOWN_MAX = 2;
 

@@ -6,21 +6,8 @@
 import { assert } from '@kubelab/component-base';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
-import type { KubeObject } from '../meta.ts';
-import { ageOf } from './age.ts';
-import { cronJobPrinter, jobPrinter } from './batch.ts';
-import * as certificates from './certificates.ts';
-import * as config from './config.ts';
-import * as devices from './devices.ts';
-import { eventPrinter } from './event.ts';
-import { nodePrinter } from './node.ts';
-import { podPrinter, podTemplatePrinter } from './pod.ts';
-import { podGroupPrinter } from './pod-groups.ts';
-import * as policy from './policy.ts';
-import * as services from './services.ts';
-import * as storage from './storage.ts';
-import { storageVersionMigrationPrinter, storageVersionPrinter } from './storage-versions.ts';
 import {
+  agePrinter,
   type AnyPrinter,
   columns,
   partialMetadata,
@@ -28,83 +15,142 @@ import {
   type TableMeta,
   type TablePrinter,
   type TableRow,
-} from './table.ts';
-import * as workloads from './workloads.ts';
+} from '../kinds/shared/table.ts';
+import type { KubeObject } from '../meta.ts';
+import { cronJobPrinter, jobPrinter } from './batch.ts';
+import { clusterTrustBundlePrinter, podCertificateRequestPrinter } from './certificates.ts';
+import {
+  componentStatusPrinter,
+  configMapPrinter,
+  csrPrinter,
+  leaseCandidatePrinter,
+  leasePrinter,
+  namespacePrinter,
+  priorityClassPrinter,
+  resourceQuotaPrinter,
+  roleBindingPrinter,
+  runtimeClassPrinter,
+  secretPrinter,
+} from './config.ts';
+import {
+  deviceTaintRulePrinter,
+  poolStatusRequestPrinter,
+  resourceClaimPrinter,
+  resourceSlicePrinter,
+} from './devices.ts';
+import { eventPrinter } from './event.ts';
+import { nodePrinter } from './node.ts';
+import { podGroupPrinter } from './pod-groups.ts';
+import { podPrinter, podTemplatePrinter } from './pod.ts';
+import {
+  admissionPolicyBindingPrinter,
+  admissionPolicyPrinter,
+  flowSchemaPrinter,
+  mutatingPolicyPrinter,
+  priorityLevelPrinter,
+  webhooksPrinter,
+} from './policy.ts';
+import {
+  endpointSlicePrinter,
+  endpointsPrinter,
+  ingressClassPrinter,
+  ingressPrinter,
+  ipAddressPrinter,
+  networkPolicyPrinter,
+  serviceCidrPrinter,
+  servicePrinter,
+} from './services.ts';
+import { storageVersionMigrationPrinter, storageVersionPrinter } from './storage-versions.ts';
+import {
+  csiDriverPrinter,
+  csiNodePrinter,
+  csiStorageCapacityPrinter,
+  persistentVolumeClaimPrinter,
+  persistentVolumePrinter,
+  storageClassPrinter,
+  volumeAttachmentPrinter,
+  volumeAttributesClassPrinter,
+} from './storage.ts';
+import {
+  controllerRevisionPrinter,
+  daemonSetPrinter,
+  deploymentPrinter,
+  hpaPrinter,
+  podDisruptionBudgetPrinter,
+  replicaSetPrinter,
+  replicationControllerPrinter,
+  statefulSetPrinter,
+} from './workloads.ts';
 
-export { ageOf, humanDuration } from './age.ts';
-export type { ColumnDefinition, Table, TableMeta, TablePrinter, TableRow } from './table.ts';
-export { columns as tableColumns } from './table.ts';
-export { scalePrinter } from './workloads.ts';
-
-const agePrinter: TablePrinter<KubeObject> = {
-  columns: columns('Name', 'Age'),
-  cells: ({ metadata }, nowMs) => [metadata.name, ageOf(metadata.creationTimestamp, nowMs)],
-};
+export { ageOf, humanDuration } from '../kinds/shared/age.ts';
+export type { ColumnDefinition, Table, TableMeta, TablePrinter, TableRow } from '../kinds/shared/table.ts';
+export { columns as tableColumns } from '../kinds/shared/table.ts';
+export { scalePrinter } from '../kinds/shared/workloads.ts';
 
 const PRINTERS: Readonly<Record<string, AnyPrinter>> = {
-  componentstatuses: config.componentStatusPrinter,
-  configmaps: config.configMapPrinter,
-  endpoints: services.endpointsPrinter,
+  componentstatuses: componentStatusPrinter,
+  configmaps: configMapPrinter,
+  endpoints: endpointsPrinter,
   events: eventPrinter,
-  namespaces: config.namespacePrinter,
+  namespaces: namespacePrinter,
   nodes: nodePrinter,
-  persistentvolumeclaims: storage.persistentVolumeClaimPrinter,
-  persistentvolumes: storage.persistentVolumePrinter,
+  persistentvolumeclaims: persistentVolumeClaimPrinter,
+  persistentvolumes: persistentVolumePrinter,
   pods: podPrinter,
   podtemplates: podTemplatePrinter,
-  replicationcontrollers: workloads.replicationControllerPrinter,
-  resourcequotas: config.resourceQuotaPrinter,
-  secrets: config.secretPrinter,
+  replicationcontrollers: replicationControllerPrinter,
+  resourcequotas: resourceQuotaPrinter,
+  secrets: secretPrinter,
   serviceaccounts: agePrinter,
-  services: services.servicePrinter,
-  'mutatingadmissionpolicies.admissionregistration.k8s.io': policy.mutatingPolicyPrinter,
-  'mutatingadmissionpolicybindings.admissionregistration.k8s.io': policy.admissionPolicyBindingPrinter,
-  'mutatingwebhookconfigurations.admissionregistration.k8s.io': policy.webhooksPrinter,
-  'validatingadmissionpolicies.admissionregistration.k8s.io': policy.admissionPolicyPrinter,
-  'validatingadmissionpolicybindings.admissionregistration.k8s.io': policy.admissionPolicyBindingPrinter,
-  'validatingwebhookconfigurations.admissionregistration.k8s.io': policy.webhooksPrinter,
-  'controllerrevisions.apps': workloads.controllerRevisionPrinter,
-  'daemonsets.apps': workloads.daemonSetPrinter,
-  'deployments.apps': workloads.deploymentPrinter,
-  'replicasets.apps': workloads.replicaSetPrinter,
-  'statefulsets.apps': workloads.statefulSetPrinter,
-  'horizontalpodautoscalers.autoscaling': workloads.hpaPrinter,
+  services: servicePrinter,
+  'mutatingadmissionpolicies.admissionregistration.k8s.io': mutatingPolicyPrinter,
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io': admissionPolicyBindingPrinter,
+  'mutatingwebhookconfigurations.admissionregistration.k8s.io': webhooksPrinter,
+  'validatingadmissionpolicies.admissionregistration.k8s.io': admissionPolicyPrinter,
+  'validatingadmissionpolicybindings.admissionregistration.k8s.io': admissionPolicyBindingPrinter,
+  'validatingwebhookconfigurations.admissionregistration.k8s.io': webhooksPrinter,
+  'controllerrevisions.apps': controllerRevisionPrinter,
+  'daemonsets.apps': daemonSetPrinter,
+  'deployments.apps': deploymentPrinter,
+  'replicasets.apps': replicaSetPrinter,
+  'statefulsets.apps': statefulSetPrinter,
+  'horizontalpodautoscalers.autoscaling': hpaPrinter,
   'cronjobs.batch': cronJobPrinter,
   'jobs.batch': jobPrinter,
-  'certificatesigningrequests.certificates.k8s.io': config.csrPrinter,
-  'clustertrustbundles.certificates.k8s.io': certificates.clusterTrustBundlePrinter,
-  'podcertificaterequests.certificates.k8s.io': certificates.podCertificateRequestPrinter,
-  'leasecandidates.coordination.k8s.io': config.leaseCandidatePrinter,
-  'leases.coordination.k8s.io': config.leasePrinter,
-  'endpointslices.discovery.k8s.io': services.endpointSlicePrinter,
-  'flowschemas.flowcontrol.apiserver.k8s.io': policy.flowSchemaPrinter,
-  'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': policy.priorityLevelPrinter,
-  'ingresses.networking.k8s.io': services.ingressPrinter,
-  'ingressclasses.networking.k8s.io': services.ingressClassPrinter,
-  'ipaddresses.networking.k8s.io': services.ipAddressPrinter,
-  'networkpolicies.networking.k8s.io': services.networkPolicyPrinter,
-  'servicecidrs.networking.k8s.io': services.serviceCidrPrinter,
-  'runtimeclasses.node.k8s.io': config.runtimeClassPrinter,
-  'poddisruptionbudgets.policy': workloads.podDisruptionBudgetPrinter,
+  'certificatesigningrequests.certificates.k8s.io': csrPrinter,
+  'clustertrustbundles.certificates.k8s.io': clusterTrustBundlePrinter,
+  'podcertificaterequests.certificates.k8s.io': podCertificateRequestPrinter,
+  'leasecandidates.coordination.k8s.io': leaseCandidatePrinter,
+  'leases.coordination.k8s.io': leasePrinter,
+  'endpointslices.discovery.k8s.io': endpointSlicePrinter,
+  'flowschemas.flowcontrol.apiserver.k8s.io': flowSchemaPrinter,
+  'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': priorityLevelPrinter,
+  'ingresses.networking.k8s.io': ingressPrinter,
+  'ingressclasses.networking.k8s.io': ingressClassPrinter,
+  'ipaddresses.networking.k8s.io': ipAddressPrinter,
+  'networkpolicies.networking.k8s.io': networkPolicyPrinter,
+  'servicecidrs.networking.k8s.io': serviceCidrPrinter,
+  'runtimeclasses.node.k8s.io': runtimeClassPrinter,
+  'poddisruptionbudgets.policy': podDisruptionBudgetPrinter,
   'storageversions.internal.apiserver.k8s.io': storageVersionPrinter,
   'storageversionmigrations.storagemigration.k8s.io': storageVersionMigrationPrinter,
-  'clusterrolebindings.rbac.authorization.k8s.io': config.roleBindingPrinter,
-  'rolebindings.rbac.authorization.k8s.io': config.roleBindingPrinter,
+  'clusterrolebindings.rbac.authorization.k8s.io': roleBindingPrinter,
+  'rolebindings.rbac.authorization.k8s.io': roleBindingPrinter,
   'deviceclasses.resource.k8s.io': agePrinter,
-  'devicetaintrules.resource.k8s.io': devices.deviceTaintRulePrinter,
-  'resourceclaims.resource.k8s.io': devices.resourceClaimPrinter,
+  'devicetaintrules.resource.k8s.io': deviceTaintRulePrinter,
+  'resourceclaims.resource.k8s.io': resourceClaimPrinter,
   'resourceclaimtemplates.resource.k8s.io': agePrinter,
-  'resourcepoolstatusrequests.resource.k8s.io': devices.poolStatusRequestPrinter,
-  'resourceslices.resource.k8s.io': devices.resourceSlicePrinter,
+  'resourcepoolstatusrequests.resource.k8s.io': poolStatusRequestPrinter,
+  'resourceslices.resource.k8s.io': resourceSlicePrinter,
   'podgroups.scheduling.k8s.io': podGroupPrinter,
   'workloads.scheduling.k8s.io': agePrinter,
-  'priorityclasses.scheduling.k8s.io': config.priorityClassPrinter,
-  'csidrivers.storage.k8s.io': storage.csiDriverPrinter,
-  'csinodes.storage.k8s.io': storage.csiNodePrinter,
-  'csistoragecapacities.storage.k8s.io': storage.csiStorageCapacityPrinter,
-  'storageclasses.storage.k8s.io': storage.storageClassPrinter,
-  'volumeattachments.storage.k8s.io': storage.volumeAttachmentPrinter,
-  'volumeattributesclasses.storage.k8s.io': storage.volumeAttributesClassPrinter,
+  'priorityclasses.scheduling.k8s.io': priorityClassPrinter,
+  'csidrivers.storage.k8s.io': csiDriverPrinter,
+  'csinodes.storage.k8s.io': csiNodePrinter,
+  'csistoragecapacities.storage.k8s.io': csiStorageCapacityPrinter,
+  'storageclasses.storage.k8s.io': storageClassPrinter,
+  'volumeattachments.storage.k8s.io': volumeAttachmentPrinter,
+  'volumeattributesclasses.storage.k8s.io': volumeAttributesClassPrinter,
 };
 
 /** Used for roles, limit ranges and all other kinds without columns of their own. */

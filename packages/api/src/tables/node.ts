@@ -1,7 +1,7 @@
 import type { Node } from '../generated/types.ts';
 import { getCondition } from '../helpers/conditions.ts';
-import { ageOf } from './age.ts';
-import { columns, joined, NONE, type TablePrinter, UNKNOWN } from './table.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { columns, joined, NONE, type TablePrinter, UNKNOWN } from '../kinds/shared/table.ts';
 
 const ROLE_PREFIX = 'node-role.kubernetes.io/';
 const ROLE_LABEL = 'kubernetes.io/role';

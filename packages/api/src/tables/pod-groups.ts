@@ -1,6 +1,6 @@
 import type { PodGroup } from '../generated/types.ts';
-import { ageOf } from './age.ts';
-import { columns, NONE, type TablePrinter } from './table.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { columns, NONE, type TablePrinter } from '../kinds/shared/table.ts';
 
 export const podGroupPrinter: TablePrinter<PodGroup> = {
   columns: columns('Name', 'Policy', 'Workload', 'Status', 'Age'),

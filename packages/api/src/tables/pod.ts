@@ -5,7 +5,7 @@
 import type { ContainerStateTerminated, ContainerStatus, Pod, PodTemplate } from '../generated/types.ts';
 import { isConditionTrue } from '../helpers/conditions.ts';
 import { isPodReady, isPodTerminal, isSidecar } from '../helpers/pods.ts';
-import { ageOf, humanDuration, timestampMs } from './age.ts';
+import { ageOf, humanDuration, timestampMs } from '../kinds/shared/age.ts';
 import {
   type Cell,
   columns,
@@ -14,7 +14,7 @@ import {
   NONE,
   type RowCondition,
   type TablePrinter,
-} from './table.ts';
+} from '../kinds/shared/table.ts';
 
 const NODE_UNREACHABLE = 'NodeLost';
 

@@ -11,9 +11,9 @@ import type {
   ValidatingWebhookConfiguration,
 } from '../generated/types.ts';
 import { getCondition } from '../helpers/conditions.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { columns, NONE, type TablePrinter, UNSET } from '../kinds/shared/table.ts';
 import { formatLabelSelector } from '../selectors/labels.ts';
-import { ageOf } from './age.ts';
-import { columns, NONE, type TablePrinter, UNSET } from './table.ts';
 
 export const webhooksPrinter: TablePrinter<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
   columns: columns('Name', 'Webhooks:integer', 'Age'),

@@ -9,9 +9,18 @@ import type {
   Service,
   ServiceCIDR,
 } from '../generated/types.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { balancerAddresses } from '../kinds/shared/load-balancer.ts';
+import {
+  columns,
+  joined,
+  labelsText,
+  NONE,
+  shortened,
+  type TablePrinter,
+  UNSET,
+} from '../kinds/shared/table.ts';
 import { formatLabelSelector } from '../selectors/labels.ts';
-import { ageOf } from './age.ts';
-import { columns, joined, labelsText, NONE, type TablePrinter, UNSET } from './table.ts';
 
 export const servicePrinter: TablePrinter<Service> = {
   columns: columns('Name', 'Type', 'Cluster-IP', 'External-IP', 'Port(s)', 'Age', '|Selector'),
@@ -34,26 +43,11 @@ function externalIp({ spec, status }: Service): string {
   return all.length > 0 ? all.join(',') : '<pending>';
 }
 
-/** Sorted and without duplicates. */
-function balancerAddresses(status: Service['status'] | Ingress['status']): string[] {
-  const addresses = (status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip || hostname || '');
-  return [...new Set(addresses)].filter((address) => address !== '').sort();
-}
-
 /** `80/TCP`, `80:30080/TCP`. */
 function servicePorts({ spec }: Service): string[] {
   return (spec.ports ?? []).map(({ port, nodePort, protocol }) => {
     return nodePort ? `${port}:${nodePort}/${protocol}` : `${port}/${protocol}`;
   });
-}
-
-const SHOWN_MAX = 3;
-
-/** The first three values and the number of further ones. */
-function shortened(values: readonly string[], empty: string): string {
-  if (values.length === 0) return empty;
-  const more = values.length - SHOWN_MAX;
-  return values.slice(0, SHOWN_MAX).join(',') + (more > 0 ? ` + ${more} more...` : '');
 }
 
 export const endpointsPrinter: TablePrinter<Endpoints> = {

@@ -1,6 +1,6 @@
 import type { StorageVersion, StorageVersionMigration } from '../generated/types.ts';
-import { ageOf } from './age.ts';
-import { columns, joined, type TablePrinter, UNSET } from './table.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { columns, joined, type TablePrinter, UNSET } from '../kinds/shared/table.ts';
 
 const SERVERS_MAX = 3;
 

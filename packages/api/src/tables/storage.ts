@@ -9,8 +9,8 @@ import type {
   VolumeAttachment,
   VolumeAttributesClass,
 } from '../generated/types.ts';
-import { ageOf } from './age.ts';
-import { columns, NONE, type TablePrinter, UNSET } from './table.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import { columns, NONE, type TablePrinter, UNSET } from '../kinds/shared/table.ts';
 
 const SHORT_MODES: Readonly<Record<string, string>> = {
   ReadWriteOnce: 'RWO',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus, Pod } from '../generated/types.ts';
 import type { KubeObject } from '../meta.ts';
-import { humanDuration } from './age.ts';
+import { humanDuration } from '../kinds/shared/age.ts';
 import { tableOf } from './index.ts';
 
 const NOW = Date.parse('2026-01-31T09:00:00Z');

@@ -7,17 +7,22 @@ import type {
   PodDisruptionBudget,
   ReplicaSet,
   ReplicationController,
-  Scale,
   StatefulSet,
 } from '../generated/types.ts';
 import { controllerOf } from '../helpers/owners.ts';
-import { type KubeObject, parseGroupVersion } from '../meta.ts';
+import { ageOf } from '../kinds/shared/age.ts';
+import {
+  columns,
+  containerCells,
+  labelsText,
+  NONE,
+  type TablePrinter,
+  UNSET,
+} from '../kinds/shared/table.ts';
+import { COUNTS, replicaCells, WIDE } from '../kinds/shared/workloads.ts';
+import { parseGroupVersion } from '../meta.ts';
 import { formatLabelSelector } from '../selectors/labels.ts';
-import { ageOf } from './age.ts';
 import { hpaTargets } from './hpa-targets.ts';
-import { columns, containerCells, labelsText, NONE, type TablePrinter, UNSET } from './table.ts';
-
-const WIDE = ['|Containers', '|Images', '|Selector'];
 
 export const deploymentPrinter: TablePrinter<Deployment> = {
   columns: columns('Name', 'Ready', 'Up-to-date', 'Available', 'Age', ...WIDE),
@@ -31,24 +36,6 @@ export const deploymentPrinter: TablePrinter<Deployment> = {
     formatLabelSelector(spec.selector),
   ],
 };
-
-const COUNTS = columns('Name', 'Desired:integer', 'Current:integer', 'Ready:integer', 'Age', ...WIDE);
-
-function replicaCells(
-  { metadata, spec, status }: ReplicaSet | ReplicationController,
-  selector: string,
-  nowMs: number,
-) {
-  return [
-    metadata.name,
-    spec.replicas ?? 0,
-    status?.replicas ?? 0,
-    status?.readyReplicas ?? 0,
-    ageOf(metadata.creationTimestamp, nowMs),
-    ...containerCells(spec.template?.spec),
-    selector,
-  ];
-}
 
 export const replicaSetPrinter: TablePrinter<ReplicaSet> = {
   columns: COUNTS,
@@ -113,17 +100,6 @@ function controllerName(revision: ControllerRevision): string {
   const { group } = parseGroupVersion(owner.apiVersion);
   return `${[owner.kind, group].filter(Boolean).join('.').toLowerCase()}/${owner.name}`;
 }
-
-/** `kubectl get deployment web --subresource=scale`. */
-export const scalePrinter: TablePrinter<Scale & KubeObject> = {
-  columns: columns('Name', 'Desired:integer', 'Available:integer', 'Age'),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    spec?.replicas ?? 0,
-    status?.replicas ?? 0,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};
 
 export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = {
   columns: columns('Name', 'Reference', 'Targets', 'MinPods', 'MaxPods', 'Replicas', 'Age'),

@@ -8,10 +8,10 @@ import type {
   MetricTarget,
 } from '../generated/types.ts';
 import type { ValidationOptions } from '../kind-rules.ts';
+import { because, dnsLabel, type Errors, optionalOneOf } from '../kinds/shared/checks.ts';
+import { validateAmount, validateContainerResourceName } from '../kinds/shared/resources.ts';
 import { pathSegmentErrors } from '../names.ts';
 import { isQuantity, parseQuantity } from '../quantity.ts';
-import { because, dnsLabel, type Errors, optionalOneOf } from './checks.ts';
-import { validateAmount, validateContainerResourceName } from './resources.ts';
 
 export function* validateHorizontalPodAutoscaler(
   { spec }: HorizontalPodAutoscaler,

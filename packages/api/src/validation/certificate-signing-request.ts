@@ -2,12 +2,12 @@
 import { duplicate, forbidden, invalid, notSupported, required } from '../field-errors.ts';
 import type { CertificateSigningRequest, CertificateSigningRequestCondition } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import type { Errors } from '../kinds/shared/checks.ts';
 import { attempt } from '../x509/attempt.ts';
-import { certificateOfDer } from '../x509/certificate.ts';
 import { certificateRequestOfPem } from '../x509/certificate-request.ts';
+import { certificateOfDer } from '../x509/certificate.ts';
 import { pemBlocks } from '../x509/pem.ts';
 import { validateSignerName } from './certificates.ts';
-import type { Errors } from './checks.ts';
 
 const EXPIRATION_SECONDS_MIN = 600;
 const LEGACY_SIGNER = 'kubernetes.io/legacy-unknown';

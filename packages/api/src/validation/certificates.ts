@@ -1,11 +1,11 @@
 /** Validates names of signers, and their trust bundles. */
 import { invalid, required, tooLong } from '../field-errors.ts';
 import type { ClusterTrustBundle } from '../generated/types.ts';
+import { because, type Errors, immutable } from '../kinds/shared/checks.ts';
 import { dns1123LabelErrors, dns1123SubdomainErrors } from '../names.ts';
 import { attempt } from '../x509/attempt.ts';
 import { certificateOfDer } from '../x509/certificate.ts';
 import { type PemBlock, pemBlocks } from '../x509/pem.ts';
-import { because, type Errors, immutable } from './checks.ts';
 
 const TRUST_BUNDLE_BYTES_MAX = 1024 * 1024;
 const DOMAIN_BYTES_MAX = 253;

@@ -2,8 +2,8 @@
 import { forbidden, invalid, required, tooLong } from '../field-errors.ts';
 import type { ConfigMap, Secret } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { because, type Errors, immutable } from '../kinds/shared/checks.ts';
 import { configMapKeyErrors } from '../names.ts';
-import { because, type Errors, immutable } from './checks.ts';
 
 const BYTES_MAX = 1024 * 1024;
 const FROZEN = 'field is immutable when `immutable` is set';

@@ -1,6 +1,6 @@
 import { invalid, required } from '../field-errors.ts';
 import type { CronJob } from '../generated/types.ts';
-import { type Errors, nonNegative, oneOf } from './checks.ts';
+import { type Errors, nonNegative, oneOf } from '../kinds/shared/checks.ts';
 import { cronError } from './cron.ts';
 import { validateJobSpec } from './job.ts';
 

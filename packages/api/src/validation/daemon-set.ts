@@ -7,9 +7,8 @@ import {
   nonNegative,
   notMoreThanAll,
   optionalOneOf,
-} from './checks.ts';
-import { isZero } from './deployment.ts';
-import { validateLongRunningTemplate, validateWorkloadSelector } from './pod-template.ts';
+} from '../kinds/shared/checks.ts';
+import { isZero, validateLongRunningTemplate, validateWorkloadSelector } from '../kinds/shared/workloads.ts';
 
 export function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
   yield* validateWorkloadSelector(spec.selector, 'daemonset', 'spec.selector');

@@ -1,5 +1,5 @@
 import { forbidden, invalid, required } from '../field-errors.ts';
-import type { Deployment, DeploymentStrategy, LabelSelector, PodTemplateSpec } from '../generated/types.ts';
+import type { Deployment, DeploymentStrategy } from '../generated/types.ts';
 import {
   type Errors,
   immutable,
@@ -7,8 +7,8 @@ import {
   nonNegative,
   notMoreThanAll,
   optionalOneOf,
-} from './checks.ts';
-import { validateLongRunningTemplate, validateWorkloadSelector } from './pod-template.ts';
+} from '../kinds/shared/checks.ts';
+import { isZero, validateReplicaTemplate } from '../kinds/shared/workloads.ts';
 
 export function* validateDeployment({ spec }: Deployment, old?: Deployment): Errors {
   yield* nonNegative('spec.replicas', spec.replicas);
@@ -22,19 +22,6 @@ export function* validateDeployment({ spec }: Deployment, old?: Deployment): Err
     yield invalid('spec.progressDeadlineSeconds', deadline, 'must be greater than minReadySeconds');
   }
   if (old !== undefined) yield* immutable('spec.selector', spec.selector, old.spec.selector);
-}
-
-interface Replicated {
-  readonly selector: LabelSelector | undefined;
-  readonly template: PodTemplateSpec | undefined;
-}
-
-/** Also for replica sets, which upstream calls deployments here. Behind a selector that cannot be used, the template is not examined. */
-export function* validateReplicaTemplate({ selector, template }: Replicated): Errors {
-  const isUsable = yield* validateWorkloadSelector(selector, 'deployment', 'spec.selector');
-  const owner = { kind: 'ReplicaSet', selector };
-  if (isUsable) yield* validateLongRunningTemplate(template, owner, 'spec.template');
-  else yield invalid('spec.selector', selector, 'invalid label selector');
 }
 
 function* validateStrategy(strategy: DeploymentStrategy, path: string): Errors {
@@ -60,8 +47,4 @@ function* validateStrategy(strategy: DeploymentStrategy, path: string): Errors {
     );
   }
   yield* notMoreThanAll(`${path}.rollingUpdate.maxUnavailable`, maxUnavailable);
-}
-
-export function isZero(value: number | string | undefined): boolean {
-  return value === undefined || value === 0 || value === '0%';
 }

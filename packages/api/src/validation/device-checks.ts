@@ -1,7 +1,6 @@
 /** Checks that several kinds of `resource.k8s.io` share: names of drivers, pools and attributes, taints, configuration, and lists. */
 import { duplicate, invalid, notSupported, required, tooLong, tooMany } from '../field-errors.ts';
 import type { DeviceToleration, OpaqueDeviceConfiguration } from '../generated/types.ts';
-import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../names.ts';
 import {
   because,
   dnsLabel,
@@ -10,8 +9,9 @@ import {
   oneOf,
   optionalOneOf,
   qualifiedName,
-} from './checks.ts';
-import { validateCsiDriverName } from './volume-sources.ts';
+} from '../kinds/shared/checks.ts';
+import { validateCsiDriverName } from '../kinds/shared/volume-sources.ts';
+import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../names.ts';
 
 const NAME_BYTES_MAX = 32;
 const DOMAIN_BYTES_MAX = 63;

@@ -10,9 +10,9 @@ import type {
   ResourceClaim,
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { validateNodeSelector } from './affinity.ts';
-import { dnsLabel, type Errors, immutable, oneOf, present } from './checks.ts';
-import { validateConditions } from './conditions.ts';
+import { dnsLabel, type Errors, immutable, oneOf, present } from '../kinds/shared/checks.ts';
+import { validateConditions } from '../kinds/shared/conditions.ts';
+import { validateNodeSelector } from '../kinds/shared/pod-template/affinity.ts';
 import * as check from './device-checks.ts';
 
 const CONSUMERS_MAX = 256;
@@ -57,7 +57,7 @@ export function* validateClaimStatus(
   else yield* validateAllocation(allocation, 'status.allocation', names);
 }
 
-interface DevicePlace {
+export interface DevicePlace {
   readonly driver: string;
   readonly pool: string;
   readonly device: string;

@@ -1,8 +1,8 @@
 /** Validates the smaller kinds of `resource.k8s.io`: taints for devices, and requests for the state of a pool. */
 import { invalid, tooMany } from '../field-errors.ts';
 import type { DeviceTaintRule, ResourcePoolStatusRequest } from '../generated/types.ts';
-import { dnsLabel, type Errors, immutable } from './checks.ts';
-import { validateConditions } from './conditions.ts';
+import { dnsLabel, type Errors, immutable } from '../kinds/shared/checks.ts';
+import { validateConditions } from '../kinds/shared/conditions.ts';
 import * as check from './device-checks.ts';
 
 const CONDITIONS_MAX = 8;

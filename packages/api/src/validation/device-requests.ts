@@ -13,11 +13,11 @@ import type {
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
 import type { ValidationOptions } from '../kind-rules.ts';
-import { dnsLabel, type Errors, immutable, oneOf } from './checks.ts';
+import { dnsLabel, type Errors, immutable, oneOf } from '../kinds/shared/checks.ts';
+import { validateAnnotations, validateLabels } from '../kinds/shared/labels.ts';
+import { isExtendedResource } from '../kinds/shared/resources.ts';
 import * as check from './device-checks.ts';
 import { validateClaimStatus } from './device-claim-status.ts';
-import { validateAnnotations, validateLabels } from './labels.ts';
-import { isExtendedResource } from './resources.ts';
 
 const REQUESTS_MAX = 32;
 const ALTERNATIVES_MAX = 8;

@@ -16,9 +16,9 @@ import type {
   ResourceSliceSpec,
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { dnsLabel, dnsSubdomain, type Errors, immutable } from '../kinds/shared/checks.ts';
+import { validateNodeSelector } from '../kinds/shared/pod-template/affinity.ts';
 import { addQuantities, compareQuantities, parseQuantity } from '../quantity.ts';
-import { validateNodeSelector } from './affinity.ts';
-import { dnsLabel, dnsSubdomain, type Errors, immutable } from './checks.ts';
 import * as check from './device-checks.ts';
 
 const DEVICES_MAX = 128;

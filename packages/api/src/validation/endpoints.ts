@@ -9,8 +9,7 @@ import type {
   EndpointSlice,
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { dns1123LabelErrors, dns1123SubdomainErrors, labelValueErrors } from '../names.ts';
-import { ipAddress, reachableIp } from './addresses.ts';
+import { ipAddress, reachableIp } from '../kinds/shared/addresses.ts';
 import {
   because,
   dnsLabel,
@@ -22,8 +21,9 @@ import {
   portNumber,
   PROTOCOLS,
   qualifiedName,
-} from './checks.ts';
-import { validateLabels } from './labels.ts';
+} from '../kinds/shared/checks.ts';
+import { validateLabels } from '../kinds/shared/labels.ts';
+import { dns1123LabelErrors, dns1123SubdomainErrors, labelValueErrors } from '../names.ts';
 
 export function* validateEndpoints({ subsets }: Endpoints): Errors {
   for (const [index, { addresses = [], notReadyAddresses = [], ports = [] }] of (subsets ?? []).entries()) {

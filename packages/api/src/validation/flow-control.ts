@@ -11,8 +11,8 @@ import type {
 } from '../generated/types.ts';
 import { ownValue } from '../helpers/own-value.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { dnsLabel, dnsSubdomain, type Errors, oneOf } from '../kinds/shared/checks.ts';
 import { dns1123LabelErrors } from '../names.ts';
-import { dnsLabel, dnsSubdomain, type Errors, oneOf } from './checks.ts';
 
 const PRECEDENCE_MAX = 10_000;
 const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];

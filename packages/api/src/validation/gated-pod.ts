@@ -6,7 +6,7 @@ import { invalid } from '../field-errors.ts';
 import type { NodeAffinity, NodeSelectorTerm, PodSpec } from '../generated/types.ts';
 import { ownValue } from '../helpers/own-value.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
-import type { Errors } from './checks.ts';
+import type { Errors } from '../kinds/shared/checks.ts';
 
 const ONLY_ADDITIONS = 'only additions are allowed (no mutations or deletions)';
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';

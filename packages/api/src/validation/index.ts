@@ -7,6 +7,13 @@
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import { type FieldError, required } from '../field-errors.ts';
 import type { ValidationOptions, WithRules } from '../kind-rules.ts';
+import type { Errors } from '../kinds/shared/checks.ts';
+import {
+  type NameCheck,
+  validateObjectMeta,
+  validateObjectMetaUpdate,
+  validateResourceVersionGiven,
+} from '../kinds/shared/metadata.ts';
 import type { KubeObject } from '../meta.ts';
 import {
   configMapKeyErrors,
@@ -19,7 +26,6 @@ import { allowsUnconditionalUpdate } from '../strategies/update-rules.ts';
 import { validateHorizontalPodAutoscaler } from './autoscaler.ts';
 import { validateCertificateSigningRequest } from './certificate-signing-request.ts';
 import { validateClusterTrustBundle } from './certificates.ts';
-import type { Errors } from './checks.ts';
 import { validateConfigMap, validateSecret } from './config.ts';
 import { validateCronJob } from './cron-job.ts';
 import { validateDaemonSet } from './daemon-set.ts';
@@ -33,24 +39,18 @@ import {
 import { validateResourceSlice } from './device-slices.ts';
 import { validateEndpoints, validateEndpointSlice } from './endpoints.ts';
 import { validateFlowSchema, validatePriorityLevel } from './flow-control.ts';
-import { validateJob } from './job.ts';
 import { validateIngress, validateIngressClass } from './ingress.ts';
-import { validateNetworkPolicy } from './network-policy.ts';
-import { validateLimitRange, validateResourceQuota } from './limits.ts';
+import { validateJob } from './job.ts';
 import { validateLease, validateLeaseCandidate } from './leases.ts';
+import { validateLimitRange, validateResourceQuota } from './limits.ts';
+import { validateNetworkPolicy } from './network-policy.ts';
 import { validateNode } from './node.ts';
-import {
-  type NameCheck,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-  validateResourceVersionGiven,
-} from './object-meta.ts';
-import { validatePersistentVolume } from './persistent-volume.ts';
 import { validatePersistentVolumeClaim } from './persistent-volume-claim.ts';
+import { validatePersistentVolume } from './persistent-volume.ts';
 import { validatePodCertificateRequest } from './pod-certificate-request.ts';
-import { validateBinding, validatePod } from './pod.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
-import * as policy from './policy.ts';
+import { validatePod } from './pod.ts';
+import { validatePodDisruptionBudget, validatePriorityClass } from './policy.ts';
 import {
   validateClusterRole,
   validateClusterRoleBinding,
@@ -58,35 +58,43 @@ import {
   validateRoleBinding,
 } from './rbac.ts';
 import { validateReplicaSet, validateReplicationController } from './replica-set.ts';
-import { validateServiceCidr, validateIpAddress } from './service-networks.ts';
+import { validateIpAddress, validateServiceCidr } from './service-networks.ts';
 import { validateService } from './service.ts';
-import * as small from './small-kinds.ts';
+import { validateEvent, validateNamespace, validateRuntimeClass } from './small-kinds.ts';
 import { validateStatefulSet } from './stateful-set.ts';
-import { validateStorageClass, validateVolumeAttributesClass } from './storage-classes.ts';
 import { validateStatus } from './status/index.ts';
-import * as kinds from './storage-kinds.ts';
+import { validateStorageClass, validateVolumeAttributesClass } from './storage-classes.ts';
+import {
+  validateControllerRevision,
+  validateCsiDriver,
+  validateCsiNode,
+  validateCsiStorageCapacity,
+  validatePodTemplate,
+  validateStorageVersionMigration,
+  validateVolumeAttachment,
+} from './storage-kinds.ts';
 
 export { cronError } from './cron.ts';
-export { validateBinding };
+export { validateBinding } from './pod.ts';
 
 type Validate = (object: never, old?: never, subresource?: string, options?: ValidationOptions) => Errors;
 
 const VALIDATORS: Readonly<Record<string, Validate>> = {
   configmaps: validateConfigMap,
   endpoints: validateEndpoints,
-  events: small.validateEvent,
+  events: validateEvent,
   limitranges: validateLimitRange,
-  namespaces: small.validateNamespace,
+  namespaces: validateNamespace,
   nodes: validateNode,
   persistentvolumeclaims: validatePersistentVolumeClaim,
   persistentvolumes: validatePersistentVolume,
   pods: validatePod,
-  podtemplates: kinds.validatePodTemplate,
+  podtemplates: validatePodTemplate,
   replicationcontrollers: validateReplicationController,
   resourcequotas: validateResourceQuota,
   secrets: validateSecret,
   services: validateService,
-  'controllerrevisions.apps': kinds.validateControllerRevision,
+  'controllerrevisions.apps': validateControllerRevision,
   'daemonsets.apps': validateDaemonSet,
   'deployments.apps': validateDeployment,
   'replicasets.apps': validateReplicaSet,
@@ -107,21 +115,21 @@ const VALIDATORS: Readonly<Record<string, Validate>> = {
   'ingressclasses.networking.k8s.io': validateIngressClass,
   'ingresses.networking.k8s.io': validateIngress,
   'networkpolicies.networking.k8s.io': validateNetworkPolicy,
-  'runtimeclasses.node.k8s.io': small.validateRuntimeClass,
-  'poddisruptionbudgets.policy': policy.validatePodDisruptionBudget,
+  'runtimeclasses.node.k8s.io': validateRuntimeClass,
+  'poddisruptionbudgets.policy': validatePodDisruptionBudget,
   'clusterrolebindings.rbac.authorization.k8s.io': validateClusterRoleBinding,
   'clusterroles.rbac.authorization.k8s.io': validateClusterRole,
   'rolebindings.rbac.authorization.k8s.io': validateRoleBinding,
   'roles.rbac.authorization.k8s.io': validateRole,
   'podgroups.scheduling.k8s.io': validatePodGroup,
-  'priorityclasses.scheduling.k8s.io': policy.validatePriorityClass,
+  'priorityclasses.scheduling.k8s.io': validatePriorityClass,
   'workloads.scheduling.k8s.io': validateWorkload,
-  'storageversionmigrations.storagemigration.k8s.io': kinds.validateStorageVersionMigration,
+  'storageversionmigrations.storagemigration.k8s.io': validateStorageVersionMigration,
   'storageclasses.storage.k8s.io': validateStorageClass,
-  'csidrivers.storage.k8s.io': kinds.validateCsiDriver,
-  'csinodes.storage.k8s.io': kinds.validateCsiNode,
-  'csistoragecapacities.storage.k8s.io': kinds.validateCsiStorageCapacity,
-  'volumeattachments.storage.k8s.io': kinds.validateVolumeAttachment,
+  'csidrivers.storage.k8s.io': validateCsiDriver,
+  'csinodes.storage.k8s.io': validateCsiNode,
+  'csistoragecapacities.storage.k8s.io': validateCsiStorageCapacity,
+  'volumeattachments.storage.k8s.io': validateVolumeAttachment,
   'volumeattributesclasses.storage.k8s.io': validateVolumeAttributesClass,
   'deviceclasses.resource.k8s.io': validateDeviceClass,
   'devicetaintrules.resource.k8s.io': validateDeviceTaintRule,

@@ -8,8 +8,7 @@ import type {
   IngressClassParametersReference,
   TypedLocalObjectReference,
 } from '../generated/types.ts';
-import { dns1123SubdomainErrors, pathSegmentErrors, regexError } from '../names.ts';
-import { isAddress } from './addresses.ts';
+import { isAddress } from '../kinds/shared/addresses.ts';
 import {
   because,
   dnsLabel,
@@ -20,7 +19,8 @@ import {
   oneOf,
   portNumber,
   portNumberOrName,
-} from './checks.ts';
+} from '../kinds/shared/checks.ts';
+import { dns1123SubdomainErrors, pathSegmentErrors, regexError } from '../names.ts';
 
 const OLD_CLASS = 'kubernetes.io/ingress.class';
 

@@ -1,7 +1,7 @@
 /** Validates the rules for an early failure (`podFailurePolicy`) and an early success (`successPolicy`) of a job. */
 import { duplicate, invalid, OMITTED, required, tooLong, tooMany } from '../field-errors.ts';
 import type { JobSpec, PodFailurePolicyRule } from '../generated/types.ts';
-import { type Errors, nonNegative, oneOf, qualifiedName } from './checks.ts';
+import { type Errors, nonNegative, oneOf, qualifiedName } from '../kinds/shared/checks.ts';
 import { countIndexes } from './job-indexes.ts';
 
 const RULES_MAX = 20;

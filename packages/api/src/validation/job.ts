@@ -2,14 +2,14 @@ import { invalid, notSupported, required, tooLong } from '../field-errors.ts';
 import type { Container, Job, JobSpec } from '../generated/types.ts';
 import { ownValue } from '../helpers/own-value.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { domainPrefixedPath, type Errors, immutable, nonNegative, oneOf } from '../kinds/shared/checks.ts';
+import { validateLabelSelector } from '../kinds/shared/labels.ts';
+import { validatePodTemplateSpec } from '../kinds/shared/pod-template/spec.ts';
+import { validateTemplateLabels } from '../kinds/shared/workloads.ts';
 import { dns1123LabelErrors } from '../names.ts';
 import { labelSelectorMatcher } from '../selectors/labels.ts';
 import { generatedLabels } from '../strategies/job.ts';
-import { domainPrefixedPath, type Errors, immutable, nonNegative, oneOf } from './checks.ts';
 import { validateFailurePolicy, validateSuccessPolicy } from './job-policies.ts';
-import { validateLabelSelector } from './labels.ts';
-import { validatePodTemplateSpec } from './pod-spec.ts';
-import { validateTemplateLabels } from './pod-template.ts';
 
 const INDEXED_PARALLELISM_MAX = 100_000;
 const MANAGER_BYTES_MAX = 63;

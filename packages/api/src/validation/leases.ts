@@ -1,7 +1,7 @@
 import { forbidden, invalid, notSupported, required } from '../field-errors.ts';
 import type { Lease, LeaseCandidate } from '../generated/types.ts';
+import { because, type Errors, immutable, nonNegative, positive } from '../kinds/shared/checks.ts';
 import { qualifiedNameErrors } from '../names.ts';
-import { because, type Errors, immutable, nonNegative, positive } from './checks.ts';
 
 const STRATEGIES = ['OldestEmulationVersion'];
 

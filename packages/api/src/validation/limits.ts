@@ -8,8 +8,7 @@ import type {
   ScopedResourceSelectorRequirement,
 } from '../generated/types.ts';
 import { ownValue } from '../helpers/own-value.ts';
-import { compareQuantities, isQuantity, parseQuantity } from '../quantity.ts';
-import { type Errors, qualifiedName } from './checks.ts';
+import { type Errors, qualifiedName } from '../kinds/shared/checks.ts';
 import {
   isStandardForQuota,
   mayOvercommit,
@@ -17,7 +16,8 @@ import {
   validateContainerResourceName,
   validateQuotaName,
   validateResourceName,
-} from './resources.ts';
+} from '../kinds/shared/resources.ts';
+import { compareQuantities, isQuantity, parseQuantity } from '../quantity.ts';
 
 const COMPUTE = /^((requests|limits)\.)?(cpu|memory)$/;
 const isOfPods = (resource: string) => resource === 'pods' || COMPUTE.test(resource);

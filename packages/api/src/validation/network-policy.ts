@@ -1,9 +1,9 @@
 import { type IpNetwork, parseNetwork } from '@kubelab/component-base/ip';
 import { forbidden, invalid, required } from '../field-errors.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../generated/types.ts';
-import { cidr } from './addresses.ts';
-import { type Errors, optionalOneOf, portNumber, portNumberOrName } from './checks.ts';
-import { validateLabelSelector } from './labels.ts';
+import { cidr } from '../kinds/shared/addresses.ts';
+import { type Errors, optionalOneOf, portNumber, portNumberOrName } from '../kinds/shared/checks.ts';
+import { validateLabelSelector } from '../kinds/shared/labels.ts';
 
 export function* validateNetworkPolicy({ spec }: NetworkPolicy): Errors {
   if (spec === undefined) return;

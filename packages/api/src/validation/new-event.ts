@@ -1,6 +1,6 @@
 import type { NewEvent } from '../conversion/events.ts';
 import { invalid, required } from '../field-errors.ts';
-import { type Errors, qualifiedName } from './checks.ts';
+import { type Errors, qualifiedName } from '../kinds/shared/checks.ts';
 
 const WORD_CHARACTERS_MAX = 128;
 const NOTE_BYTES_MAX = 1024;

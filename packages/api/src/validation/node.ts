@@ -2,11 +2,11 @@ import { ipFamilyOf } from '@kubelab/component-base/ip';
 import { duplicate, forbidden, invalid, required } from '../field-errors.ts';
 import type { ConfigMapNodeConfigSource, Node, NodeConfigSource } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { cidr } from '../kinds/shared/addresses.ts';
+import { because, dnsLabel, dnsSubdomain, type Errors } from '../kinds/shared/checks.ts';
+import { validateTaints } from '../kinds/shared/pod-template/affinity.ts';
+import { validateAmount } from '../kinds/shared/resources.ts';
 import { configMapKeyErrors } from '../names.ts';
-import { validateTaints } from './affinity.ts';
-import { cidr } from './addresses.ts';
-import { because, dnsLabel, dnsSubdomain, type Errors } from './checks.ts';
-import { validateAmount } from './resources.ts';
 
 export function* validateNode(node: Node, old?: Node): Errors {
   yield* validateTaints(node.spec?.taints, 'metadata.taints');

@@ -5,10 +5,10 @@ import type {
   TypedLocalObjectReference,
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { dnsLabel, dnsSubdomain, type Errors, immutable, optionalOneOf } from '../kinds/shared/checks.ts';
+import { validateLabelSelector } from '../kinds/shared/labels.ts';
+import { positiveAmount } from '../kinds/shared/resources.ts';
 import { compareQuantities, isQuantity } from '../quantity.ts';
-import { dnsLabel, dnsSubdomain, type Errors, immutable, optionalOneOf } from './checks.ts';
-import { validateLabelSelector } from './labels.ts';
-import { positiveAmount } from './resources.ts';
 
 export const ACCESS_MODES = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'];
 export const VOLUME_MODES = ['Block', 'Filesystem'];

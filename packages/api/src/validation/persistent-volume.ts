@@ -7,12 +7,12 @@ import type {
   VolumeNodeAffinity,
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { validateNodeSelector } from './affinity.ts';
-import { dnsSubdomain, type Errors, immutable, optionalOneOf } from './checks.ts';
-import { noBacksteps } from './file-paths.ts';
+import { dnsSubdomain, type Errors, immutable, optionalOneOf } from '../kinds/shared/checks.ts';
+import { validateNodeSelector } from '../kinds/shared/pod-template/affinity.ts';
+import { noBacksteps } from '../kinds/shared/pod-template/file-paths.ts';
+import { notBelowZero, positiveAmount } from '../kinds/shared/resources.ts';
+import { COMMON_SOURCES, type SourceOwner } from '../kinds/shared/volume-sources.ts';
 import { validateAccessModes, VOLUME_MODES } from './persistent-volume-claim.ts';
-import { notBelowZero, positiveAmount } from './resources.ts';
-import { COMMON_SOURCES, type SourceOwner } from './volume-sources.ts';
 
 type Validate = (source: never, path: string, owner: SourceOwner) => Errors;
 

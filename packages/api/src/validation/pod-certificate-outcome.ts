@@ -7,14 +7,14 @@ import type {
   PodCertificateRequestStatus,
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import type { Errors } from '../kinds/shared/checks.ts';
+import { validateMetaConditions } from '../kinds/shared/meta-conditions.ts';
 import { attempt } from '../x509/attempt.ts';
-import { certificateOfDer, namesOfCertificate } from '../x509/certificate.ts';
 import { certificateRequestOfDer } from '../x509/certificate-request.ts';
+import { certificateOfDer, namesOfCertificate } from '../x509/certificate.ts';
 import { isEmailAddress } from '../x509/email-address.ts';
 import { pemBlocks } from '../x509/pem.ts';
 import { publicKeyOf } from '../x509/public-key.ts';
-import type { Errors } from './checks.ts';
-import { validateMetaConditions } from './meta-conditions.ts';
 
 const CHAIN_BYTES_MAX = 100 * 1024;
 const MINUTE_MS = 60_000;

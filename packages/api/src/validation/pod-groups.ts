@@ -6,7 +6,7 @@ import type {
   PodGroupSchedulingPolicy,
   Workload,
 } from '../generated/types.ts';
-import { dnsLabel, type Errors, immutable, present } from './checks.ts';
+import { dnsLabel, type Errors, immutable, present } from '../kinds/shared/checks.ts';
 
 const TEMPLATES_MAX = 8;
 const CLAIMS_MAX = 4;

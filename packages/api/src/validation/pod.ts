@@ -9,19 +9,19 @@ import type {
   Toleration,
 } from '../generated/types.ts';
 import { ownValue } from '../helpers/own-value.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
 import { podQosClass } from '../helpers/pod-resources.ts';
 import { isMirrorPod, isSidecar } from '../helpers/pods.ts';
-import { validateTolerations } from './affinity.ts';
-import { type Errors, isUserId, USER_ID_RANGE } from './checks.ts';
-import { changedFields } from './changed-fields.ts';
-import { isGated, validateGatedUpdate, withPlacementOf } from './gated-pod.ts';
+import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { changedFields } from '../kinds/shared/changed-fields.ts';
+import { type Errors, isUserId, USER_ID_RANGE } from '../kinds/shared/checks.ts';
+import { validateTolerations } from '../kinds/shared/pod-template/affinity.ts';
 import {
   validatePodAnnotations,
   validatePodAnnotationsUpdate,
   validateProfilesMatch,
-} from './pod-annotations.ts';
-import { validatePodSpec } from './pod-spec.ts';
+} from '../kinds/shared/pod-template/annotations.ts';
+import { validatePodSpec } from '../kinds/shared/pod-template/spec.ts';
+import { isGated, validateGatedUpdate, withPlacementOf } from './gated-pod.ts';
 
 export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors {
   if (old !== undefined) yield* validatePodAnnotationsUpdate(pod, old);

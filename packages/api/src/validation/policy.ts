@@ -1,8 +1,8 @@
 /** Validates disruption budgets and priority classes. */
 import { forbidden, invalid } from '../field-errors.ts';
 import type { PodDisruptionBudget, PriorityClass } from '../generated/types.ts';
-import { type Errors, intOrPercent, notMoreThanAll, optionalOneOf } from './checks.ts';
-import { validateLabelSelector } from './labels.ts';
+import { type Errors, intOrPercent, notMoreThanAll, optionalOneOf } from '../kinds/shared/checks.ts';
+import { validateLabelSelector } from '../kinds/shared/labels.ts';
 
 export function* validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Errors {
   if (spec === undefined) return;

@@ -9,9 +9,9 @@ import type {
   Subject,
 } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { because, type Errors } from '../kinds/shared/checks.ts';
+import { validateLabelSelector } from '../kinds/shared/labels.ts';
 import { dns1123SubdomainErrors, pathSegmentErrors } from '../names.ts';
-import { because, type Errors } from './checks.ts';
-import { validateLabelSelector } from './labels.ts';
 
 export function* validateRole(role: Role): Errors {
   for (const [index, rule] of (role.rules ?? []).entries())
@@ -63,14 +63,14 @@ function* validateRule(rule: PolicyRule, isNamespaced: boolean, path: string): E
 }
 
 export function* validateRoleBinding(binding: RoleBinding, old?: RoleBinding): Errors {
-  yield* validateBinding(binding, ['Role', 'ClusterRole'], old);
+  yield* validateRoleAndSubjects(binding, ['Role', 'ClusterRole'], old);
 }
 
 export function* validateClusterRoleBinding(binding: ClusterRoleBinding, old?: ClusterRoleBinding): Errors {
-  yield* validateBinding(binding, ['ClusterRole'], old);
+  yield* validateRoleAndSubjects(binding, ['ClusterRole'], old);
 }
 
-function* validateBinding(
+function* validateRoleAndSubjects(
   binding: RoleBinding | ClusterRoleBinding,
   kinds: readonly string[],
   old: RoleBinding | ClusterRoleBinding | undefined,

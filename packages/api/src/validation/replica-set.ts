@@ -1,8 +1,7 @@
 import { required } from '../field-errors.ts';
 import type { ReplicaSet, ReplicationController } from '../generated/types.ts';
-import { type Errors, immutable, nonNegative } from './checks.ts';
-import { validateReplicaTemplate } from './deployment.ts';
-import { validateLongRunningTemplate } from './pod-template.ts';
+import { type Errors, immutable, nonNegative } from '../kinds/shared/checks.ts';
+import { validateLongRunningTemplate, validateReplicaTemplate } from '../kinds/shared/workloads.ts';
 
 export function* validateReplicaSet({ spec }: ReplicaSet, old?: ReplicaSet): Errors {
   yield* nonNegative('spec.replicas', spec.replicas);

@@ -2,9 +2,9 @@
 import { ipFamilyOf } from '@kubelab/component-base/ip';
 import { invalid, required } from '../field-errors.ts';
 import type { IPAddress, ServiceCIDR } from '../generated/types.ts';
+import { canonicalCidr, canonicalIp } from '../kinds/shared/addresses.ts';
+import { because, dnsSubdomain, type Errors, immutable } from '../kinds/shared/checks.ts';
 import { pathSegmentErrors } from '../names.ts';
-import { canonicalCidr, canonicalIp } from './addresses.ts';
-import { because, dnsSubdomain, type Errors, immutable } from './checks.ts';
 
 const IMMUTABLE = 'field is immutable';
 

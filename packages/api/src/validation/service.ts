@@ -2,8 +2,7 @@ import { isIP } from 'node:net';
 import { isExternallyAccessible } from '../defaults/service.ts';
 import { duplicate, forbidden, invalid, required } from '../field-errors.ts';
 import type { Service, ServicePort, ServiceSpec } from '../generated/types.ts';
-import { needsClusterIP, needsHealthCheck } from '../strategies/service.ts';
-import { cidr, ipAddress, reachableIp } from './addresses.ts';
+import { cidr, ipAddress, reachableIp } from '../kinds/shared/addresses.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -16,8 +15,9 @@ import {
   portNumberOrName,
   PROTOCOLS,
   qualifiedName,
-} from './checks.ts';
-import { validateLabels } from './labels.ts';
+} from '../kinds/shared/checks.ts';
+import { validateLabels } from '../kinds/shared/labels.ts';
+import { needsClusterIP, needsHealthCheck } from '../strategies/service.ts';
 
 const TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort'];
 const AFFINITY_SECONDS_MAX = 86_400;

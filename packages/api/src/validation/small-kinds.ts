@@ -1,11 +1,11 @@
 /** Validates kinds with only a few rules. */
 import { duplicate, invalid, notSupported, required } from '../field-errors.ts';
 import type { Event, Namespace, RuntimeClass } from '../generated/types.ts';
-import { validateTolerations } from './affinity.ts';
-import { type Errors, dnsLabel, immutable } from './checks.ts';
-import { validateLabels } from './labels.ts';
-import { validateFinalizers } from './object-meta.ts';
-import { validateRequirements } from './resources.ts';
+import { dnsLabel, type Errors, immutable } from '../kinds/shared/checks.ts';
+import { validateLabels } from '../kinds/shared/labels.ts';
+import { validateFinalizers } from '../kinds/shared/metadata.ts';
+import { validateTolerations } from '../kinds/shared/pod-template/affinity.ts';
+import { validateRequirements } from '../kinds/shared/resources.ts';
 
 export function* validateNamespace(namespace: Namespace): Errors {
   yield* validateFinalizers(namespace.spec?.finalizers ?? [], 'spec.finalizers');

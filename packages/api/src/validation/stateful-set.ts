@@ -1,10 +1,16 @@
 import { forbidden, invalid, required } from '../field-errors.ts';
 import type { StatefulSet, StatefulSetSpec } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from './checks.ts';
-import { isZero } from './deployment.ts';
+import {
+  dnsLabel,
+  type Errors,
+  intOrPercent,
+  nonNegative,
+  notMoreThanAll,
+  oneOf,
+} from '../kinds/shared/checks.ts';
+import { isZero, validateLongRunningTemplate, validateWorkloadSelector } from '../kinds/shared/workloads.ts';
 import { validateClaimSpec } from './persistent-volume-claim.ts';
-import { validateLongRunningTemplate, validateWorkloadSelector } from './pod-template.ts';
 
 const MUTABLE = [
   'replicas',

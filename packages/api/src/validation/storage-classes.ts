@@ -2,8 +2,15 @@
 import { duplicate, forbidden, invalid, required, tooLong } from '../field-errors.ts';
 import type { StorageClass, VolumeAttributesClass } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import {
+  because,
+  type Errors,
+  immutable,
+  oneOf,
+  optionalOneOf,
+  qualifiedName,
+} from '../kinds/shared/checks.ts';
 import { labelKeyErrors } from '../names.ts';
-import { because, type Errors, immutable, oneOf, optionalOneOf, qualifiedName } from './checks.ts';
 
 const PARAMETERS_MAX = 512;
 const PARAMETER_BYTES_MAX = 256 * 1024;

@@ -17,12 +17,12 @@ import {
   optionalOneOf,
   qualifiedName,
   tokenSeconds,
-} from './checks.ts';
-import { validateLabelSelector } from './labels.ts';
+} from '../kinds/shared/checks.ts';
+import { validateLabelSelector } from '../kinds/shared/labels.ts';
+import { validatePodTemplateSpec } from '../kinds/shared/pod-template/spec.ts';
+import { validateAmount } from '../kinds/shared/resources.ts';
+import { validateCsiDriverName } from '../kinds/shared/volume-sources.ts';
 import { validateInlineVolume } from './persistent-volume.ts';
-import { validatePodTemplateSpec } from './pod-spec.ts';
-import { validateAmount } from './resources.ts';
-import { validateCsiDriverName } from './volume-sources.ts';
 
 const FS_GROUP_POLICIES = ['File', 'None', 'ReadWriteOnceWithFSType'];
 const LIFECYCLE_MODES = ['Persistent', 'Ephemeral'];

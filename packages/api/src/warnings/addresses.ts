@@ -1,28 +1,7 @@
 /** Warnings about IPv6 addresses and networks that are valid, but not written as most programs write them (RFC 5952). */
-import { formatIp, formatNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
 import type { Endpoints, EndpointSlice, NetworkPolicy } from '../generated/types.ts';
+import { cidrWarnings, ipWarnings, listedIpWarnings } from '../kinds/shared/addresses.ts';
 import type { KubeObject } from '../meta.ts';
-
-export function* ipWarnings(text: string | undefined, path: string): Iterable<string> {
-  if (text?.includes(':') !== true) return;
-  const ip = parseIp(text);
-  if (ip !== undefined) yield* notCanonical('IPv6 address', text, formatIp(ip), path);
-}
-
-export function* cidrWarnings(text: string, path: string): Iterable<string> {
-  if (!text.includes(':')) return;
-  const network = parseNetwork(text);
-  if (network !== undefined) yield* notCanonical('IPv6 CIDR value', text, formatNetwork(network), path);
-}
-
-function* notCanonical(what: string, text: string, canonical: string, path: string): Iterable<string> {
-  if (text !== canonical)
-    yield `${path}: ${what} "${text}" should be in RFC 5952 canonical format ("${canonical}")`;
-}
-
-export function* listedIpWarnings(list: readonly string[] | undefined, path: string): Iterable<string> {
-  for (const [index, text] of (list ?? []).entries()) yield* ipWarnings(text, `${path}[${index}]`);
-}
 
 export function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
   const rules = [

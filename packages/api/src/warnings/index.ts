@@ -11,28 +11,25 @@ import type {
   Node,
   Pod,
   PodTemplate,
-  PodTemplateSpec,
   ResourceSlice,
   RuntimeClass,
   StatefulSet,
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { cidrWarnings } from '../kinds/shared/addresses.ts';
+import { finalizerWarnings } from '../kinds/shared/metadata.ts';
+import { oldLabel } from '../kinds/shared/node-labels.ts';
+import { podWarnings } from '../kinds/shared/pod-template/warnings.ts';
+import { hostnameWarnings, onCreate, onNewSpec } from '../kinds/shared/warnings.ts';
+import { namedWorkloadWarnings, workloadWarnings } from '../kinds/shared/workloads.ts';
 import type { KubeObject } from '../meta.ts';
-import { dns1123LabelErrors } from '../names.ts';
-import { STANDARD_FINALIZERS } from '../validation/object-meta.ts';
-import { cidrWarnings, endpointsWarnings, policyWarnings, sliceWarnings } from './addresses.ts';
+import { endpointsWarnings, policyWarnings, sliceWarnings } from './addresses.ts';
 import { claimWarnings, storageWarnings } from './claims.ts';
-import { oldLabel } from './node-labels.ts';
-import { podWarnings } from './pod-template.ts';
 import { secretWarnings } from './secret.ts';
 import { serviceWarnings } from './service.ts';
 import { capacityWarnings, storageClassWarnings, volumeWarnings } from './storage.ts';
 
 type Warn = (object: never, old: KubeObject | undefined) => Iterable<string>;
-
-interface Workload extends KubeObject {
-  readonly spec?: { readonly template?: PodTemplateSpec | undefined };
-}
 
 const WARNINGS: Readonly<Record<string, Warn>> = {
   endpoints: endpointsWarnings,
@@ -74,31 +71,6 @@ export function warningsFor(
 ): Iterable<string> {
   if (rt.rules !== undefined) return rt.rules.warnings?.(object, old) ?? finalizerWarnings(object, old);
   return WARNINGS[qualifiedResource(rt)]?.(object as never, old) ?? [];
-}
-
-function onCreate<T>(
-  warn: (object: T) => Iterable<string>,
-): (object: T, old?: KubeObject) => Iterable<string> {
-  return (object, old) => (old === undefined ? warn(object) : []);
-}
-
-/** Controllers write the status of these kinds all the time, which is no reason to warn of the specification again. */
-function onNewSpec<T extends KubeObject>(
-  warn: (object: T, isNew: boolean) => Iterable<string>,
-): (object: T, old?: KubeObject) => Iterable<string> {
-  return (object, old) =>
-    old !== undefined && old.metadata.generation === object.metadata.generation
-      ? []
-      : warn(object, old === undefined);
-}
-
-function workloadWarnings({ spec }: Workload): Iterable<string> {
-  return podWarnings(spec?.template, 'spec.template.');
-}
-
-function* namedWorkloadWarnings(workload: Workload, isNew: boolean): Iterable<string> {
-  if (isNew) yield* hostnameWarnings(workload);
-  yield* workloadWarnings(workload);
 }
 
 function* statefulSetWarnings(set: StatefulSet): Iterable<string> {
@@ -150,13 +122,6 @@ function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {
   }
 }
 
-function* hostnameWarnings({ metadata }: KubeObject, use = 'Pod names and hostnames'): Iterable<string> {
-  const reasons = dns1123LabelErrors(metadata.name).join(' ');
-  if (reasons === '') return;
-  const why = 'which can result in surprising behavior; a DNS label is recommended';
-  yield `metadata.name: this is used in ${use}, ${why}: [${reasons}]`;
-}
-
 function* driverWarnings({ spec }: ResourceSlice): Iterable<string> {
   const { driver } = spec;
   if (driver !== driver.toLowerCase())
@@ -168,15 +133,4 @@ const INGRESS_CLASS = 'kubernetes.io/ingress.class';
 function* ingressWarnings({ metadata, spec }: Ingress): Iterable<string> {
   if (metadata.annotations?.[INGRESS_CLASS] !== undefined && spec?.ingressClassName === undefined)
     yield `annotation "${INGRESS_CLASS}" is deprecated, please use 'spec.ingressClassName' instead`;
-}
-
-/** Finalizers that Kubernetes' own kinds would refuse. */
-function* finalizerWarnings({ metadata }: KubeObject, old?: KubeObject): Iterable<string> {
-  for (const finalizer of metadata.finalizers ?? []) {
-    if (finalizer.includes('/') || STANDARD_FINALIZERS.has(finalizer)) continue;
-    if (old?.metadata.finalizers?.includes(finalizer)) continue;
-    const better = finalizer.includes('.') ? 'name including a path (/)' : 'name';
-    const why = 'to avoid accidental conflicts with other finalizer writers';
-    yield `metadata.finalizers: "${finalizer}": prefer a domain-qualified finalizer ${better} ${why}`;
-  }
 }

@@ -1,6 +1,6 @@
 /** Warnings about fields of a Service that its type ignores, or that Kubernetes is giving up. */
 import type { Service } from '../generated/types.ts';
-import { cidrWarnings, ipWarnings, listedIpWarnings } from './addresses.ts';
+import { cidrWarnings, ipWarnings, listedIpWarnings } from '../kinds/shared/addresses.ts';
 
 const TOPOLOGY_HINTS = 'service.kubernetes.io/topology-aware-hints';
 

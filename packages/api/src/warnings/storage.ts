@@ -1,7 +1,7 @@
 /** Warnings about persistent volumes, storage classes and what drivers report of them. */
 import type { CSIStorageCapacity, PersistentVolume, StorageClass } from '../generated/types.ts';
-import { nodeTermWarnings, oldLabel } from './node-labels.ts';
-import { oldVolumeWarnings } from './pod-template.ts';
+import { nodeTermWarnings, oldLabel } from '../kinds/shared/node-labels.ts';
+import { oldVolumeWarnings } from '../kinds/shared/pod-template/warnings.ts';
 
 const OLD_ANNOTATIONS = {
   'volume.beta.kubernetes.io/storage-class':

@@ -2,34 +2,42 @@
  * Validates what is written through `/status`, with one function for each kind that has rules (upstream's `Validate…StatusUpdate`). Kinds
  * without an entry only have the rules for metadata.
  */
-import type { Errors } from '../checks.ts';
+import type { Errors } from '../../kinds/shared/checks.ts';
+import { validateReplicaSetStatus } from '../../kinds/shared/workloads.ts';
 import { validateVolumeAttachment } from '../storage-kinds.ts';
-import { validateIngressStatus, validateServiceStatus } from './load-balancer.ts';
 import { validateJobStatus } from './job.ts';
+import { validateIngressStatus, validateServiceStatus } from './load-balancer.ts';
 import { validatePodStatus } from './pod.ts';
-import * as small from './small-kinds.ts';
-import * as workloads from './workloads.ts';
+import {
+  validateAutoscalerStatus,
+  validateClaimStatus,
+  validateConditionTypes,
+  validateDisruptionStatus,
+  validateNamespaceStatus,
+  validateQuotaStatus,
+} from './small-kinds.ts';
+import { validateDaemonSetStatus, validateDeploymentStatus, validateStatefulSetStatus } from './workloads.ts';
 
 /** `never`, because each function takes its own kind, which is determined by the table's key. */
 type ValidateStatus = (object: never, old: never) => Errors;
 
 const STATUS_VALIDATORS: Readonly<Record<string, ValidateStatus>> = {
-  namespaces: small.validateNamespaceStatus,
-  persistentvolumeclaims: small.validateClaimStatus,
+  namespaces: validateNamespaceStatus,
+  persistentvolumeclaims: validateClaimStatus,
   pods: validatePodStatus,
-  replicationcontrollers: workloads.validateReplicaSetStatus,
-  resourcequotas: small.validateQuotaStatus,
+  replicationcontrollers: validateReplicaSetStatus,
+  resourcequotas: validateQuotaStatus,
   services: validateServiceStatus,
-  'daemonsets.apps': workloads.validateDaemonSetStatus,
-  'deployments.apps': workloads.validateDeploymentStatus,
-  'replicasets.apps': workloads.validateReplicaSetStatus,
-  'statefulsets.apps': workloads.validateStatefulSetStatus,
-  'horizontalpodautoscalers.autoscaling': small.validateAutoscalerStatus,
+  'daemonsets.apps': validateDaemonSetStatus,
+  'deployments.apps': validateDeploymentStatus,
+  'replicasets.apps': validateReplicaSetStatus,
+  'statefulsets.apps': validateStatefulSetStatus,
+  'horizontalpodautoscalers.autoscaling': validateAutoscalerStatus,
   'jobs.batch': validateJobStatus,
-  'flowschemas.flowcontrol.apiserver.k8s.io': small.validateConditionTypes,
-  'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': small.validateConditionTypes,
+  'flowschemas.flowcontrol.apiserver.k8s.io': validateConditionTypes,
+  'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': validateConditionTypes,
   'ingresses.networking.k8s.io': validateIngressStatus,
-  'poddisruptionbudgets.policy': small.validateDisruptionStatus,
+  'poddisruptionbudgets.policy': validateDisruptionStatus,
   'volumeattachments.storage.k8s.io': validateVolumeAttachment,
 };
 

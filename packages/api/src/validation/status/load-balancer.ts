@@ -1,8 +1,9 @@
 /** The addresses at which a load balancer serves a Service or an Ingress. */
-import { forbidden, invalid, notSupported, required } from '../../field-errors.ts';
+import { forbidden, notSupported, required } from '../../field-errors.ts';
 import type { Ingress, Service } from '../../generated/types.ts';
-import { ipAddress, isAddress } from '../addresses.ts';
-import { dnsSubdomain, type Errors } from '../checks.ts';
+import { ipAddress } from '../../kinds/shared/addresses.ts';
+import type { Errors } from '../../kinds/shared/checks.ts';
+import { reportedAddresses, validateHostname } from '../../kinds/shared/load-balancer.ts';
 
 const IP_MODES = ['Proxy', 'VIP'];
 
@@ -12,7 +13,7 @@ export function* validateServiceStatus({ spec, status }: Service, old: Service):
     yield forbidden('status.loadBalancer.ingress', "may only be used when `spec.type` is 'LoadBalancer'");
     return;
   }
-  const known = addressesOf(old);
+  const known = reportedAddresses(old);
   for (const [index, { ip, ipMode, hostname }] of list.entries()) {
     const at = `status.loadBalancer.ingress[${index}]`;
     if (ip) yield* ipAddress(`${at}.ip`, ip, known);
@@ -25,20 +26,10 @@ export function* validateServiceStatus({ spec, status }: Service, old: Service):
 }
 
 export function* validateIngressStatus({ status }: Ingress, old: Ingress): Errors {
-  const known = addressesOf(old);
+  const known = reportedAddresses(old);
   for (const [index, { ip, hostname }] of (status?.loadBalancer?.ingress ?? []).entries()) {
     const at = `status.loadBalancer.ingress[${index}]`;
     if (ip) yield* ipAddress(`${at}.ip`, ip, known);
     yield* validateHostname(hostname, `${at}.hostname`);
   }
-}
-
-function addressesOf({ status }: Service | Ingress): readonly string[] {
-  return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
-}
-
-function* validateHostname(hostname: string | undefined, path: string): Errors {
-  if (!hostname) return;
-  yield* dnsSubdomain(path, hostname);
-  if (isAddress(hostname)) yield invalid(path, hostname, 'must be a DNS name, not an IP address');
 }

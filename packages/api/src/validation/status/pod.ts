@@ -1,10 +1,10 @@
 /** What a kubelet reports of a pod: addresses, conditions, and containers that do not come back when their restart policy forbids it. */
-import { type FieldError, duplicate, forbidden, invalid } from '../../field-errors.ts';
+import { duplicate, type FieldError, forbidden, invalid } from '../../field-errors.ts';
 import type { Container, ContainerStatus, Pod, PodCondition, PodSpec } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
-import { addressFamily, ipAddress } from '../addresses.ts';
-import { dnsSubdomain, type Errors, immutable, qualifiedName, userId } from '../checks.ts';
-import { validatePodAnnotationsUpdate } from '../pod-annotations.ts';
+import { addressFamily, ipAddress } from '../../kinds/shared/addresses.ts';
+import { dnsSubdomain, type Errors, immutable, qualifiedName, userId } from '../../kinds/shared/checks.ts';
+import { validatePodAnnotationsUpdate } from '../../kinds/shared/pod-template/annotations.ts';
 
 const PATH = 'status';
 const NOT_NEGATIVE = 'must be a non-negative integer';

@@ -7,10 +7,10 @@ import type {
   PodDisruptionBudget,
   ResourceQuota,
 } from '../../generated/types.ts';
+import { because, type Errors, nonNegative } from '../../kinds/shared/checks.ts';
+import { validateConditions } from '../../kinds/shared/conditions.ts';
+import { notBelowZero, validateAmount, validateQuotaName } from '../../kinds/shared/resources.ts';
 import { qualifiedNameErrors } from '../../names.ts';
-import { because, type Errors, nonNegative } from '../checks.ts';
-import { validateConditions } from '../conditions.ts';
-import { notBelowZero, validateAmount, validateQuotaName } from '../resources.ts';
 
 export function* validateNamespaceStatus({ metadata, status }: Namespace): Errors {
   const phase = status?.phase ?? '';

@@ -1,0 +1,39 @@
+/** Validates lists of conditions of the common type (`metav1.Condition`). */
+import { duplicate, invalid, notSupported, required, tooLong } from '../../field-errors.ts';
+import type { Condition } from '../../generated/types.ts';
+import { type Errors, qualifiedName } from './checks.ts';
+
+const STATUSES = ['False', 'True', 'Unknown'];
+const REASON_BYTES_MAX = 1024;
+const MESSAGE_BYTES_MAX = 32 * 1024;
+const REASON = '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?';
+const WRONG_REASON =
+  "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric characters or '_,:', " +
+  "and must end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName',  or 'ReasonA,ReasonB',  " +
+  `or 'ReasonA:ReasonB', regex used for validation is '${REASON}')`;
+
+export function* validateConditions(conditions: readonly Condition[] | undefined, path: string): Errors {
+  const types = new Set<string>();
+  for (const [index, condition] of (conditions ?? []).entries()) {
+    const at = `${path}[${index}]`;
+    if (types.has(condition.type)) yield duplicate(`${at}.type`, condition.type);
+    types.add(condition.type);
+    yield* validateCondition(condition, at);
+  }
+}
+
+function* validateCondition(condition: Condition, path: string): Errors {
+  const { type, status, reason, message, lastTransitionTime, observedGeneration = 0 } = condition;
+  yield* qualifiedName(`${path}.type`, type);
+  if (!STATUSES.includes(status)) yield notSupported(`${path}.status`, status ?? '', STATUSES);
+  if (observedGeneration < 0)
+    yield invalid(`${path}.observedGeneration`, observedGeneration, 'must be greater than or equal to zero');
+  if (!lastTransitionTime) yield required(`${path}.lastTransitionTime`);
+  if (!reason) yield required(`${path}.reason`);
+  else {
+    if (!new RegExp(`^${REASON}$`).test(reason)) yield invalid(`${path}.reason`, reason, WRONG_REASON);
+    if (Buffer.byteLength(reason) > REASON_BYTES_MAX) yield tooLong(`${path}.reason`, REASON_BYTES_MAX);
+  }
+  if (Buffer.byteLength(message ?? '') > MESSAGE_BYTES_MAX)
+    yield tooLong(`${path}.message`, MESSAGE_BYTES_MAX);
+}

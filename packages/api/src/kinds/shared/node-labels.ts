@@ -1,0 +1,31 @@
+/** Warnings about labels of nodes that have been renamed or given up. Selectors with these labels may find no node. */
+import type { NodeSelectorTerm } from '../../generated/types.ts';
+
+const OLD_LABELS = new Map(
+  Object.entries({
+    'beta.kubernetes.io/arch': 'deprecated since v1.14; use "kubernetes.io/arch" instead',
+    'beta.kubernetes.io/os': 'deprecated since v1.14; use "kubernetes.io/os" instead',
+    'failure-domain.beta.kubernetes.io/region':
+      'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
+    'failure-domain.beta.kubernetes.io/zone':
+      'deprecated since v1.17; use "topology.kubernetes.io/zone" instead',
+    'beta.kubernetes.io/instance-type':
+      'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
+    'app.kubernetes.io/created-by': 'deprecated since v1.19',
+    'scheduler.alpha.kubernetes.io/preferAvoidPods':
+      'deprecated since v1.22; use Taints and Tolerations instead',
+    'node-role.kubernetes.io/master': 'use "node-role.kubernetes.io/control-plane" instead',
+  }),
+);
+
+/** Why the label should not be used; undefined if nothing speaks against it. */
+export function oldLabel(key: string): string | undefined {
+  return OLD_LABELS.get(key);
+}
+
+export function* nodeTermWarnings(term: NodeSelectorTerm | undefined, path: string): Iterable<string> {
+  for (const [index, { key }] of (term?.matchExpressions ?? []).entries()) {
+    const why = oldLabel(key);
+    if (why !== undefined) yield `${path}.matchExpressions[${index}].key: ${key} is ${why}`;
+  }
+}

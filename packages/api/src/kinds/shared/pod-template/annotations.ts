@@ -1,0 +1,126 @@
+/** Annotations of pods that Kubernetes itself reads. Some are older than the fields that have replaced them. */
+import { forbidden, invalid } from '../../../field-errors.ts';
+import type { Container, EphemeralContainer, ObjectMeta, Pod, PodSpec } from '../../../generated/types.ts';
+import type { Errors } from '../checks.ts';
+
+const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
+const MIRROR = 'kubernetes.io/config.mirror';
+const SECCOMP = 'seccomp.security.alpha.kubernetes.io/pod';
+const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
+const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/';
+const INT32_MAX = 2 ** 31 - 1;
+
+type Annotations = Readonly<Record<string, string>>;
+export type AnyContainer = Container | EphemeralContainer;
+
+export function* validatePodAnnotations(annotations: Annotations, spec: PodSpec, path: string): Errors {
+  const mirror = annotations[MIRROR];
+  if (mirror !== undefined && !spec.nodeName)
+    yield invalid(`${path}[${MIRROR}]`, mirror, 'must set spec.nodeName if mirror pod annotation is set');
+  const cost = annotations[DELETION_COST];
+  if (cost !== undefined && !isDeletionCost(cost))
+    yield invalid(`${path}[${DELETION_COST}]`, cost, 'must be a 32bit integer');
+  for (const [key, value] of Object.entries(annotations)) {
+    if (key === SECCOMP || key.startsWith(SECCOMP_CONTAINER)) yield* validateSeccomp(value, `${path}.${key}`);
+    if (!key.startsWith(APPARMOR)) continue;
+    const name = key.slice(APPARMOR.length);
+    if (!containersOf(spec).some(([, container]) => container.name === name))
+      yield invalid(`${path}[${key}]`, name, 'container not found');
+    if (!/^($|runtime\/default$|unconfined$|localhost\/)/.test(value))
+      yield invalid(`${path}[${key}]`, value, `invalid AppArmor profile name: ${JSON.stringify(value)}`);
+  }
+}
+
+/** Without a leading plus sign or zeros, so that equal costs are written alike. */
+function isDeletionCost(text: string): boolean {
+  return /^(0|-?[1-9]\d{0,9})$/.test(text) && Math.abs(Number(text)) <= INT32_MAX;
+}
+
+function* validateSeccomp(profile: string, path: string): Errors {
+  if (/^(runtime\/default|docker\/default|unconfined)$/.test(profile)) return;
+  if (!profile.startsWith('localhost/')) {
+    yield invalid(path, profile, 'must be a valid seccomp profile');
+    return;
+  }
+  const file = profile.slice('localhost/'.length);
+  if (file.startsWith('/')) yield invalid(path, file, 'must be a relative path');
+  if (file.split('/').includes('..')) yield invalid(path, file, "must not contain '..'");
+}
+
+/** The annotations that make a pod a mirror, or confine it, are fixed. */
+export function* validatePodAnnotationsUpdate(pod: Pod, old: Pod): Errors {
+  const [now, before] = [pod.metadata.annotations ?? {}, old.metadata.annotations ?? {}];
+  if (now === before) return;
+  const path = 'metadata.annotations';
+  for (const [key, value] of Object.entries(before)) {
+    if (now[key] === value) continue;
+    if (key.startsWith(APPARMOR))
+      yield forbidden(`${path}[${key}]`, 'may not remove or update AppArmor annotations');
+    if (key === MIRROR) yield forbidden(`${path}[${key}]`, 'may not remove or update mirror pod annotation');
+  }
+  for (const key of Object.keys(now)) {
+    if (Object.hasOwn(before, key)) continue;
+    if (key.startsWith(APPARMOR)) yield forbidden(`${path}[${key}]`, 'may not add AppArmor annotations');
+    if (key === MIRROR) yield forbidden(`${path}[${key}]`, 'may not add mirror pod annotation');
+  }
+}
+
+/** A profile that is given both ways has to be the same. */
+export function* validateProfilesMatch(
+  { annotations = {} }: Pick<ObjectMeta, 'annotations'>,
+  spec: PodSpec,
+  path: string,
+): Errors {
+  const keys = Object.keys(annotations);
+  if (!keys.some((key) => key === SECCOMP || key.startsWith(SECCOMP_CONTAINER) || key.startsWith(APPARMOR)))
+    return;
+  const pod = spec.securityContext;
+  yield* sameProfile('seccomp', annotations[SECCOMP], pod?.seccompProfile, `${path}.securityContext`);
+  for (const [at, { name, securityContext: own }] of containersOf(spec)) {
+    const place = `${path}.${at}.securityContext`;
+    yield* sameProfile('seccomp', annotations[SECCOMP_CONTAINER + name], own?.seccompProfile, place);
+    if (spec.os?.name === 'windows') continue;
+    const appArmor = own?.appArmorProfile ?? pod?.appArmorProfile;
+    yield* sameProfile('apparmor', annotations[APPARMOR + name], appArmor, place);
+  }
+}
+
+interface Profile {
+  readonly type?: string | undefined;
+  readonly localhostProfile?: string | undefined;
+}
+
+function* sameProfile(
+  kind: 'seccomp' | 'apparmor',
+  annotation: string | undefined,
+  profile: Profile | undefined,
+  path: string,
+): Errors {
+  if (annotation === undefined || profile === undefined) return;
+  const at = `${path}.${kind === 'seccomp' ? 'seccompProfile' : 'appArmorProfile'}`;
+  const isSame = {
+    Unconfined: annotation === 'unconfined',
+    RuntimeDefault:
+      annotation === 'runtime/default' || (kind === 'seccomp' && annotation === 'docker/default'),
+    Localhost: annotation.startsWith('localhost/'),
+  }[profile.type ?? ''];
+  if (isSame === false) yield forbidden(`${at}.type`, `${kind} type in annotation and field must match`);
+  else if (profile.type === 'Localhost' && annotation !== `localhost/${profile.localhostProfile ?? ''}`)
+    yield forbidden(`${at}.localhostProfile`, `${kind} profile in annotation and field must match`);
+}
+
+/** All containers, each with its place in the spec. */
+export function containersOf(spec: PodSpec): readonly (readonly [path: string, container: AnyContainer])[] {
+  return (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((kind) =>
+    (spec[kind] ?? []).map((container, index) => [`${kind}[${index}]`, container] as const),
+  );
+}
+
+/** For rules that few pods are subject to: cheaper than the list of all containers. */
+export function someContainer(spec: PodSpec, test: (container: AnyContainer) => boolean): boolean {
+  return (
+    spec.containers?.some(test) === true ||
+    spec.initContainers?.some(test) === true ||
+    spec.ephemeralContainers?.some(test) === true
+  );
+}

@@ -1,0 +1,283 @@
+/** Validates one container: its name, image, ports and mounts, and the fields that only some kinds of containers may have. */
+import {
+  duplicate,
+  fieldNotFound,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+} from '../../../field-errors.ts';
+import type {
+  Container,
+  ContainerPort,
+  EphemeralContainer,
+  Volume,
+  VolumeMount,
+} from '../../../generated/types.ts';
+import { portNameErrors } from '../../../names.ts';
+import { because, dnsLabel, type Errors, oneOf, portNumber, PROTOCOLS } from '../checks.ts';
+import { validateRequirements } from '../resources.ts';
+import { validateEnv, validateEnvFrom } from './env.ts';
+import { descendingPath } from './file-paths.ts';
+import { validateLifecycle, validateProbe } from './probe.ts';
+import { validateClaimUse } from './resource-claims.ts';
+import { validateContainerRestartPolicy, validateResizePolicy } from './restart-policy.ts';
+import { validateSecurityContext } from './security-context.ts';
+
+/** The information about the pod that the checks of its containers need. */
+export interface PodContext {
+  readonly volumes: ReadonlyMap<string, Volume>;
+  readonly graceSeconds: number | undefined;
+  readonly restartPolicy: string | undefined;
+  /** `spec.os.name`. */
+  readonly system: string | undefined;
+  /** Whether the pod has a user namespace of its own. */
+  readonly hasOwnUsers: boolean;
+  /** Names of the pod's resource claims. */
+  readonly claims: readonly string[];
+  /** False inside templates, where the rules for image names are less strict. */
+  readonly isPod: boolean;
+}
+
+const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
+
+export function* validateContainers(
+  containers: readonly Container[],
+  context: PodContext,
+  path: string,
+): Errors {
+  if (containers.length === 0) {
+    yield required(path);
+    return;
+  }
+  const names = new Set<string>();
+  for (const [index, container] of containers.entries()) {
+    const at = `${path}[${index}]`;
+    yield* validateCommon(container, context, at);
+    if (names.has(container.name)) yield duplicate(`${at}.name`, container.name);
+    names.add(container.name);
+    yield* validateRunning(container, context, at);
+    yield* validateContainerRestartPolicy(container, at);
+    yield* validateResizePolicy(container.resizePolicy, context.restartPolicy, `${at}.resizePolicy`);
+  }
+  yield* validateHostPorts(containers, path);
+}
+
+export function* validateInitContainers(
+  containers: readonly Container[],
+  regular: readonly Container[],
+  context: PodContext,
+  path: string,
+): Errors {
+  const names = new Set(regular.map(({ name }) => name));
+  for (const [index, container] of containers.entries()) {
+    const at = `${path}[${index}]`;
+    yield* validateCommon(container, context, at);
+    const { restartPolicy } = container;
+    yield* validateContainerRestartPolicy(container, at);
+    yield* validateResizePolicy(container.resizePolicy, context.restartPolicy, `${at}.resizePolicy`);
+    if (names.has(container.name)) yield duplicate(`${at}.name`, container.name);
+    else if (container.name) names.add(container.name);
+    yield* validateHostPorts([container], path);
+    if (restartPolicy === 'Always') yield* validateRunning(container, context, at);
+    else {
+      for (const field of ['lifecycle', ...PROBES] as const) {
+        if (container[field] === undefined) continue;
+        yield forbidden(`${at}.${field}`, 'may not be set for init containers without restartPolicy=Always');
+      }
+    }
+  }
+}
+
+const FORBIDDEN_IN_EPHEMERAL = [
+  'ports',
+  'resources',
+  'lifecycle',
+  ...PROBES,
+  'resizePolicy',
+  'restartPolicy',
+  'restartPolicyRules',
+] as const;
+
+export function* validateEphemeralContainers(
+  containers: readonly EphemeralContainer[],
+  others: readonly Container[],
+  context: PodContext,
+  path: string,
+): Errors {
+  const targets = new Set(others.map(({ name }) => name));
+  const names = new Set(targets);
+  for (const [index, container] of containers.entries()) {
+    const at = `${path}[${index}]`;
+    yield* validateCommon(container, context, at);
+    if (names.has(container.name)) yield duplicate(`${at}.name`, container.name);
+    names.add(container.name);
+    const target = container.targetContainerName;
+    if (target && !targets.has(target)) yield fieldNotFound(`${at}.targetContainerName`, target);
+    for (const field of FORBIDDEN_IN_EPHEMERAL) {
+      if (isSet(container[field]))
+        yield forbidden(`${at}.${field}`, 'cannot be set for an Ephemeral Container');
+    }
+    for (const [i, mount] of (container.volumeMounts ?? []).entries()) {
+      for (const field of ['subPath', 'subPathExpr'] as const) {
+        if (mount[field])
+          yield forbidden(`${at}.volumeMounts[${i}].${field}`, 'cannot be set for an Ephemeral Container');
+      }
+    }
+  }
+}
+
+/** Defaulting may add empty objects, which count as not set. */
+function isSet(value: unknown): boolean {
+  return (
+    value !== undefined && value !== null && (typeof value !== 'object' || Object.keys(value).length > 0)
+  );
+}
+
+function* validateRunning(container: Container, context: PodContext, path: string): Errors {
+  yield* validateLifecycle(container.lifecycle, context, `${path}.lifecycle`);
+  for (const kind of PROBES)
+    yield* validateProbe(container[kind], kind, context.graceSeconds, `${path}.${kind}`);
+}
+
+function* validateCommon(
+  container: Container | EphemeralContainer,
+  context: PodContext,
+  path: string,
+): Errors {
+  if (!container.name) yield required(`${path}.name`);
+  else yield* dnsLabel(`${path}.name`, container.name);
+  if (!container.image) yield required(`${path}.image`);
+  else if (context.isPod && container.image !== container.image.trim()) {
+    yield invalid(`${path}.image`, container.image, 'must not have leading or trailing whitespace');
+  }
+  const messagePolicies = ['File', 'FallbackToLogsOnError'];
+  yield* oneOf(`${path}.terminationMessagePolicy`, container.terminationMessagePolicy, messagePolicies);
+  yield* validatePorts(container.ports ?? [], `${path}.ports`);
+  yield* validateEnv(container.env, `${path}.env`);
+  yield* validateEnvFrom(container.envFrom, `${path}.envFrom`);
+  yield* validateMounts(container, context, `${path}.volumeMounts`);
+  yield* validateDevices(container, context, `${path}.volumeDevices`);
+  yield* oneOf(`${path}.imagePullPolicy`, container.imagePullPolicy, ['Always', 'IfNotPresent', 'Never']);
+  yield* validateRequirements(container.resources, `${path}.resources`);
+  yield* validateClaimUse(container.resources?.claims, context.claims, `${path}.resources.claims`);
+  yield* validateSecurityContext(container.securityContext, `${path}.securityContext`, context.hasOwnUsers);
+}
+
+function* validatePorts(ports: readonly ContainerPort[], path: string): Errors {
+  const names = new Set<string>();
+  for (const [index, port] of ports.entries()) {
+    const at = `${path}[${index}]`;
+    if (port.name) {
+      const reasons = portNameErrors(port.name);
+      yield* because(`${at}.name`, port.name, reasons);
+      if (reasons.length === 0 && names.has(port.name)) yield duplicate(`${at}.name`, port.name);
+      names.add(port.name);
+    }
+    if (!port.containerPort) yield required(`${at}.containerPort`);
+    else yield* portNumber(`${at}.containerPort`, port.containerPort);
+    if (port.hostPort) yield* portNumber(`${at}.hostPort`, port.hostPort);
+    yield* oneOf(`${at}.protocol`, port.protocol, PROTOCOLS);
+  }
+}
+
+function* validateHostPorts(containers: readonly Container[], path: string): Errors {
+  const seen = new Set<string>();
+  for (const [index, container] of containers.entries()) {
+    for (const [i, port] of (container.ports ?? []).entries()) {
+      if (!port.hostPort) continue;
+      const key = `${port.protocol}/${port.hostIP ?? ''}/${port.hostPort}`;
+      if (seen.has(key)) yield duplicate(`${path}[${index}].ports[${i}].hostPort`, key);
+      seen.add(key);
+    }
+  }
+}
+
+function* validateMounts(
+  container: Container | EphemeralContainer,
+  context: PodContext,
+  path: string,
+): Errors {
+  const taken = new Set<string>();
+  for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
+    const at = `${path}[${index}]`;
+    if (!mount.name) yield required(`${at}.name`);
+    if (!context.volumes.has(mount.name)) yield fieldNotFound(`${at}.name`, mount.name ?? '');
+    if (!mount.mountPath) yield required(`${at}.mountPath`);
+    if (taken.has(mount.mountPath)) yield invalid(`${at}.mountPath`, mount.mountPath, 'must be unique');
+    taken.add(mount.mountPath);
+    const devices = container.volumeDevices ?? [];
+    if (devices.some(({ name }) => name === mount.name))
+      yield invalid(`${at}.name`, mount.name, 'must not already exist in volumeDevices');
+    if (devices.some(({ devicePath }) => devicePath === mount.mountPath))
+      yield invalid(`${at}.mountPath`, mount.mountPath, 'must not already exist as a path in volumeDevices');
+    yield* validateMountOptions(mount, container, path, at);
+  }
+}
+
+/** Raw block devices must be from claims, and may not be mounted as well. */
+function* validateDevices(
+  container: Container | EphemeralContainer,
+  context: PodContext,
+  path: string,
+): Errors {
+  const mounts = container.volumeMounts ?? [];
+  const [names, paths] = [new Set<string>(), new Set<string>()];
+  for (const [index, { name = '', devicePath = '' }] of (container.volumeDevices ?? []).entries()) {
+    const at = `${path}[${index}]`;
+    const volume = context.volumes.get(name);
+    if (name === '') yield required(`${at}.name`);
+    if (names.has(name)) yield invalid(`${at}.name`, name, 'must be unique');
+    if (volume === undefined) yield fieldNotFound(`${at}.name`, name);
+    else if (volume.persistentVolumeClaim === undefined && volume.ephemeral === undefined) {
+      const why = 'can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode';
+      yield invalid(`${at}.name`, name, why);
+    }
+    if (devicePath === '') yield required(`${at}.devicePath`);
+    if (paths.has(devicePath)) yield invalid(`${at}.devicePath`, devicePath, 'must be unique');
+    if (devicePath.split('/').includes('..'))
+      yield invalid(`${at}.devicePath`, devicePath, "can not contain backsteps ('..')");
+    else paths.add(devicePath);
+    if (mounts.some((mount) => mount.name === name))
+      yield invalid(`${at}.name`, name, 'must not already exist in volumeMounts');
+    if (mounts.some((mount) => mount.mountPath === devicePath))
+      yield invalid(`${at}.devicePath`, devicePath, 'must not already exist as a path in volumeMounts');
+    if (name !== '') names.add(name);
+  }
+}
+
+function* validateMountOptions(
+  mount: VolumeMount,
+  container: Container | EphemeralContainer,
+  path: string,
+  at: string,
+): Errors {
+  if (mount.subPath) yield* descendingPath(mount.subPath, `${path}.subPath`);
+  if (mount.subPathExpr) {
+    if (mount.subPath)
+      yield invalid(`${at}.subPathExpr`, mount.subPathExpr, 'subPathExpr and subPath are mutually exclusive');
+    yield* descendingPath(mount.subPathExpr, `${path}.subPathExpr`);
+  }
+  yield* validateRecursiveReadOnly(mount, `${path}.recursiveReadOnly`);
+  const propagation = mount.mountPropagation;
+  if (propagation === undefined) return;
+  yield* oneOf(`${path}.mountPropagation`, propagation, ['Bidirectional', 'HostToContainer', 'None']);
+  if (propagation === 'Bidirectional' && container.securityContext?.privileged !== true) {
+    yield forbidden(
+      `${path}.mountPropagation`,
+      'Bidirectional mount propagation is available only to privileged containers',
+    );
+  }
+}
+
+function* validateRecursiveReadOnly(mount: VolumeMount, path: string): Errors {
+  const mode = mount.recursiveReadOnly;
+  if (mode === undefined || mode === 'Disabled') return;
+  if (mode !== 'Enabled' && mode !== 'IfPossible') {
+    yield notSupported(path, mode, ['Disabled', 'Enabled', 'IfPossible']);
+    return;
+  }
+  if (mount.readOnly !== true) yield forbidden(path, 'may only be specified when readOnly is true');
+  if ((mount.mountPropagation ?? 'None') !== 'None')
+    yield forbidden(path, 'may only be specified when mountPropagation is None or not specified');
+}

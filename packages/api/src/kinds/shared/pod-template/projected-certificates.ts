@@ -1,0 +1,53 @@
+/** Validates the certificates that a projected volume may contain: a signer's trust anchors, and a certificate for the pod itself. */
+import { invalid, notSupported, required } from '../../../field-errors.ts';
+import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../../../generated/types.ts';
+import { trustBundleNameErrors, validateSignerName } from '../../../validation/certificates.ts';
+import type { Errors } from '../checks.ts';
+import { validateLabelSelector } from '../labels.ts';
+import { unreservedPath } from './file-paths.ts';
+
+export function* validateTrustBundleSource(source: ClusterTrustBundleProjection, path: string): Errors {
+  const { name, signerName, labelSelector, path: file } = source;
+  if (name !== undefined && signerName !== undefined)
+    yield invalid(path, source, 'only one of name and signerName may be used');
+  else if (name !== undefined) {
+    if (name === '') yield required(`${path}.name`, 'must be a valid object name');
+    const end = name.lastIndexOf(':');
+    const signer = end < 0 ? undefined : name.slice(0, end).replaceAll(':', '/');
+    for (const why of trustBundleNameErrors(name, signer))
+      yield invalid(`${path}.name`, name, `not a valid clustertrustbundlename: ${why}`);
+    if (labelSelector !== undefined) {
+      const why = 'labelSelector must be unset if name is specified';
+      yield invalid(`${path}.labelSelector`, labelSelector, why);
+    }
+  } else if (signerName !== undefined) {
+    if (signerName === '') yield required(`${path}.signerName`, 'must be a valid signer name');
+    yield* validateSignerName(`${path}.signerName`, signerName);
+    yield* validateLabelSelector(labelSelector, `${path}.labelSelector`);
+  } else yield required(path, 'either name or signerName must be specified');
+  if (!file) yield required(`${path}.path`);
+  else yield* unreservedPath(file, `${path}.path`);
+}
+
+const KEY_TYPES = ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519'];
+const HOUR_SECONDS = 3600;
+const DAY_SECONDS = 24 * HOUR_SECONDS;
+const EXPIRATION_DAYS_MAX = 91;
+
+export function* validatePodCertificateSource(source: PodCertificateProjection, path: string): Errors {
+  const { signerName, keyType, maxExpirationSeconds: seconds } = source;
+  yield* validateSignerName(`${path}.signerName`, signerName);
+  if (!KEY_TYPES.includes(keyType)) yield notSupported(`${path}.keyType`, keyType, KEY_TYPES);
+  const at = `${path}.maxExpirationSeconds`;
+  // Kubernetes' own signers issue certificates for a day at most.
+  const isOwn = /^([^/]+\.)?kubernetes\.io\//.test(signerName);
+  const secondsMax = isOwn ? DAY_SECONDS : EXPIRATION_DAYS_MAX * DAY_SECONDS;
+  if (seconds !== undefined && seconds < HOUR_SECONDS)
+    yield invalid(at, seconds, `if provided, maxExpirationSeconds must be >= ${HOUR_SECONDS}`);
+  if (seconds !== undefined && seconds > secondsMax)
+    yield invalid(at, seconds, `if provided, maxExpirationSeconds must be <= ${secondsMax}`);
+  const fields = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
+  for (const field of fields) if (source[field]) yield* unreservedPath(source[field], `${path}.${field}`);
+  if (fields.every((field) => !source[field]))
+    yield required(path, 'specify at least one of credentialBundlePath, keyPath, and certificateChainPath');
+}

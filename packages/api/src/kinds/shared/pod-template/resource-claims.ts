@@ -1,0 +1,58 @@
+/** Validates the devices that a pod claims (dynamic resource allocation), and the containers that use them. */
+import { duplicate, fieldNotFound, invalid, required } from '../../../field-errors.ts';
+import type { PodResourceClaim, ResourceRequirements } from '../../../generated/types.ts';
+import { dnsLabel, dnsSubdomain, type Errors } from '../checks.ts';
+
+export function* validatePodResourceClaims(
+  claims: readonly PodResourceClaim[] | undefined,
+  path: string,
+): Errors {
+  const names = new Set<string>();
+  for (const [index, claim] of (claims ?? []).entries()) {
+    const at = `${path}[${index}]`;
+    if (names.has(claim.name)) yield duplicate(`${at}.name`, claim.name);
+    names.add(claim.name);
+    yield* dnsLabel(`${at}.name`, claim.name ?? '');
+    const { resourceClaimName, resourceClaimTemplateName } = claim;
+    const either = 'must specify one of: `resourceClaimName`, `resourceClaimTemplateName`';
+    if (resourceClaimName !== undefined && resourceClaimTemplateName !== undefined)
+      yield invalid(
+        at,
+        claim,
+        'at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified',
+      );
+    else if (resourceClaimName === undefined && resourceClaimTemplateName === undefined)
+      yield invalid(at, claim, either);
+    if (resourceClaimName !== undefined) yield* dnsSubdomain(`${at}.resourceClaimName`, resourceClaimName);
+    if (resourceClaimTemplateName !== undefined)
+      yield* dnsSubdomain(`${at}.resourceClaimTemplateName`, resourceClaimTemplateName);
+  }
+}
+
+/** `resources.claims` of a container: each entry refers to a claim of the pod or to one of its requests, without duplicates. */
+export function* validateClaimUse(
+  claims: ResourceRequirements['claims'],
+  podClaims: readonly string[],
+  path: string,
+): Errors {
+  const used = new Set<string>();
+  for (const [index, { name, request }] of (claims ?? []).entries()) {
+    const at = `${path}[${index}]`;
+    if (!name) {
+      yield required(at);
+      continue;
+    }
+    const key = request ? `${name}/${request}` : name;
+    if (request) yield* dnsLabel(`${at}.request`, request);
+    const overlaps = used.has(name) || used.has(key);
+    const isWholeAfterPart = !request && [...used].some((other) => other.startsWith(`${name}/`));
+    if (overlaps || isWholeAfterPart) yield duplicate(at, used.has(name) ? name : key);
+    used.add(key);
+    if (podClaims.includes(name)) continue;
+    const known = podClaims.length === 0 ? ' which is empty' : `: ${podClaims.toSorted().join(', ')}`;
+    yield {
+      ...fieldNotFound(at, name),
+      detail: `must be one of the names in pod.spec.resourceClaims${known}`,
+    };
+  }
+}

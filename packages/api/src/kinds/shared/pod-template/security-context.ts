@@ -1,0 +1,129 @@
+/** Validates the security context of a pod or a container: users, groups, profiles, capabilities. */
+import { forbidden, invalid, notSupported, required, tooLong } from '../../../field-errors.ts';
+import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../../../generated/types.ts';
+import { type Errors, optionalOneOf, userId } from '../checks.ts';
+import { containersOf } from './annotations.ts';
+import { descendingPath } from './file-paths.ts';
+import { validateWindowsOptions } from './windows.ts';
+
+const SYSCTL = /^[a-z0-9]([-_a-z0-9]*[a-z0-9])?([./][a-z0-9]([-_a-z0-9]*[a-z0-9])?)*$/;
+
+export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors {
+  const context = spec.securityContext;
+  if (spec.shareProcessNamespace === true && spec.hostPID === true) {
+    yield invalid(
+      path.replace(/securityContext$/, 'shareProcessNamespace'),
+      true,
+      'ShareProcessNamespace and HostPID cannot both be enabled',
+    );
+  }
+  if (context === undefined) return;
+  yield* userId(`${path}.fsGroup`, context.fsGroup);
+  yield* userId(`${path}.runAsUser`, context.runAsUser);
+  yield* userId(`${path}.runAsGroup`, context.runAsGroup);
+  for (const [index, group] of (context.supplementalGroups ?? []).entries()) {
+    yield* userId(`${path}.supplementalGroups[${index}]`, group);
+  }
+  const names = new Set<string>();
+  for (const [index, { name }] of (context.sysctls ?? []).entries()) {
+    const at = `${path}.sysctls[${index}].name`;
+    if (!name) yield required(at);
+    else if (!SYSCTL.test(name))
+      yield invalid(at, name, `must have at most 253 characters and match regex ${SYSCTL.source}`);
+    else if (names.has(name)) yield { type: 'FieldValueDuplicate', field: at, badValue: name };
+    names.add(name);
+    const shared = sharedWithHost(name, spec);
+    if (shared !== undefined) yield invalid(at, name, `may not be specified when '${shared}' is true`);
+  }
+  yield* optionalOneOf(`${path}.fsGroupChangePolicy`, context.fsGroupChangePolicy, [
+    'Always',
+    'OnRootMismatch',
+  ]);
+  yield* optionalOneOf(`${path}.supplementalGroupsPolicy`, context.supplementalGroupsPolicy, [
+    'Merge',
+    'Strict',
+  ]);
+  yield* optionalOneOf(`${path}.seLinuxChangePolicy`, context.seLinuxChangePolicy, [
+    'MountOption',
+    'Recursive',
+  ]);
+  yield* validateSeccomp(context.seccompProfile, `${path}.seccompProfile`);
+  yield* validateWindowsOptions(context.windowsOptions, `${path}.windowsOptions`);
+  yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
+}
+
+/** If the pod shares the namespace with the host, its kernel settings would change the host's. */
+function sharedWithHost(sysctl: string, spec: PodSpec): 'hostNetwork' | 'hostIPC' | undefined {
+  const name = (sysctl ?? '').replaceAll('/', '.');
+  if (spec.hostNetwork === true && name.startsWith('net.')) return 'hostNetwork';
+  const isIpc = /^(kernel\.(shm|msg|sem)|fs\.mqueue\.)/.test(name);
+  return spec.hostIPC === true && isIpc ? 'hostIPC' : undefined;
+}
+
+/** `hasOwnUsers`: the pod has a user namespace of its own. */
+export function* validateSecurityContext(
+  context: SecurityContext | undefined,
+  path: string,
+  hasOwnUsers: boolean,
+): Errors {
+  if (context === undefined) return;
+  yield* userId(`${path}.runAsUser`, context.runAsUser);
+  yield* userId(`${path}.runAsGroup`, context.runAsGroup);
+  const { procMount } = context;
+  if (procMount !== undefined && procMount !== 'Default' && procMount !== 'Unmasked')
+    yield notSupported(`${path}.procMount`, procMount, ['Default', 'Unmasked']);
+  if (procMount === 'Unmasked' && !hasOwnUsers)
+    yield invalid(`${path}.procMount`, procMount, '`hostUsers` must be false to use `Unmasked`');
+  yield* validateSeccomp(context.seccompProfile, `${path}.seccompProfile`);
+  if (context.allowPrivilegeEscalation === false) {
+    const wrong = (what: string) =>
+      invalid(path, context, `cannot set \`allowPrivilegeEscalation\` to false and ${what}`);
+    if (context.privileged === true) yield wrong('`privileged` to true');
+    for (const capability of context.capabilities?.add ?? [])
+      if (capability === 'CAP_SYS_ADMIN') yield wrong('`capabilities.Add` CAP_SYS_ADMIN');
+  }
+  yield* validateWindowsOptions(context.windowsOptions, `${path}.windowsOptions`);
+  yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
+}
+
+const PROFILE_TYPES = ['Localhost', 'RuntimeDefault', 'Unconfined'];
+
+function* validateSeccomp(profile: SeccompProfile | undefined, path: string): Errors {
+  if (profile === undefined) return;
+  const { type, localhostProfile: file } = profile;
+  if (!type) yield required(`${path}.type`, 'type is required when seccompProfile is set');
+  else if (!PROFILE_TYPES.includes(type)) yield notSupported(`${path}.type`, type, PROFILE_TYPES);
+  const at = `${path}.localhostProfile`;
+  if (type !== 'Localhost') {
+    if (file !== undefined) yield invalid(at, profile, 'can only be set when seccomp type is Localhost');
+  } else if (file === undefined) yield required(at, 'must be set when seccomp type is Localhost');
+  else yield* descendingPath(file, at);
+}
+
+const APPARMOR_BYTES_MAX = 4095;
+
+function* validateAppArmor(profile: AppArmorProfile | undefined, path: string): Errors {
+  if (profile === undefined) return;
+  const { type, localhostProfile: name } = profile;
+  const at = `${path}.localhostProfile`;
+  if (!type) yield required(`${path}.type`, 'type is required when appArmorProfile is set');
+  else if (!PROFILE_TYPES.includes(type)) yield notSupported(`${path}.type`, type, PROFILE_TYPES);
+  else if (type !== 'Localhost') {
+    if (name !== undefined) yield invalid(at, name, 'can only be set when AppArmor type is Localhost');
+  } else if (!name) yield required(at, 'must be set when AppArmor type is Localhost');
+  else {
+    if (name !== name.trim()) yield invalid(at, name, 'must not be padded with whitespace');
+    if (name.length > APPARMOR_BYTES_MAX) yield tooLong(at, APPARMOR_BYTES_MAX);
+  }
+}
+
+/** A pod with its own user namespace cannot share other namespaces with the host. */
+export function* validateHostUsers(spec: PodSpec, path: string): Errors {
+  if (spec.hostUsers !== false) return;
+  const why = 'when `hostUsers` is false';
+  if (spec.hostNetwork === true) yield forbidden(`${path}.hostNetwork`, why);
+  if (spec.hostPID === true) yield forbidden(`${path}.HostPID`, why);
+  if (spec.hostIPC === true) yield forbidden(`${path}.HostIPC`, why);
+  for (const [at, { volumeDevices = [] }] of containersOf(spec))
+    if (volumeDevices.length > 0) yield forbidden(`${path}.${at}.volumeDevices`, why);
+}

@@ -1,0 +1,263 @@
+/** Validates a pod's volumes: their names, exactly one source each, and the sources that only pods have. */
+import { duplicate, type FieldError, forbidden, invalid, required } from '../../../field-errors.ts';
+import type {
+  DownwardAPIVolumeFile,
+  KeyToPath,
+  ProjectedVolumeSource,
+  Volume,
+} from '../../../generated/types.ts';
+import { dns1123SubdomainErrors } from '../../../names.ts';
+import { compareQuantities, isQuantity } from '../../../quantity.ts';
+import { validateClaimSpec } from '../../../validation/persistent-volume-claim.ts';
+import { dnsLabel, type Errors, NONE, oneOf, tokenSeconds } from '../checks.ts';
+import { validateAnnotations, validateLabels } from '../labels.ts';
+import { COMMON_SOURCES, type SourceOwner } from '../volume-sources.ts';
+import { validateFileFieldRef, validateResourceRef } from './env.ts';
+import { descendingPath, unreservedPath } from './file-paths.ts';
+import { validatePodCertificateSource, validateTrustBundleSource } from './projected-certificates.ts';
+
+const MODE_MAX = 0o777;
+const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
+
+type Validate = (source: never, path: string, owner: SourceOwner) => Errors;
+
+/** In the order in which they are examined: of several sources in one volume the first one counts. */
+const SOURCES: Readonly<Record<string, Validate>> = {
+  emptyDir: validateEmptyDir,
+  hostPath: COMMON_SOURCES.hostPath,
+  gitRepo: validateGitRepo,
+  gcePersistentDisk: COMMON_SOURCES.gcePersistentDisk,
+  awsElasticBlockStore: COMMON_SOURCES.awsElasticBlockStore,
+  secret: validateSecret,
+  nfs: COMMON_SOURCES.nfs,
+  iscsi: COMMON_SOURCES.iscsi,
+  glusterfs: COMMON_SOURCES.glusterfs,
+  flocker: COMMON_SOURCES.flocker,
+  persistentVolumeClaim: validateClaim,
+  rbd: COMMON_SOURCES.rbd,
+  cinder: COMMON_SOURCES.cinder,
+  cephfs: COMMON_SOURCES.cephfs,
+  quobyte: COMMON_SOURCES.quobyte,
+  downwardAPI: validateDownward,
+  fc: COMMON_SOURCES.fc,
+  flexVolume: COMMON_SOURCES.flexVolume,
+  configMap: validateConfigMap,
+  azureFile: COMMON_SOURCES.azureFile,
+  vsphereVolume: COMMON_SOURCES.vsphereVolume,
+  photonPersistentDisk: COMMON_SOURCES.photonPersistentDisk,
+  portworxVolume: COMMON_SOURCES.portworxVolume,
+  azureDisk: COMMON_SOURCES.azureDisk,
+  storageos: COMMON_SOURCES.storageos,
+  projected: validateProjected,
+  scaleIO: COMMON_SOURCES.scaleIO,
+  csi: COMMON_SOURCES.csi,
+  ephemeral: validateEphemeral,
+  image: validateImage,
+};
+const SOURCE_NAMES = Object.keys(SOURCES);
+
+/**
+ * Returns the volumes that are valid, because containers can only mount these. `podName` is undefined in templates; the claims of ephemeral
+ * volumes are named after the pod.
+ */
+export function* validateVolumes(
+  volumes: readonly Volume[],
+  path: string,
+  podName?: string,
+): Generator<FieldError, Map<string, Volume>> {
+  const sound = new Map<string, Volume>();
+  const isCreated = (claim: string) =>
+    podName !== undefined &&
+    volumes.some(({ ephemeral, name }) => ephemeral !== undefined && claim === `${podName}-${name}`);
+  for (const [index, volume] of volumes.entries()) {
+    const at = `${path}[${index}]`;
+    const errors = [
+      ...validateSource(volume, at, podName),
+      ...validateName(volume.name, sound, `${at}.name`),
+    ];
+    if (errors.length === 0) sound.set(volume.name, volume);
+    else yield* errors;
+    const claim = volume.persistentVolumeClaim?.claimName;
+    if (claim === undefined || !isCreated(claim)) continue;
+    const why = 'must not reference a PVC that gets created for an ephemeral volume';
+    yield invalid(`${at}.persistentVolumeClaim.claimName`, claim, why);
+  }
+  return sound;
+}
+
+function* validateName(name: string, taken: ReadonlyMap<string, Volume>, path: string): Errors {
+  if (!name) yield required(path);
+  else yield* dnsLabel(path, name);
+  if (taken.has(name)) yield duplicate(path, name);
+}
+
+function* validateSource(volume: Volume, path: string, podName: string | undefined): Errors {
+  const given = Object.keys(volume).filter(
+    (field) => field !== 'name' && volume[field as keyof Volume] !== undefined,
+  );
+  if (given.length === 0) {
+    yield required(path, 'must specify a volume type');
+    return;
+  }
+  if (given.length > 1) given.sort((a, b) => SOURCE_NAMES.indexOf(a) - SOURCE_NAMES.indexOf(b));
+  const [first = '', ...more] = given;
+  const owner: SourceOwner = { isPersistent: false, name: volume.name };
+  yield* SOURCES[first]?.(volume[first as keyof Volume] as never, `${path}.${first}`, owner) ?? [];
+  for (const kind of more) yield forbidden(`${path}.${kind}`, 'may not specify more than 1 volume type');
+  if (volume.ephemeral === undefined || !podName || !volume.name) return;
+  const claim = `${podName}-${volume.name}`;
+  for (const why of dns1123SubdomainErrors(claim))
+    yield invalid(`${path}.name`, volume.name, `PVC name ${JSON.stringify(claim)}: ${why}`);
+}
+
+type Source<Kind extends keyof Volume> = NonNullable<Volume[Kind]>;
+
+function* validateEmptyDir({ sizeLimit }: Source<'emptyDir'>, path: string): Errors {
+  if (isQuantity(sizeLimit) && compareQuantities(sizeLimit, 0) < 0)
+    yield forbidden(`${path}.sizeLimit`, 'SizeLimit field must be a valid resource quantity');
+}
+
+function* validateGitRepo({ repository, directory = '' }: Source<'gitRepo'>, path: string): Errors {
+  if (!repository) yield required(`${path}.repository`);
+  yield* descendingPath(directory, `${path}.directory`);
+}
+
+function* validateSecret({ secretName, defaultMode, items }: Source<'secret'>, path: string): Errors {
+  if (!secretName) yield required(`${path}.secretName`);
+  yield* validateMode(defaultMode, `${path}.defaultMode`);
+  for (const [index, item] of (items ?? []).entries()) yield* validateItem(item, `${path}.items[${index}]`);
+}
+
+function* validateConfigMap({ name, defaultMode, items }: Source<'configMap'>, path: string): Errors {
+  if (!name) yield required(`${path}.name`);
+  yield* validateMode(defaultMode, `${path}.defaultMode`);
+  for (const [index, item] of (items ?? []).entries()) yield* validateItem(item, `${path}.items[${index}]`);
+}
+
+function* validateClaim({ claimName }: Source<'persistentVolumeClaim'>, path: string): Errors {
+  if (!claimName) yield required(`${path}.claimName`);
+}
+
+function* validateDownward({ defaultMode, items }: Source<'downwardAPI'>, path: string): Errors {
+  yield* validateMode(defaultMode, `${path}.defaultMode`);
+  for (const item of items ?? []) yield* validateDownwardFile(item, path);
+}
+
+function* validateImage({ reference, pullPolicy }: Source<'image'>, path: string): Errors {
+  if (!reference) yield required(`${path}.reference`);
+  yield* oneOf(`${path}.pullPolicy`, pullPolicy, PULL_POLICIES);
+}
+
+/** Fields of metadata that a claim cannot take from its template. */
+const FIXED_META = [
+  'name',
+  'generateName',
+  'namespace',
+  'selfLink',
+  'uid',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'ownerReferences',
+  'finalizers',
+  'managedFields',
+] as const;
+
+function* validateEphemeral({ volumeClaimTemplate: template }: Source<'ephemeral'>, path: string): Errors {
+  const at = `${path}.volumeClaimTemplate`;
+  if (template === undefined) {
+    yield required(at);
+    return;
+  }
+  const { metadata = {}, spec } = template;
+  yield* validateAnnotations(metadata.annotations, `${at}.metadata.annotations`);
+  yield* validateLabels(metadata.labels, `${at}.metadata.labels`);
+  for (const field of FIXED_META) {
+    const value = (metadata as Record<string, unknown>)[field];
+    if (value && !(Array.isArray(value) && value.length === 0))
+      yield forbidden(`${at}.metadata.${field}`, 'cannot be set');
+  }
+  yield* validateClaimSpec(spec ?? {}, `${at}.spec`);
+}
+
+function* validateMode(mode: number | undefined, path: string): Errors {
+  if (mode !== undefined && (mode < 0 || mode > MODE_MAX))
+    yield invalid(path, mode, 'must be a number between 0 and 0777 (octal), both inclusive');
+}
+
+function* validateItem({ key, path: file, mode }: KeyToPath, path: string): Errors {
+  if (!key) yield required(`${path}.key`);
+  if (file === '') yield required(`${path}.path`);
+  else yield* unreservedPath(file, `${path}.path`);
+  yield* validateMode(mode, `${path}.mode`);
+}
+
+function* validateDownwardFile(item: DownwardAPIVolumeFile, path: string): Errors {
+  const { path: file, fieldRef, resourceFieldRef } = item;
+  if (file === '') yield required(`${path}.path`);
+  else yield* unreservedPath(file, `${path}.path`);
+  if (fieldRef !== undefined) {
+    yield* validateFileFieldRef(fieldRef, `${path}.fieldRef`);
+    if (resourceFieldRef !== undefined)
+      yield invalid(path, 'resource', 'fieldRef and resourceFieldRef can not be specified simultaneously');
+  } else if (resourceFieldRef !== undefined)
+    yield* validateResourceRef(resourceFieldRef, `${path}.resourceFieldRef`, true);
+  else yield required(path, 'one of fieldRef and resourceFieldRef is required');
+  yield* validateMode(item.mode, `${path}.mode`);
+}
+
+/** All sources are written to one directory, so two files cannot have the same name. */
+function* validateProjected({ defaultMode, sources }: ProjectedVolumeSource, path: string): Errors {
+  yield* validateMode(defaultMode, `${path}.defaultMode`);
+  const taken = new Set<string>();
+  const distinct = (file: string | undefined, named = file): Errors => {
+    if (!file) return NONE;
+    if (taken.has(file)) return [invalid(path, named ?? '', 'conflicting duplicate paths')];
+    taken.add(file);
+    return NONE;
+  };
+  for (const [index, projection] of (sources ?? []).entries()) {
+    const at = `${path}.sources[${index}]`;
+    const { secret, configMap, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } =
+      projection;
+    for (const kind of ['secret', 'configMap'] as const) {
+      const source = kind === 'secret' ? secret : configMap;
+      if (source === undefined) continue;
+      if (!source.name) yield required(`${at}.${kind}.name`);
+      for (const [i, item] of (source.items ?? []).entries()) {
+        yield* validateItem(item, `${at}.${kind}.items[${i}]`);
+        yield* distinct(item.path, source.name);
+      }
+    }
+    for (const item of downwardAPI?.items ?? []) {
+      yield* validateDownwardFile(item, `${at}.downwardAPI`);
+      yield* distinct(item.path);
+    }
+    if (serviceAccountToken !== undefined)
+      yield* validateToken(serviceAccountToken, `${at}.serviceAccountToken`, path);
+    if (clusterTrustBundle !== undefined) {
+      yield* validateTrustBundleSource(clusterTrustBundle, `${at}.clusterTrustBundle`);
+      yield* distinct(clusterTrustBundle.path);
+    }
+    if (podCertificate !== undefined) {
+      yield* validatePodCertificateSource(podCertificate, `${at}.podCertificate`);
+      const { credentialBundlePath, keyPath, certificateChainPath } = podCertificate;
+      for (const file of [credentialBundlePath, keyPath, certificateChainPath]) yield* distinct(file);
+    }
+    if (Object.keys(projection).length > 1 && Object.values(projection).filter(Boolean).length > 1)
+      yield forbidden(at, 'may not specify more than 1 volume type per source');
+  }
+}
+
+interface Token {
+  readonly expirationSeconds?: number | undefined;
+  readonly path?: string | undefined;
+}
+
+function* validateToken({ expirationSeconds = 0, path: file }: Token, path: string, volume: string): Errors {
+  yield* tokenSeconds(`${path}.expirationSeconds`, expirationSeconds);
+  if (!file) yield required(`${volume}.path`);
+  else yield* unreservedPath(file, `${volume}.path`);
+}

@@ -1,0 +1,232 @@
+/** Warnings about a pod or a template of pods: fields that are accepted and do nothing, or not what they seem to do. */
+import type {
+  Container,
+  ContainerPort,
+  PodAffinityTerm,
+  PodSpec,
+  PodTemplateSpec,
+  Volume,
+} from '../../../generated/types.ts';
+import { ownValue } from '../../../helpers/own-value.ts';
+import { storageWarnings } from '../../../warnings/claims.ts';
+import { ipWarnings, listedIpWarnings } from '../addresses.ts';
+import { nodeTermWarnings, oldLabel } from '../node-labels.ts';
+import { fractionWarnings } from '../resources.ts';
+import { overlapWarnings } from './volume-paths.ts';
+
+const OLD_ANNOTATIONS: Readonly<Record<string, string>> = {
+  'scheduler.alpha.kubernetes.io/critical-pod':
+    'non-functional in v1.16+; use the "priorityClassName" field instead',
+  'security.alpha.kubernetes.io/sysctls': 'non-functional in v1.11+; use the "sysctls" field instead',
+  'security.alpha.kubernetes.io/unsafe-sysctls': 'non-functional in v1.11+; use the "sysctls" field instead',
+};
+
+const OLD_VOLUMES: Readonly<Record<string, string>> = {
+  photonPersistentDisk: 'deprecated in v1.11, non-functional in v1.16+',
+  gitRepo: 'deprecated in v1.11',
+  scaleIO: 'deprecated in v1.16, non-functional in v1.22+',
+  flocker: 'deprecated in v1.22, non-functional in v1.25+',
+  storageos: 'deprecated in v1.22, non-functional in v1.25+',
+  quobyte: 'deprecated in v1.22, non-functional in v1.25+',
+  glusterfs: 'deprecated in v1.25, non-functional in v1.26+',
+  cephfs: 'deprecated in v1.28, non-functional in v1.31+',
+  rbd: 'deprecated in v1.28, non-functional in v1.31+',
+};
+
+const BYTES = ['memory', 'ephemeral-storage'];
+const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
+const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
+const APPARMOR_CONTAINER = 'container.apparmor.security.beta.kubernetes.io/';
+const USE_SECCOMP_FIELD = 'non-functional in v1.27+; use the "seccompProfile" field instead';
+const USE_APPARMOR_FIELD = 'deprecated since v1.30; use the "appArmorProfile" field instead';
+
+interface PlacedContainer {
+  readonly container: Container;
+  readonly path: string;
+}
+
+/** `path` is that of the template with a dot at its end, or empty for a pod. */
+export function* podWarnings(template: PodTemplateSpec | undefined, path: string): Iterable<string> {
+  const { spec, metadata } = template ?? {};
+  if (spec === undefined) return;
+  const containers = placedContainers(spec, `${path}spec`);
+  yield* placementWarnings(spec, `${path}spec`);
+  if (metadata?.annotations !== undefined)
+    yield* annotationWarnings(metadata.annotations, spec, containers, `${path}metadata.annotations`);
+  for (const [index, volume] of (spec.volumes ?? []).entries())
+    yield* volumeWarnings(volume, `${path}spec.volumes[${index}]`);
+  for (const volume of spec.volumes ?? []) yield* overlapWarnings(volume);
+  for (const [index, { ip }] of (spec.hostAliases ?? []).entries())
+    yield* ipWarnings(ip, `${path}spec.hostAliases[${index}].ip`);
+  yield* listedIpWarnings(spec.dnsConfig?.nameservers, `${path}spec.dnsConfig.nameservers`);
+  yield* repeated(spec.hostAliases, (alias) => alias.ip, 'ip', `${path}spec.hostAliases`);
+  yield* repeated(spec.imagePullSecrets, (secret) => secret.name, 'name', `${path}spec.imagePullSecrets`);
+  yield* fractionWarnings(spec.overhead, BYTES, `${path}spec.overhead`);
+  for (const { container, path: place } of containers) {
+    yield* fractionWarnings(container.resources?.limits, BYTES, `${place}.resources.limits`);
+    yield* fractionWarnings(container.resources?.requests, BYTES, `${place}.resources.requests`);
+    yield* environmentWarnings(container, `${place}.env`);
+  }
+  yield* portWarnings(containers);
+  if ((spec.terminationGracePeriodSeconds ?? 0) < 0) {
+    yield `${path}spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`;
+  }
+}
+
+function placedContainers(spec: PodSpec, path: string): PlacedContainer[] {
+  return [
+    ...(spec.initContainers ?? []).map((container, i) => ({
+      container,
+      path: `${path}.initContainers[${i}]`,
+    })),
+    ...(spec.containers ?? []).map((container, i) => ({ container, path: `${path}.containers[${i}]` })),
+  ];
+}
+
+function* placementWarnings(spec: PodSpec, path: string): Iterable<string> {
+  for (const label of Object.keys(spec.nodeSelector ?? {})) {
+    const why = oldLabel(label);
+    if (why !== undefined) yield `${path}.nodeSelector[${label}]: ${why}`;
+  }
+  for (const [index, each] of (spec.topologySpreadConstraints ?? []).entries()) {
+    const at = `${path}.topologySpreadConstraints[${index}]`;
+    const why = oldLabel(each.topologyKey);
+    if (why !== undefined) yield `${at}.topologyKey: ${each.topologyKey} is ${why}`;
+    if (each.labelSelector === undefined) yield matchesNothing(at);
+  }
+  const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {};
+  const required = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
+  for (const [index, term] of (nodeAffinity?.[required]?.nodeSelectorTerms ?? []).entries())
+    yield* nodeTermWarnings(term, `${path}.affinity.nodeAffinity.${required}.nodeSelectorTerms[${index}]`);
+  for (const [index, term] of (nodeAffinity?.[preferred] ?? []).entries())
+    yield* nodeTermWarnings(
+      term.preference,
+      `${path}.affinity.nodeAffinity.${preferred}[${index}].preference`,
+    );
+  for (const [name, affinity] of Object.entries({ podAffinity, podAntiAffinity })) {
+    const at = `${path}.affinity.${name}`;
+    for (const [index, term] of (affinity?.[required] ?? []).entries())
+      yield* podTermWarnings(term, `${at}.${required}[${index}]`);
+    for (const [index, term] of (affinity?.[preferred] ?? []).entries())
+      yield* podTermWarnings(term.podAffinityTerm, `${at}.${preferred}[${index}].podAffinityTerm`);
+  }
+}
+
+function* podTermWarnings(term: PodAffinityTerm | undefined, path: string): Iterable<string> {
+  if (term?.labelSelector === undefined) yield matchesNothing(path);
+}
+
+function matchesNothing(path: string): string {
+  return `${path}.labelSelector: a null labelSelector results in matching no pod`;
+}
+
+function* annotationWarnings(
+  annotations: Readonly<Record<string, string>>,
+  spec: PodSpec,
+  containers: readonly PlacedContainer[],
+  path: string,
+): Iterable<string> {
+  for (const [key, why] of Object.entries(OLD_ANNOTATIONS))
+    if (key in annotations) yield `${path}[${key}]: ${why}`;
+  if (SECCOMP_POD in annotations && spec.securityContext?.seccompProfile === undefined)
+    yield `${path}[${SECCOMP_POD}]: ${USE_SECCOMP_FIELD}`;
+  for (const { container } of containers) {
+    const { securityContext: own, name } = container;
+    if (SECCOMP_CONTAINER + name in annotations && own?.seccompProfile === undefined)
+      yield `${path}[${SECCOMP_CONTAINER}${name}]: ${USE_SECCOMP_FIELD}`;
+    const hasAppArmor = (own?.appArmorProfile ?? spec.securityContext?.appArmorProfile) !== undefined;
+    if (APPARMOR_CONTAINER + name in annotations && !hasAppArmor)
+      yield `${path}[${APPARMOR_CONTAINER}${name}]: ${USE_APPARMOR_FIELD}`;
+  }
+}
+
+/** `source` is a volume of a pod, or the spec of a persistent volume. */
+export function* oldVolumeWarnings(source: object, path: string): Iterable<string> {
+  for (const type of Object.keys(source)) {
+    const why = ownValue(OLD_VOLUMES, type);
+    if (why !== undefined) yield `${path}.${type === 'storageos' ? 'storageOS' : type}: ${why}`;
+  }
+}
+
+function* volumeWarnings(volume: Volume, path: string): Iterable<string> {
+  yield* oldVolumeWarnings(volume, path);
+  const claim = volume.ephemeral?.volumeClaimTemplate?.spec;
+  if (claim !== undefined) yield* storageWarnings(claim, `${path}.ephemeral.volumeClaimTemplate.spec`);
+}
+
+function* repeated<T>(
+  items: readonly T[] | undefined,
+  keyOf: (item: T) => string | undefined,
+  field: string,
+  path: string,
+): Iterable<string> {
+  const seen = new Set<string>();
+  for (const [index, item] of (items ?? []).entries()) {
+    const key = keyOf(item) ?? '';
+    if (seen.has(key)) yield `${path}[${index}].${field}: duplicate ${field} ${JSON.stringify(key)}`;
+    seen.add(key);
+    if (key === '') yield `${path}[${index}].${field}: invalid empty ${field} ""`;
+  }
+}
+
+/** A variable may be defined again with its earlier value in it, as `$(PATH):/more`. */
+function* environmentWarnings({ env }: Container, path: string): Iterable<string> {
+  if (env === undefined || env.length < 2) return;
+  const seen = new Set<string>();
+  for (const [index, { name, value = '', valueFrom }] of env.entries()) {
+    const earlier = `$(${name})`;
+    const isExtension = valueFrom === undefined && value !== earlier && value.includes(earlier);
+    if (seen.has(name) && !isExtension)
+      yield `${path}[${index}]: hides previous definition of ${JSON.stringify(name)}, which may be dropped when using apply`;
+    seen.add(name);
+  }
+}
+
+interface PlacedPort {
+  readonly port: ContainerPort;
+  readonly path: string;
+}
+
+function* portWarnings(containers: readonly PlacedContainer[]): Iterable<string> {
+  const ports = containers.flatMap(({ container, path }) =>
+    (container.ports ?? []).map((port, index) => ({ port, path: `${path}.ports[${index}]` })),
+  );
+  for (const [index, { port, path }] of ports.entries()) {
+    if (port.hostIP && !port.hostPort) yield `${path}: hostIP set without hostPort: ${goText(port)}`;
+    for (const other of ports.slice(0, index)) {
+      const how = collision(port, other.port);
+      if (how !== undefined) yield `${path}: ${how} port definition with ${other.path}`;
+    }
+  }
+  const named = new Map<string, string>();
+  for (const { port, path } of ports) {
+    if (!port.name) continue;
+    const first = named.get(port.name);
+    if (first === undefined) named.set(port.name, path);
+    else {
+      const effect = `services and probes that select ports by name will use ${first}`;
+      yield `${path}: duplicate port name ${JSON.stringify(port.name)} with ${first}, ${effect}`;
+    }
+  }
+}
+
+function collision(a: PlacedPort['port'], b: PlacedPort['port']): string | undefined {
+  if (a.containerPort !== b.containerPort || (a.protocol ?? 'TCP') !== (b.protocol ?? 'TCP'))
+    return undefined;
+  const isSamePort = (a.hostPort ?? 0) === (b.hostPort ?? 0);
+  if (isSamePort && (a.hostIP ?? '') === (b.hostIP ?? '')) return 'duplicate';
+  if (!a.hostPort || !b.hostPort) return 'overlapping';
+  // One of them is on all addresses of the node, and so on that of the other too.
+  return isSamePort && !a.hostIP !== !b.hostIP ? 'dangerously ambiguous' : undefined;
+}
+
+function goText({
+  name = '',
+  hostPort = 0,
+  containerPort,
+  protocol = 'TCP',
+  hostIP = '',
+}: ContainerPort): string {
+  return `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
+}

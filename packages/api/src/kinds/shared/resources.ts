@@ -1,0 +1,240 @@
+/** Validates resource names and amounts of containers, pods, quotas and limit ranges. */
+import { forbidden, invalid, notSupported, required } from '../../field-errors.ts';
+import type { PodSpec, ResourceRequirements } from '../../generated/types.ts';
+import { ownValue } from '../../helpers/own-value.ts';
+import { podRequests, resourceAmounts } from '../../helpers/pod-resources.ts';
+import { qualifiedNameErrors } from '../../names.ts';
+import { compareQuantities, formatQuantity, isQuantity, parseQuantity } from '../../quantity.ts';
+import { because, type Errors } from './checks.ts';
+
+type Quantities = Readonly<Record<string, string | number>> | undefined;
+
+const CONTAINER_RESOURCES = new Set(['cpu', 'memory', 'ephemeral-storage']);
+const POD_LEVEL_RESOURCES = new Set(['cpu', 'memory']);
+const COUNTED = [
+  'pods',
+  'services',
+  'replicationcontrollers',
+  'resourcequotas',
+  'secrets',
+  'configmaps',
+  'persistentvolumeclaims',
+  'services.nodeports',
+  'services.loadbalancers',
+];
+const STANDARD = new Set([
+  ...CONTAINER_RESOURCES,
+  'requests.cpu',
+  'requests.memory',
+  'requests.ephemeral-storage',
+  'requests.storage',
+  'limits.cpu',
+  'limits.memory',
+  'limits.ephemeral-storage',
+  'storage',
+  ...COUNTED,
+]);
+/** A quota cannot limit what only volumes have. */
+const QUOTA = new Set([...STANDARD].filter((name) => name !== 'storage'));
+const NANOS_PER_UNIT = 1_000_000_000n;
+
+const isPageSize = (name: string) => name.startsWith('hugepages-');
+const isHugePages = (name: string) => isPageSize(name) || name.startsWith('requests.hugepages-');
+/** Kubernetes' own resources, with or without its domain. */
+export const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/');
+/** `example.com/gpu`, but not `requests.…` as in quotas. */
+export const isExtendedResource = (name: string) =>
+  !isNative(name) && !name.startsWith('requests.') && qualifiedNameErrors(`requests.${name}`).length === 0;
+/** Whether containers may together have higher limits than there is. */
+export const mayOvercommit = (name: string) => isNative(name) && !isPageSize(name);
+
+export function* validateResourceName(name: string, path: string): Errors {
+  const reasons = qualifiedNameErrors(name);
+  yield* because(path, name, reasons);
+  if (reasons.length === 0 && !name.includes('/') && !STANDARD.has(name) && !isHugePages(name)) {
+    yield invalid(path, name, 'must be a standard resource type or fully qualified');
+  }
+}
+
+export function* validateContainerResourceName(name: string, path: string): Errors {
+  yield* validateResourceName(name, path);
+  if (!name.includes('/')) {
+    if (!CONTAINER_RESOURCES.has(name) && !isHugePages(name)) {
+      yield invalid(path, name, 'must be a standard resource for containers');
+    }
+  } else if (!isNative(name) && !isExtendedResource(name)) {
+    yield invalid(path, name, "doesn't follow extended resource name standard");
+  }
+}
+
+export const isStandardForQuota = (name: string) => QUOTA.has(name) || isHugePages(name);
+
+/** `count/deployments.apps` counts the objects of any resource. */
+export function* validateQuotaName(name: string, path: string): Errors {
+  yield* validateResourceName(name, path);
+  if (!name.includes('/') && !isStandardForQuota(name))
+    yield invalid(path, name, 'must be a standard resource for quota');
+}
+
+/** An amount may not be negative, and must be an integer if the resource has no fractions. */
+export function* validateAmount(name: string, amount: string | number, path: string): Errors {
+  if (!isQuantity(amount)) {
+    yield invalid(path, amount, 'must be a quantity');
+    return;
+  }
+  const { nanos } = parseQuantity(amount);
+  if (nanos < 0n) yield invalid(path, String(amount), 'must be greater than or equal to 0');
+  const isWhole = nanos % NANOS_PER_UNIT === 0n;
+  if (!isWhole && (COUNTED.includes(name) || isExtendedResource(name)))
+    yield invalid(path, String(amount), 'must be an integer');
+}
+
+export function* positiveAmount(amount: string | number, path: string): Errors {
+  if (isQuantity(amount) && parseQuantity(amount).nanos <= 0n)
+    yield invalid(path, String(amount), 'must be greater than zero');
+}
+
+export function* notBelowZero(amount: string | number, path: string): Errors {
+  if (isQuantity(amount) && parseQuantity(amount).nanos < 0n)
+    yield invalid(path, Number(amount), 'must be a valid resource quantity');
+}
+
+/** Huge pages are only given out whole. */
+function* validatePages(name: string, amount: string | number, path: string): Errors {
+  const size = name.slice('hugepages-'.length);
+  if (!isPageSize(name) || !isQuantity(size) || !isQuantity(amount)) return;
+  const [page, { nanos }] = [parseQuantity(size).nanos, parseQuantity(amount)];
+  if (page > 0n && nanos >= 0n && nanos % page === 0n) return;
+  yield invalid(path, String(amount), `${amount} is not positive integer multiple of ${name}`);
+}
+
+/** `resources` of a container: known names, valid amounts, and no request above its limit. */
+export function* validateRequirements(
+  resources: ResourceRequirements | undefined,
+  path: string,
+  nameCheck: (name: string, path: string) => Errors = validateContainerResourceName,
+): Errors {
+  const limits = resources?.limits;
+  for (const [name, amount] of Object.entries(limits ?? {})) {
+    const at = `${path}.limits[${name}]`;
+    yield* nameCheck(name, at);
+    yield* validateAmount(name, amount, at);
+    yield* validatePages(name, amount, at);
+  }
+  for (const [name, amount] of Object.entries(resources?.requests ?? {})) {
+    const at = `${path}.requests[${name}]`;
+    yield* nameCheck(name, at);
+    yield* validateAmount(name, amount, at);
+    yield* validateAgainstLimit(name, amount, limits, `${path}.requests`);
+    yield* validatePages(name, amount, at);
+  }
+  const names = [...Object.keys(limits ?? {}), ...Object.keys(resources?.requests ?? {})];
+  if (names.some(isPageSize) && !names.includes('cpu') && !names.includes('memory'))
+    yield forbidden(path, 'HugePages require cpu or memory');
+}
+
+function* validateAgainstLimit(
+  name: string,
+  amount: string | number,
+  limits: Quantities,
+  path: string,
+): Errors {
+  const limit = ownValue(limits, name);
+  if (limit === undefined) {
+    if (!mayOvercommit(name))
+      yield required(
+        path.replace(/requests$/, 'limits'),
+        'Limit must be set for non overcommitable resources',
+      );
+    return;
+  }
+  if (!isQuantity(amount) || !isQuantity(limit)) return;
+  const order = compareQuantities(amount, limit);
+  if (order !== 0 && !mayOvercommit(name)) {
+    yield invalid(path, String(amount), `must be equal to ${name} limit of ${limit}`);
+  } else if (order > 0) {
+    yield invalid(path, String(amount), `must be less than or equal to ${name} limit of ${limit}`);
+  }
+}
+
+/** `spec.resources` of a pod: at least the sum of its containers' requests, and no container's limit above that of the pod. */
+export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
+  const { resources } = spec;
+  if (resources === undefined) return;
+  if (resources.claims !== undefined)
+    yield forbidden(`${path}.claims`, 'claims cannot be set for Resources at pod-level');
+  yield* validateRequirements(resources, path, function* podLevelName(name, at) {
+    const errors = [...validateResourceName(name, at)];
+    yield* errors;
+    if (errors.length > 0 || POD_LEVEL_RESOURCES.has(name) || isPageSize(name)) return;
+    yield notSupported(at, name, ['cpu', 'hugepages-', 'memory']);
+  });
+  if (hasBadAmounts(spec)) return;
+  const asked = podRequests({ spec: { ...spec, resources: undefined, overhead: undefined } });
+  const own = resourceAmounts(resources.requests);
+  for (const [name, amount] of Object.entries(asked)) {
+    const whole = ownValue(own, name);
+    if (whole === undefined || amount <= whole) continue;
+    const total = name === 'cpu' ? formatCpu(amount) : String(amount);
+    const why = `must be greater than or equal to aggregate container requests of ${total}`;
+    yield invalid(`${path}.requests[${name}]`, String(ownValue(resources.requests, name) ?? 0), why);
+  }
+  for (const [index, container] of (spec.containers ?? []).entries()) {
+    for (const [name, limit] of Object.entries(container.resources?.limits ?? {})) {
+      const most = ownValue(resources.limits, name);
+      if (most === undefined || compareQuantities(limit, most) <= 0) continue;
+      const why = `must be less than or equal to pod limits of ${most}`;
+      yield invalid(`${path}.containers[${index}][${name}].limits`, String(limit), why);
+    }
+  }
+}
+
+/** Formats thousandths of a CPU as people write them. */
+function formatCpu(millis: number): string {
+  return millis % 1000 === 0 ? String(millis / 1000) : `${millis}m`;
+}
+
+/** Invalid quantities were already reported, and cannot be added up. */
+function hasBadAmounts({ containers, initContainers, resources }: PodSpec): boolean {
+  const all = [resources, ...[...(containers ?? []), ...(initContainers ?? [])].map((one) => one.resources)];
+  return all
+    .flatMap((one) => [...Object.values(one?.requests ?? {}), ...Object.values(one?.limits ?? {})])
+    .some((amount) => !isQuantity(amount));
+}
+
+const NANOS_PER_MILLI = 1_000_000n;
+
+/**
+ * Converts all quantities of a resource list to canonical form, rounded up to thousandths (upstream's `SetDefaults_ResourceList`). Invalid
+ * quantities stay for validation to report.
+ */
+export function canonicalizeResources(list: Record<string, string | number> | undefined): void {
+  if (list === undefined || list === null) return;
+  for (const [name, text] of Object.entries(list)) if (isQuantity(text)) list[name] = roundedToMillis(text);
+}
+
+export function canonicalizeRequirements(resources: ResourceRequirements | undefined): void {
+  canonicalizeResources(resources?.limits);
+  canonicalizeResources(resources?.requests);
+}
+
+function roundedToMillis(text: string | number): string {
+  const { nanos, format } = parseQuantity(text);
+  const rest = nanos % NANOS_PER_MILLI;
+  if (rest === 0n) return formatQuantity({ nanos, format });
+  return formatQuantity({ nanos: nanos - rest + (rest > 0n ? NANOS_PER_MILLI : 0n), format });
+}
+
+const NANOS = 1_000_000_000n;
+
+export function* fractionWarnings(
+  amounts: Readonly<Record<string, unknown>> | undefined,
+  names: readonly string[],
+  path: string,
+): Iterable<string> {
+  for (const name of names) {
+    const value = amounts?.[name];
+    if (!isQuantity(value) || parseQuantity(value).nanos % NANOS === 0n) continue;
+    yield `${path}[${name}]: fractional byte value ${JSON.stringify(String(value))} is invalid, must be an integer`;
+  }
+}

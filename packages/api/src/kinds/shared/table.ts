@@ -1,0 +1,126 @@
+/** The format of a server-side table (`meta.k8s.io/v1 Table`), and helpers to format its cells. */
+import type { ObjectMeta } from '../../generated/types.ts';
+import type { KubeObject } from '../../meta.ts';
+import { ageOf } from './age.ts';
+
+export type Cell = string | number | boolean;
+
+export interface ColumnDefinition {
+  readonly name: string;
+  readonly type: 'string' | 'integer' | 'boolean' | 'date';
+  /** `name` for the column with the object's name. */
+  readonly format: string;
+  readonly description: string;
+  /** Columns of priority 0 are always shown, those of 1 only with `-o wide`. */
+  readonly priority: number;
+}
+
+export interface RowCondition {
+  readonly type: 'Completed';
+  readonly status: 'True';
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface TableRow {
+  cells: Cell[];
+  conditions?: RowCondition[];
+  object: unknown;
+}
+
+export interface TableMeta {
+  resourceVersion?: string | undefined;
+  continue?: string | undefined;
+  remainingItemCount?: number | undefined;
+}
+
+export interface Table {
+  kind: 'Table';
+  apiVersion: 'meta.k8s.io/v1';
+  metadata: TableMeta;
+  columnDefinitions: readonly ColumnDefinition[];
+  rows: TableRow[];
+}
+
+/** Prints one kind. The number of cells must be equal to the number of columns. */
+export interface TablePrinter<T extends KubeObject> {
+  readonly columns: readonly ColumnDefinition[];
+  cells(object: T, nowMs: number): Cell[];
+  /** The order of the rows, if it is not that of the list. */
+  order?(a: T, b: T): number;
+  /** Conditions of the row. For Completed, kubectl greys it out. */
+  conditions?(object: T): RowCondition[];
+}
+
+/** A printer for any kind. The key in the registry determines for which objects it can be used. */
+export type AnyPrinter = TablePrinter<never>;
+
+/** Parses column definitions: `Name`, `Desired:integer`, `|IP` (only with `-o wide`). The first column has the object's name. */
+export function columns(...words: string[]): ColumnDefinition[] {
+  return words.map((word, index) => {
+    const isWide = word.startsWith('|');
+    const [name = '', type = 'string'] = word.replace('|', '').split(':');
+    return {
+      name,
+      type: type as ColumnDefinition['type'],
+      format: index === 0 ? 'name' : '',
+      description: DESCRIPTIONS[name] ?? '',
+      priority: isWide ? 1 : 0,
+    };
+  });
+}
+
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  Name: 'Name of the object, unique among its kind in its namespace.',
+  Age: 'Time since the object was created.',
+  'Created At': 'When the server accepted the object.',
+};
+
+export const NONE = '<none>';
+export const UNSET = '<unset>';
+export const UNKNOWN = '<unknown>';
+
+/** `<none>` for an empty list. */
+export function joined(values: readonly string[] | undefined, separator = ','): string {
+  return values === undefined || values.length === 0 ? NONE : values.join(separator);
+}
+
+/** `a=1,b=2`, sorted; `<none>` if empty. */
+export function labelsText(labels: Readonly<Record<string, string>> | undefined): string {
+  return joined(
+    Object.entries(labels ?? {})
+      .map(([key, value]) => `${key}=${value}`)
+      .sort(),
+  );
+}
+
+/** The format in which Go prints pointers to booleans. */
+export function boolText(value: boolean | undefined): string {
+  return value === undefined ? UNSET : value ? 'True' : 'False';
+}
+
+/** Names and images of a pod spec's containers, separated by commas: the two wide columns of every workload. */
+export function containerCells(
+  spec: { containers?: { name: string; image?: string | undefined }[] } | undefined,
+): [string, string] {
+  const containers = spec?.containers ?? [];
+  return [containers.map((c) => c.name).join(','), containers.map((c) => c.image ?? '').join(',')];
+}
+
+export function partialMetadata(metadata: ObjectMeta): object {
+  return { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1', metadata };
+}
+
+export const agePrinter: TablePrinter<KubeObject> = {
+  columns: columns('Name', 'Age'),
+  cells: ({ metadata }, nowMs) => [metadata.name, ageOf(metadata.creationTimestamp, nowMs)],
+};
+
+const SHOWN_MAX = 3;
+
+/** The first three values and the number of further ones. */
+export function shortened(values: readonly string[], empty: string): string {
+  if (values.length === 0) return empty;
+  const more = values.length - SHOWN_MAX;
+  return values.slice(0, SHOWN_MAX).join(',') + (more > 0 ? ` + ${more} more...` : '');
+}

@@ -1,0 +1,28 @@
+import type { KubeObject } from '../../meta.ts';
+import { dns1123LabelErrors } from '../../names.ts';
+
+export function onCreate<T>(
+  warn: (object: T) => Iterable<string>,
+): (object: T, old?: KubeObject) => Iterable<string> {
+  return (object, old) => (old === undefined ? warn(object) : []);
+}
+
+/** Controllers write the status of these kinds all the time, which is no reason to warn of the specification again. */
+export function onNewSpec<T extends KubeObject>(
+  warn: (object: T, isNew: boolean) => Iterable<string>,
+): (object: T, old?: KubeObject) => Iterable<string> {
+  return (object, old) =>
+    old !== undefined && old.metadata.generation === object.metadata.generation
+      ? []
+      : warn(object, old === undefined);
+}
+
+export function* hostnameWarnings(
+  { metadata }: KubeObject,
+  use = 'Pod names and hostnames',
+): Iterable<string> {
+  const reasons = dns1123LabelErrors(metadata.name).join(' ');
+  if (reasons === '') return;
+  const why = 'which can result in surprising behavior; a DNS label is recommended';
+  yield `metadata.name: this is used in ${use}, ${why}: [${reasons}]`;
+}

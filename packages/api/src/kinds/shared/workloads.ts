@@ -1,0 +1,202 @@
+/** The rules for the pod templates of all workloads: labels that the selector matches, and a supported restart policy. */
+import { type FieldError, forbidden, invalid, notSupported, required } from '../../field-errors.ts';
+import type {
+  LabelSelector,
+  PodTemplateSpec,
+  ReplicaSet,
+  ReplicationController,
+  Scale,
+} from '../../generated/types.ts';
+import type { KubeObject } from '../../meta.ts';
+import { labelSelectorMatcher } from '../../selectors/labels.ts';
+import { ageOf } from './age.ts';
+import { type Errors, nonNegative } from './checks.ts';
+import { isEmptySelector, validateLabelSelector } from './labels.ts';
+import { validatePodTemplateSpec } from './pod-template/spec.ts';
+import { podWarnings } from './pod-template/warnings.ts';
+import { columns, containerCells, type TablePrinter } from './table.ts';
+import { hostnameWarnings } from './warnings.ts';
+
+export interface TemplateOwner {
+  /** The name of the kind as in `ReplicaSet`. */
+  readonly kind: string;
+  readonly selector: LabelSelector | undefined;
+  /** Names of the claims that each pod uses as volumes. */
+  readonly claims?: readonly string[];
+}
+
+export function* validateLongRunningTemplate(
+  template: PodTemplateSpec | undefined,
+  { kind, selector, claims }: TemplateOwner,
+  path: string,
+): Errors {
+  if (template === undefined) {
+    yield required(path);
+    return;
+  }
+  yield* validateTemplateLabels(template, selector, path);
+  yield* validatePodTemplateSpec(template, path, claims);
+  const { restartPolicy, activeDeadlineSeconds } = template.spec;
+  if (restartPolicy !== 'Always')
+    yield notSupported(`${path}.spec.restartPolicy`, restartPolicy ?? '', ['Always']);
+  if (activeDeadlineSeconds !== undefined) {
+    yield forbidden(
+      `${path}.spec.activeDeadlineSeconds`,
+      `activeDeadlineSeconds in ${kind} is not Supported`,
+    );
+  }
+}
+
+export function* validateTemplateLabels(
+  template: PodTemplateSpec,
+  selector: LabelSelector | undefined,
+  path: string,
+): Errors {
+  if (selector !== undefined && (isEmptySelector(selector) || hasErrors(selector))) return;
+  const labels = template.metadata?.labels;
+  // No selector matches nothing.
+  if (selector !== undefined && labelSelectorMatcher(selector).matches(labels)) return;
+  yield invalid(`${path}.metadata.labels`, labels ?? null, '`selector` does not match template `labels`');
+}
+
+function hasErrors(selector: LabelSelector): boolean {
+  return [...validateLabelSelector(selector, '')].length > 0;
+}
+
+/** Checks that there is a selector, and that it is not empty. `kind` is in lower case. Returns whether it can be used. */
+export function* validateWorkloadSelector(
+  selector: LabelSelector | undefined,
+  kind: string,
+  path: string,
+): Generator<FieldError, boolean> {
+  if (selector === undefined) {
+    yield required(path);
+    return true;
+  }
+  const found = [...validateLabelSelector(selector, path)];
+  yield* found;
+  if (isEmptySelector(selector)) yield invalid(path, selector, `empty selector is invalid for ${kind}`);
+  return found.length === 0;
+}
+
+interface Replicated {
+  readonly selector: LabelSelector | undefined;
+  readonly template: PodTemplateSpec | undefined;
+}
+
+/** Also for replica sets, which upstream calls deployments here. Behind a selector that cannot be used, the template is not examined. */
+export function* validateReplicaTemplate({ selector, template }: Replicated): Errors {
+  const isUsable = yield* validateWorkloadSelector(selector, 'deployment', 'spec.selector');
+  const owner = { kind: 'ReplicaSet', selector };
+  if (isUsable) yield* validateLongRunningTemplate(template, owner, 'spec.template');
+  else yield invalid('spec.selector', selector, 'invalid label selector');
+}
+
+export function isZero(value: number | string | undefined): boolean {
+  return value === undefined || value === 0 || value === '0%';
+}
+
+export type Counters<Status> = readonly (keyof Status & string)[];
+
+const REPLICA_SET: Counters<NonNullable<ReplicaSet['status']>> = [
+  'replicas',
+  'fullyLabeledReplicas',
+  'readyReplicas',
+  'availableReplicas',
+  'observedGeneration',
+  'terminatingReplicas',
+];
+
+/** ReplicationControllers report the same. */
+export function* validateReplicaSetStatus({ status = { replicas: 0 } }: ReplicaSet): Errors {
+  yield* counters(status, REPLICA_SET);
+  yield* partsOfReplicas(status, ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas']);
+  yield* availableAreReady(status, 'readyReplicas');
+}
+
+export function* counters(status: object, fields: readonly string[]): Errors {
+  for (const field of fields)
+    yield* nonNegative(`status.${field}`, (status as Record<string, number | undefined>)[field]);
+}
+
+type Replicas = Partial<
+  Record<
+    | 'replicas'
+    | 'fullyLabeledReplicas'
+    | 'updatedReplicas'
+    | 'currentReplicas'
+    | 'readyReplicas'
+    | 'availableReplicas',
+    number | undefined
+  >
+>;
+
+export function* partsOfReplicas(status: Replicas, parts: readonly (keyof Replicas)[]): Errors {
+  for (const field of parts) {
+    const count = status[field] ?? 0;
+    if (count > (status.replicas ?? 0))
+      yield invalid(`status.${field}`, count, 'cannot be greater than status.replicas');
+  }
+}
+
+export function* availableAreReady(
+  { availableReplicas = 0, readyReplicas = 0 }: Replicas,
+  ready: string,
+): Iterable<FieldError> {
+  if (availableReplicas > readyReplicas)
+    yield invalid('status.availableReplicas', availableReplicas, `cannot be greater than ${ready}`);
+}
+
+type WithCollisions = { readonly collisionCount?: number | undefined } | undefined;
+
+/** Names of revisions are made with this number, so a smaller one would repeat names. */
+export function* collisionCountKept(status: WithCollisions, old: WithCollisions): Errors {
+  if (old?.collisionCount === undefined) return;
+  const count = status?.collisionCount;
+  if (count === undefined || count < old.collisionCount)
+    yield invalid('status.collisionCount', count ?? 0, 'cannot be decremented');
+}
+
+interface Workload extends KubeObject {
+  readonly spec?: { readonly template?: PodTemplateSpec | undefined };
+}
+
+export function workloadWarnings({ spec }: Workload): Iterable<string> {
+  return podWarnings(spec?.template, 'spec.template.');
+}
+
+export function* namedWorkloadWarnings(workload: Workload, isNew: boolean): Iterable<string> {
+  if (isNew) yield* hostnameWarnings(workload);
+  yield* workloadWarnings(workload);
+}
+
+export const WIDE = ['|Containers', '|Images', '|Selector'];
+
+export const COUNTS = columns('Name', 'Desired:integer', 'Current:integer', 'Ready:integer', 'Age', ...WIDE);
+
+export function replicaCells(
+  { metadata, spec, status }: ReplicaSet | ReplicationController,
+  selector: string,
+  nowMs: number,
+) {
+  return [
+    metadata.name,
+    spec.replicas ?? 0,
+    status?.replicas ?? 0,
+    status?.readyReplicas ?? 0,
+    ageOf(metadata.creationTimestamp, nowMs),
+    ...containerCells(spec.template?.spec),
+    selector,
+  ];
+}
+
+/** `kubectl get deployment web --subresource=scale`. */
+export const scalePrinter: TablePrinter<Scale & KubeObject> = {
+  columns: columns('Name', 'Desired:integer', 'Available:integer', 'Age'),
+  cells: ({ metadata, spec, status }, nowMs) => [
+    metadata.name,
+    spec?.replicas ?? 0,
+    status?.replicas ?? 0,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};
