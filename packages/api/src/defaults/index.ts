@@ -6,6 +6,19 @@
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { defaultConfigMap } from '../kinds/core/config-map.ts';
+import { defaultEndpoints } from '../kinds/core/endpoints.ts';
+import { defaultLimitRange } from '../kinds/core/limit-range.ts';
+import { defaultNamespace } from '../kinds/core/namespace/index.ts';
+import { defaultNode } from '../kinds/core/node/index.ts';
+import { defaultStandaloneClaim } from '../kinds/core/persistent-volume-claim/index.ts';
+import { defaultPersistentVolume } from '../kinds/core/persistent-volume/index.ts';
+import { defaultPodTemplateKind } from '../kinds/core/pod-template.ts';
+import { defaultPod } from '../kinds/core/pod/defaults.ts';
+import { defaultReplicationController } from '../kinds/core/replication-controller/index.ts';
+import { defaultResourceQuota } from '../kinds/core/resource-quota.ts';
+import { defaultSecret } from '../kinds/core/secret/index.ts';
+import { defaultService } from '../kinds/core/service/index.ts';
 import type { KubeObject } from '../meta.ts';
 import {
   defaultMutatingWebhooks,
@@ -20,25 +33,13 @@ import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts
 import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
 import { defaultHorizontalPodAutoscaler } from './horizontal-pod-autoscaler.ts';
 import { defaultJob } from './job.ts';
-import { defaultLimitRange } from './limit-range.ts';
-import { defaultEndpoints, defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
-import { defaultStandaloneClaim } from './persistent-volume-claim.ts';
-import { defaultPersistentVolume } from './persistent-volume.ts';
-import { defaultPod } from './pod.ts';
+import { defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
 import { defaultRoleBinding } from './rbac.ts';
 import { defaultReplicaSet } from './replica-set.ts';
-import { defaultReplicationController } from './replication-controller.ts';
-import { defaultService } from './service.ts';
 import {
-  defaultConfigMap,
   defaultCsiDriver,
   defaultIngressClass,
-  defaultNamespace,
-  defaultNode,
-  defaultPodTemplateKind,
   defaultPriorityClass,
-  defaultResourceQuota,
-  defaultSecret,
   defaultStorageClass,
 } from './small-kinds.ts';
 import { defaultStatefulSet } from './stateful-set.ts';

@@ -1,5 +1,5 @@
 /** Defaults of network policies, Endpoints and EndpointSlices. */
-import type { Endpoints, EndpointSlice, NetworkPolicy } from '../generated/types.ts';
+import type { EndpointSlice, NetworkPolicy } from '../generated/types.ts';
 
 export function defaultNetworkPolicy(policy: NetworkPolicy): void {
   policy.spec ??= {};
@@ -10,11 +10,6 @@ export function defaultNetworkPolicy(policy: NetworkPolicy): void {
   }
   if ((spec.policyTypes ?? []).length > 0) return;
   spec.policyTypes = (spec.egress ?? []).length > 0 ? ['Ingress', 'Egress'] : ['Ingress'];
-}
-
-export function defaultEndpoints(endpoints: Endpoints): void {
-  for (const subset of endpoints.subsets ?? [])
-    for (const port of subset.ports ?? []) port.protocol ||= 'TCP';
 }
 
 export function defaultEndpointSlice(slice: EndpointSlice): void {

@@ -1,6 +1,6 @@
 import type { StatefulSet } from '../generated/types.ts';
+import { defaultPersistentVolumeClaim } from '../kinds/core/persistent-volume-claim/index.ts';
 import { defaultPodTemplate } from '../kinds/shared/pod-template/defaults.ts';
-import { defaultPersistentVolumeClaim } from './persistent-volume-claim.ts';
 
 export function defaultStatefulSet(set: StatefulSet): void {
   const spec = set.spec;

@@ -12,8 +12,16 @@ import type {
   Service,
 } from '../generated/types.ts';
 import type { DeepReadonly } from '../helpers/deep-readonly.ts';
+import { claimUsage, CLASS_MARK } from '../kinds/core/persistent-volume-claim/quota.ts';
+import {
+  isPodResource,
+  matchesName,
+  missingResources,
+  podMatchesScope,
+  podUsage,
+} from '../kinds/core/pod/quota.ts';
+import { serviceUsage } from '../kinds/core/service/quota.ts';
 import type { KubeObject } from '../meta.ts';
-import { isPodResource, matchesName, missingResources, podMatchesScope, podUsage } from './pod.ts';
 import type { MutableResourceList } from './resource-list.ts';
 
 export * from './resource-list.ts';
@@ -29,7 +37,6 @@ const PLAIN_NAMES = new Set([
   'secrets',
   'services',
 ]);
-const CLASS_MARK = '.storageclass.storage.k8s.io/';
 const DEVICES_MARK = '.deviceclass.resource.k8s.io/devices';
 /** Events are not counted, because a full quota must not prevent them. */
 const UNCOUNTED = new Set(['events', 'events.events.k8s.io']);
@@ -56,33 +63,6 @@ export function quotaUsage(resource: NamedResource, object: Seen, nowMs: number)
     Object.assign(usage, claimUsage(object as DeepReadonly<PersistentVolumeClaim>));
   if (name === 'resourceclaims.resource.k8s.io')
     Object.assign(usage, deviceUsage(object as DeepReadonly<ResourceClaim>));
-  return usage;
-}
-
-function serviceUsage({ spec }: DeepReadonly<Service>): MutableResourceList {
-  const ports = spec.ports ?? [];
-  switch (spec.type) {
-    case 'NodePort':
-      return { 'services.nodeports': String(ports.length) };
-    case 'LoadBalancer': {
-      const nodePorts =
-        spec.allocateLoadBalancerNodePorts === false ? ports.filter((port) => port.nodePort) : ports;
-      return { 'services.nodeports': String(nodePorts.length), 'services.loadbalancers': '1' };
-    }
-    default:
-      return {};
-  }
-}
-
-function claimUsage({ spec, metadata }: DeepReadonly<PersistentVolumeClaim>): MutableResourceList {
-  const storage = spec?.resources?.requests?.['storage'];
-  const usage: MutableResourceList = {};
-  if (storage !== undefined) usage['requests.storage'] = String(storage);
-  const storageClass =
-    metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
-  if (storageClass === '') return usage;
-  usage[`${storageClass}${CLASS_MARK}persistentvolumeclaims`] = '1';
-  if (storage !== undefined) usage[`${storageClass}${CLASS_MARK}requests.storage`] = String(storage);
   return usage;
 }
 

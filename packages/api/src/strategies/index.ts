@@ -20,22 +20,24 @@ import type {
   ServiceAccount,
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { keepNamespaceFinalizers, prepareNamespace } from '../kinds/core/namespace/index.ts';
+import { dropNodeConfig } from '../kinds/core/node/index.ts';
+import { mergeLabelKeys } from '../kinds/core/pod/strategy.ts';
+import { keepSecretNames } from '../kinds/core/service-account.ts';
+import { prepareService, prepareServiceUpdate } from '../kinds/core/service/strategy.ts';
 import { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 import type { KubeObject } from '../meta.ts';
 import { countTemplate } from './daemon-set.ts';
 import { stampTaints } from './devices.ts';
 import { firstGeneration, nextGeneration } from './generation.ts';
 import { generateJobSelector } from './job.ts';
-import { keepNamespaceFinalizers, prepareNamespace } from './namespace.ts';
-import { mergeLabelKeys } from './pod.ts';
-import { dropNodeConfig, dropTopology, keepSecretNames } from './retired-fields.ts';
-import { prepareService, prepareServiceUpdate } from './service.ts';
+import { dropTopology } from './retired-fields.ts';
 import { firstStatus } from './status.ts';
 import { keepToSubresource } from './subresources.ts';
 
 export * from './deletion.ts';
 export { stampTaints } from './devices.ts';
-export { needsClusterIP, needsHealthCheck, needsNodePort } from './service.ts';
+export { needsClusterIP, needsHealthCheck, needsNodePort } from '../kinds/core/service/strategy.ts';
 export * from './update-rules.ts';
 
 interface StrategyResource extends NamedResource, WithRules {

@@ -1,7 +1,7 @@
 /** The initial status of an object, whatever its creator has written. */
-import type { Namespace, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../generated/types.ts';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
-import { podQosClass } from '../helpers/pod-resources.ts';
+import type { Namespace, Node, PersistentVolume, PersistentVolumeClaim } from '../generated/types.ts';
+import { firstPodStatus } from '../kinds/core/pod/strategy.ts';
 import type { KubeObject } from '../meta.ts';
 
 type First = (object: never) => unknown;
@@ -40,15 +40,4 @@ const FIRST: Readonly<Record<string, First>> = {
 export function firstStatus(rt: NamedResource, object: KubeObject): unknown {
   // The key has selected the function for exactly this kind.
   return FIRST[qualifiedResource(rt)]?.(object as never) ?? {};
-}
-
-function firstPodStatus(pod: Pod): Pod['status'] {
-  const status: Pod['status'] = { phase: 'Pending', qosClass: podQosClass(pod) };
-  if ((pod.spec.schedulingGates ?? []).length === 0) return status;
-  const message = 'Scheduling is blocked due to non-empty scheduling gates';
-  const lastTransitionTime = pod.metadata.creationTimestamp;
-  status.conditions = [
-    { type: 'PodScheduled', status: 'False', reason: 'SchedulingGated', message, lastTransitionTime },
-  ];
-  return status;
 }

@@ -1,10 +1,12 @@
 /** The fields that each subresource can change. All others are taken from the stored object. */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
-import type { CertificateSigningRequest, Container, Namespace, Node, Pod } from '../generated/types.ts';
+import type { CertificateSigningRequest, Namespace, Node, Pod } from '../generated/types.ts';
+import { keepToFinalizers } from '../kinds/core/namespace/index.ts';
+import { dropNodeConfig } from '../kinds/core/node/index.ts';
+import { keepToEphemeralContainers, keepToResources } from '../kinds/core/pod/strategy.ts';
 import { type Fields, replaceAll } from '../kinds/shared/strategy.ts';
 import type { KubeObject } from '../meta.ts';
 import { keepDeviceStatus } from './devices.ts';
-import { dropNodeConfig } from './retired-fields.ts';
 
 /** Changes `object` in place, so that it only differs from `old` in fields that the subresource can change. */
 export function keepToSubresource(
@@ -47,34 +49,6 @@ function keepToStatus(rt: NamedResource, object: KubeObject, old: KubeObject): v
     const { conditions } = (old as CertificateSigningRequest).status ?? {};
     csr.status = { ...csr.status, conditions: keepDecisions(csr.status?.conditions ?? [], conditions ?? []) };
   }
-}
-
-function keepToEphemeralContainers(pod: Pod, old: Pod): void {
-  const { ephemeralContainers } = pod.spec;
-  replaceAll(pod, { ...old, metadata: pod.metadata, spec: { ...old.spec, ephemeralContainers } });
-}
-
-function keepToResources(pod: Pod, old: Pod): void {
-  const resized = (list: Container[] | undefined, before: Container[] | undefined) =>
-    before?.map((container) => {
-      const wanted = list?.find(({ name }) => name === container.name);
-      if (wanted === undefined) return container;
-      return { ...container, resources: wanted.resources, resizePolicy: wanted.resizePolicy };
-    });
-  const containers = resized(pod.spec.containers, old.spec.containers) ?? [];
-  const initContainers = resized(pod.spec.initContainers, old.spec.initContainers);
-  const spec = {
-    ...old.spec,
-    resources: pod.spec.resources,
-    containers,
-    ...(initContainers !== undefined && { initContainers }),
-  };
-  replaceAll(pod, { ...old, metadata: pod.metadata, spec });
-}
-
-function keepToFinalizers(namespace: Namespace, old: Namespace): void {
-  const finalizers = namespace.spec?.finalizers;
-  replaceAll(namespace, { ...old, metadata: namespace.metadata, spec: { ...old.spec, finalizers } });
 }
 
 /** Signers cannot change a decision. One that they add or leave out stays as it is here, so that validation reports it. */

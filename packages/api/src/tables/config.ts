@@ -2,49 +2,15 @@
 import type {
   CertificateSigningRequest,
   ClusterRoleBinding,
-  ConfigMap,
   Lease,
   LeaseCandidate,
-  Namespace,
   PriorityClass,
-  ResourceQuota,
   RoleBinding,
   RuntimeClass,
-  Secret,
   Subject,
 } from '../generated/types.ts';
-import { ownValue } from '../helpers/own-value.ts';
 import { ageOf, humanDuration } from '../kinds/shared/age.ts';
 import { columns, NONE, type TablePrinter } from '../kinds/shared/table.ts';
-import type { KubeObject } from '../meta.ts';
-
-export const namespacePrinter: TablePrinter<Namespace> = {
-  columns: columns('Name', 'Status', 'Age'),
-  cells: ({ metadata, status }, nowMs) => [
-    metadata.name,
-    status?.phase ?? '',
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};
-
-export const configMapPrinter: TablePrinter<ConfigMap> = {
-  columns: columns('Name', 'Data', 'Age'),
-  cells: ({ metadata, data, binaryData }, nowMs) => [
-    metadata.name,
-    Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};
-
-export const secretPrinter: TablePrinter<Secret> = {
-  columns: columns('Name', 'Type', 'Data', 'Age'),
-  cells: ({ metadata, type, data }, nowMs) => [
-    metadata.name,
-    type ?? '',
-    Object.keys(data ?? {}).length,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};
 
 export const leaseCandidatePrinter: TablePrinter<LeaseCandidate> = {
   columns: columns('Name', 'LeaseName', 'BinaryVersion', 'EmulationVersion', 'Age'),
@@ -80,19 +46,6 @@ export const priorityClassPrinter: TablePrinter<PriorityClass> = {
 export const runtimeClassPrinter: TablePrinter<RuntimeClass> = {
   columns: columns('Name', 'Handler', 'Age'),
   cells: ({ metadata, handler }, nowMs) => [metadata.name, handler, ageOf(metadata.creationTimestamp, nowMs)],
-};
-
-export const resourceQuotaPrinter: TablePrinter<ResourceQuota> = {
-  columns: columns('Name', 'Request', 'Limit', 'Age'),
-  cells: ({ metadata, status }, nowMs) => {
-    const usage = (isLimit: boolean) =>
-      Object.entries(status?.hard ?? {})
-        .filter(([resource]) => resource.startsWith('limits.') === isLimit)
-        .sort(([a], [b]) => (a < b ? -1 : 1))
-        .map(([resource, hard]) => `${resource}: ${ownValue(status?.used, resource) ?? '0'}/${hard}`)
-        .join(', ');
-    return [metadata.name, usage(false), usage(true), ageOf(metadata.creationTimestamp, nowMs)];
-  },
 };
 
 export const csrPrinter: TablePrinter<CertificateSigningRequest> = {
@@ -131,22 +84,3 @@ function subjectNames(subjects: readonly Subject[] | undefined, kind: string): s
   const ofKind = (subjects ?? []).filter((subject) => subject.kind === kind);
   return ofKind.map(({ name, namespace }) => (namespace ? `${namespace}/${name}` : name)).join(', ');
 }
-
-/** Upstream's ComponentStatus, which is never stored. */
-interface ComponentStatus extends KubeObject {
-  readonly conditions?: readonly {
-    readonly type: string;
-    readonly status: string;
-    readonly message?: string;
-    readonly error?: string;
-  }[];
-}
-
-export const componentStatusPrinter: TablePrinter<ComponentStatus> = {
-  columns: columns('Name', 'Status', 'Message', 'Error'),
-  cells: ({ metadata, conditions }) => {
-    const health = conditions?.find(({ type }) => type === 'Healthy');
-    const word = health === undefined ? 'Unknown' : health.status === 'True' ? 'Healthy' : 'Unhealthy';
-    return [metadata.name, word, health?.message ?? '', health?.error ?? ''];
-  },
-};

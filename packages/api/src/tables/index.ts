@@ -6,6 +6,20 @@
 import { assert } from '@kubelab/component-base';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { componentStatusPrinter } from '../kinds/core/component-status.ts';
+import { configMapPrinter } from '../kinds/core/config-map.ts';
+import { endpointsPrinter } from '../kinds/core/endpoints.ts';
+import { eventPrinter } from '../kinds/core/event/index.ts';
+import { namespacePrinter } from '../kinds/core/namespace/index.ts';
+import { nodePrinter } from '../kinds/core/node/table.ts';
+import { persistentVolumeClaimPrinter } from '../kinds/core/persistent-volume-claim/index.ts';
+import { persistentVolumePrinter } from '../kinds/core/persistent-volume/index.ts';
+import { podTemplatePrinter } from '../kinds/core/pod-template.ts';
+import { podPrinter } from '../kinds/core/pod/table.ts';
+import { replicationControllerPrinter } from '../kinds/core/replication-controller/index.ts';
+import { resourceQuotaPrinter } from '../kinds/core/resource-quota.ts';
+import { secretPrinter } from '../kinds/core/secret/index.ts';
+import { servicePrinter } from '../kinds/core/service/table.ts';
 import {
   agePrinter,
   type AnyPrinter,
@@ -20,17 +34,12 @@ import type { KubeObject } from '../meta.ts';
 import { cronJobPrinter, jobPrinter } from './batch.ts';
 import { clusterTrustBundlePrinter, podCertificateRequestPrinter } from './certificates.ts';
 import {
-  componentStatusPrinter,
-  configMapPrinter,
   csrPrinter,
   leaseCandidatePrinter,
   leasePrinter,
-  namespacePrinter,
   priorityClassPrinter,
-  resourceQuotaPrinter,
   roleBindingPrinter,
   runtimeClassPrinter,
-  secretPrinter,
 } from './config.ts';
 import {
   deviceTaintRulePrinter,
@@ -38,10 +47,7 @@ import {
   resourceClaimPrinter,
   resourceSlicePrinter,
 } from './devices.ts';
-import { eventPrinter } from './event.ts';
-import { nodePrinter } from './node.ts';
 import { podGroupPrinter } from './pod-groups.ts';
-import { podPrinter, podTemplatePrinter } from './pod.ts';
 import {
   admissionPolicyBindingPrinter,
   admissionPolicyPrinter,
@@ -52,21 +58,17 @@ import {
 } from './policy.ts';
 import {
   endpointSlicePrinter,
-  endpointsPrinter,
   ingressClassPrinter,
   ingressPrinter,
   ipAddressPrinter,
   networkPolicyPrinter,
   serviceCidrPrinter,
-  servicePrinter,
 } from './services.ts';
 import { storageVersionMigrationPrinter, storageVersionPrinter } from './storage-versions.ts';
 import {
   csiDriverPrinter,
   csiNodePrinter,
   csiStorageCapacityPrinter,
-  persistentVolumeClaimPrinter,
-  persistentVolumePrinter,
   storageClassPrinter,
   volumeAttachmentPrinter,
   volumeAttributesClassPrinter,
@@ -78,7 +80,6 @@ import {
   hpaPrinter,
   podDisruptionBudgetPrinter,
   replicaSetPrinter,
-  replicationControllerPrinter,
   statefulSetPrinter,
 } from './workloads.ts';
 

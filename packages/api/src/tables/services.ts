@@ -1,69 +1,16 @@
 /** Tables for services and their endpoints. */
 import type {
-  Endpoints,
   EndpointSlice,
   Ingress,
   IngressClass,
   IPAddress,
   NetworkPolicy,
-  Service,
   ServiceCIDR,
 } from '../generated/types.ts';
 import { ageOf } from '../kinds/shared/age.ts';
 import { balancerAddresses } from '../kinds/shared/load-balancer.ts';
-import {
-  columns,
-  joined,
-  labelsText,
-  NONE,
-  shortened,
-  type TablePrinter,
-  UNSET,
-} from '../kinds/shared/table.ts';
+import { columns, NONE, shortened, type TablePrinter, UNSET } from '../kinds/shared/table.ts';
 import { formatLabelSelector } from '../selectors/labels.ts';
-
-export const servicePrinter: TablePrinter<Service> = {
-  columns: columns('Name', 'Type', 'Cluster-IP', 'External-IP', 'Port(s)', 'Age', '|Selector'),
-  cells: (service, nowMs) => [
-    service.metadata.name,
-    service.spec.type ?? '',
-    service.spec.clusterIPs?.[0] || service.spec.clusterIP || NONE,
-    externalIp(service),
-    joined(servicePorts(service)),
-    ageOf(service.metadata.creationTimestamp, nowMs),
-    labelsText(service.spec.selector),
-  ],
-};
-
-function externalIp({ spec, status }: Service): string {
-  if (spec.type === 'ExternalName') return spec.externalName ?? '';
-  const external = spec.externalIPs ?? [];
-  if (spec.type !== 'LoadBalancer') return joined(external);
-  const all = [...balancerAddresses(status), ...external];
-  return all.length > 0 ? all.join(',') : '<pending>';
-}
-
-/** `80/TCP`, `80:30080/TCP`. */
-function servicePorts({ spec }: Service): string[] {
-  return (spec.ports ?? []).map(({ port, nodePort, protocol }) => {
-    return nodePort ? `${port}:${nodePort}/${protocol}` : `${port}/${protocol}`;
-  });
-}
-
-export const endpointsPrinter: TablePrinter<Endpoints> = {
-  columns: columns('Name', 'Endpoints', 'Age'),
-  cells: ({ metadata, subsets }, nowMs) => {
-    const all = (subsets ?? []).flatMap(({ addresses = [], ports = [] }) => {
-      if (ports.length === 0) return addresses.map(({ ip }) => ip);
-      return ports.flatMap(({ port }) => addresses.map(({ ip }) => `${bracketed(ip)}:${port}`));
-    });
-    return [metadata.name, shortened(all, NONE), ageOf(metadata.creationTimestamp, nowMs)];
-  },
-};
-
-function bracketed(ip: string): string {
-  return ip.includes(':') ? `[${ip}]` : ip;
-}
 
 export const endpointSlicePrinter: TablePrinter<EndpointSlice> = {
   columns: columns('Name', 'AddressType', 'Ports', 'Endpoints', 'Age'),

@@ -6,7 +6,6 @@ import type {
   HorizontalPodAutoscaler,
   PodDisruptionBudget,
   ReplicaSet,
-  ReplicationController,
   StatefulSet,
 } from '../generated/types.ts';
 import { controllerOf } from '../helpers/owners.ts';
@@ -40,11 +39,6 @@ export const deploymentPrinter: TablePrinter<Deployment> = {
 export const replicaSetPrinter: TablePrinter<ReplicaSet> = {
   columns: COUNTS,
   cells: (set, nowMs) => replicaCells(set, formatLabelSelector(set.spec.selector), nowMs),
-};
-
-export const replicationControllerPrinter: TablePrinter<ReplicationController> = {
-  columns: COUNTS,
-  cells: (controller, nowMs) => replicaCells(controller, labelsText(controller.spec.selector), nowMs),
 };
 
 export const statefulSetPrinter: TablePrinter<StatefulSet> = {

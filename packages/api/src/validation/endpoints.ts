@@ -1,13 +1,7 @@
 /** Validates Endpoints and EndpointSlices. */
 import { isIP } from 'node:net';
 import { duplicate, invalid, notSupported, required, tooMany } from '../field-errors.ts';
-import type {
-  Endpoint,
-  EndpointAddress,
-  EndpointHints,
-  Endpoints,
-  EndpointSlice,
-} from '../generated/types.ts';
+import type { Endpoint, EndpointHints, EndpointSlice } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
 import { ipAddress, reachableIp } from '../kinds/shared/addresses.ts';
 import {
@@ -18,40 +12,11 @@ import {
   immutable,
   NONE,
   oneOf,
-  portNumber,
   PROTOCOLS,
   qualifiedName,
 } from '../kinds/shared/checks.ts';
 import { validateLabels } from '../kinds/shared/labels.ts';
-import { dns1123LabelErrors, dns1123SubdomainErrors, labelValueErrors } from '../names.ts';
-
-export function* validateEndpoints({ subsets }: Endpoints): Errors {
-  for (const [index, { addresses = [], notReadyAddresses = [], ports = [] }] of (subsets ?? []).entries()) {
-    const at = `subsets[${index}]`;
-    if (addresses.length + notReadyAddresses.length === 0) {
-      yield required(at, 'must specify `addresses` or `notReadyAddresses`');
-    }
-    for (const [i, address] of addresses.entries()) yield* validateAddress(address, `${at}.addresses[${i}]`);
-    for (const [i, address] of notReadyAddresses.entries())
-      yield* validateAddress(address, `${at}.notReadyAddresses[${i}]`);
-    for (const [i, port] of ports.entries()) {
-      if (port.name) yield* dnsLabel(`${at}.ports[${i}].name`, port.name);
-      else if (ports.length > 1) yield required(`${at}.ports[${i}].name`);
-      yield* portNumber(`${at}.ports[${i}].port`, port.port);
-      yield* oneOf(`${at}.ports[${i}].protocol`, port.protocol, PROTOCOLS);
-      if (port.appProtocol !== undefined)
-        yield* qualifiedName(`${at}.ports[${i}].appProtocol`, port.appProtocol);
-    }
-  }
-}
-
-function* validateAddress(address: EndpointAddress, path: string): Errors {
-  yield* ipAddress(`${path}.ip`, address.ip);
-  if (address.hostname)
-    yield* because(`${path}.hostname`, address.hostname, dns1123LabelErrors(address.hostname));
-  if (address.nodeName !== undefined) yield* dnsSubdomain(`${path}.nodeName`, address.nodeName);
-  yield* reachableIp(`${path}.ip`, address.ip);
-}
+import { dns1123SubdomainErrors, labelValueErrors } from '../names.ts';
 
 const ADDRESS_TYPES = ['FQDN', 'IPv4', 'IPv6'];
 const ENDPOINTS_MAX = 1000;

@@ -7,6 +7,20 @@
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import { type FieldError, required } from '../field-errors.ts';
 import type { ValidationOptions, WithRules } from '../kind-rules.ts';
+import { validateConfigMap } from '../kinds/core/config-map.ts';
+import { validateEndpoints } from '../kinds/core/endpoints.ts';
+import { validateEvent } from '../kinds/core/event/index.ts';
+import { validateLimitRange } from '../kinds/core/limit-range.ts';
+import { validateNamespace } from '../kinds/core/namespace/index.ts';
+import { validateNode } from '../kinds/core/node/index.ts';
+import { validatePersistentVolumeClaim } from '../kinds/core/persistent-volume-claim/validation.ts';
+import { validatePersistentVolume } from '../kinds/core/persistent-volume/validation.ts';
+import { validatePodTemplate } from '../kinds/core/pod-template.ts';
+import { validatePod } from '../kinds/core/pod/validation.ts';
+import { validateReplicationController } from '../kinds/core/replication-controller/index.ts';
+import { validateResourceQuota } from '../kinds/core/resource-quota.ts';
+import { validateSecret } from '../kinds/core/secret/index.ts';
+import { validateService } from '../kinds/core/service/validation.ts';
 import type { Errors } from '../kinds/shared/checks.ts';
 import {
   type NameCheck,
@@ -26,7 +40,6 @@ import { allowsUnconditionalUpdate } from '../strategies/update-rules.ts';
 import { validateHorizontalPodAutoscaler } from './autoscaler.ts';
 import { validateCertificateSigningRequest } from './certificate-signing-request.ts';
 import { validateClusterTrustBundle } from './certificates.ts';
-import { validateConfigMap, validateSecret } from './config.ts';
 import { validateCronJob } from './cron-job.ts';
 import { validateDaemonSet } from './daemon-set.ts';
 import { validateDeployment } from './deployment.ts';
@@ -37,19 +50,14 @@ import {
   validateResourceClaimTemplate,
 } from './device-requests.ts';
 import { validateResourceSlice } from './device-slices.ts';
-import { validateEndpoints, validateEndpointSlice } from './endpoints.ts';
+import { validateEndpointSlice } from './endpoints.ts';
 import { validateFlowSchema, validatePriorityLevel } from './flow-control.ts';
 import { validateIngress, validateIngressClass } from './ingress.ts';
 import { validateJob } from './job.ts';
 import { validateLease, validateLeaseCandidate } from './leases.ts';
-import { validateLimitRange, validateResourceQuota } from './limits.ts';
 import { validateNetworkPolicy } from './network-policy.ts';
-import { validateNode } from './node.ts';
-import { validatePersistentVolumeClaim } from './persistent-volume-claim.ts';
-import { validatePersistentVolume } from './persistent-volume.ts';
 import { validatePodCertificateRequest } from './pod-certificate-request.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
-import { validatePod } from './pod.ts';
 import { validatePodDisruptionBudget, validatePriorityClass } from './policy.ts';
 import {
   validateClusterRole,
@@ -57,10 +65,9 @@ import {
   validateRole,
   validateRoleBinding,
 } from './rbac.ts';
-import { validateReplicaSet, validateReplicationController } from './replica-set.ts';
+import { validateReplicaSet } from './replica-set.ts';
 import { validateIpAddress, validateServiceCidr } from './service-networks.ts';
-import { validateService } from './service.ts';
-import { validateEvent, validateNamespace, validateRuntimeClass } from './small-kinds.ts';
+import { validateRuntimeClass } from './small-kinds.ts';
 import { validateStatefulSet } from './stateful-set.ts';
 import { validateStatus } from './status/index.ts';
 import { validateStorageClass, validateVolumeAttributesClass } from './storage-classes.ts';
@@ -69,13 +76,12 @@ import {
   validateCsiDriver,
   validateCsiNode,
   validateCsiStorageCapacity,
-  validatePodTemplate,
   validateStorageVersionMigration,
   validateVolumeAttachment,
 } from './storage-kinds.ts';
 
 export { cronError } from './cron.ts';
-export { validateBinding } from './pod.ts';
+export { validateBinding } from '../kinds/core/binding.ts';
 
 type Validate = (object: never, old?: never, subresource?: string, options?: ValidationOptions) => Errors;
 

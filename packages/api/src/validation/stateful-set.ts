@@ -1,6 +1,7 @@
 import { forbidden, invalid, required } from '../field-errors.ts';
 import type { StatefulSet, StatefulSetSpec } from '../generated/types.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
+import { validateClaimSpec } from '../kinds/core/persistent-volume-claim/validation.ts';
 import {
   dnsLabel,
   type Errors,
@@ -10,7 +11,6 @@ import {
   oneOf,
 } from '../kinds/shared/checks.ts';
 import { isZero, validateLongRunningTemplate, validateWorkloadSelector } from '../kinds/shared/workloads.ts';
-import { validateClaimSpec } from './persistent-volume-claim.ts';
 
 const MUTABLE = [
   'replicas',

@@ -5,10 +5,10 @@ import type {
   CSIDriver,
   CSINode,
   CSIStorageCapacity,
-  PodTemplate,
   StorageVersionMigration,
   VolumeAttachment,
 } from '../generated/types.ts';
+import { validateInlineVolume } from '../kinds/core/persistent-volume/validation.ts';
 import {
   dnsSubdomain,
   type Errors,
@@ -19,10 +19,8 @@ import {
   tokenSeconds,
 } from '../kinds/shared/checks.ts';
 import { validateLabelSelector } from '../kinds/shared/labels.ts';
-import { validatePodTemplateSpec } from '../kinds/shared/pod-template/spec.ts';
 import { validateAmount } from '../kinds/shared/resources.ts';
 import { validateCsiDriverName } from '../kinds/shared/volume-sources.ts';
-import { validateInlineVolume } from './persistent-volume.ts';
 
 const FS_GROUP_POLICIES = ['File', 'None', 'ReadWriteOnceWithFSType'];
 const LIFECYCLE_MODES = ['Persistent', 'Ephemeral'];
@@ -123,11 +121,6 @@ export function* validateControllerRevision(revision: ControllerRevision, old?: 
   if (revision.data === undefined) yield required('data', 'data is mandatory');
   yield* nonNegative('revision', revision.revision);
   if (old !== undefined) yield* immutable('data', revision.data, old.data);
-}
-
-export function* validatePodTemplate({ template }: PodTemplate): Errors {
-  if (template === undefined) yield required('template');
-  else yield* validatePodTemplateSpec(template, 'template');
 }
 
 export function* validateStorageVersionMigration(

@@ -1,6 +1,6 @@
 /** Warnings about IPv6 addresses and networks that are valid, but not written as most programs write them (RFC 5952). */
-import type { Endpoints, EndpointSlice, NetworkPolicy } from '../generated/types.ts';
-import { cidrWarnings, ipWarnings, listedIpWarnings } from '../kinds/shared/addresses.ts';
+import type { EndpointSlice, NetworkPolicy } from '../generated/types.ts';
+import { cidrWarnings, listedIpWarnings } from '../kinds/shared/addresses.ts';
 import type { KubeObject } from '../meta.ts';
 
 export function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
@@ -17,13 +17,6 @@ export function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
         yield* cidrWarnings(range, `${at}.except[${i}]`);
     }
   }
-}
-
-export function* endpointsWarnings({ subsets }: Endpoints): Iterable<string> {
-  for (const [index, subset] of (subsets ?? []).entries())
-    for (const list of ['addresses', 'notReadyAddresses'] as const)
-      for (const [i, { ip }] of (subset[list] ?? []).entries())
-        yield* ipWarnings(ip, `subsets[${index}].${list}[${i}].ip`);
 }
 
 export function* sliceWarnings(

@@ -8,7 +8,6 @@ import type {
   Ingress,
   Job,
   JobSpec,
-  Node,
   Pod,
   PodTemplate,
   ResourceSlice,
@@ -16,18 +15,21 @@ import type {
   StatefulSet,
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
-import { cidrWarnings } from '../kinds/shared/addresses.ts';
+import { endpointsWarnings } from '../kinds/core/endpoints.ts';
+import { nodeWarnings } from '../kinds/core/node/index.ts';
+import { claimWarnings, storageWarnings } from '../kinds/core/persistent-volume-claim/index.ts';
+import { volumeWarnings } from '../kinds/core/persistent-volume/index.ts';
+import { secretWarnings } from '../kinds/core/secret/index.ts';
+import { accountWarnings } from '../kinds/core/service-account.ts';
+import { serviceWarnings } from '../kinds/core/service/index.ts';
 import { finalizerWarnings } from '../kinds/shared/metadata.ts';
 import { oldLabel } from '../kinds/shared/node-labels.ts';
 import { podWarnings } from '../kinds/shared/pod-template/warnings.ts';
 import { hostnameWarnings, onCreate, onNewSpec } from '../kinds/shared/warnings.ts';
 import { namedWorkloadWarnings, workloadWarnings } from '../kinds/shared/workloads.ts';
 import type { KubeObject } from '../meta.ts';
-import { endpointsWarnings, policyWarnings, sliceWarnings } from './addresses.ts';
-import { claimWarnings, storageWarnings } from './claims.ts';
-import { secretWarnings } from './secret.ts';
-import { serviceWarnings } from './service.ts';
-import { capacityWarnings, storageClassWarnings, volumeWarnings } from './storage.ts';
+import { policyWarnings, sliceWarnings } from './addresses.ts';
+import { capacityWarnings, storageClassWarnings } from './storage.ts';
 
 type Warn = (object: never, old: KubeObject | undefined) => Iterable<string>;
 
@@ -97,22 +99,6 @@ function* jobWarnings(spec: JobSpec | undefined, path: string): Iterable<string>
     yield `${path}: ${when}, ${what}`;
   }
   yield* podWarnings(spec?.template, `${path}.template.`);
-}
-
-function* nodeWarnings({ spec }: Node): Iterable<string> {
-  if (spec?.configSource !== undefined) yield 'spec.configSource: the feature is removed';
-  if (spec?.externalID) yield 'spec.externalID: this field is deprecated, and is unused by Kubernetes';
-  for (const [index, range] of (spec?.podCIDRs ?? []).entries())
-    yield* cidrWarnings(range, `spec.podCIDRs[${index}]`);
-}
-
-const MOUNTABLE_SECRETS = 'kubernetes.io/enforce-mountable-secrets';
-
-function* accountWarnings({ metadata }: KubeObject, old?: KubeObject): Iterable<string> {
-  const isNew = old?.metadata.annotations?.[MOUNTABLE_SECRETS] === undefined;
-  if (metadata.annotations?.[MOUNTABLE_SECRETS] === undefined || !isNew) return;
-  const why = 'deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets';
-  yield `metadata.annotations[${MOUNTABLE_SECRETS}]: ${why}`;
 }
 
 function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {

@@ -2,20 +2,17 @@
  * Validates what is written through `/status`, with one function for each kind that has rules (upstream's `Validate…StatusUpdate`). Kinds
  * without an entry only have the rules for metadata.
  */
+import { validateNamespaceStatus } from '../../kinds/core/namespace/index.ts';
+import { validateClaimStatus } from '../../kinds/core/persistent-volume-claim/validation.ts';
+import { validatePodStatus } from '../../kinds/core/pod/status.ts';
+import { validateQuotaStatus } from '../../kinds/core/resource-quota.ts';
+import { validateServiceStatus } from '../../kinds/core/service/validation.ts';
 import type { Errors } from '../../kinds/shared/checks.ts';
 import { validateReplicaSetStatus } from '../../kinds/shared/workloads.ts';
 import { validateVolumeAttachment } from '../storage-kinds.ts';
 import { validateJobStatus } from './job.ts';
-import { validateIngressStatus, validateServiceStatus } from './load-balancer.ts';
-import { validatePodStatus } from './pod.ts';
-import {
-  validateAutoscalerStatus,
-  validateClaimStatus,
-  validateConditionTypes,
-  validateDisruptionStatus,
-  validateNamespaceStatus,
-  validateQuotaStatus,
-} from './small-kinds.ts';
+import { validateIngressStatus } from './load-balancer.ts';
+import { validateAutoscalerStatus, validateConditionTypes, validateDisruptionStatus } from './small-kinds.ts';
 import { validateDaemonSetStatus, validateDeploymentStatus, validateStatefulSetStatus } from './workloads.ts';
 
 /** `never`, because each function takes its own kind, which is determined by the table's key. */

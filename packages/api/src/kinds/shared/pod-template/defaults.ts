@@ -1,5 +1,4 @@
 /** Defaults of every pod spec, in pods and in templates. */
-import { defaultClaimSpec } from '../../../defaults/persistent-volume-claim.ts';
 import type {
   Container,
   DownwardAPIVolumeFile,
@@ -12,6 +11,7 @@ import type {
   Volume,
   VolumeProjection,
 } from '../../../generated/types.ts';
+import { defaultClaimSpec } from '../../core/persistent-volume-claim/index.ts';
 import { canonicalizeRequirements, canonicalizeResources } from '../resources.ts';
 import { defaultDriverSources } from '../volume-sources.ts';
 

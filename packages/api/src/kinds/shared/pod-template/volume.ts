@@ -8,7 +8,7 @@ import type {
 } from '../../../generated/types.ts';
 import { dns1123SubdomainErrors } from '../../../names.ts';
 import { compareQuantities, isQuantity } from '../../../quantity.ts';
-import { validateClaimSpec } from '../../../validation/persistent-volume-claim.ts';
+import { validateClaimSpec } from '../../core/persistent-volume-claim/validation.ts';
 import { dnsLabel, type Errors, NONE, oneOf, tokenSeconds } from '../checks.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
 import { COMMON_SOURCES, type SourceOwner } from '../volume-sources.ts';

@@ -8,7 +8,7 @@ import type {
   Volume,
 } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
-import { storageWarnings } from '../../../warnings/claims.ts';
+import { storageWarnings } from '../../core/persistent-volume-claim/index.ts';
 import { ipWarnings, listedIpWarnings } from '../addresses.ts';
 import { nodeTermWarnings, oldLabel } from '../node-labels.ts';
 import { fractionWarnings } from '../resources.ts';

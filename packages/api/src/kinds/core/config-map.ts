@@ -1,0 +1,45 @@
+import { forbidden, invalid, tooLong } from '../../field-errors.ts';
+import type { ConfigMap } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { configMapKeyErrors } from '../../names.ts';
+import { ageOf } from '../shared/age.ts';
+import { because, type Errors } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+/** Only nulls have to be removed. Upstream's empty map is in the stored form only and never visible. */
+export function defaultConfigMap(map: ConfigMap): void {
+  if (map.data === null) delete map.data;
+}
+
+export const BYTES_MAX = 1024 * 1024;
+export const FROZEN = 'field is immutable when `immutable` is set';
+
+export function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
+  if (old?.immutable === true) {
+    if (map.immutable !== true) yield forbidden('immutable', FROZEN);
+    for (const field of ['data', 'binaryData'] as const) {
+      if (!semanticEqual(map[field] ?? {}, old[field] ?? {})) yield forbidden(field, FROZEN);
+    }
+  }
+  let bytes = 0;
+  for (const [key, value] of Object.entries(map.data ?? {})) {
+    yield* because(`data[${key}]`, key, configMapKeyErrors(key));
+    if (Object.hasOwn(map.binaryData ?? {}, key))
+      yield invalid(`data[${key}]`, key, 'duplicate of key present in binaryData');
+    bytes += Buffer.byteLength(value);
+  }
+  for (const [key, value] of Object.entries(map.binaryData ?? {})) {
+    yield* because(`binaryData[${key}]`, key, configMapKeyErrors(key));
+    bytes += Buffer.byteLength(value, 'base64');
+  }
+  if (bytes > BYTES_MAX) yield tooLong('', BYTES_MAX);
+}
+
+export const configMapPrinter: TablePrinter<ConfigMap> = {
+  columns: columns('Name', 'Data', 'Age'),
+  cells: ({ metadata, data, binaryData }, nowMs) => [
+    metadata.name,
+    Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

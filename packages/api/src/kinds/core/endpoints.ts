@@ -1,0 +1,71 @@
+import { required } from '../../field-errors.ts';
+import type { EndpointAddress, Endpoints } from '../../generated/types.ts';
+import { dns1123LabelErrors } from '../../names.ts';
+import { ipAddress, ipWarnings, reachableIp } from '../shared/addresses.ts';
+import { ageOf } from '../shared/age.ts';
+import {
+  because,
+  dnsLabel,
+  dnsSubdomain,
+  type Errors,
+  oneOf,
+  portNumber,
+  PROTOCOLS,
+  qualifiedName,
+} from '../shared/checks.ts';
+import { columns, NONE, shortened, type TablePrinter } from '../shared/table.ts';
+
+export function defaultEndpoints(endpoints: Endpoints): void {
+  for (const subset of endpoints.subsets ?? [])
+    for (const port of subset.ports ?? []) port.protocol ||= 'TCP';
+}
+
+export function* validateEndpoints({ subsets }: Endpoints): Errors {
+  for (const [index, { addresses = [], notReadyAddresses = [], ports = [] }] of (subsets ?? []).entries()) {
+    const at = `subsets[${index}]`;
+    if (addresses.length + notReadyAddresses.length === 0) {
+      yield required(at, 'must specify `addresses` or `notReadyAddresses`');
+    }
+    for (const [i, address] of addresses.entries()) yield* validateAddress(address, `${at}.addresses[${i}]`);
+    for (const [i, address] of notReadyAddresses.entries())
+      yield* validateAddress(address, `${at}.notReadyAddresses[${i}]`);
+    for (const [i, port] of ports.entries()) {
+      if (port.name) yield* dnsLabel(`${at}.ports[${i}].name`, port.name);
+      else if (ports.length > 1) yield required(`${at}.ports[${i}].name`);
+      yield* portNumber(`${at}.ports[${i}].port`, port.port);
+      yield* oneOf(`${at}.ports[${i}].protocol`, port.protocol, PROTOCOLS);
+      if (port.appProtocol !== undefined)
+        yield* qualifiedName(`${at}.ports[${i}].appProtocol`, port.appProtocol);
+    }
+  }
+}
+
+function* validateAddress(address: EndpointAddress, path: string): Errors {
+  yield* ipAddress(`${path}.ip`, address.ip);
+  if (address.hostname)
+    yield* because(`${path}.hostname`, address.hostname, dns1123LabelErrors(address.hostname));
+  if (address.nodeName !== undefined) yield* dnsSubdomain(`${path}.nodeName`, address.nodeName);
+  yield* reachableIp(`${path}.ip`, address.ip);
+}
+
+export function* endpointsWarnings({ subsets }: Endpoints): Iterable<string> {
+  for (const [index, subset] of (subsets ?? []).entries())
+    for (const list of ['addresses', 'notReadyAddresses'] as const)
+      for (const [i, { ip }] of (subset[list] ?? []).entries())
+        yield* ipWarnings(ip, `subsets[${index}].${list}[${i}].ip`);
+}
+
+export const endpointsPrinter: TablePrinter<Endpoints> = {
+  columns: columns('Name', 'Endpoints', 'Age'),
+  cells: ({ metadata, subsets }, nowMs) => {
+    const all = (subsets ?? []).flatMap(({ addresses = [], ports = [] }) => {
+      if (ports.length === 0) return addresses.map(({ ip }) => ip);
+      return ports.flatMap(({ port }) => addresses.map(({ ip }) => `${bracketed(ip)}:${port}`));
+    });
+    return [metadata.name, shortened(all, NONE), ageOf(metadata.creationTimestamp, nowMs)];
+  },
+};
+
+function bracketed(ip: string): string {
+  return ip.includes(':') ? `[${ip}]` : ip;
+}

@@ -1,0 +1,77 @@
+import { invalid, notSupported, required } from '../../../field-errors.ts';
+import type { Event } from '../../../generated/types.ts';
+import { ageOf } from '../../shared/age.ts';
+import type { Errors } from '../../shared/checks.ts';
+import { columns, type TablePrinter, UNKNOWN } from '../../shared/table.ts';
+
+/** Events about cluster-scoped objects are in one of these namespaces. */
+const HOMES_OF_CLUSTER_EVENTS = ['', 'default', 'kube-system'];
+
+export function* validateEvent(event: Event): Errors {
+  const about = event.involvedObject?.namespace ?? '';
+  const namespace = event.metadata.namespace ?? '';
+  const isHome = about === '' ? HOMES_OF_CLUSTER_EVENTS.includes(namespace) : about === namespace;
+  if (!isHome) yield invalid('involvedObject.namespace', about, 'does not match event.namespace');
+  if (!event.eventTime) return;
+  // Events of `events.k8s.io` must name the reporter and the action.
+  for (const [field, value] of [
+    ['reportingController', event.reportingComponent],
+    ['reportingInstance', event.reportingInstance],
+    ['action', event.action],
+    ['reason', event.reason],
+  ] as const) {
+    if (!value) yield required(field);
+  }
+  if (event.type !== 'Normal' && event.type !== 'Warning')
+    yield notSupported('type', event.type ?? '', ['Normal', 'Warning']);
+}
+
+export const eventPrinter: TablePrinter<Event> = {
+  columns: columns(
+    'Last Seen',
+    'Type',
+    'Reason',
+    'Object',
+    '|Subobject',
+    '|Source',
+    'Message',
+    '|First Seen',
+    '|Count',
+    '|Name',
+  ).map((column) => ({ ...column, format: column.name === 'Name' ? 'name' : '' })),
+  cells: (event, nowMs) => {
+    const first = ageOf(event.firstTimestamp || event.eventTime, nowMs);
+    return [
+      lastSeen(event, first, nowMs),
+      event.type ?? '',
+      event.reason ?? '',
+      target(event),
+      event.involvedObject?.fieldPath ?? '',
+      source(event),
+      (event.message ?? '').trim(),
+      first,
+      // An event of `events.k8s.io` that has occurred once has no count.
+      event.series?.count ?? (event.count || 1),
+      event.metadata.name,
+    ];
+  },
+};
+
+function lastSeen(event: Event, first: string, nowMs: number): string {
+  if (event.series !== undefined) return ageOf(event.series.lastObservedTime, nowMs);
+  const last = ageOf(event.lastTimestamp, nowMs);
+  return last === UNKNOWN ? first : last;
+}
+
+/** `pod/web-0`. */
+function target({ involvedObject }: Event): string {
+  const kind = (involvedObject?.kind ?? '').toLowerCase();
+  return involvedObject?.name ? `${kind}/${involvedObject.name}` : kind;
+}
+
+/** `kubelet, node-1`. */
+function source(event: Event): string {
+  const component = event.source?.component || event.reportingComponent || '';
+  const host = event.source?.host || event.reportingInstance || '';
+  return host === '' ? component : `${component}, ${host}`;
+}

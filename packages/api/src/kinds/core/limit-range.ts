@@ -1,0 +1,114 @@
+import { duplicate, forbidden, invalid, required } from '../../field-errors.ts';
+import type { LimitRange, LimitRangeItem } from '../../generated/types.ts';
+import { ownValue } from '../../helpers/own-value.ts';
+import { compareQuantities, isQuantity, parseQuantity } from '../../quantity.ts';
+import { type Errors, qualifiedName } from '../shared/checks.ts';
+import {
+  canonicalizeResources,
+  mayOvercommit,
+  validateContainerResourceName,
+  validateResourceName,
+} from '../shared/resources.ts';
+
+/** For containers: the default is the maximum if there is none, and the default request is the default or else the minimum. */
+export function defaultLimitRange(range: LimitRange): void {
+  for (const item of range.spec?.limits ?? []) {
+    if (item.type === 'Container') {
+      item.default = { ...item.max, ...item.default };
+      item.defaultRequest = { ...item.min, ...item.default, ...item.defaultRequest };
+    }
+    for (const list of [item.max, item.min, item.default, item.defaultRequest, item.maxLimitRequestRatio]) {
+      canonicalizeResources(list);
+    }
+  }
+}
+
+const LIMIT_TYPES = ['Container', 'PersistentVolumeClaim', 'Pod'];
+
+export function* validateLimitRange({ spec }: LimitRange): Errors {
+  const types = new Set<string>();
+  for (const [index, item] of (spec?.limits ?? []).entries()) {
+    const at = `spec.limits[${index}]`;
+    const wrong = [...qualifiedName(`${at}.type`, item.type)];
+    yield* wrong;
+    if (wrong.length === 0 && !item.type.includes('/') && !LIMIT_TYPES.includes(item.type))
+      yield invalid(`${at}.type`, item.type, 'must be a standard limit type or fully qualified');
+    if (types.has(item.type)) yield duplicate(`${at}.type`, item.type);
+    types.add(item.type);
+    yield* validateLimitNames(item, at);
+    yield* validateLimitValues(item, at);
+  }
+}
+
+function* validateLimitNames(item: LimitRangeItem, path: string): Errors {
+  const isPod = item.type === 'Pod';
+  const check = isPod || item.type === 'Container' ? validateContainerResourceName : validateResourceName;
+  for (const list of ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const) {
+    const names = Object.keys(item[list] ?? {});
+    const isForContainers = list === 'default' || list === 'defaultRequest';
+    if (isPod && isForContainers) {
+      if (names.length > 0) yield forbidden(`${path}.${list}`, "may not be specified when `type` is 'Pod'");
+    } else for (const name of names) yield* check(name, `${path}.${list}[${name}]`);
+  }
+  const hasStorage = [item.min, item.max].some((list) => list?.['storage'] !== undefined);
+  if (item.type === 'PersistentVolumeClaim' && !hasStorage) {
+    const why = 'either minimum or maximum storage value is required, but neither was provided';
+    yield required(`${path}.limits`, why);
+  }
+}
+
+const WORDS = {
+  min: 'min value',
+  max: 'max value',
+  defaultRequest: 'default request value',
+  default: 'default value',
+};
+/** The first may not be above the second. The third is the one that is reported. */
+const ORDER = [
+  ['min', 'max', 'min'],
+  ['min', 'defaultRequest', 'defaultRequest'],
+  ['defaultRequest', 'max', 'defaultRequest'],
+  ['defaultRequest', 'default', 'defaultRequest'],
+  ['min', 'default', 'default'],
+  ['default', 'max', 'default'],
+] as const;
+
+function* validateLimitValues(item: LimitRangeItem, path: string): Errors {
+  const isPod = item.type === 'Pod';
+  const lists = isPod ? { ...item, default: undefined, defaultRequest: undefined } : item;
+  const all = Object.assign({}, lists.min, lists.max, lists.default, lists.defaultRequest);
+  for (const name of Object.keys({ ...all, ...lists.maxLimitRequestRatio })) {
+    const valueOf = (list: keyof typeof WORDS) => ownValue(lists[list], name);
+    for (const [low, high, at] of ORDER) {
+      const [least, most] = [valueOf(low), valueOf(high)];
+      if (!isQuantity(least) || !isQuantity(most) || compareQuantities(least, most) <= 0) continue;
+      const than = high === 'default' && low === 'defaultRequest' ? 'default limit value' : WORDS[high];
+      const why = `${WORDS[low]} ${least} is greater than ${than} ${most}`;
+      yield invalid(`${path}.${at}[${name}]`, String(valueOf(at)), why);
+    }
+    yield* validateRatio(lists, name, `${path}.maxLimitRequestRatio[${name}]`);
+    const [limit, request] = [valueOf('default'), valueOf('defaultRequest')];
+    if (mayOvercommit(name) || !isQuantity(limit) || !isQuantity(request)) continue;
+    if (compareQuantities(limit, request) !== 0) {
+      const why = `default value ${limit} must equal to defaultRequest value ${request} in ${name}`;
+      yield invalid(`${path}.defaultRequest[${name}]`, String(request), why);
+    }
+  }
+}
+
+/** How many times its request a limit may be: at least once, and not more than the bounds allow. */
+function* validateRatio(
+  { maxLimitRequestRatio, min, max }: LimitRangeItem,
+  name: string,
+  path: string,
+): Errors {
+  const ratio = ownValue(maxLimitRequestRatio, name);
+  if (!isQuantity(ratio)) return;
+  if (compareQuantities(ratio, 1) < 0) yield invalid(path, String(ratio), `ratio ${ratio} is less than 1`);
+  const [least, most] = [ownValue(min, name), ownValue(max, name)];
+  if (!isQuantity(least) || !isQuantity(most)) return;
+  const number = (amount: string | number) => Number(parseQuantity(amount).nanos) / 1e9;
+  const highest = number(most) / number(least);
+  if (number(ratio) > highest)
+    yield invalid(path, String(ratio), `ratio ${ratio} is greater than max/min = ${highest.toFixed(6)}`);
+}

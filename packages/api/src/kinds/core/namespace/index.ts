@@ -1,0 +1,65 @@
+import { invalid } from '../../../field-errors.ts';
+import type { Namespace } from '../../../generated/types.ts';
+import { ageOf } from '../../shared/age.ts';
+import type { Errors } from '../../shared/checks.ts';
+import { validateFinalizers } from '../../shared/metadata.ts';
+import { replaceAll } from '../../shared/strategy.ts';
+import { columns, type TablePrinter } from '../../shared/table.ts';
+
+export function defaultNamespace(namespace: Namespace): void {
+  namespace.spec ??= {};
+  const { name } = namespace.metadata;
+  // A generated name is not known yet; in that case the strategy sets the label.
+  if (name) namespace.metadata.labels = { ...namespace.metadata.labels, 'kubernetes.io/metadata.name': name };
+  namespace.status ??= {};
+  namespace.status.phase ||= 'Active';
+}
+
+const FINALIZER = 'kubernetes';
+const NAME_LABEL = 'kubernetes.io/metadata.name';
+
+/** A namespace gets a finalizer, because its content has to be deleted first, and a label with its name, for selectors. */
+export function prepareNamespace(namespace: Namespace): void {
+  namespace.spec ??= {};
+  const finalizers = namespace.spec.finalizers ?? [];
+  if (!finalizers.includes(FINALIZER)) namespace.spec.finalizers = [...finalizers, FINALIZER];
+  labelWithName(namespace);
+}
+
+/** `spec.finalizers` can only be changed through `/finalize`. */
+export function keepNamespaceFinalizers(namespace: Namespace, old: Namespace): void {
+  namespace.spec = { ...namespace.spec, finalizers: old.spec?.finalizers };
+  labelWithName(namespace);
+}
+
+function labelWithName(namespace: Namespace): void {
+  namespace.metadata.labels = { ...namespace.metadata.labels, [NAME_LABEL]: namespace.metadata.name };
+}
+
+export function keepToFinalizers(namespace: Namespace, old: Namespace): void {
+  const finalizers = namespace.spec?.finalizers;
+  replaceAll(namespace, { ...old, metadata: namespace.metadata, spec: { ...old.spec, finalizers } });
+}
+
+export function* validateNamespace(namespace: Namespace): Errors {
+  yield* validateFinalizers(namespace.spec?.finalizers ?? [], 'spec.finalizers');
+}
+
+export function* validateNamespaceStatus({ metadata, status }: Namespace): Errors {
+  const phase = status?.phase ?? '';
+  const isEnding = metadata.deletionTimestamp !== undefined;
+  if (phase === (isEnding ? 'Terminating' : 'Active')) return;
+  const why = isEnding
+    ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
+    : "may only be 'Active' if `deletionTimestamp` is empty";
+  yield invalid('status.Phase', phase, why);
+}
+
+export const namespacePrinter: TablePrinter<Namespace> = {
+  columns: columns('Name', 'Status', 'Age'),
+  cells: ({ metadata, status }, nowMs) => [
+    metadata.name,
+    status?.phase ?? '',
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

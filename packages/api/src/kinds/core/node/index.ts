@@ -1,0 +1,100 @@
+import { ipFamilyOf } from '@kubelab/component-base/ip';
+import { duplicate, forbidden, invalid, required } from '../../../field-errors.ts';
+import type { ConfigMapNodeConfigSource, Node, NodeConfigSource } from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { configMapKeyErrors } from '../../../names.ts';
+import { cidr, cidrWarnings } from '../../shared/addresses.ts';
+import { because, dnsLabel, dnsSubdomain, type Errors } from '../../shared/checks.ts';
+import { validateTaints } from '../../shared/pod-template/affinity.ts';
+import { canonicalizeResources, validateAmount } from '../../shared/resources.ts';
+
+export function defaultNode(node: Node): void {
+  node.spec ??= {};
+  canonicalizeResources(node.status?.capacity);
+  canonicalizeResources(node.status?.allocatable);
+  if (node.status?.capacity !== undefined) node.status.allocatable ??= { ...node.status.capacity };
+}
+
+/** Kubelets no longer take their configuration from the API. */
+export function dropNodeConfig(node: Node, old?: Node): void {
+  if (old?.spec?.configSource === undefined) delete node.spec?.configSource;
+  if (old?.status?.config === undefined) delete node.status?.config;
+}
+
+export function* validateNode(node: Node, old?: Node): Errors {
+  yield* validateTaints(node.spec?.taints, 'metadata.taints');
+  for (const list of ['capacity', 'allocatable'] as const) {
+    for (const [name, amount] of Object.entries(node.status?.[list] ?? {})) {
+      yield* validateAmount(name, amount, `status.${list}.${name}`);
+    }
+  }
+  if (old !== undefined) yield* validateNodeUpdate(node, old);
+  if (!semanticEqual(node.spec?.podCIDRs, old?.spec?.podCIDRs))
+    yield* validatePodCidrs(node.spec?.podCIDRs ?? []);
+}
+
+function* validatePodCidrs(ranges: readonly string[]): Errors {
+  const path = 'spec.podCIDRs';
+  const found = ranges.flatMap((range, index) => [...cidr(`${path}[${index}]`, range)]);
+  yield* found;
+  if (ranges.length > 1 && found.length === 0 && new Set(ranges.map(ipFamilyOf)).size < ranges.length)
+    yield invalid(path, ranges, 'may specify no more than one CIDR for each IP family');
+  for (const [index, range] of ranges.entries())
+    if (ranges.indexOf(range) < index) yield duplicate(`${path}[${index}]`, range);
+}
+
+/** A node's pod addresses and provider id can only be set once. */
+function* validateNodeUpdate(node: Node, old: Node): Errors {
+  const seen = new Set<string>();
+  for (const [index, address] of (node.status?.addresses ?? []).entries()) {
+    const key = `${address.type}/${address.address}`;
+    if (seen.has(key)) yield duplicate(`status.addresses[${index}]`, address);
+    seen.add(key);
+  }
+  const before = old.spec?.podCIDRs ?? [];
+  if (before.length > 0 && !semanticEqual(node.spec?.podCIDRs, before)) {
+    yield forbidden('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid');
+  }
+  if (old.spec?.providerID && node.spec?.providerID !== old.spec.providerID) {
+    yield forbidden('spec.providerID', 'node updates may not change providerID except from "" to valid');
+  }
+  yield* validateConfigSources(node);
+  if ((node.spec?.externalID ?? '') !== (old.spec?.externalID ?? ''))
+    yield forbidden('spec.externalID', 'may not be updated');
+}
+
+/** Kubelets no longer read their configuration from ConfigMaps. The fields are still there, and are still checked. */
+function* validateConfigSources({ spec, status }: Node): Errors {
+  if (spec?.configSource !== undefined) yield* validateSource(spec.configSource, false, 'spec.configSource');
+  for (const field of ['assigned', 'active', 'lastKnownGood'] as const) {
+    const source = status?.config?.[field];
+    if (source !== undefined) yield* validateSource(source, true, `status.config.${field}`);
+  }
+}
+
+function* validateSource(source: NodeConfigSource, isStatus: boolean, path: string): Errors {
+  if (source.configMap === undefined)
+    yield invalid(path, source, 'exactly one reference subfield must be non-nil');
+  else yield* validateReference(source.configMap, isStatus, `${path}.configMap`);
+}
+
+function* validateReference(map: ConfigMapNodeConfigSource, isStatus: boolean, path: string): Errors {
+  for (const field of ['uid', 'resourceVersion'] as const) {
+    if (isStatus && !map[field]) yield required(`${path}.${field}`, `${field} must be set in status`);
+    if (!isStatus && map[field]) yield forbidden(`${path}.${field}`, `${field} must not be set in spec`);
+  }
+  const { namespace, name, kubeletConfigKey: key } = map;
+  if (namespace) yield* dnsLabel(`${path}.namespace`, namespace);
+  else yield required(`${path}.namespace`, 'namespace must be set');
+  if (name) yield* dnsSubdomain(`${path}.name`, name);
+  else yield required(`${path}.name`, 'name must be set');
+  if (key) yield* because(`${path}.kubeletConfigKey`, key, configMapKeyErrors(key));
+  else yield required(`${path}.kubeletConfigKey`, 'kubeletConfigKey must be set');
+}
+
+export function* nodeWarnings({ spec }: Node): Iterable<string> {
+  if (spec?.configSource !== undefined) yield 'spec.configSource: the feature is removed';
+  if (spec?.externalID) yield 'spec.externalID: this field is deprecated, and is unused by Kubernetes';
+  for (const [index, range] of (spec?.podCIDRs ?? []).entries())
+    yield* cidrWarnings(range, `spec.podCIDRs[${index}]`);
+}

@@ -1,0 +1,79 @@
+import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../../generated/types.ts';
+import type { NewObject } from '../../../meta.ts';
+import { ageOf } from '../../shared/age.ts';
+import { canonicalizeResources, fractionWarnings } from '../../shared/resources.ts';
+import { columns, type TablePrinter, UNSET } from '../../shared/table.ts';
+import { accessModes, classOf, phaseOf } from '../persistent-volume/index.ts';
+
+export function defaultClaimSpec(spec: PersistentVolumeClaimSpec): void {
+  spec.volumeMode ??= 'Filesystem';
+  spec.resources ??= {};
+  canonicalizeResources(spec.resources.limits);
+  canonicalizeResources(spec.resources.requests);
+  // Both fields name the same source, but the older one supports fewer kinds.
+  if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource };
+  else if (spec.dataSourceRef !== undefined && !spec.dataSourceRef.namespace)
+    spec.dataSource = { ...spec.dataSourceRef };
+}
+
+export function defaultPersistentVolumeClaim(
+  claim: PersistentVolumeClaim | NewObject<PersistentVolumeClaim>,
+): void {
+  claim.spec ??= {};
+  defaultClaimSpec(claim.spec);
+  claim.status ??= {};
+  claim.status.phase ||= 'Pending';
+}
+
+const DATA_SOURCES = new Set(['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']);
+
+/** Outside of templates, a `dataSource` of a kind that only `dataSourceRef` supports is dropped without an error. */
+export function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
+  const { dataSource, dataSourceRef } = claim.spec ?? {};
+  const isAlone = dataSource !== undefined && dataSourceRef === undefined;
+  if (isAlone && !DATA_SOURCES.has(`${dataSource.apiGroup ?? ''}/${dataSource.kind}`))
+    delete claim.spec.dataSource;
+  defaultPersistentVolumeClaim(claim);
+}
+
+const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
+
+export function* claimWarnings({ metadata, spec }: PersistentVolumeClaim): Iterable<string> {
+  if (metadata.annotations?.[OLD_CLASS] !== undefined)
+    yield `metadata.annotations[${OLD_CLASS}]: deprecated since v1.8; use "storageClassName" attribute instead`;
+  if (spec !== undefined) yield* storageWarnings(spec, 'spec');
+}
+
+export function* storageWarnings({ resources }: PersistentVolumeClaimSpec, path: string): Iterable<string> {
+  yield* fractionWarnings(resources?.requests, ['storage'], `${path}.resources.requests`);
+  yield* fractionWarnings(resources?.limits, ['storage'], `${path}.resources.limits`);
+}
+
+export const persistentVolumeClaimPrinter: TablePrinter<PersistentVolumeClaim> = {
+  columns: columns(
+    'Name',
+    'Status',
+    'Volume',
+    'Capacity',
+    'Access Modes',
+    'StorageClass',
+    'VolumeAttributesClass',
+    'Age',
+    '|VolumeMode',
+  ),
+  cells: (claim, nowMs) => {
+    const { metadata, spec, status } = claim;
+    const isBound = Boolean(spec.volumeName);
+    return [
+      metadata.name,
+      phaseOf(claim),
+      spec.volumeName ?? '',
+      isBound ? String(status?.capacity?.storage ?? '0') : '',
+      isBound ? accessModes(status?.accessModes) : '',
+      classOf(metadata, spec),
+      spec.volumeAttributesClassName ?? UNSET,
+      ageOf(metadata.creationTimestamp, nowMs),
+      spec.volumeMode ?? UNSET,
+    ];
+  },
+};

@@ -1,0 +1,178 @@
+import { forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
+import type {
+  PersistentVolumeClaim,
+  PersistentVolumeClaimSpec,
+  TypedLocalObjectReference,
+} from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { qualifiedNameErrors } from '../../../names.ts';
+import { compareQuantities, isQuantity } from '../../../quantity.ts';
+import {
+  because,
+  dnsLabel,
+  dnsSubdomain,
+  type Errors,
+  immutable,
+  optionalOneOf,
+} from '../../shared/checks.ts';
+import { validateLabelSelector } from '../../shared/labels.ts';
+import { notBelowZero, positiveAmount } from '../../shared/resources.ts';
+
+export const ACCESS_MODES = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'];
+export const VOLUME_MODES = ['Block', 'Filesystem'];
+const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
+
+export function* validateAccessModes(modes: readonly string[], path: string): Errors {
+  for (const mode of modes) yield* optionalOneOf(path, mode, ACCESS_MODES);
+  const known = new Set(modes.filter((mode) => ACCESS_MODES.includes(mode)));
+  if (known.has('ReadWriteOncePod') && known.size > 1)
+    yield forbidden(path, 'may not use ReadWriteOncePod with other access modes');
+}
+
+/** `isNew`: objects from older versions may have a data source with any API group. */
+export function* validateClaimSpec(spec: PersistentVolumeClaimSpec, path: string, isNew = true): Errors {
+  const { accessModes = [], dataSource, dataSourceRef, volumeAttributesClassName } = spec;
+  if (accessModes.length === 0) yield required(`${path}.accessModes`, 'at least 1 access mode is required');
+  yield* validateLabelSelector(spec.selector, `${path}.selector`);
+  yield* validateAccessModes(accessModes, `${path}.accessModes`);
+  const storage = spec.resources?.requests?.['storage'];
+  if (storage === undefined) yield required(`${path}.resources[storage]`);
+  else yield* positiveAmount(storage, `${path}.resources[storage]`);
+  if (spec.storageClassName) yield* dnsSubdomain(`${path}.storageClassName`, spec.storageClassName);
+  yield* optionalOneOf(`${path}.volumeMode`, spec.volumeMode, VOLUME_MODES);
+  if (dataSource !== undefined) yield* validateDataSource(dataSource, `${path}.dataSource`, isNew);
+  if (dataSourceRef !== undefined) {
+    yield* validateDataSource(dataSourceRef, `${path}.dataSourceRef`, isNew);
+    const { namespace } = dataSourceRef;
+    if (namespace) yield* dnsLabel(`${path}.dataSourceRef.namespace`, namespace);
+    if (dataSource !== undefined && namespace) {
+      const why = 'may not be specified when dataSourceRef.namespace is specified';
+      yield invalid(path, `${path}.dataSource`, why);
+    } else if (dataSource !== undefined && !isSameSource(dataSource, dataSourceRef))
+      yield invalid(path, `${path}.dataSource`, 'must match dataSourceRef');
+  }
+  if (volumeAttributesClassName)
+    yield* dnsSubdomain(`${path}.volumeAttributesClassName`, volumeAttributesClassName);
+}
+
+function isSameSource(one: TypedLocalObjectReference, other: TypedLocalObjectReference): boolean {
+  return (['apiGroup', 'kind', 'name'] as const).every((field) => one[field] === other[field]);
+}
+
+function* validateDataSource(source: TypedLocalObjectReference, path: string, isNew: boolean): Errors {
+  if (!source.name) yield required(`${path}.name`);
+  if (!source.kind) yield required(`${path}.kind`);
+  if (!source.apiGroup && source.kind !== 'PersistentVolumeClaim') {
+    const why = "must be 'PersistentVolumeClaim' when referencing the default apiGroup";
+    yield invalid(path, source.kind, why);
+  }
+  if (source.apiGroup && isNew) yield* dnsSubdomain(`${path}.apiGroup`, source.apiGroup);
+}
+
+export function* validatePersistentVolumeClaim(
+  claim: PersistentVolumeClaim,
+  old?: PersistentVolumeClaim,
+): Errors {
+  const { spec } = claim;
+  const before = old?.spec;
+  const hadGroup =
+    before?.dataSource?.apiGroup !== undefined || before?.dataSourceRef?.apiGroup !== undefined;
+  yield* validateClaimSpec(spec, 'spec', !hadGroup);
+  if (old === undefined || before === undefined) return;
+  if (!takesClassFromAnnotation(claim, old)) {
+    const [now = '', was = ''] = [claim, old].map(({ metadata }) => metadata.annotations?.[OLD_CLASS]);
+    yield* immutable(`metadata.annotations[${OLD_CLASS}]`, now, was);
+  }
+  if (!isUnchanged(claim, old)) {
+    const why =
+      'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
+    yield forbidden('spec', why);
+  }
+  yield* validateGrowth(claim, old);
+  yield* immutable('volumeMode', spec.volumeMode, before.volumeMode);
+  const attributes = spec.volumeAttributesClassName;
+  if (before.volumeAttributesClassName !== undefined && !attributes) {
+    const to = attributes === undefined ? 'nil' : 'an empty string';
+    if (attributes !== before.volumeAttributesClassName)
+      yield forbidden('spec.volumeAttributesClassName', `update from non-nil value to ${to} is forbidden`);
+  }
+}
+
+/** The class of old claims is in an annotation, from which it may move to its field. */
+function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
+  const annotated = old.metadata.annotations?.[OLD_CLASS];
+  return (
+    annotated !== undefined &&
+    old.spec?.storageClassName === undefined &&
+    claim.spec?.storageClassName === annotated &&
+    (claim.metadata.annotations?.[OLD_CLASS] ?? annotated) === annotated
+  );
+}
+
+/** All is fixed, except for what the volume binder sets, and for the size and the attributes of bound claims. */
+function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
+  const isBound = claim.status?.phase === 'Bound';
+  const [now, before] = [claim.spec, old.spec];
+  const annotated = old.metadata.annotations?.[OLD_CLASS];
+  const getsClass =
+    before.storageClassName === undefined && (annotated === undefined || annotated === now.storageClassName);
+  return semanticEqual(
+    {
+      ...now,
+      ...(!before.volumeName && { volumeName: before.volumeName }),
+      ...(getsClass && { storageClassName: undefined }),
+      ...(isBound && {
+        resources: {
+          ...now.resources,
+          requests: { ...now.resources?.requests, storage: before.resources?.requests?.['storage'] },
+        },
+      }),
+      ...(isBound &&
+        now.volumeAttributesClassName !== undefined && {
+          volumeAttributesClassName: before.volumeAttributesClassName,
+        }),
+    },
+    before,
+  );
+}
+
+/** A claim may ask for less again if its volume has not grown yet. */
+function* validateGrowth(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): Errors {
+  const [wanted, before] = [claim, old].map(({ spec }) => spec?.resources?.requests?.['storage']);
+  if (!isQuantity(wanted) || !isQuantity(before) || compareQuantities(wanted, before) >= 0) return;
+  const actual = old.status?.capacity?.['storage'] ?? 0;
+  if (compareQuantities(wanted, actual) <= 0)
+    yield forbidden('spec.resources.requests.storage', 'field can not be less than status.capacity');
+}
+
+const RESIZE_STATES = [
+  'ControllerResizeInProgress',
+  'ControllerResizeInfeasible',
+  'NodeResizeInProgress',
+  'NodeResizeInfeasible',
+  'NodeResizePending',
+].toSorted();
+
+export function* validateClaimStatus({ spec, status = {} }: PersistentVolumeClaim): Errors {
+  if ((spec.accessModes ?? []).length === 0) yield required('Spec.accessModes');
+  for (const [name, amount] of Object.entries(status.capacity ?? {}))
+    yield* notBelowZero(amount, `status.capacity[${name}]`);
+  for (const [name, state] of Object.entries(status.allocatedResourceStatuses ?? {})) {
+    yield* claimResource(name, 'status.allocatedResourceStatus');
+    if (!RESIZE_STATES.includes(state))
+      yield notSupported('status.allocatedResourceStatus', name, RESIZE_STATES);
+  }
+  for (const [name, amount] of Object.entries(status.allocatedResources ?? {})) {
+    const wrong = [...claimResource(name, 'status.allocatedResources')];
+    yield* wrong;
+    if (wrong.length === 0) yield* notBelowZero(amount, `status.allocatedResources[${name}]`);
+  }
+}
+
+/** Of Kubernetes' own resources a claim only has storage. */
+function* claimResource(name: string, path: string): Errors {
+  const reasons = qualifiedNameErrors(name);
+  yield* because(path, name, reasons);
+  const isNative = !name.includes('/') || /(^|\.)kubernetes\.io\//.test(name);
+  if (reasons.length === 0 && isNative && name !== 'storage') yield notSupported(path, name, ['storage']);
+}

@@ -1,0 +1,101 @@
+import type { ObjectMeta, PersistentVolume } from '../../../generated/types.ts';
+import { ageOf } from '../../shared/age.ts';
+import { nodeTermWarnings } from '../../shared/node-labels.ts';
+import { oldVolumeWarnings } from '../../shared/pod-template/warnings.ts';
+import { canonicalizeResources } from '../../shared/resources.ts';
+import { columns, type TablePrinter, UNSET } from '../../shared/table.ts';
+import { defaultDriverSources } from '../../shared/volume-sources.ts';
+
+export function defaultPersistentVolume(volume: PersistentVolume): void {
+  volume.spec ??= {};
+  volume.spec.persistentVolumeReclaimPolicy ||= 'Retain';
+  volume.spec.volumeMode ??= 'Filesystem';
+  canonicalizeResources(volume.spec.capacity);
+  if (volume.spec.hostPath !== undefined) volume.spec.hostPath.type ??= '';
+  defaultDriverSources(volume.spec);
+  volume.status ??= {};
+  volume.status.phase ||= 'Pending';
+}
+
+const OLD_ANNOTATIONS = {
+  'volume.beta.kubernetes.io/storage-class':
+    'deprecated since v1.8; use "storageClassName" attribute instead',
+  'volume.beta.kubernetes.io/mount-options': 'deprecated since v1.31; use "mountOptions" attribute instead',
+};
+
+export function* volumeWarnings({ metadata, spec }: PersistentVolume): Iterable<string> {
+  for (const [key, why] of Object.entries(OLD_ANNOTATIONS))
+    if (metadata.annotations?.[key] !== undefined) yield `metadata.annotations[${key}]: ${why}`;
+  if (spec === undefined) return;
+  if (spec.persistentVolumeReclaimPolicy === 'Recycle') {
+    const why = 'Instead, the recommended approach is to use dynamic provisioning.';
+    yield `spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. ${why}`;
+  }
+  const terms = spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  for (const [index, term] of terms.entries())
+    yield* nodeTermWarnings(term, `spec.nodeAffinity.required.nodeSelectorTerms[${index}]`);
+  yield* oldVolumeWarnings(spec, 'spec');
+}
+
+const SHORT_MODES: Readonly<Record<string, string>> = {
+  ReadWriteOnce: 'RWO',
+  ReadOnlyMany: 'ROX',
+  ReadWriteMany: 'RWX',
+  ReadWriteOncePod: 'RWOP',
+};
+
+/** In upstream's order and without duplicates. */
+export function accessModes(modes: readonly string[] | undefined): string {
+  return Object.entries(SHORT_MODES)
+    .filter(([mode]) => modes?.includes(mode))
+    .map(([, short]) => short)
+    .join(',');
+}
+
+export function phaseOf(object: {
+  metadata: { deletionTimestamp?: string | undefined };
+  status?: { phase?: string | undefined } | undefined;
+}): string {
+  return object.metadata.deletionTimestamp === undefined ? (object.status?.phase ?? '') : 'Terminating';
+}
+
+/** The annotation is older than the field, and counts first. */
+export function classOf(
+  { annotations }: ObjectMeta,
+  spec: { readonly storageClassName?: string | undefined },
+): string {
+  return annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName ?? '';
+}
+
+export const persistentVolumePrinter: TablePrinter<PersistentVolume> = {
+  columns: columns(
+    'Name',
+    'Capacity',
+    'Access Modes',
+    'Reclaim Policy',
+    'Status',
+    'Claim',
+    'StorageClass',
+    'VolumeAttributesClass',
+    'Reason',
+    'Age',
+    '|VolumeMode',
+  ),
+  cells: (volume, nowMs) => {
+    const { metadata, spec, status } = volume;
+    const claim = spec.claimRef;
+    return [
+      metadata.name,
+      String(spec.capacity?.storage ?? '0'),
+      accessModes(spec.accessModes),
+      spec.persistentVolumeReclaimPolicy ?? '',
+      phaseOf(volume),
+      claim === undefined ? '' : `${claim.namespace}/${claim.name}`,
+      classOf(metadata, spec),
+      spec.volumeAttributesClassName ?? UNSET,
+      status?.reason ?? '',
+      ageOf(metadata.creationTimestamp, nowMs),
+      spec.volumeMode ?? UNSET,
+    ];
+  },
+};

@@ -1,0 +1,182 @@
+import { posix } from 'node:path';
+import { forbidden, notSupported, required } from '../../../field-errors.ts';
+import type {
+  NodeSelectorTerm,
+  PersistentVolume,
+  PersistentVolumeSpec,
+  VolumeNodeAffinity,
+} from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { dnsSubdomain, type Errors, immutable, optionalOneOf } from '../../shared/checks.ts';
+import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
+import { noBacksteps } from '../../shared/pod-template/file-paths.ts';
+import { notBelowZero, positiveAmount } from '../../shared/resources.ts';
+import { COMMON_SOURCES, type SourceOwner } from '../../shared/volume-sources.ts';
+import { validateAccessModes, VOLUME_MODES } from '../persistent-volume-claim/validation.ts';
+
+type Validate = (source: never, path: string, owner: SourceOwner) => Errors;
+
+/** In the order in which they are examined: of several sources in one volume the first one counts. */
+const SOURCES: Readonly<Record<string, Validate>> = {
+  hostPath: COMMON_SOURCES.hostPath,
+  gcePersistentDisk: COMMON_SOURCES.gcePersistentDisk,
+  awsElasticBlockStore: COMMON_SOURCES.awsElasticBlockStore,
+  glusterfs: COMMON_SOURCES.glusterfs,
+  flocker: COMMON_SOURCES.flocker,
+  nfs: COMMON_SOURCES.nfs,
+  rbd: COMMON_SOURCES.rbd,
+  quobyte: COMMON_SOURCES.quobyte,
+  cephfs: COMMON_SOURCES.cephfs,
+  iscsi: COMMON_SOURCES.iscsi,
+  cinder: COMMON_SOURCES.cinder,
+  fc: COMMON_SOURCES.fc,
+  flexVolume: COMMON_SOURCES.flexVolume,
+  azureFile: COMMON_SOURCES.azureFile,
+  vsphereVolume: COMMON_SOURCES.vsphereVolume,
+  photonPersistentDisk: COMMON_SOURCES.photonPersistentDisk,
+  portworxVolume: COMMON_SOURCES.portworxVolume,
+  azureDisk: COMMON_SOURCES.azureDisk,
+  scaleIO: COMMON_SOURCES.scaleIO,
+  local: validateLocal,
+  storageos: COMMON_SOURCES.storageos,
+  csi: COMMON_SOURCES.csi,
+};
+
+export function* validatePersistentVolume(volume: PersistentVolume, old?: PersistentVolume): Errors {
+  const { metadata, spec } = volume;
+  yield* validateModes(spec, 'spec');
+  yield* validateCapacity(spec);
+  if (spec.persistentVolumeReclaimPolicy)
+    yield* optionalOneOf('spec.persistentVolumeReclaimPolicy', spec.persistentVolumeReclaimPolicy, [
+      'Delete',
+      'Recycle',
+      'Retain',
+    ]);
+  if (spec.nodeAffinity !== undefined) {
+    const { required: selector } = spec.nodeAffinity;
+    if (selector === undefined)
+      yield required('spec.nodeAffinity.required', 'must specify required node constraints');
+    else yield* validateNodeSelector(selector, 'spec.nodeAffinity.required');
+  }
+  yield* validateSource(spec, metadata.name ?? '', 'spec');
+  if (spec.storageClassName) yield* dnsSubdomain('spec.storageClassName', spec.storageClassName);
+  yield* optionalOneOf('spec.volumeMode', spec.volumeMode, VOLUME_MODES);
+  yield* validateAttributesClass(spec);
+  if (old !== undefined) yield* validateChange(spec, old.spec);
+}
+
+function* validateModes({ accessModes = [] }: PersistentVolumeSpec, path: string): Errors {
+  if (accessModes.length === 0) yield required(`${path}.accessModes`);
+  else yield* validateAccessModes(accessModes, `${path}.accessModes`);
+}
+
+function* validateCapacity({ capacity = {} }: PersistentVolumeSpec): Errors {
+  const names = Object.keys(capacity);
+  if (names.length === 0) yield required('spec.capacity');
+  if (capacity['storage'] === undefined || names.length > 1)
+    yield notSupported('spec.capacity', capacity, ['storage']);
+  for (const [name, amount] of Object.entries(capacity)) {
+    yield* notBelowZero(amount, `spec.capacity[${name}]`);
+    yield* positiveAmount(amount, `spec.capacity[${name}]`);
+  }
+}
+
+function* validateSource(spec: PersistentVolumeSpec, name: string, path: string): Errors {
+  const sources = spec as Readonly<Record<string, unknown>>;
+  const [kind, ...more] = Object.keys(SOURCES).filter((field) => sources[field] !== undefined);
+  if (kind === undefined) yield required(path, 'must specify a volume type');
+  else {
+    yield* SOURCES[kind]?.(sources[kind] as never, `${path}.${kind}`, { isPersistent: true, name }) ?? [];
+    if (kind === 'local' && spec.nodeAffinity === undefined)
+      yield required(`${path}.nodeAffinity`, 'Local volume requires node affinity');
+  }
+  for (const other of more) yield forbidden(`${path}.${other}`, 'may not specify more than 1 volume type');
+  const isRoot = spec.hostPath?.path !== undefined && posix.join('/', spec.hostPath.path, '/') === '/';
+  if (isRoot && spec.persistentVolumeReclaimPolicy === 'Recycle') {
+    const why = "may not be 'recycle' for a hostPath mount of '/'";
+    yield forbidden(`${path}.persistentVolumeReclaimPolicy`, why);
+  }
+}
+
+function* validateLocal({ path: directory }: { readonly path?: string }, path: string): Errors {
+  if (!directory) yield required(`${path}.path`);
+  else yield* noBacksteps(directory, `${path}.path`);
+}
+
+function* validateAttributesClass({ csi, volumeAttributesClassName: name }: PersistentVolumeSpec): Errors {
+  if (name === undefined) return;
+  const at = 'spec.volumeAttributesClassName';
+  if (name === '') yield required(at, 'an empty string is disallowed');
+  else yield* dnsSubdomain(at, name);
+  if (csi === undefined)
+    yield required('spec.csi', 'has to be specified when using volumeAttributesClassName');
+}
+
+/** A volume stays what it is. The secret for its growth may be added. */
+function* validateChange(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Errors {
+  const isSame = Object.keys(SOURCES).every((kind) => {
+    const [now, before] = [spec, old].map((one) => (one as Readonly<Record<string, unknown>>)[kind]);
+    if (kind === 'csi' && old.csi !== undefined && old.csi.controllerExpandSecretRef === undefined)
+      return semanticEqual({ ...(now as object), controllerExpandSecretRef: undefined }, before);
+    return semanticEqual(now, before);
+  });
+  if (!isSame)
+    yield forbidden('spec.persistentvolumesource', 'spec.persistentvolumesource is immutable after creation');
+  yield* immutable('volumeMode', spec.volumeMode, old.volumeMode);
+  if (old.nodeAffinity !== undefined && !isSameAffinity(spec.nodeAffinity, old.nodeAffinity))
+    for (const error of immutable('nodeAffinity', spec.nodeAffinity, old.nodeAffinity)) {
+      const detail = 'field is immutable, except for updating from beta label to GA';
+      yield { ...error, detail };
+    }
+  if (old.volumeAttributesClassName !== undefined && spec.volumeAttributesClassName === undefined) {
+    const why = 'update from non-nil value to nil is forbidden';
+    yield forbidden('spec.volumeAttributesClassName', why);
+  }
+}
+
+const NEW_KEYS: Readonly<Record<string, string>> = {
+  'beta.kubernetes.io/arch': 'kubernetes.io/arch',
+  'beta.kubernetes.io/os': 'kubernetes.io/os',
+  'beta.kubernetes.io/instance-type': 'node.kubernetes.io/instance-type',
+  'failure-domain.beta.kubernetes.io/region': 'topology.kubernetes.io/region',
+  'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',
+};
+
+/** Labels of nodes that have got a new name may be renamed. */
+function isSameAffinity(affinity: VolumeNodeAffinity | undefined, old: VolumeNodeAffinity): boolean {
+  const renamed = old.required?.nodeSelectorTerms.map(
+    (term, index): NodeSelectorTerm => ({
+      ...term,
+      matchExpressions: term.matchExpressions?.map((expression, i) => {
+        const now = affinity?.required?.nodeSelectorTerms[index]?.matchExpressions?.[i]?.key;
+        return NEW_KEYS[expression.key] === now && now !== undefined
+          ? { ...expression, key: now }
+          : expression;
+      }),
+    }),
+  );
+  return semanticEqual(affinity, renamed && { required: { nodeSelectorTerms: renamed } });
+}
+
+/** The volume of a VolumeAttachment that has no PersistentVolume: only what its driver needs. */
+export function* validateInlineVolume(spec: PersistentVolumeSpec, path: string): Errors {
+  const why = 'may not be specified in the context of inline volumes';
+  if (spec.claimRef !== undefined) yield forbidden(`${path}.claimRef`, why);
+  if (Object.keys(spec.capacity ?? {}).length > 0) yield forbidden(`${path}.capacity`, why);
+  if (spec.csi === undefined)
+    yield required(`${path}.csi`, 'has to be specified in the context of inline volumes');
+  yield* validateModes(spec, path);
+  const { persistentVolumeReclaimPolicy: policy, volumeMode: mode } = spec;
+  if (policy && policy !== 'Retain')
+    yield forbidden(
+      `${path}.persistentVolumeReclaimPolicy`,
+      'may only be Retain in the context of inline volumes',
+    );
+  if (spec.nodeAffinity !== undefined) yield forbidden(`${path}.nodeAffinity`, why);
+  yield* validateSource(spec, '', path);
+  if (spec.storageClassName) yield forbidden(`${path}.storageClassName`, why);
+  if (mode !== undefined && mode !== 'Filesystem') {
+    const onlyFiles = 'may not specify volumeMode other than Filesystem in the context of inline volumes';
+    yield forbidden(`${path}.volumeMode`, onlyFiles);
+  }
+}

@@ -1,0 +1,152 @@
+import type { Container, Pod, PodSpec, ScopedResourceSelectorRequirement } from '../../../generated/types.ts';
+import type { DeepReadonly } from '../../../helpers/deep-readonly.ts';
+import { podQosClass } from '../../../helpers/pod-resources.ts';
+import { isPodTerminal, isSidecar } from '../../../helpers/pods.ts';
+import {
+  addLists,
+  maxOfLists,
+  type MutableResourceList,
+  type ResourceList,
+} from '../../../quota/resource-list.ts';
+
+type SeenPod = DeepReadonly<Pod>;
+type SeenSpec = DeepReadonly<PodSpec>;
+type Side = 'requests' | 'limits';
+
+const NATIVE = ['cpu', 'memory', 'ephemeral-storage'] as const;
+/** If a quota has one of these, every container must specify the amount. */
+const REQUIRED_RESOURCES = new Set([
+  'cpu',
+  'memory',
+  'requests.cpu',
+  'requests.memory',
+  'limits.cpu',
+  'limits.memory',
+]);
+
+/** The usage of a pod. One that has ended only counts as an object. */
+export function podUsage(pod: SeenPod, nowMs: number): MutableResourceList {
+  const asObject = { 'count/pods': '1' };
+  if (isPodTerminal(pod) || isPastGrace(pod, nowMs)) return asObject;
+  const usage = computeUsage(podTotal(pod.spec, 'requests'), podTotal(pod.spec, 'limits'));
+  return { ...asObject, pods: '1', ...usage };
+}
+
+function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
+  if (deletionTimestamp === undefined || deletionGracePeriodSeconds === undefined) return false;
+  // The deletion timestamp already includes the grace period.
+  return nowMs > Date.parse(deletionTimestamp);
+}
+
+/** All containers with the sidecars, or one init container with the sidecars before it. Resources of the pod as a whole replace the sum. */
+function podTotal(spec: SeenSpec, side: Side): MutableResourceList {
+  let running: MutableResourceList = {};
+  for (const container of spec.containers) running = addLists(running, container.resources?.[side]);
+  let sidecars: MutableResourceList = {};
+  let starting: MutableResourceList = {};
+  for (const container of spec.initContainers ?? []) {
+    const own = addLists(sidecars, container.resources?.[side]);
+    if (isSidecar(container)) sidecars = own;
+    starting = maxOfLists(starting, own);
+  }
+  const total = { ...maxOfLists(addLists(running, sidecars), starting), ...textOf(spec.resources?.[side]) };
+  return addLists(total, spec.overhead);
+}
+
+function textOf(list: ResourceList | undefined): MutableResourceList {
+  return addLists(list, undefined);
+}
+
+/** `cpu`, `requests.cpu`, `limits.cpu` and so on. Of extended resources only the requests are counted. */
+function computeUsage(requests: ResourceList, limits: ResourceList): MutableResourceList {
+  const usage: MutableResourceList = {};
+  for (const name of NATIVE) {
+    const request = requests[name];
+    if (request !== undefined) {
+      usage[name] = String(request);
+      usage[`requests.${name}`] = String(request);
+    }
+    const limit = limits[name];
+    if (limit !== undefined) usage[`limits.${name}`] = String(limit);
+  }
+  for (const [name, request] of Object.entries(requests)) {
+    if (name.startsWith('hugepages-')) usage[name] = String(request);
+    if (name.startsWith('hugepages-') || name.includes('/')) usage[`requests.${name}`] = String(request);
+  }
+  return usage;
+}
+
+export function isPodResource(name: string): boolean {
+  if (name === 'pods' || name === 'count/pods') return true;
+  const bare = name.replace(/^(?:requests|limits)\./, '');
+  if ((NATIVE as readonly string[]).includes(bare)) return true;
+  if (name.startsWith('hugepages-') || name.startsWith('requests.hugepages-')) return true;
+  return name.startsWith('requests.') && bare.includes('/');
+}
+
+/** Names the containers that lack amounts which the quota counts; undefined if there are none. */
+export function missingResources({ spec }: SeenPod, names: readonly string[]): string | undefined {
+  const required = names.filter((name) => REQUIRED_RESOURCES.has(name)).toSorted();
+  const isSpecified = (
+    resources: Container['resources'] | DeepReadonly<Container['resources']>,
+    name: string,
+  ) => computeUsage(resources?.requests ?? {}, resources?.limits ?? {})[name] !== undefined;
+  const missing = required.flatMap((name) => {
+    if (isSpecified(spec.resources, name)) return [];
+    const silent = [...spec.containers, ...(spec.initContainers ?? [])].filter(
+      ({ resources }) => !isSpecified(resources, name),
+    );
+    return silent.length === 0 ? [] : [`${name} for: ${silent.map((container) => container.name).join(',')}`];
+  });
+  return missing.length === 0 ? undefined : `must specify ${missing.join('; ')}`;
+}
+
+export function podMatchesScope(
+  pod: SeenPod,
+  { scopeName, operator, values }: DeepReadonly<ScopedResourceSelectorRequirement>,
+): boolean {
+  switch (scopeName) {
+    case 'Terminating':
+      return (pod.spec.activeDeadlineSeconds ?? -1) >= 0;
+    case 'NotTerminating':
+      return (pod.spec.activeDeadlineSeconds ?? -1) < 0;
+    case 'BestEffort':
+      return podQosClass(pod) === 'BestEffort';
+    case 'NotBestEffort':
+      return podQosClass(pod) !== 'BestEffort';
+    case 'PriorityClass':
+      return matchesName(pod.spec.priorityClassName, operator, values);
+    case 'CrossNamespacePodAffinity':
+      return usesForeignNamespaces(pod.spec);
+    default:
+      return false;
+  }
+}
+
+/** Evaluates `In`, `NotIn`, `Exists` or `DoesNotExist` for one name, which may be missing. */
+export function matchesName(
+  name: string | undefined,
+  operator: string,
+  values: readonly string[] | undefined,
+): boolean {
+  const given = name === undefined || name === '' ? undefined : name;
+  switch (operator) {
+    case 'In':
+      return given !== undefined && (values ?? []).includes(given);
+    case 'NotIn':
+      return given === undefined || !(values ?? []).includes(given);
+    case 'DoesNotExist':
+      return given === undefined;
+    default:
+      return given !== undefined;
+  }
+}
+
+function usesForeignNamespaces({ affinity }: SeenSpec): boolean {
+  const terms = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((kind) => [
+    ...(kind?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(kind?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((one) => one.podAffinityTerm),
+  ]);
+  return terms.some((term) => (term.namespaces ?? []).length > 0 || term.namespaceSelector !== undefined);
+}

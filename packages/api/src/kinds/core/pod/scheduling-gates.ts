@@ -1,0 +1,61 @@
+/**
+ * A pod with scheduling gates has no node yet, so its placement can still be restricted further by node selector and node affinity. Its pod
+ * affinity cannot be changed, because it may contain values from label keys.
+ */
+import { invalid } from '../../../field-errors.ts';
+import type { NodeAffinity, NodeSelectorTerm, PodSpec } from '../../../generated/types.ts';
+import { ownValue } from '../../../helpers/own-value.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import type { Errors } from '../../shared/checks.ts';
+
+const ONLY_ADDITIONS = 'only additions are allowed (no mutations or deletions)';
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+
+export function isGated(spec: PodSpec): boolean {
+  return (spec.schedulingGates ?? []).length > 0;
+}
+
+export function* validateGatedUpdate(spec: PodSpec, old: PodSpec): Errors {
+  const selector = spec.nodeSelector ?? {};
+  if (Object.entries(old.nodeSelector ?? {}).some(([key, value]) => ownValue(selector, key) !== value))
+    yield invalid('spec.nodeSelector', selector, ONLY_ADDITIONS);
+  const [now, before] = [spec.affinity?.nodeAffinity, old.affinity?.nodeAffinity];
+  if (!semanticEqual(now, before)) yield* validateNodeAffinityUpdate(now, before);
+}
+
+function* validateNodeAffinityUpdate(now: NodeAffinity | undefined, old: NodeAffinity | undefined): Errors {
+  const before = old?.[REQUIRED]?.nodeSelectorTerms ?? [];
+  if (before.length === 0) return;
+  const terms = now?.[REQUIRED]?.nodeSelectorTerms ?? [];
+  const path = `spec.affinity.nodeAffinity.${REQUIRED}.nodeSelectorTerms`;
+  // Terms are alternatives, so an additional one would allow more nodes.
+  if (terms.length !== before.length) {
+    yield invalid(path, terms, 'no additions/deletions to non-empty NodeSelectorTerms list are allowed');
+    return;
+  }
+  for (const [index, term] of terms.entries()) {
+    if (!isNarrowed(term, before[index] ?? {})) yield invalid(`${path}[${index}]`, term, ONLY_ADDITIONS);
+  }
+}
+
+/** A term without conditions matches no node, so any condition would allow more nodes. */
+function isNarrowed(term: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
+  const wasEmpty = (old.matchExpressions ?? []).length + (old.matchFields ?? []).length === 0;
+  if (wasEmpty) return (term.matchExpressions ?? []).length + (term.matchFields ?? []).length === 0;
+  return (['matchExpressions', 'matchFields'] as const).every((field) =>
+    (old[field] ?? []).every((requirement, index) => semanticEqual(term[field]?.[index], requirement)),
+  );
+}
+
+/** `spec` with the old values of all fields that may be restricted further, to see what else has changed. */
+export function withPlacementOf(spec: PodSpec, old: PodSpec): PodSpec {
+  const { nodeAffinity: _, ...others } = spec.affinity ?? {};
+  const before = old.affinity?.nodeAffinity;
+  const affinity = { ...others, ...(before !== undefined && { nodeAffinity: before }) };
+  const isNothing = Object.values(affinity).every((value) => value === undefined);
+  return {
+    ...spec,
+    nodeSelector: old.nodeSelector,
+    affinity: isNothing && old.affinity === undefined ? undefined : affinity,
+  };
+}

@@ -1,0 +1,120 @@
+/** What a kubelet reports of a pod: addresses, conditions, and containers that do not come back when their restart policy forbids it. */
+import { duplicate, type FieldError, forbidden, invalid } from '../../../field-errors.ts';
+import type { Container, ContainerStatus, Pod, PodCondition, PodSpec } from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { addressFamily, ipAddress } from '../../shared/addresses.ts';
+import { dnsSubdomain, type Errors, immutable, qualifiedName, userId } from '../../shared/checks.ts';
+import { validatePodAnnotationsUpdate } from '../../shared/pod-template/annotations.ts';
+
+const PATH = 'status';
+const NOT_NEGATIVE = 'must be a non-negative integer';
+/** Kubernetes' own conditions, which are the commonest. */
+const SYSTEM_CONDITIONS = new Set(['Initialized', 'PodScheduled', 'Ready']);
+
+export function* validatePodStatus(pod: Pod, old: Pod): Errors {
+  const [status, before] = [pod.status ?? {}, old.status ?? {}];
+  yield* validatePodAnnotationsUpdate(pod, old);
+  for (const [index, condition] of (status.conditions ?? []).entries())
+    yield* validateCondition(condition, `${PATH}.conditions[${index}]`);
+  yield* validateNomination(pod, old);
+  if ((status.observedGeneration ?? 0) < 0)
+    yield invalid(`${PATH}.observedGeneration`, status.observedGeneration, NOT_NEGATIVE);
+  yield* immutable(`${PATH}.qosClass`, status.qosClass ?? '', before.qosClass ?? '');
+  yield* validateTransitions(pod, old);
+  yield* validateClaims(pod);
+  if (!semanticEqual(status.podIPs, before.podIPs))
+    yield* validateAddresses(status.podIPs ?? [], before.podIPs ?? [], `${PATH}.podIPs`);
+  yield* validateHostAddresses(pod, old);
+  for (const kind of ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const)
+    for (const [index, { user }] of (status[kind] ?? []).entries())
+      if (user?.linux !== undefined) yield* validateUser(user.linux, `${PATH}.${kind}[${index}].linux`);
+}
+
+function* validateCondition({ type, observedGeneration = 0 }: PodCondition, path: string): Errors {
+  if (observedGeneration < 0) yield invalid(`${path}.observedGeneration`, observedGeneration, NOT_NEGATIVE);
+  if (!SYSTEM_CONDITIONS.has(type)) yield* qualifiedName(`${path}.Type`, type);
+}
+
+function* validateNomination(pod: Pod, old: Pod): Errors {
+  const name = pod.status?.nominatedNodeName;
+  if (!name || name === old.status?.nominatedNodeName) return;
+  const path = `${PATH}.nominatedNodeName`;
+  yield* dnsSubdomain(path, name);
+  if (old.spec.nodeName) yield forbidden(path, 'may not be set on pods that are already bound to a node');
+}
+
+/** A container that has ended stays so, unless a policy lets it start again. */
+function* validateTransitions(pod: Pod, old: Pod): Errors {
+  const { spec } = old;
+  const all = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
+  const restartsAll = all.some((container) =>
+    container.restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
+  );
+  const lists = [
+    ['containerStatuses', spec.containers],
+    ['initContainerStatuses', spec.initContainers],
+    ['ephemeralContainerStatuses', undefined],
+  ] as const;
+  for (const [kind, containers] of lists) {
+    if (restartsAll && containers !== undefined) continue;
+    for (const [index, before] of (old.status?.[kind] ?? []).entries()) {
+      if (before.state?.terminated === undefined) continue;
+      const after = pod.status?.[kind]?.find(({ name }) => name === before.name);
+      if (after === undefined || after.state?.terminated !== undefined) continue;
+      const container = containers?.find(({ name }) => name === before.name);
+      if (container !== undefined && mayRestart(container, spec, before)) continue;
+      yield forbidden(`${PATH}.${kind}[${index}].state`, 'may not be transitioned to non-terminated state');
+    }
+  }
+}
+
+function mayRestart(container: Container, spec: PodSpec, { state }: ContainerStatus): boolean {
+  const exitCode = state?.terminated?.exitCode ?? 0;
+  for (const { exitCodes } of container.restartPolicyRules ?? []) {
+    const isListed = exitCodes?.values?.includes(exitCode) === true;
+    if (exitCodes !== undefined && isListed === (exitCodes.operator === 'In')) return true;
+  }
+  const policy = container.restartPolicy ?? spec.restartPolicy;
+  return policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+}
+
+function* validateClaims({ spec, status }: Pod): Errors {
+  const names = new Set<string>();
+  for (const [index, { name, resourceClaimName }] of (status?.resourceClaimStatuses ?? []).entries()) {
+    const at = `${PATH}.resourceClaimStatuses[${index}]`;
+    if (!spec.resourceClaims?.some((claim) => claim.name === name))
+      yield invalid(`${at}.name`, name, 'must match the name of an entry in `spec.resourceClaims`');
+    if (names.has(name)) yield duplicate(`${at}.name`, name);
+    names.add(name);
+    if (resourceClaimName !== undefined) yield* dnsSubdomain(`${at}.resourceClaimName`, resourceClaimName);
+  }
+}
+
+type Addresses = readonly { readonly ip?: string | undefined }[];
+
+/** One address, or one of each family. */
+function* validateAddresses(list: Addresses, old: Addresses, path: string): Iterable<FieldError> {
+  const known = old.map(({ ip = '' }) => ip);
+  for (const [index, { ip }] of list.entries()) yield* ipAddress(`${path}[${index}]`, ip, known);
+  if (list.length < 2) return;
+  const families = new Set(list.map(({ ip = '' }) => addressFamily(ip)));
+  if (list.length > 2 || families.size < 2)
+    yield invalid(path, list, 'may specify no more than one IP for each IP family');
+}
+
+function* validateHostAddresses({ status }: Pod, old: Pod): Errors {
+  const list = status?.hostIPs ?? [];
+  if (list.length === 0 || semanticEqual(status?.hostIPs, old.status?.hostIPs)) return;
+  const first = list[0]?.ip;
+  if (status?.hostIP !== first) yield invalid(`${PATH}.hostIPs[0].ip`, first, 'must be equal to `hostIP`');
+  yield* validateAddresses(list, old.status?.hostIPs ?? [], `${PATH}.hostIPs`);
+}
+
+type LinuxUser = NonNullable<NonNullable<ContainerStatus['user']>['linux']>;
+
+function* validateUser({ uid, gid, supplementalGroups }: LinuxUser, path: string): Errors {
+  yield* userId(`${path}.uid`, uid);
+  yield* userId(`${path}.gid`, gid);
+  for (const [index, group] of (supplementalGroups ?? []).entries())
+    yield* userId(`${path}.supplementalGroups[${index}]`, group);
+}

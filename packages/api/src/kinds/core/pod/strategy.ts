@@ -1,0 +1,69 @@
+import type { Container, LabelSelector, Pod } from '../../../generated/types.ts';
+import { podQosClass } from '../../../helpers/pod-resources.ts';
+import { replaceAll } from '../../shared/strategy.ts';
+
+export function firstPodStatus(pod: Pod): Pod['status'] {
+  const status: Pod['status'] = { phase: 'Pending', qosClass: podQosClass(pod) };
+  if ((pod.spec.schedulingGates ?? []).length === 0) return status;
+  const message = 'Scheduling is blocked due to non-empty scheduling gates';
+  const lastTransitionTime = pod.metadata.creationTimestamp;
+  status.conditions = [
+    { type: 'PodScheduled', status: 'False', reason: 'SchedulingGated', message, lastTransitionTime },
+  ];
+  return status;
+}
+
+interface Keyed {
+  labelSelector?: LabelSelector | undefined;
+  matchLabelKeys?: string[] | undefined;
+  mismatchLabelKeys?: string[] | undefined;
+}
+
+export function mergeLabelKeys({ metadata, spec }: Pod): void {
+  const { podAffinity, podAntiAffinity } = spec.affinity ?? {};
+  for (const affinity of [podAffinity, podAntiAffinity]) {
+    const required = affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+    const preferred = affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+    for (const term of [...required, ...preferred.map(({ podAffinityTerm }) => podAffinityTerm)])
+      mergeInto(term, metadata.labels ?? {});
+  }
+  for (const constraint of spec.topologySpreadConstraints ?? []) mergeInto(constraint, metadata.labels ?? {});
+}
+
+function mergeInto(term: Keyed | undefined, labels: Readonly<Record<string, string>>): void {
+  // Without a selector nothing matches, whatever the keys are.
+  if (term?.labelSelector === undefined) return;
+  const { matchLabelKeys = [], mismatchLabelKeys = [] } = term;
+  const added = [
+    ...matchLabelKeys.map((key) => ({ key, operator: 'In' })),
+    ...mismatchLabelKeys.map((key) => ({ key, operator: 'NotIn' })),
+  ].flatMap(({ key, operator }) => {
+    const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
+    return value === undefined ? [] : [{ key, operator, values: [value] }];
+  });
+  if (added.length === 0) return;
+  term.labelSelector.matchExpressions = [...(term.labelSelector.matchExpressions ?? []), ...added];
+}
+
+export function keepToEphemeralContainers(pod: Pod, old: Pod): void {
+  const { ephemeralContainers } = pod.spec;
+  replaceAll(pod, { ...old, metadata: pod.metadata, spec: { ...old.spec, ephemeralContainers } });
+}
+
+export function keepToResources(pod: Pod, old: Pod): void {
+  const resized = (list: Container[] | undefined, before: Container[] | undefined) =>
+    before?.map((container) => {
+      const wanted = list?.find(({ name }) => name === container.name);
+      if (wanted === undefined) return container;
+      return { ...container, resources: wanted.resources, resizePolicy: wanted.resizePolicy };
+    });
+  const containers = resized(pod.spec.containers, old.spec.containers) ?? [];
+  const initContainers = resized(pod.spec.initContainers, old.spec.initContainers);
+  const spec = {
+    ...old.spec,
+    resources: pod.spec.resources,
+    containers,
+    ...(initContainers !== undefined && { initContainers }),
+  };
+  replaceAll(pod, { ...old, metadata: pod.metadata, spec });
+}

@@ -1,0 +1,213 @@
+/** Validates pods: the whole spec when they are created, and the few fields that may change afterwards. */
+import { forbidden, invalid, required } from '../../../field-errors.ts';
+import type { Container, Pod, PodSpec, ResourceRequirements, Toleration } from '../../../generated/types.ts';
+import { ownValue } from '../../../helpers/own-value.ts';
+import { podQosClass } from '../../../helpers/pod-resources.ts';
+import { isMirrorPod, isSidecar } from '../../../helpers/pods.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { changedFields } from '../../shared/changed-fields.ts';
+import { type Errors, isUserId, USER_ID_RANGE } from '../../shared/checks.ts';
+import { validateTolerations } from '../../shared/pod-template/affinity.ts';
+import {
+  validatePodAnnotations,
+  validatePodAnnotationsUpdate,
+  validateProfilesMatch,
+} from '../../shared/pod-template/annotations.ts';
+import { validatePodSpec } from '../../shared/pod-template/spec.ts';
+import { isGated, validateGatedUpdate, withPlacementOf } from './scheduling-gates.ts';
+
+export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors {
+  if (old !== undefined) yield* validatePodAnnotationsUpdate(pod, old);
+  if (pod.metadata.annotations !== undefined)
+    yield* validatePodAnnotations(pod.metadata.annotations, pod.spec, 'metadata.annotations');
+  // Most updates only change the metadata, and the stored spec was validated when it was written.
+  const isSpecSame = old !== undefined && semanticEqual(pod.spec, old.spec);
+  if (!isSpecSame) yield* validateWholeSpec(pod);
+  if (old === undefined) {
+    if ((pod.spec.ephemeralContainers ?? []).length > 0) {
+      yield forbidden('spec.ephemeralContainers', 'cannot be set on create');
+    }
+    if (pod.spec.nodeName && isGated(pod.spec))
+      yield forbidden('spec.nodeName', 'cannot be set until all schedulingGates have been cleared');
+    yield* validateProfilesMatch(pod.metadata, pod.spec, 'spec');
+  } else if (subresource === 'ephemeralcontainers') yield* validateEphemeralUpdate(pod, old);
+  else if (subresource === 'resize') yield* validateResize(pod, old);
+  else if (!isSpecSame) yield* validatePodUpdate(pod, old);
+}
+
+function* validateWholeSpec({ metadata, spec }: Pod): Errors {
+  yield* validatePodSpec(spec, 'spec', { isPod: true, podName: metadata.name });
+  if (!spec.serviceAccountName) yield* validateNoTokenWithoutAccount(spec);
+}
+
+function* validateNoTokenWithoutAccount(spec: PodSpec): Errors {
+  for (const [index, volume] of (spec.volumes ?? []).entries()) {
+    for (const [i, source] of (volume.projected?.sources ?? []).entries()) {
+      if (source.serviceAccountToken === undefined) continue;
+      const at = `spec.volumes[${index}].projected.sources[${i}].serviceAccountToken`;
+      yield forbidden(at, 'must not be specified when serviceAccountName is not set');
+    }
+  }
+}
+
+const UPDATABLE = [
+  '`spec.containers[*].image`',
+  '`spec.initContainers[*].image`',
+  '`spec.activeDeadlineSeconds`',
+  '`spec.tolerations` (only additions to existing tolerations)',
+  '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)',
+].join(',');
+
+function* validatePodUpdate(pod: Pod, old: Pod): Errors {
+  const { spec } = pod;
+  for (const kind of ['containers', 'initContainers'] as const) {
+    if ((spec[kind] ?? []).length === (old.spec[kind] ?? []).length) continue;
+    yield forbidden(`spec.${kind}`, 'pod updates may not add or remove containers');
+    return;
+  }
+  for (const kind of ['containers', 'initContainers'] as const)
+    for (const [index, { image = '' }] of (spec[kind] ?? []).entries()) {
+      const at = `spec.${kind}[${index}].image`;
+      if (image === '') yield required(at);
+      if (image !== image.trim()) yield invalid(at, image, 'must not have leading or trailing whitespace');
+    }
+  yield* validateDeadlineUpdate(spec.activeDeadlineSeconds, old.spec.activeDeadlineSeconds);
+  yield* validateTolerationsUpdate(spec.tolerations ?? [], old.spec.tolerations ?? []);
+  yield* validateGatesUpdate(spec, old.spec);
+  if (isGated(old.spec)) yield* validateGatedUpdate(spec, old.spec);
+  const munged = withUpdatableFieldsOf(spec, old.spec);
+  const changed = changedFields(munged, old.spec, 'spec');
+  if (changed.length > 0) {
+    const why = `pod updates may not change fields other than ${UPDATABLE}\nchanged: ${changed.join(', ')}`;
+    yield forbidden('spec', why);
+  }
+}
+
+/** `spec` with the old values of all fields that users may change. */
+function withUpdatableFieldsOf(spec: PodSpec, old: PodSpec): PodSpec {
+  const images = (containers: Container[] | undefined, before: Container[] | undefined) =>
+    containers?.map((container, index) => ({ ...container, image: before?.[index]?.image }));
+  const munged: PodSpec = {
+    ...spec,
+    containers: images(spec.containers, old.containers) ?? [],
+    initContainers: images(spec.initContainers, old.initContainers),
+    activeDeadlineSeconds: old.activeDeadlineSeconds,
+    tolerations: old.tolerations,
+    schedulingGates: old.schedulingGates,
+  };
+  const grace = old.terminationGracePeriodSeconds ?? 0;
+  if (grace < 0 && spec.terminationGracePeriodSeconds === 1) munged.terminationGracePeriodSeconds = grace;
+  return isGated(old) ? withPlacementOf(munged, old) : munged;
+}
+
+function* validateDeadlineUpdate(deadline: number | undefined, old: number | undefined): Errors {
+  const path = 'spec.activeDeadlineSeconds';
+  if (deadline !== undefined && !isUserId(deadline)) {
+    yield invalid(path, deadline, USER_ID_RANGE);
+    return;
+  }
+  if (old === undefined) return;
+  if (deadline === undefined)
+    yield invalid(path, null, 'must not update from a positive integer to nil value');
+  else if (deadline > old) yield invalid(path, deadline, 'must be less than or equal to previous value');
+}
+
+function* validateTolerationsUpdate(tolerations: readonly Toleration[], old: readonly Toleration[]): Errors {
+  const isKept = (before: Toleration) =>
+    tolerations.some((t) =>
+      semanticEqual({ ...t, tolerationSeconds: undefined }, { ...before, tolerationSeconds: undefined }),
+    );
+  if (!old.every(isKept)) {
+    yield forbidden(
+      'spec.tolerations',
+      'existing toleration can not be modified except its tolerationSeconds',
+    );
+    return;
+  }
+  if (!semanticEqual(tolerations, old)) yield* validateTolerations(tolerations, 'spec.tolerations');
+}
+
+function* validateGatesUpdate(spec: PodSpec, old: PodSpec): Errors {
+  const before = new Set((old.schedulingGates ?? []).map(({ name }) => name));
+  for (const [index, { name }] of (spec.schedulingGates ?? []).entries()) {
+    if (before.has(name)) continue;
+    const why = `only deletion is allowed, but found new scheduling gate '${name}'`;
+    yield forbidden(`spec.schedulingGates[${index}].name`, why);
+  }
+}
+
+function* validateEphemeralUpdate(pod: Pod, old: Pod): Errors {
+  if (isMirrorPod(old)) {
+    yield forbidden('', 'static pods do not support ephemeral containers');
+    return;
+  }
+  const path = 'spec.ephemeralContainers';
+  const now = new Map((pod.spec.ephemeralContainers ?? []).map((container) => [container.name, container]));
+  for (const before of old.spec.ephemeralContainers ?? []) {
+    const after = now.get(before.name);
+    if (after === undefined)
+      yield forbidden(path, `existing ephemeral containers "${before.name}" may not be removed\n`);
+    else if (!semanticEqual(after, before)) {
+      const changed = changedFields(after, before, path).join(', ');
+      yield forbidden(
+        path,
+        `existing ephemeral containers "${before.name}" may not be changed\nchanged: ${changed}`,
+      );
+    }
+  }
+}
+
+function* validateResize(pod: Pod, old: Pod): Errors {
+  if (isMirrorPod(old)) {
+    yield forbidden('', 'static pods cannot be resized');
+    return;
+  }
+  const before = old.status?.qosClass ?? podQosClass(old);
+  if (before !== podQosClass(pod))
+    yield invalid('spec', before, 'Pod QOS Class may not change as a result of resizing');
+  yield* validateResized(pod.spec.resources, old.spec.resources, 'spec.resources');
+  yield* validateResizedContainers(pod.spec.containers, old.spec.containers, 'spec.containers', false);
+  yield* validateResizedContainers(
+    pod.spec.initContainers ?? [],
+    old.spec.initContainers ?? [],
+    'spec.initContainers',
+    true,
+  );
+}
+
+function* validateResizedContainers(
+  list: Container[],
+  old: Container[],
+  path: string,
+  isInit: boolean,
+): Errors {
+  for (const [index, before] of old.entries()) {
+    const [now, then] = [list[index]?.resources, before.resources];
+    if (isInit && !isSidecar(before)) {
+      if (!semanticEqual(now, then))
+        yield forbidden('spec', 'resources for non-sidecar init containers are immutable');
+      continue;
+    }
+    yield* validateResized(now, then, `${path}[${index}].resources`);
+  }
+}
+
+function* validateResized(
+  now: ResourceRequirements | undefined,
+  then: ResourceRequirements | undefined,
+  path: string,
+): Errors {
+  for (const side of ['requests', 'limits'] as const) {
+    const isRemoved = Object.keys(then?.[side] ?? {}).some(
+      (name) => ownValue(now?.[side], name) === undefined,
+    );
+    if (isRemoved) yield forbidden(`${path}.${side}`, `resource ${side} cannot be removed`);
+    const others = (list: Record<string, unknown> | undefined) => ({
+      ...list,
+      cpu: undefined,
+      memory: undefined,
+    });
+    if (!semanticEqual(others(now?.[side]), others(then?.[side])))
+      yield forbidden('spec', 'only cpu and memory resources are mutable');
+  }
+}

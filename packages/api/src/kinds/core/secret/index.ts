@@ -1,0 +1,101 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { forbidden, invalid, required, tooLong } from '../../../field-errors.ts';
+import type { Secret } from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { configMapKeyErrors } from '../../../names.ts';
+import { attempt } from '../../../x509/attempt.ts';
+import { ageOf } from '../../shared/age.ts';
+import { because, type Errors, immutable } from '../../shared/checks.ts';
+import { columns, type TablePrinter } from '../../shared/table.ts';
+import { BYTES_MAX, FROZEN } from '../config-map.ts';
+
+/** `stringData` can only be written, and becomes part of `data`. */
+export function defaultSecret(secret: Secret): void {
+  secret.type ||= 'Opaque';
+  for (const [key, text] of Object.entries(secret.stringData ?? {})) {
+    secret.data ??= {};
+    secret.data[key] = Buffer.from(text, 'utf8').toString('base64');
+  }
+  delete secret.stringData;
+}
+
+export function* validateSecret(secret: Secret, old?: Secret): Errors {
+  if (old !== undefined) {
+    yield* immutable('type', secret.type, old.type);
+    if (old.immutable === true) {
+      if (secret.immutable !== true) yield forbidden('immutable', FROZEN);
+      if (!semanticEqual(secret.data ?? {}, old.data ?? {})) yield forbidden('data', FROZEN);
+    }
+  }
+  let bytes = 0;
+  for (const [key, value] of Object.entries(secret.data ?? {})) {
+    yield* because(`data[${key}]`, key, configMapKeyErrors(key));
+    bytes += Buffer.byteLength(value, 'base64');
+  }
+  if (bytes > BYTES_MAX) yield tooLong('data', BYTES_MAX);
+  yield* validateSecretType(secret);
+}
+
+const ACCOUNT_NAME = 'kubernetes.io/service-account.name';
+
+/** Keys that secrets of known types must have. A Map, because types come from outside and an object has inherited members. */
+const REQUIRED_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['kubernetes.io/dockercfg', ['.dockercfg']],
+  ['kubernetes.io/dockerconfigjson', ['.dockerconfigjson']],
+  ['kubernetes.io/ssh-auth', ['ssh-privatekey']],
+  ['kubernetes.io/tls', ['tls.crt', 'tls.key']],
+]);
+
+function* validateSecretType({ type = '', data = {}, metadata }: Secret): Errors {
+  for (const key of REQUIRED_KEYS.get(type) ?? []) {
+    if (data[key] === undefined) yield required(`data[${key}]`);
+    else if (type.startsWith('kubernetes.io/docker') && !isJson(data[key])) {
+      yield invalid(`data[${key}]`, '<secret contents redacted>', 'must be valid JSON');
+    }
+  }
+  if (type === 'kubernetes.io/service-account-token' && !metadata.annotations?.[ACCOUNT_NAME]) {
+    yield required(`metadata.annotations[${ACCOUNT_NAME}]`);
+  }
+  if (type === 'kubernetes.io/basic-auth' && data.username === undefined && data.password === undefined) {
+    yield required('data[username]');
+    yield required('data[password]');
+  }
+}
+
+function isJson(base64: string): boolean {
+  try {
+    JSON.parse(Buffer.from(base64, 'base64').toString('utf8'));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** A TLS Secret is stored whatever it contains, but a server could not use it. */
+export function* secretWarnings({ type, data }: Secret): Iterable<string> {
+  if (type !== 'kubernetes.io/tls') return;
+  const textOf = (name: string) => Buffer.from(data?.[name] ?? '', 'base64').toString();
+  const problem = pairProblem(textOf('tls.crt'), textOf('tls.key'));
+  if (problem !== undefined) yield `tls: ${problem}`;
+}
+
+function pairProblem(certificatePem: string, keyPem: string): string | undefined {
+  if (!certificatePem.includes('-----BEGIN ')) return 'failed to find any PEM data in certificate input';
+  if (!keyPem.includes('-----BEGIN ')) return 'failed to find any PEM data in key input';
+  const certificate = attempt(() => new X509Certificate(certificatePem));
+  if (certificate === undefined) return 'failed to parse certificate';
+  // Without a passphrase, OpenSSL would ask for one at the terminal.
+  const key = attempt(() => createPrivateKey({ key: keyPem, passphrase: '' }));
+  if (key === undefined) return 'failed to parse private key';
+  return certificate.checkPrivateKey(key) ? undefined : 'private key does not match public key';
+}
+
+export const secretPrinter: TablePrinter<Secret> = {
+  columns: columns('Name', 'Type', 'Data', 'Age'),
+  cells: ({ metadata, type, data }, nowMs) => [
+    metadata.name,
+    type ?? '',
+    Object.keys(data ?? {}).length,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

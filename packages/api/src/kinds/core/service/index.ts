@@ -1,0 +1,65 @@
+import type { Service, ServiceSpec } from '../../../generated/types.ts';
+import { cidrWarnings, ipWarnings, listedIpWarnings } from '../../shared/addresses.ts';
+import { isExternallyAccessible } from './strategy.ts';
+
+const CLIENT_IP_SECONDS = 10_800;
+
+/** Cluster IPs, IP families and node ports are not defaults, because the allocator assigns them. */
+export function defaultService(service: Service): void {
+  service.spec ??= {};
+  const { spec } = service;
+  spec.type ||= 'ClusterIP';
+  defaultAffinity(spec);
+  for (const port of spec.ports ?? []) {
+    port.protocol ||= 'TCP';
+    port.targetPort ||= port.port;
+  }
+  const hasInside = ['ClusterIP', 'NodePort', 'LoadBalancer'].includes(spec.type);
+  if (hasInside) spec.internalTrafficPolicy ??= 'Cluster';
+  if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
+  if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= 'Cluster';
+  if (spec.type === 'LoadBalancer') {
+    spec.allocateLoadBalancerNodePorts ??= true;
+    for (const ingress of service.status?.loadBalancer?.ingress ?? []) {
+      if (ingress.ip) ingress.ipMode ??= 'VIP';
+    }
+  }
+}
+
+function defaultAffinity(spec: ServiceSpec): void {
+  spec.sessionAffinity ||= 'None';
+  if (spec.sessionAffinity === 'None') delete spec.sessionAffinityConfig;
+  if (
+    spec.sessionAffinity !== 'ClientIP' ||
+    spec.sessionAffinityConfig?.clientIP?.timeoutSeconds !== undefined
+  )
+    return;
+  spec.sessionAffinityConfig = { clientIP: { timeoutSeconds: CLIENT_IP_SECONDS } };
+}
+
+const TOPOLOGY_HINTS = 'service.kubernetes.io/topology-aware-hints';
+
+export function* serviceWarnings({ metadata, spec }: Service): Iterable<string> {
+  if (metadata.annotations?.[TOPOLOGY_HINTS] !== undefined)
+    yield `annotation ${TOPOLOGY_HINTS} is deprecated, please use service.kubernetes.io/topology-mode instead`;
+  if (spec === undefined) return;
+  yield* listedIpWarnings(spec.clusterIPs, 'spec.clusterIPs');
+  yield* listedIpWarnings(spec.externalIPs, 'spec.externalIPs');
+  yield* ipWarnings(spec.loadBalancerIP, 'spec.loadBalancerIP');
+  for (const [index, range] of (spec.loadBalancerSourceRanges ?? []).entries())
+    yield* cidrWarnings(range, `spec.loadBalancerSourceRanges[${index}]`);
+  const hasExternalIps = (spec.externalIPs ?? []).length > 0;
+  const isExternalName = spec.type === 'ExternalName';
+  if (!isExternalName && spec.clusterIP === 'None') {
+    if (spec.loadBalancerIP) yield 'spec.loadBalancerIP is ignored for headless services';
+    if (hasExternalIps) yield 'spec.externalIPs is ignored for headless services';
+    if (spec.sessionAffinity === 'ClientIP') yield 'spec.SessionAffinity is ignored for headless services';
+  } else if (hasExternalIps && isExternalName)
+    yield 'spec.externalIPs is ignored when spec.type is "ExternalName"';
+  else if (hasExternalIps)
+    yield 'spec.externalIPs is deprecated and may no longer be implemented in some clusters';
+  if (!isExternalName && spec.externalName)
+    yield 'spec.externalName is ignored when spec.type is not "ExternalName"';
+  if (spec.trafficDistribution === 'PreferClose')
+    yield 'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"';
+}

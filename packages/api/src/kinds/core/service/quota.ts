@@ -1,0 +1,18 @@
+import type { Service } from '../../../generated/types.ts';
+import type { DeepReadonly } from '../../../helpers/deep-readonly.ts';
+import type { MutableResourceList } from '../../../quota/resource-list.ts';
+
+export function serviceUsage({ spec }: DeepReadonly<Service>): MutableResourceList {
+  const ports = spec.ports ?? [];
+  switch (spec.type) {
+    case 'NodePort':
+      return { 'services.nodeports': String(ports.length) };
+    case 'LoadBalancer': {
+      const nodePorts =
+        spec.allocateLoadBalancerNodePorts === false ? ports.filter((port) => port.nodePort) : ports;
+      return { 'services.nodeports': String(nodePorts.length), 'services.loadbalancers': '1' };
+    }
+    default:
+      return {};
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * Converts between events of `events.k8s.io/v1` and of the core group. They have the same content under different names; the older fields
+ * are called `deprecated…` in the newer version.
+ */
+import type { Event, EventSource, ObjectReference } from '../../../generated/types.ts';
+import type { KubeObject } from '../../../meta.ts';
+
+/** `events.k8s.io/v1 Event`. */
+export interface NewEvent extends KubeObject {
+  eventTime?: string | undefined;
+  series?: Event['series'];
+  reportingController?: string | undefined;
+  reportingInstance?: string | undefined;
+  action?: string | undefined;
+  reason?: string | undefined;
+  regarding?: ObjectReference | undefined;
+  related?: ObjectReference | undefined;
+  note?: string | undefined;
+  type?: string | undefined;
+  deprecatedSource?: EventSource | undefined;
+  deprecatedFirstTimestamp?: string | undefined;
+  deprecatedLastTimestamp?: string | undefined;
+  deprecatedCount?: number | undefined;
+}
+
+/** New name → name in the core group. */
+const RENAMED = {
+  regarding: 'involvedObject',
+  note: 'message',
+  reportingController: 'reportingComponent',
+  deprecatedSource: 'source',
+  deprecatedFirstTimestamp: 'firstTimestamp',
+  deprecatedLastTimestamp: 'lastTimestamp',
+  deprecatedCount: 'count',
+} as const;
+const NEW_NAMES = new Map(Object.entries(RENAMED).map(([name, core]) => [core as string, name]));
+
+export function toCoreEvent(event: KubeObject): KubeObject {
+  return renamed(event, new Map(Object.entries(RENAMED)), 'v1');
+}
+
+export function fromCoreEvent(event: KubeObject): KubeObject {
+  return renamed(event, NEW_NAMES, 'events.k8s.io/v1');
+}
+
+function renamed(event: KubeObject, names: ReadonlyMap<string, string>, apiVersion: string): KubeObject {
+  const fields = Object.entries(event).map(([name, value]): [string, unknown] => [
+    names.get(name) ?? name,
+    value,
+  ]);
+  // Only the names have changed; the values are those of an event.
+  return { ...Object.fromEntries(fields), apiVersion } as unknown as KubeObject;
+}

@@ -1,0 +1,34 @@
+import { invalid, required } from '../../../field-errors.ts';
+import { type Errors, qualifiedName } from '../../shared/checks.ts';
+import type { NewEvent } from './conversion.ts';
+
+const WORD_CHARACTERS_MAX = 128;
+const NOTE_BYTES_MAX = 1024;
+const DEPRECATED = {
+  deprecatedFirstTimestamp: 'firstTimestamp',
+  deprecatedLastTimestamp: 'lastTimestamp',
+  deprecatedCount: 'count',
+  deprecatedSource: 'source',
+} as const;
+
+/** A new event of `events.k8s.io/v1` must have an action and a reporter, and the deprecated fields must be empty. */
+export function* validateNewEvent(event: NewEvent): Errors {
+  if (!event.eventTime) yield required('eventTime');
+  if (event.type !== 'Normal' && event.type !== 'Warning')
+    yield invalid('type', '', `has invalid value: ${event.type ?? ''}`);
+  for (const [field, shown] of Object.entries(DEPRECATED)) {
+    const value = event[field as keyof typeof DEPRECATED];
+    const isSet = typeof value === 'object' ? Object.values(value).some(Boolean) : Boolean(value);
+    if (isSet) yield invalid(shown, '', 'needs to be unset');
+  }
+  if (!event.reportingController) yield required('reportingController');
+  else yield* qualifiedName('reportingController', event.reportingController);
+  for (const field of ['reportingInstance', 'action', 'reason'] as const) {
+    const word = event[field] ?? '';
+    if (word === '') yield required(field);
+    if (word.length > WORD_CHARACTERS_MAX)
+      yield invalid(field, '', `can have at most ${WORD_CHARACTERS_MAX} characters`);
+  }
+  if (Buffer.byteLength(event.note ?? '') > NOTE_BYTES_MAX)
+    yield invalid('message', '', `can have at most ${NOTE_BYTES_MAX} characters`);
+}
