@@ -6,6 +6,10 @@
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { defaultDaemonSet } from '../kinds/apps/daemon-set.ts';
+import { defaultDeployment } from '../kinds/apps/deployment.ts';
+import { defaultReplicaSet } from '../kinds/apps/replica-set/index.ts';
+import { defaultStatefulSet } from '../kinds/apps/stateful-set.ts';
 import { defaultConfigMap } from '../kinds/core/config-map.ts';
 import { defaultEndpoints } from '../kinds/core/endpoints.ts';
 import { defaultLimitRange } from '../kinds/core/limit-range.ts';
@@ -27,22 +31,18 @@ import {
   defaultValidatingWebhooks,
 } from './admission.ts';
 import { defaultCronJob } from './cron-job.ts';
-import { defaultDaemonSet } from './daemon-set.ts';
-import { defaultDeployment } from './deployment.ts';
 import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
 import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
 import { defaultHorizontalPodAutoscaler } from './horizontal-pod-autoscaler.ts';
 import { defaultJob } from './job.ts';
 import { defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
 import { defaultRoleBinding } from './rbac.ts';
-import { defaultReplicaSet } from './replica-set.ts';
 import {
   defaultCsiDriver,
   defaultIngressClass,
   defaultPriorityClass,
   defaultStorageClass,
 } from './small-kinds.ts';
-import { defaultStatefulSet } from './stateful-set.ts';
 
 export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 

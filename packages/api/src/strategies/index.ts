@@ -20,6 +20,7 @@ import type {
   ServiceAccount,
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { countTemplate } from '../kinds/apps/daemon-set.ts';
 import { keepNamespaceFinalizers, prepareNamespace } from '../kinds/core/namespace/index.ts';
 import { dropNodeConfig } from '../kinds/core/node/index.ts';
 import { mergeLabelKeys } from '../kinds/core/pod/strategy.ts';
@@ -27,7 +28,6 @@ import { keepSecretNames } from '../kinds/core/service-account.ts';
 import { prepareService, prepareServiceUpdate } from '../kinds/core/service/strategy.ts';
 import { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 import type { KubeObject } from '../meta.ts';
-import { countTemplate } from './daemon-set.ts';
 import { stampTaints } from './devices.ts';
 import { firstGeneration, nextGeneration } from './generation.ts';
 import { generateJobSelector } from './job.ts';

@@ -6,6 +6,11 @@
 import { assert } from '@kubelab/component-base';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { controllerRevisionPrinter } from '../kinds/apps/controller-revision.ts';
+import { daemonSetPrinter } from '../kinds/apps/daemon-set.ts';
+import { deploymentPrinter } from '../kinds/apps/deployment.ts';
+import { replicaSetPrinter } from '../kinds/apps/replica-set/index.ts';
+import { statefulSetPrinter } from '../kinds/apps/stateful-set.ts';
 import { componentStatusPrinter } from '../kinds/core/component-status.ts';
 import { configMapPrinter } from '../kinds/core/config-map.ts';
 import { endpointsPrinter } from '../kinds/core/endpoints.ts';
@@ -73,15 +78,7 @@ import {
   volumeAttachmentPrinter,
   volumeAttributesClassPrinter,
 } from './storage.ts';
-import {
-  controllerRevisionPrinter,
-  daemonSetPrinter,
-  deploymentPrinter,
-  hpaPrinter,
-  podDisruptionBudgetPrinter,
-  replicaSetPrinter,
-  statefulSetPrinter,
-} from './workloads.ts';
+import { hpaPrinter, podDisruptionBudgetPrinter } from './workloads.ts';
 
 export { ageOf, humanDuration } from '../kinds/shared/age.ts';
 export type { ColumnDefinition, Table, TableMeta, TablePrinter, TableRow } from '../kinds/shared/table.ts';

@@ -7,6 +7,11 @@
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import { type FieldError, required } from '../field-errors.ts';
 import type { ValidationOptions, WithRules } from '../kind-rules.ts';
+import { validateControllerRevision } from '../kinds/apps/controller-revision.ts';
+import { validateDaemonSet } from '../kinds/apps/daemon-set.ts';
+import { validateDeployment } from '../kinds/apps/deployment.ts';
+import { validateReplicaSet } from '../kinds/apps/replica-set/index.ts';
+import { validateStatefulSet } from '../kinds/apps/stateful-set.ts';
 import { validateConfigMap } from '../kinds/core/config-map.ts';
 import { validateEndpoints } from '../kinds/core/endpoints.ts';
 import { validateEvent } from '../kinds/core/event/index.ts';
@@ -41,8 +46,6 @@ import { validateHorizontalPodAutoscaler } from './autoscaler.ts';
 import { validateCertificateSigningRequest } from './certificate-signing-request.ts';
 import { validateClusterTrustBundle } from './certificates.ts';
 import { validateCronJob } from './cron-job.ts';
-import { validateDaemonSet } from './daemon-set.ts';
-import { validateDeployment } from './deployment.ts';
 import { validateDeviceTaintRule, validatePoolStatusRequest } from './device-kinds.ts';
 import {
   validateDeviceClass,
@@ -65,14 +68,11 @@ import {
   validateRole,
   validateRoleBinding,
 } from './rbac.ts';
-import { validateReplicaSet } from './replica-set.ts';
 import { validateIpAddress, validateServiceCidr } from './service-networks.ts';
 import { validateRuntimeClass } from './small-kinds.ts';
-import { validateStatefulSet } from './stateful-set.ts';
 import { validateStatus } from './status/index.ts';
 import { validateStorageClass, validateVolumeAttributesClass } from './storage-classes.ts';
 import {
-  validateControllerRevision,
   validateCsiDriver,
   validateCsiNode,
   validateCsiStorageCapacity,

@@ -1,7 +1,6 @@
 /** Validates the objects of storage drivers and their controllers, and volume attributes classes. */
 import { duplicate, forbidden, invalid, required, tooLong } from '../field-errors.ts';
 import type {
-  ControllerRevision,
   CSIDriver,
   CSINode,
   CSIStorageCapacity,
@@ -115,12 +114,6 @@ function* validateAttached(source: VolumeAttachment['spec']['source'], path: str
   else if (name === undefined) yield required(path, why);
   else if (name === '')
     yield required(`${path}.persistentVolumeName`, 'must specify non empty persistentVolumeName');
-}
-
-export function* validateControllerRevision(revision: ControllerRevision, old?: ControllerRevision): Errors {
-  if (revision.data === undefined) yield required('data', 'data is mandatory');
-  yield* nonNegative('revision', revision.revision);
-  if (old !== undefined) yield* immutable('data', revision.data, old.data);
 }
 
 export function* validateStorageVersionMigration(

@@ -12,12 +12,12 @@ import type {
   PodTemplate,
   ResourceSlice,
   RuntimeClass,
-  StatefulSet,
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { statefulSetWarnings } from '../kinds/apps/stateful-set.ts';
 import { endpointsWarnings } from '../kinds/core/endpoints.ts';
 import { nodeWarnings } from '../kinds/core/node/index.ts';
-import { claimWarnings, storageWarnings } from '../kinds/core/persistent-volume-claim/index.ts';
+import { claimWarnings } from '../kinds/core/persistent-volume-claim/index.ts';
 import { volumeWarnings } from '../kinds/core/persistent-volume/index.ts';
 import { secretWarnings } from '../kinds/core/secret/index.ts';
 import { accountWarnings } from '../kinds/core/service-account.ts';
@@ -73,16 +73,6 @@ export function warningsFor(
 ): Iterable<string> {
   if (rt.rules !== undefined) return rt.rules.warnings?.(object, old) ?? finalizerWarnings(object, old);
   return WARNINGS[qualifiedResource(rt)]?.(object as never, old) ?? [];
-}
-
-function* statefulSetWarnings(set: StatefulSet): Iterable<string> {
-  yield* workloadWarnings(set);
-  for (const [index, { spec }] of (set.spec?.volumeClaimTemplates ?? []).entries())
-    if (spec !== undefined) yield* storageWarnings(spec, `spec.volumeClaimTemplates[${index}]`);
-  if ((set.spec?.revisionHistoryLimit ?? 0) < 0) {
-    const why = 'a negative value retains all historical revisions; a value >= 0 is recommended';
-    yield `spec.revisionHistoryLimit: ${why}`;
-  }
 }
 
 /** The status of a job lists its finished indexes, and could become too long with more than these. */

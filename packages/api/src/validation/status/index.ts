@@ -2,6 +2,9 @@
  * Validates what is written through `/status`, with one function for each kind that has rules (upstream's `Validate…StatusUpdate`). Kinds
  * without an entry only have the rules for metadata.
  */
+import { validateDaemonSetStatus } from '../../kinds/apps/daemon-set.ts';
+import { validateDeploymentStatus } from '../../kinds/apps/deployment.ts';
+import { validateStatefulSetStatus } from '../../kinds/apps/stateful-set.ts';
 import { validateNamespaceStatus } from '../../kinds/core/namespace/index.ts';
 import { validateClaimStatus } from '../../kinds/core/persistent-volume-claim/validation.ts';
 import { validatePodStatus } from '../../kinds/core/pod/status.ts';
@@ -13,7 +16,6 @@ import { validateVolumeAttachment } from '../storage-kinds.ts';
 import { validateJobStatus } from './job.ts';
 import { validateIngressStatus } from './load-balancer.ts';
 import { validateAutoscalerStatus, validateConditionTypes, validateDisruptionStatus } from './small-kinds.ts';
-import { validateDaemonSetStatus, validateDeploymentStatus, validateStatefulSetStatus } from './workloads.ts';
 
 /** `never`, because each function takes its own kind, which is determined by the table's key. */
 type ValidateStatus = (object: never, old: never) => Errors;

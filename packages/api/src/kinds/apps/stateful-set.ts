@@ -1,16 +1,47 @@
-import { forbidden, invalid, required } from '../field-errors.ts';
-import type { StatefulSet, StatefulSetSpec } from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { validateClaimSpec } from '../kinds/core/persistent-volume-claim/validation.ts';
+import { forbidden, invalid, required } from '../../field-errors.ts';
+import type { StatefulSet, StatefulSetSpec } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { defaultPersistentVolumeClaim, storageWarnings } from '../core/persistent-volume-claim/index.ts';
+import { validateClaimSpec } from '../core/persistent-volume-claim/validation.ts';
+import { ageOf } from '../shared/age.ts';
+import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from '../shared/checks.ts';
+import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
+import { columns, containerCells, type TablePrinter } from '../shared/table.ts';
 import {
-  dnsLabel,
-  type Errors,
-  intOrPercent,
-  nonNegative,
-  notMoreThanAll,
-  oneOf,
-} from '../kinds/shared/checks.ts';
-import { isZero, validateLongRunningTemplate, validateWorkloadSelector } from '../kinds/shared/workloads.ts';
+  availableAreReady,
+  collisionCountKept,
+  type Counters,
+  counters,
+  isZero,
+  partsOfReplicas,
+  validateLongRunningTemplate,
+  validateWorkloadSelector,
+  workloadWarnings,
+} from '../shared/workloads.ts';
+
+export function defaultStatefulSet(set: StatefulSet): void {
+  const spec = set.spec;
+  if (spec === undefined) return;
+  defaultPodTemplate(spec.template);
+  spec.podManagementPolicy ||= 'OrderedReady';
+  spec.updateStrategy ??= {};
+  spec.updateStrategy.type ||= 'RollingUpdate';
+  if (spec.updateStrategy.type === 'RollingUpdate') {
+    spec.updateStrategy.rollingUpdate ??= {};
+    spec.updateStrategy.rollingUpdate.partition ??= 0;
+  }
+  spec.persistentVolumeClaimRetentionPolicy ??= {};
+  spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= 'Retain';
+  spec.persistentVolumeClaimRetentionPolicy.whenScaled ||= 'Retain';
+  spec.replicas ??= 1;
+  spec.serviceName ??= '';
+  spec.revisionHistoryLimit ??= 10;
+  for (const claim of spec.volumeClaimTemplates ?? []) {
+    claim.apiVersion ||= 'v1';
+    claim.kind ||= 'PersistentVolumeClaim';
+    defaultPersistentVolumeClaim(claim);
+  }
+}
 
 const MUTABLE = [
   'replicas',
@@ -96,3 +127,44 @@ function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
   }));
   return rest;
 }
+
+const STATEFUL_SET: Counters<NonNullable<StatefulSet['status']>> = [
+  'replicas',
+  'readyReplicas',
+  'currentReplicas',
+  'updatedReplicas',
+  'availableReplicas',
+  'observedGeneration',
+  'collisionCount',
+];
+
+export function* validateStatefulSetStatus(
+  { status = { replicas: 0 } }: StatefulSet,
+  old: StatefulSet,
+): Errors {
+  yield* counters(status, STATEFUL_SET);
+  const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
+  yield* partsOfReplicas(status, parts);
+  yield* availableAreReady(status, 'status.readyReplicas');
+  yield* collisionCountKept(status, old.status);
+}
+
+export function* statefulSetWarnings(set: StatefulSet): Iterable<string> {
+  yield* workloadWarnings(set);
+  for (const [index, { spec }] of (set.spec?.volumeClaimTemplates ?? []).entries())
+    if (spec !== undefined) yield* storageWarnings(spec, `spec.volumeClaimTemplates[${index}]`);
+  if ((set.spec?.revisionHistoryLimit ?? 0) < 0) {
+    const why = 'a negative value retains all historical revisions; a value >= 0 is recommended';
+    yield `spec.revisionHistoryLimit: ${why}`;
+  }
+}
+
+export const statefulSetPrinter: TablePrinter<StatefulSet> = {
+  columns: columns('Name', 'Ready', 'Age', '|Containers', '|Images'),
+  cells: ({ metadata, spec, status }, nowMs) => [
+    metadata.name,
+    `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
+    ageOf(metadata.creationTimestamp, nowMs),
+    ...containerCells(spec.template?.spec),
+  ],
+};

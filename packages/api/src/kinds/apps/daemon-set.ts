@@ -1,0 +1,134 @@
+import { invalid, required } from '../../field-errors.ts';
+import type { DaemonSet } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { formatLabelSelector } from '../../selectors/labels.ts';
+import { ageOf } from '../shared/age.ts';
+import {
+  type Errors,
+  immutable,
+  intOrPercent,
+  nonNegative,
+  notMoreThanAll,
+  optionalOneOf,
+} from '../shared/checks.ts';
+import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
+import { columns, containerCells, labelsText, type TablePrinter } from '../shared/table.ts';
+import {
+  collisionCountKept,
+  type Counters,
+  counters,
+  isZero,
+  validateLongRunningTemplate,
+  validateWorkloadSelector,
+  WIDE,
+} from '../shared/workloads.ts';
+
+export function defaultDaemonSet(set: DaemonSet): void {
+  const spec = set.spec;
+  if (spec === undefined) return;
+  defaultPodTemplate(spec.template);
+  spec.updateStrategy ??= {};
+  spec.updateStrategy.type ||= 'RollingUpdate';
+  if (spec.updateStrategy.type === 'RollingUpdate') {
+    spec.updateStrategy.rollingUpdate ??= {};
+    spec.updateStrategy.rollingUpdate.maxUnavailable ??= 1;
+    spec.updateStrategy.rollingUpdate.maxSurge ??= 0;
+  }
+  spec.revisionHistoryLimit ??= 10;
+}
+
+const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
+
+/** Counts the changes of the template in an annotation. A creator may give the first count; after that only the server writes it. */
+export function countTemplate(set: DaemonSet, old?: DaemonSet): void {
+  const text = (old ?? set).metadata.annotations?.[TEMPLATE_GENERATION] ?? '';
+  const count = /^[1-9]\d{0,14}$/.test(text) ? Number(text) : 1;
+  const isChanged = old !== undefined && !semanticEqual(set.spec.template, old.spec.template);
+  set.metadata.annotations = {
+    ...set.metadata.annotations,
+    [TEMPLATE_GENERATION]: String(isChanged ? count + 1 : count),
+  };
+}
+
+export function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
+  yield* validateWorkloadSelector(spec.selector, 'daemonset', 'spec.selector');
+  yield* validateLongRunningTemplate(
+    spec.template,
+    { kind: 'DaemonSet', selector: spec.selector },
+    'spec.template',
+  );
+  yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
+  // Upstream reports an unknown type for the whole strategy.
+  yield* optionalOneOf('spec.updateStrategy', spec.updateStrategy?.type, ['RollingUpdate', 'OnDelete']);
+  if (spec.updateStrategy?.type === 'RollingUpdate')
+    yield* validateRollingUpdate(spec.updateStrategy.rollingUpdate);
+  yield* nonNegative('spec.revisionHistoryLimit', spec.revisionHistoryLimit);
+  if (old !== undefined) yield* immutable('spec.selector', spec.selector, old.spec.selector);
+}
+
+type RollingUpdate = NonNullable<DaemonSet['spec']['updateStrategy']>['rollingUpdate'];
+
+/**
+ * Exactly one of maxSurge and maxUnavailable must be zero: on each node, the new pod starts either before or after the end of the old one.
+ */
+function* validateRollingUpdate(update: RollingUpdate): Errors {
+  const path = 'spec.updateStrategy.rollingUpdate';
+  if (update === undefined) {
+    yield required(path);
+    return;
+  }
+  const { maxUnavailable, maxSurge } = update;
+  for (const [field, value] of Object.entries({ maxUnavailable, maxSurge })) {
+    yield* intOrPercent(`${path}.${field}`, value);
+    yield* notMoreThanAll(`${path}.${field}`, value);
+  }
+  if (!isZero(maxUnavailable) && !isZero(maxSurge)) {
+    yield invalid(`${path}.maxSurge`, maxSurge, 'may not be set when maxUnavailable is non-zero');
+  }
+  if (isZero(maxUnavailable) && isZero(maxSurge)) {
+    yield required(`${path}.maxUnavailable`, 'cannot be 0 when maxSurge is 0');
+  }
+}
+
+const DAEMON_SET: Counters<NonNullable<DaemonSet['status']>> = [
+  'currentNumberScheduled',
+  'numberMisscheduled',
+  'desiredNumberScheduled',
+  'numberReady',
+  'observedGeneration',
+  'updatedNumberScheduled',
+  'numberAvailable',
+  'numberUnavailable',
+  'collisionCount',
+];
+
+export function* validateDaemonSetStatus({ status }: DaemonSet, old: DaemonSet): Errors {
+  yield* counters(status ?? {}, DAEMON_SET);
+  yield* collisionCountKept(status, old.status);
+}
+
+export const daemonSetPrinter: TablePrinter<DaemonSet> = {
+  columns: columns(
+    'Name',
+    'Desired:integer',
+    'Current:integer',
+    'Ready:integer',
+    'Up-to-date:integer',
+    'Available:integer',
+    'Node Selector',
+    'Age',
+    ...WIDE,
+  ),
+  cells: ({ metadata, spec, status }, nowMs) => [
+    metadata.name,
+    status?.desiredNumberScheduled ?? 0,
+    status?.currentNumberScheduled ?? 0,
+    status?.numberReady ?? 0,
+    status?.updatedNumberScheduled ?? 0,
+    status?.numberAvailable ?? 0,
+    labelsText(spec.template?.spec?.nodeSelector),
+    ageOf(metadata.creationTimestamp, nowMs),
+    ...containerCells(spec.template?.spec),
+    formatLabelSelector(spec.selector),
+  ],
+};

@@ -1,0 +1,110 @@
+import { forbidden, invalid, required } from '../../field-errors.ts';
+import type { Deployment, DeploymentStrategy } from '../../generated/types.ts';
+import { formatLabelSelector } from '../../selectors/labels.ts';
+import { ageOf } from '../shared/age.ts';
+import {
+  type Errors,
+  immutable,
+  intOrPercent,
+  nonNegative,
+  notMoreThanAll,
+  optionalOneOf,
+} from '../shared/checks.ts';
+import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
+import { columns, containerCells, type TablePrinter } from '../shared/table.ts';
+import {
+  availableAreReady,
+  collisionCountKept,
+  type Counters,
+  counters,
+  isZero,
+  partsOfReplicas,
+  validateReplicaTemplate,
+  WIDE,
+} from '../shared/workloads.ts';
+
+export function defaultDeployment(deployment: Deployment): void {
+  const spec = deployment.spec;
+  if (spec === undefined) return;
+  defaultPodTemplate(spec.template);
+  spec.replicas ??= 1;
+  spec.strategy ??= {};
+  spec.strategy.type ||= 'RollingUpdate';
+  if (spec.strategy.type === 'RollingUpdate') {
+    spec.strategy.rollingUpdate ??= {};
+    spec.strategy.rollingUpdate.maxUnavailable ??= '25%';
+    spec.strategy.rollingUpdate.maxSurge ??= '25%';
+  }
+  spec.revisionHistoryLimit ??= 10;
+  spec.progressDeadlineSeconds ??= 600;
+}
+
+export function* validateDeployment({ spec }: Deployment, old?: Deployment): Errors {
+  yield* nonNegative('spec.replicas', spec.replicas);
+  yield* validateReplicaTemplate(spec);
+  yield* validateStrategy(spec.strategy ?? {}, 'spec.strategy');
+  yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
+  yield* nonNegative('spec.revisionHistoryLimit', spec.revisionHistoryLimit);
+  const deadline = spec.progressDeadlineSeconds;
+  yield* nonNegative('spec.progressDeadlineSeconds', deadline);
+  if (deadline !== undefined && deadline <= (spec.minReadySeconds ?? 0)) {
+    yield invalid('spec.progressDeadlineSeconds', deadline, 'must be greater than minReadySeconds');
+  }
+  if (old !== undefined) yield* immutable('spec.selector', spec.selector, old.spec.selector);
+}
+
+function* validateStrategy(strategy: DeploymentStrategy, path: string): Errors {
+  const { type, rollingUpdate } = strategy;
+  // Upstream reports an unknown type for the whole strategy.
+  yield* optionalOneOf(path, type, ['Recreate', 'RollingUpdate']);
+  if (type === 'Recreate' && rollingUpdate !== undefined) {
+    yield forbidden(`${path}.rollingUpdate`, "may not be specified when strategy `type` is 'Recreate'");
+  }
+  if (type !== 'RollingUpdate') return;
+  if (rollingUpdate === undefined) {
+    yield required(`${path}.rollingUpdate`, 'this should be defaulted and never be nil');
+    return;
+  }
+  const { maxUnavailable, maxSurge } = rollingUpdate;
+  yield* intOrPercent(`${path}.rollingUpdate.maxUnavailable`, maxUnavailable);
+  yield* intOrPercent(`${path}.rollingUpdate.maxSurge`, maxSurge);
+  if (isZero(maxUnavailable) && isZero(maxSurge)) {
+    yield invalid(
+      `${path}.rollingUpdate.maxUnavailable`,
+      maxUnavailable,
+      'may not be 0 when `maxSurge` is 0',
+    );
+  }
+  yield* notMoreThanAll(`${path}.rollingUpdate.maxUnavailable`, maxUnavailable);
+}
+
+const DEPLOYMENT: Counters<NonNullable<Deployment['status']>> = [
+  'observedGeneration',
+  'replicas',
+  'updatedReplicas',
+  'readyReplicas',
+  'availableReplicas',
+  'unavailableReplicas',
+  'terminatingReplicas',
+  'collisionCount',
+];
+
+export function* validateDeploymentStatus({ status = {} }: Deployment, old: Deployment): Errors {
+  yield* counters(status, DEPLOYMENT);
+  yield* partsOfReplicas(status, ['updatedReplicas', 'readyReplicas', 'availableReplicas']);
+  yield* availableAreReady(status, 'readyReplicas');
+  yield* collisionCountKept(status, old.status);
+}
+
+export const deploymentPrinter: TablePrinter<Deployment> = {
+  columns: columns('Name', 'Ready', 'Up-to-date', 'Available', 'Age', ...WIDE),
+  cells: ({ metadata, spec, status }, nowMs) => [
+    metadata.name,
+    `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
+    status?.updatedReplicas ?? 0,
+    status?.availableReplicas ?? 0,
+    ageOf(metadata.creationTimestamp, nowMs),
+    ...containerCells(spec.template?.spec),
+    formatLabelSelector(spec.selector),
+  ],
+};
