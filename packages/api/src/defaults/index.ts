@@ -10,6 +10,8 @@ import { defaultDaemonSet } from '../kinds/apps/daemon-set.ts';
 import { defaultDeployment } from '../kinds/apps/deployment.ts';
 import { defaultReplicaSet } from '../kinds/apps/replica-set/index.ts';
 import { defaultStatefulSet } from '../kinds/apps/stateful-set.ts';
+import { defaultCronJob } from '../kinds/batch/cron-job.ts';
+import { defaultJob } from '../kinds/batch/job/index.ts';
 import { defaultConfigMap } from '../kinds/core/config-map.ts';
 import { defaultEndpoints } from '../kinds/core/endpoints.ts';
 import { defaultLimitRange } from '../kinds/core/limit-range.ts';
@@ -30,11 +32,9 @@ import {
   defaultPolicyBinding,
   defaultValidatingWebhooks,
 } from './admission.ts';
-import { defaultCronJob } from './cron-job.ts';
 import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
 import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
 import { defaultHorizontalPodAutoscaler } from './horizontal-pod-autoscaler.ts';
-import { defaultJob } from './job.ts';
 import { defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
 import { defaultRoleBinding } from './rbac.ts';
 import {

@@ -21,6 +21,7 @@ import type {
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
 import { countTemplate } from '../kinds/apps/daemon-set.ts';
+import { generateJobSelector } from '../kinds/batch/job/selector.ts';
 import { keepNamespaceFinalizers, prepareNamespace } from '../kinds/core/namespace/index.ts';
 import { dropNodeConfig } from '../kinds/core/node/index.ts';
 import { mergeLabelKeys } from '../kinds/core/pod/strategy.ts';
@@ -30,7 +31,6 @@ import { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 import type { KubeObject } from '../meta.ts';
 import { stampTaints } from './devices.ts';
 import { firstGeneration, nextGeneration } from './generation.ts';
-import { generateJobSelector } from './job.ts';
 import { dropTopology } from './retired-fields.ts';
 import { firstStatus } from './status.ts';
 import { keepToSubresource } from './subresources.ts';

@@ -11,6 +11,8 @@ import { daemonSetPrinter } from '../kinds/apps/daemon-set.ts';
 import { deploymentPrinter } from '../kinds/apps/deployment.ts';
 import { replicaSetPrinter } from '../kinds/apps/replica-set/index.ts';
 import { statefulSetPrinter } from '../kinds/apps/stateful-set.ts';
+import { cronJobPrinter } from '../kinds/batch/cron-job.ts';
+import { jobPrinter } from '../kinds/batch/job/index.ts';
 import { componentStatusPrinter } from '../kinds/core/component-status.ts';
 import { configMapPrinter } from '../kinds/core/config-map.ts';
 import { endpointsPrinter } from '../kinds/core/endpoints.ts';
@@ -36,7 +38,6 @@ import {
   type TableRow,
 } from '../kinds/shared/table.ts';
 import type { KubeObject } from '../meta.ts';
-import { cronJobPrinter, jobPrinter } from './batch.ts';
 import { clusterTrustBundlePrinter, podCertificateRequestPrinter } from './certificates.ts';
 import {
   csrPrinter,

@@ -12,6 +12,8 @@ import { validateDaemonSet } from '../kinds/apps/daemon-set.ts';
 import { validateDeployment } from '../kinds/apps/deployment.ts';
 import { validateReplicaSet } from '../kinds/apps/replica-set/index.ts';
 import { validateStatefulSet } from '../kinds/apps/stateful-set.ts';
+import { CRON_JOB_NAME_MAX, validateCronJob } from '../kinds/batch/cron-job.ts';
+import { validateJob } from '../kinds/batch/job/validation.ts';
 import { validateConfigMap } from '../kinds/core/config-map.ts';
 import { validateEndpoints } from '../kinds/core/endpoints.ts';
 import { validateEvent } from '../kinds/core/event/index.ts';
@@ -45,7 +47,6 @@ import { allowsUnconditionalUpdate } from '../strategies/update-rules.ts';
 import { validateHorizontalPodAutoscaler } from './autoscaler.ts';
 import { validateCertificateSigningRequest } from './certificate-signing-request.ts';
 import { validateClusterTrustBundle } from './certificates.ts';
-import { validateCronJob } from './cron-job.ts';
 import { validateDeviceTaintRule, validatePoolStatusRequest } from './device-kinds.ts';
 import {
   validateDeviceClass,
@@ -56,7 +57,6 @@ import { validateResourceSlice } from './device-slices.ts';
 import { validateEndpointSlice } from './endpoints.ts';
 import { validateFlowSchema, validatePriorityLevel } from './flow-control.ts';
 import { validateIngress, validateIngressClass } from './ingress.ts';
-import { validateJob } from './job.ts';
 import { validateLease, validateLeaseCandidate } from './leases.ts';
 import { validateNetworkPolicy } from './network-policy.ts';
 import { validatePodCertificateRequest } from './pod-certificate-request.ts';
@@ -80,7 +80,7 @@ import {
   validateVolumeAttachment,
 } from './storage-kinds.ts';
 
-export { cronError } from './cron.ts';
+export { cronError } from '../kinds/batch/cron-job.ts';
 export { validateBinding } from '../kinds/core/binding.ts';
 
 type Validate = (object: never, old?: never, subresource?: string, options?: ValidationOptions) => Errors;
@@ -144,9 +144,6 @@ const VALIDATORS: Readonly<Record<string, Validate>> = {
   'resourceslices.resource.k8s.io': validateResourceSlice,
   'resourcepoolstatusrequests.resource.k8s.io': validatePoolStatusRequest,
 };
-
-/** The names of a job's pods are derived from the job's name, and those of a cron job's jobs from its own. Both need room for a suffix. */
-const CRON_JOB_NAME_MAX = 52;
 
 const NAME_CHECKS: Readonly<Record<string, NameCheck>> = {
   namespaces: dns1123LabelErrors,

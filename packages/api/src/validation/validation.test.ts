@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { applyDefaults } from '../defaults/index.ts';
 import { fieldErrorMessage } from '../field-errors.ts';
 import type { KubeObject } from '../meta.ts';
-import { cronError } from './cron.ts';
+import { cronError } from '../kinds/batch/cron-job.ts';
 import { validate } from './index.ts';
 
 const RESOURCES = {

@@ -7,7 +7,6 @@ import type {
   CronJob,
   Ingress,
   Job,
-  JobSpec,
   Pod,
   PodTemplate,
   ResourceSlice,
@@ -15,6 +14,7 @@ import type {
 } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
 import { statefulSetWarnings } from '../kinds/apps/stateful-set.ts';
+import { jobWarnings } from '../kinds/batch/job/index.ts';
 import { endpointsWarnings } from '../kinds/core/endpoints.ts';
 import { nodeWarnings } from '../kinds/core/node/index.ts';
 import { claimWarnings } from '../kinds/core/persistent-volume-claim/index.ts';
@@ -73,22 +73,6 @@ export function warningsFor(
 ): Iterable<string> {
   if (rt.rules !== undefined) return rt.rules.warnings?.(object, old) ?? finalizerWarnings(object, old);
   return WARNINGS[qualifiedResource(rt)]?.(object as never, old) ?? [];
-}
-
-/** The status of a job lists its finished indexes, and could become too long with more than these. */
-const COMPLETIONS_SOFT_MAX = 100_000;
-const PARALLELISM_SOFT_MAX = 10_000;
-
-function* jobWarnings(spec: JobSpec | undefined, path: string): Iterable<string> {
-  const { completionMode, completions = 0, parallelism = 0 } = spec ?? {};
-  const isLarge = completions > COMPLETIONS_SOFT_MAX && parallelism > PARALLELISM_SOFT_MAX;
-  if (completionMode === 'Indexed' && isLarge) {
-    const when =
-      'In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4';
-    const what = 'Kubernetes might not be able to track completedIndexes when a big number of indexes fail';
-    yield `${path}: ${when}, ${what}`;
-  }
-  yield* podWarnings(spec?.template, `${path}.template.`);
 }
 
 function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {

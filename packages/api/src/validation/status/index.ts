@@ -5,6 +5,7 @@
 import { validateDaemonSetStatus } from '../../kinds/apps/daemon-set.ts';
 import { validateDeploymentStatus } from '../../kinds/apps/deployment.ts';
 import { validateStatefulSetStatus } from '../../kinds/apps/stateful-set.ts';
+import { validateJobStatus } from '../../kinds/batch/job/status.ts';
 import { validateNamespaceStatus } from '../../kinds/core/namespace/index.ts';
 import { validateClaimStatus } from '../../kinds/core/persistent-volume-claim/validation.ts';
 import { validatePodStatus } from '../../kinds/core/pod/status.ts';
@@ -13,7 +14,6 @@ import { validateServiceStatus } from '../../kinds/core/service/validation.ts';
 import type { Errors } from '../../kinds/shared/checks.ts';
 import { validateReplicaSetStatus } from '../../kinds/shared/workloads.ts';
 import { validateVolumeAttachment } from '../storage-kinds.ts';
-import { validateJobStatus } from './job.ts';
 import { validateIngressStatus } from './load-balancer.ts';
 import { validateAutoscalerStatus, validateConditionTypes, validateDisruptionStatus } from './small-kinds.ts';
 

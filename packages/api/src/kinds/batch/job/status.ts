@@ -3,11 +3,11 @@
  * job stays finished, and its counters and times fit together. A rule is only applied if a write changes one of its fields, because a
  * status may be older than the rule.
  */
-import { duplicate, type FieldError, invalid, OMITTED, required } from '../../field-errors.ts';
-import type { Job, JobStatus } from '../../generated/types.ts';
-import { semanticEqual } from '../../helpers/semantic-equal.ts';
-import { type Errors, nonNegative } from '../../kinds/shared/checks.ts';
-import { countIndexes, firstSharedIndex } from '../job-indexes.ts';
+import { duplicate, type FieldError, invalid, OMITTED, required } from '../../../field-errors.ts';
+import type { Job, JobStatus } from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { type Errors, nonNegative } from '../../shared/checks.ts';
+import { countIndexes, firstSharedIndex } from './indexes.ts';
 
 const PATH = 'status';
 const CONDITIONS = `${PATH}.conditions`;

@@ -1,4 +1,9 @@
-import type { Job } from '../generated/types.ts';
+import { invalid } from '../../../field-errors.ts';
+import type { Job } from '../../../generated/types.ts';
+import { ownValue } from '../../../helpers/own-value.ts';
+import { labelSelectorMatcher } from '../../../selectors/labels.ts';
+import type { Errors } from '../../shared/checks.ts';
+import { validateLabelSelector } from '../../shared/labels.ts';
 
 /** The labels by which a job finds its pods. The two older ones are for clients that still use them. */
 export function generatedLabels({ name, uid }: Job['metadata']): Record<string, string> {
@@ -28,4 +33,18 @@ export function generateJobSelector(job: Job): void {
   // Labels default to those of the template. This is done here too, because defaulting has run before the template got its labels.
   if (sharesLabels || Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = { ...template.metadata.labels };
+}
+
+/** If the server generates the selector, a Job may neither extend it nor use its labels for other purposes. */
+export function* validateGeneratedSelector({ metadata, spec }: Job): Errors {
+  if (spec.selector === undefined) return;
+  const generated = generatedLabels(metadata);
+  const labels = spec.template?.metadata?.labels ?? {};
+  for (const [key, value] of Object.entries(generated)) {
+    if (ownValue(labels, key) !== value)
+      yield invalid(`spec.template.metadata.labels[${key}]`, labels, `must be '${value}'`);
+  }
+  const isSound = [...validateLabelSelector(spec.selector, '')].length === 0;
+  if (isSound && !labelSelectorMatcher(spec.selector).matches(generated))
+    yield invalid('spec.selector', spec.selector, '`selector` not auto-generated');
 }

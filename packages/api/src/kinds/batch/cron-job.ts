@@ -1,8 +1,25 @@
-import { invalid, required } from '../field-errors.ts';
-import type { CronJob } from '../generated/types.ts';
-import { type Errors, nonNegative, oneOf } from '../kinds/shared/checks.ts';
-import { cronError } from './cron.ts';
-import { validateJobSpec } from './job.ts';
+import { invalid, required } from '../../field-errors.ts';
+import type { CronJob } from '../../generated/types.ts';
+import { CronError, parseCron } from '../../helpers/cron-schedule.ts';
+import { formatLabelSelector } from '../../selectors/labels.ts';
+import { ageOf } from '../shared/age.ts';
+import { type Errors, nonNegative, oneOf } from '../shared/checks.ts';
+import { boolText, columns, containerCells, NONE, type TablePrinter } from '../shared/table.ts';
+import { defaultJobSpec } from './job/index.ts';
+import { validateJobSpec } from './job/validation.ts';
+
+/** The names of a job's pods are derived from the job's name, and those of a cron job's jobs from its own. Both need room for a suffix. */
+export const CRON_JOB_NAME_MAX = 52;
+
+export function defaultCronJob(cronJob: CronJob): void {
+  const spec = cronJob.spec;
+  if (spec === undefined) return;
+  spec.concurrencyPolicy ||= 'Allow';
+  spec.suspend ??= false;
+  spec.successfulJobsHistoryLimit ??= 3;
+  spec.failedJobsHistoryLimit ??= 1;
+  if (spec.jobTemplate?.spec !== undefined) defaultJobSpec(spec.jobTemplate.spec);
+}
 
 export function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
   yield* validateSchedule(spec.schedule, spec.timeZone, old?.spec.schedule);
@@ -79,3 +96,40 @@ function isTimeZone(name: string): boolean {
     return false;
   }
 }
+
+/** The reason why the schedule is invalid; undefined if it is valid. */
+export function cronError(schedule: string): string | undefined {
+  try {
+    parseCron(schedule);
+    return undefined;
+  } catch (error) {
+    if (error instanceof CronError) return error.message;
+    throw error;
+  }
+}
+
+export const cronJobPrinter: TablePrinter<CronJob> = {
+  columns: columns(
+    'Name',
+    'Schedule',
+    'Timezone',
+    'Suspend:boolean',
+    'Active:integer',
+    'Last Schedule',
+    'Age',
+    '|Containers',
+    '|Images',
+    '|Selector',
+  ),
+  cells: ({ metadata, spec, status }, nowMs) => [
+    metadata.name,
+    spec.schedule,
+    spec.timeZone ?? NONE,
+    boolText(spec.suspend),
+    (status?.active ?? []).length,
+    status?.lastScheduleTime ? ageOf(status.lastScheduleTime, nowMs) : NONE,
+    ageOf(metadata.creationTimestamp, nowMs),
+    ...containerCells(spec.jobTemplate?.spec?.template?.spec),
+    formatLabelSelector(spec.jobTemplate?.spec?.selector),
+  ],
+};

@@ -1,8 +1,8 @@
 /** Validates the rules for an early failure (`podFailurePolicy`) and an early success (`successPolicy`) of a job. */
-import { duplicate, invalid, OMITTED, required, tooLong, tooMany } from '../field-errors.ts';
-import type { JobSpec, PodFailurePolicyRule } from '../generated/types.ts';
-import { type Errors, nonNegative, oneOf, qualifiedName } from '../kinds/shared/checks.ts';
-import { countIndexes } from './job-indexes.ts';
+import { duplicate, invalid, OMITTED, required, tooLong, tooMany } from '../../../field-errors.ts';
+import type { JobSpec, PodFailurePolicyRule } from '../../../generated/types.ts';
+import { type Errors, nonNegative, oneOf, qualifiedName } from '../../shared/checks.ts';
+import { countIndexes } from './indexes.ts';
 
 const RULES_MAX = 20;
 const EXIT_CODES_MAX = 255;

@@ -1,15 +1,13 @@
-import { invalid, notSupported, required, tooLong } from '../field-errors.ts';
-import type { Container, Job, JobSpec } from '../generated/types.ts';
-import { ownValue } from '../helpers/own-value.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { domainPrefixedPath, type Errors, immutable, nonNegative, oneOf } from '../kinds/shared/checks.ts';
-import { validateLabelSelector } from '../kinds/shared/labels.ts';
-import { validatePodTemplateSpec } from '../kinds/shared/pod-template/spec.ts';
-import { validateTemplateLabels } from '../kinds/shared/workloads.ts';
-import { dns1123LabelErrors } from '../names.ts';
-import { labelSelectorMatcher } from '../selectors/labels.ts';
-import { generatedLabels } from '../strategies/job.ts';
-import { validateFailurePolicy, validateSuccessPolicy } from './job-policies.ts';
+import { invalid, notSupported, required, tooLong } from '../../../field-errors.ts';
+import type { Container, Job, JobSpec } from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { dns1123LabelErrors } from '../../../names.ts';
+import { domainPrefixedPath, type Errors, immutable, nonNegative, oneOf } from '../../shared/checks.ts';
+import { validateLabelSelector } from '../../shared/labels.ts';
+import { validatePodTemplateSpec } from '../../shared/pod-template/spec.ts';
+import { validateTemplateLabels } from '../../shared/workloads.ts';
+import { validateFailurePolicy, validateSuccessPolicy } from './policies.ts';
+import { validateGeneratedSelector } from './selector.ts';
 
 const INDEXED_PARALLELISM_MAX = 100_000;
 const MANAGER_BYTES_MAX = 63;
@@ -24,20 +22,6 @@ export function* validateJob(job: Job, old?: Job): Errors {
   if (spec.template !== undefined)
     yield* validateTemplateLabels(spec.template, spec.selector, 'spec.template');
   if (old !== undefined) yield* validateJobUpdate(job, old);
-}
-
-/** If the server generates the selector, a Job may neither extend it nor use its labels for other purposes. */
-function* validateGeneratedSelector({ metadata, spec }: Job): Errors {
-  if (spec.selector === undefined) return;
-  const generated = generatedLabels(metadata);
-  const labels = spec.template?.metadata?.labels ?? {};
-  for (const [key, value] of Object.entries(generated)) {
-    if (ownValue(labels, key) !== value)
-      yield invalid(`spec.template.metadata.labels[${key}]`, labels, `must be '${value}'`);
-  }
-  const isSound = [...validateLabelSelector(spec.selector, '')].length === 0;
-  if (isSound && !labelSelectorMatcher(spec.selector).matches(generated))
-    yield invalid('spec.selector', spec.selector, '`selector` not auto-generated');
 }
 
 /** The pods of an indexed job have host names that consist of the job's name and their index. */

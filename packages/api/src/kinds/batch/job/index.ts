@@ -1,0 +1,86 @@
+import type { Job, JobSpec } from '../../../generated/types.ts';
+import { isConditionTrue } from '../../../helpers/conditions.ts';
+import { formatLabelSelector } from '../../../selectors/labels.ts';
+import { ageOf, humanDuration, timestampMs } from '../../shared/age.ts';
+import { defaultPodTemplate } from '../../shared/pod-template/defaults.ts';
+import { podWarnings } from '../../shared/pod-template/warnings.ts';
+import { columns, containerCells, type TablePrinter } from '../../shared/table.ts';
+
+const INT32_MAX = 2_147_483_647;
+
+export function defaultJob(job: Job): void {
+  if (job.spec === undefined) return;
+  defaultJobSpec(job.spec);
+  const { spec } = job;
+  // Without both fields, one pod runs once. With only parallelism, completions stays absent, and any success completes the job.
+  if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
+  spec.parallelism ??= 1;
+  // With a limit for each index, the job as a whole has none.
+  spec.backoffLimit ??= spec.backoffLimitPerIndex === undefined ? 6 : INT32_MAX;
+  spec.completionMode ??= 'NonIndexed';
+  spec.suspend ??= false;
+  spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? 'TerminatingOrFailed' : 'Failed';
+  spec.manualSelector ??= false;
+  // The job shares the template's labels, so that it also gets those that are generated for it.
+  const labels = spec.template?.metadata?.labels;
+  if (labels !== undefined && Object.keys(job.metadata.labels ?? {}).length === 0)
+    job.metadata.labels = labels;
+}
+
+/** Defaults of jobs and of the job template in CronJobs. */
+export function defaultJobSpec(spec: JobSpec): void {
+  defaultPodTemplate(spec.template);
+  for (const rule of spec.podFailurePolicy?.rules ?? []) {
+    for (const pattern of rule.onPodConditions ?? []) pattern.status ||= 'True';
+  }
+}
+
+/** The status of a job lists its finished indexes, and could become too long with more than these. */
+const COMPLETIONS_SOFT_MAX = 100_000;
+const PARALLELISM_SOFT_MAX = 10_000;
+
+export function* jobWarnings(spec: JobSpec | undefined, path: string): Iterable<string> {
+  const { completionMode, completions = 0, parallelism = 0 } = spec ?? {};
+  const isLarge = completions > COMPLETIONS_SOFT_MAX && parallelism > PARALLELISM_SOFT_MAX;
+  if (completionMode === 'Indexed' && isLarge) {
+    const when =
+      'In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4';
+    const what = 'Kubernetes might not be able to track completedIndexes when a big number of indexes fail';
+    yield `${path}: ${when}, ${what}`;
+  }
+  yield* podWarnings(spec?.template, `${path}.template.`);
+}
+
+export const jobPrinter: TablePrinter<Job> = {
+  columns: columns('Name', 'Status', 'Completions', 'Duration', 'Age', '|Containers', '|Images', '|Selector'),
+  cells: (job, nowMs) => [
+    job.metadata.name,
+    jobStatus(job),
+    completions(job),
+    duration(job, nowMs),
+    ageOf(job.metadata.creationTimestamp, nowMs),
+    ...containerCells(job.spec.template?.spec),
+    formatLabelSelector(job.spec.selector),
+  ],
+};
+
+function jobStatus(job: Job): string {
+  const has = (type: string) => isConditionTrue(job.status?.conditions, type);
+  if (has('Complete')) return 'Complete';
+  if (has('Failed')) return 'Failed';
+  if (job.metadata.deletionTimestamp !== undefined) return 'Terminating';
+  return ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'].find(has) ?? 'Running';
+}
+
+function completions({ spec, status }: Job): string {
+  const succeeded = status?.succeeded ?? 0;
+  if (spec.completions !== undefined) return `${succeeded}/${spec.completions}`;
+  const parallelism = spec.parallelism ?? 0;
+  return parallelism > 1 ? `${succeeded}/1 of ${parallelism}` : `${succeeded}/1`;
+}
+
+function duration({ status }: Job, nowMs: number): string {
+  const startMs = timestampMs(status?.startTime);
+  if (startMs === undefined) return '';
+  return humanDuration((timestampMs(status?.completionTime) ?? nowMs) - startMs);
+}
