@@ -1,9 +1,9 @@
 /** Conversions between a served version and a different stored one, with one file for each pair. */
 import type { FieldError } from '../field-errors.ts';
+import { fromAutoscalerV1, toAutoscalerV1 } from '../kinds/autoscaling/horizontal-pod-autoscaler/v1.ts';
 import { fromCoreEvent, toCoreEvent } from '../kinds/events/event/conversion.ts';
 import { validateNewEvent } from '../kinds/events/event/index.ts';
 import type { KubeObject } from '../meta.ts';
-import { fromAutoscalerV1, toAutoscalerV1 } from './autoscaling.ts';
 
 export interface Conversion {
   /** Neither function changes its argument. The result may share parts with it. */

@@ -10,6 +10,7 @@ import { defaultDaemonSet } from '../kinds/apps/daemon-set.ts';
 import { defaultDeployment } from '../kinds/apps/deployment.ts';
 import { defaultReplicaSet } from '../kinds/apps/replica-set/index.ts';
 import { defaultStatefulSet } from '../kinds/apps/stateful-set.ts';
+import { defaultHorizontalPodAutoscaler } from '../kinds/autoscaling/horizontal-pod-autoscaler/index.ts';
 import { defaultCronJob } from '../kinds/batch/cron-job.ts';
 import { defaultJob } from '../kinds/batch/job/index.ts';
 import { defaultConfigMap } from '../kinds/core/config-map.ts';
@@ -34,7 +35,6 @@ import {
 } from './admission.ts';
 import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
 import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
-import { defaultHorizontalPodAutoscaler } from './horizontal-pod-autoscaler.ts';
 import { defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
 import { defaultRoleBinding } from './rbac.ts';
 import {

@@ -11,6 +11,7 @@ import { daemonSetPrinter } from '../kinds/apps/daemon-set.ts';
 import { deploymentPrinter } from '../kinds/apps/deployment.ts';
 import { replicaSetPrinter } from '../kinds/apps/replica-set/index.ts';
 import { statefulSetPrinter } from '../kinds/apps/stateful-set.ts';
+import { hpaPrinter } from '../kinds/autoscaling/horizontal-pod-autoscaler/table.ts';
 import { cronJobPrinter } from '../kinds/batch/cron-job.ts';
 import { jobPrinter } from '../kinds/batch/job/index.ts';
 import { componentStatusPrinter } from '../kinds/core/component-status.ts';
@@ -27,6 +28,7 @@ import { replicationControllerPrinter } from '../kinds/core/replication-controll
 import { resourceQuotaPrinter } from '../kinds/core/resource-quota.ts';
 import { secretPrinter } from '../kinds/core/secret/index.ts';
 import { servicePrinter } from '../kinds/core/service/table.ts';
+import { podDisruptionBudgetPrinter } from '../kinds/policy/pod-disruption-budget.ts';
 import {
   agePrinter,
   type AnyPrinter,
@@ -79,7 +81,6 @@ import {
   volumeAttachmentPrinter,
   volumeAttributesClassPrinter,
 } from './storage.ts';
-import { hpaPrinter, podDisruptionBudgetPrinter } from './workloads.ts';
 
 export { ageOf, humanDuration } from '../kinds/shared/age.ts';
 export type { ColumnDefinition, Table, TableMeta, TablePrinter, TableRow } from '../kinds/shared/table.ts';

@@ -12,6 +12,7 @@ import { validateDaemonSet } from '../kinds/apps/daemon-set.ts';
 import { validateDeployment } from '../kinds/apps/deployment.ts';
 import { validateReplicaSet } from '../kinds/apps/replica-set/index.ts';
 import { validateStatefulSet } from '../kinds/apps/stateful-set.ts';
+import { validateHorizontalPodAutoscaler } from '../kinds/autoscaling/horizontal-pod-autoscaler/validation.ts';
 import { CRON_JOB_NAME_MAX, validateCronJob } from '../kinds/batch/cron-job.ts';
 import { validateJob } from '../kinds/batch/job/validation.ts';
 import { validateConfigMap } from '../kinds/core/config-map.ts';
@@ -28,6 +29,7 @@ import { validateReplicationController } from '../kinds/core/replication-control
 import { validateResourceQuota } from '../kinds/core/resource-quota.ts';
 import { validateSecret } from '../kinds/core/secret/index.ts';
 import { validateService } from '../kinds/core/service/validation.ts';
+import { validatePodDisruptionBudget } from '../kinds/policy/pod-disruption-budget.ts';
 import type { Errors } from '../kinds/shared/checks.ts';
 import {
   type NameCheck,
@@ -44,7 +46,6 @@ import {
   pathSegmentErrors,
 } from '../names.ts';
 import { allowsUnconditionalUpdate } from '../strategies/update-rules.ts';
-import { validateHorizontalPodAutoscaler } from './autoscaler.ts';
 import { validateCertificateSigningRequest } from './certificate-signing-request.ts';
 import { validateClusterTrustBundle } from './certificates.ts';
 import { validateDeviceTaintRule, validatePoolStatusRequest } from './device-kinds.ts';
@@ -61,7 +62,7 @@ import { validateLease, validateLeaseCandidate } from './leases.ts';
 import { validateNetworkPolicy } from './network-policy.ts';
 import { validatePodCertificateRequest } from './pod-certificate-request.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
-import { validatePodDisruptionBudget, validatePriorityClass } from './policy.ts';
+import { validatePriorityClass } from './policy.ts';
 import {
   validateClusterRole,
   validateClusterRoleBinding,

@@ -1,22 +1,7 @@
 /** Validates disruption budgets and priority classes. */
 import { forbidden, invalid } from '../field-errors.ts';
-import type { PodDisruptionBudget, PriorityClass } from '../generated/types.ts';
-import { type Errors, intOrPercent, notMoreThanAll, optionalOneOf } from '../kinds/shared/checks.ts';
-import { validateLabelSelector } from '../kinds/shared/labels.ts';
-
-export function* validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Errors {
-  if (spec === undefined) return;
-  if (spec.minAvailable !== undefined && spec.maxUnavailable !== undefined) {
-    yield invalid('spec', spec, 'minAvailable and maxUnavailable cannot be both set');
-  }
-  for (const field of ['minAvailable', 'maxUnavailable'] as const) {
-    yield* intOrPercent(`spec.${field}`, spec[field]);
-    yield* notMoreThanAll(`spec.${field}`, spec[field]);
-  }
-  yield* validateLabelSelector(spec.selector, 'spec.selector');
-  const policies = ['AlwaysAllow', 'IfHealthyBudget'];
-  yield* optionalOneOf('spec.unhealthyPodEvictionPolicy', spec.unhealthyPodEvictionPolicy, policies);
-}
+import type { PriorityClass } from '../generated/types.ts';
+import { type Errors, optionalOneOf } from '../kinds/shared/checks.ts';
 
 const USER_PRIORITY_MAX = 1_000_000_000;
 const SYSTEM_CLASSES = new Set(['system-node-critical', 'system-cluster-critical']);

@@ -5,17 +5,19 @@
 import { validateDaemonSetStatus } from '../../kinds/apps/daemon-set.ts';
 import { validateDeploymentStatus } from '../../kinds/apps/deployment.ts';
 import { validateStatefulSetStatus } from '../../kinds/apps/stateful-set.ts';
+import { validateAutoscalerStatus } from '../../kinds/autoscaling/horizontal-pod-autoscaler/validation.ts';
 import { validateJobStatus } from '../../kinds/batch/job/status.ts';
 import { validateNamespaceStatus } from '../../kinds/core/namespace/index.ts';
 import { validateClaimStatus } from '../../kinds/core/persistent-volume-claim/validation.ts';
 import { validatePodStatus } from '../../kinds/core/pod/status.ts';
 import { validateQuotaStatus } from '../../kinds/core/resource-quota.ts';
 import { validateServiceStatus } from '../../kinds/core/service/validation.ts';
+import { validateDisruptionStatus } from '../../kinds/policy/pod-disruption-budget.ts';
 import type { Errors } from '../../kinds/shared/checks.ts';
 import { validateReplicaSetStatus } from '../../kinds/shared/workloads.ts';
 import { validateVolumeAttachment } from '../storage-kinds.ts';
 import { validateIngressStatus } from './load-balancer.ts';
-import { validateAutoscalerStatus, validateConditionTypes, validateDisruptionStatus } from './small-kinds.ts';
+import { validateConditionTypes } from './small-kinds.ts';
 
 /** `never`, because each function takes its own kind, which is determined by the table's key. */
 type ValidateStatus = (object: never, old: never) => Errors;

@@ -1,4 +1,4 @@
-import { forbidden, invalid, notSupported, required } from '../field-errors.ts';
+import { forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
 import type {
   CrossVersionObjectReference,
   HorizontalPodAutoscaler,
@@ -6,12 +6,12 @@ import type {
   HPAScalingRules,
   MetricSpec,
   MetricTarget,
-} from '../generated/types.ts';
-import type { ValidationOptions } from '../kind-rules.ts';
-import { because, dnsLabel, type Errors, optionalOneOf } from '../kinds/shared/checks.ts';
-import { validateAmount, validateContainerResourceName } from '../kinds/shared/resources.ts';
-import { pathSegmentErrors } from '../names.ts';
-import { isQuantity, parseQuantity } from '../quantity.ts';
+} from '../../../generated/types.ts';
+import type { ValidationOptions } from '../../../kind-rules.ts';
+import { pathSegmentErrors } from '../../../names.ts';
+import { isQuantity, parseQuantity } from '../../../quantity.ts';
+import { because, dnsLabel, type Errors, nonNegative, optionalOneOf } from '../../shared/checks.ts';
+import { validateAmount, validateContainerResourceName } from '../../shared/resources.ts';
 
 export function* validateHorizontalPodAutoscaler(
   { spec }: HorizontalPodAutoscaler,
@@ -172,4 +172,9 @@ function* validateScalingPolicy({ type, value, periodSeconds }: HPAScalingPolicy
   if (periodSeconds <= 0) yield invalid(at, periodSeconds, 'must be greater than zero');
   if (periodSeconds > PERIOD_SECONDS_MAX)
     yield invalid(at, periodSeconds, `must be less than or equal to ${PERIOD_SECONDS_MAX}`);
+}
+
+export function* validateAutoscalerStatus({ status }: HorizontalPodAutoscaler): Errors {
+  yield* nonNegative('status.currentReplicas', status?.currentReplicas);
+  yield* nonNegative('status.desiredReplicas', status?.desiredReplicas);
 }

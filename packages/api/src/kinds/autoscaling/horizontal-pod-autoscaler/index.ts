@@ -1,4 +1,4 @@
-import type { HorizontalPodAutoscaler, HPAScalingRules } from '../generated/types.ts';
+import type { HorizontalPodAutoscaler, HPAScalingRules } from '../../../generated/types.ts';
 
 const CPU_UTILIZATION_PERCENT = 80;
 

@@ -4,8 +4,22 @@ import type {
   MetricStatus,
   MetricTarget,
   MetricValueStatus,
-} from '../generated/types.ts';
-import { NONE, UNKNOWN } from '../kinds/shared/table.ts';
+} from '../../../generated/types.ts';
+import { ageOf } from '../../shared/age.ts';
+import { columns, NONE, type TablePrinter, UNKNOWN, UNSET } from '../../shared/table.ts';
+
+export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = {
+  columns: columns('Name', 'Reference', 'Targets', 'MinPods', 'MaxPods', 'Replicas', 'Age'),
+  cells: (hpa, nowMs) => [
+    hpa.metadata.name,
+    `${hpa.spec.scaleTargetRef.kind}/${hpa.spec.scaleTargetRef.name}`,
+    hpaTargets(hpa),
+    hpa.spec.minReplicas === undefined ? UNSET : String(hpa.spec.minReplicas),
+    hpa.spec.maxReplicas,
+    hpa.status?.currentReplicas ?? 0,
+    ageOf(hpa.metadata.creationTimestamp, nowMs),
+  ],
+};
 
 const SHOWN_MAX = 2;
 

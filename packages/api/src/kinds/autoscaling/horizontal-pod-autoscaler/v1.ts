@@ -10,8 +10,8 @@ import type {
   MetricSpec,
   MetricStatus,
   MetricTarget,
-} from '../generated/types.ts';
-import type { KubeObject } from '../meta.ts';
+} from '../../../generated/types.ts';
+import type { KubeObject } from '../../../meta.ts';
 
 const METRICS = 'autoscaling.alpha.kubernetes.io/metrics';
 const BEHAVIOR = 'autoscaling.alpha.kubernetes.io/behavior';

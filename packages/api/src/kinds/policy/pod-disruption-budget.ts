@@ -1,0 +1,38 @@
+import { invalid } from '../../field-errors.ts';
+import type { PodDisruptionBudget } from '../../generated/types.ts';
+import { ageOf } from '../shared/age.ts';
+import { type Errors, intOrPercent, nonNegative, notMoreThanAll, optionalOneOf } from '../shared/checks.ts';
+import { validateConditions } from '../shared/conditions.ts';
+import { validateLabelSelector } from '../shared/labels.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+export function* validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Errors {
+  if (spec === undefined) return;
+  if (spec.minAvailable !== undefined && spec.maxUnavailable !== undefined) {
+    yield invalid('spec', spec, 'minAvailable and maxUnavailable cannot be both set');
+  }
+  for (const field of ['minAvailable', 'maxUnavailable'] as const) {
+    yield* intOrPercent(`spec.${field}`, spec[field]);
+    yield* notMoreThanAll(`spec.${field}`, spec[field]);
+  }
+  yield* validateLabelSelector(spec.selector, 'spec.selector');
+  const policies = ['AlwaysAllow', 'IfHealthyBudget'];
+  yield* optionalOneOf('spec.unhealthyPodEvictionPolicy', spec.unhealthyPodEvictionPolicy, policies);
+}
+
+export function* validateDisruptionStatus({ status }: PodDisruptionBudget): Errors {
+  yield* validateConditions(status?.conditions, 'status.conditions');
+  for (const field of ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const)
+    yield* nonNegative(`status.${field}`, status?.[field]);
+}
+
+export const podDisruptionBudgetPrinter: TablePrinter<PodDisruptionBudget> = {
+  columns: columns('Name', 'Min Available', 'Max Unavailable', 'Allowed Disruptions:integer', 'Age'),
+  cells: ({ metadata, spec, status }, nowMs) => [
+    metadata.name,
+    String(spec?.minAvailable ?? 'N/A'),
+    String(spec?.maxUnavailable ?? 'N/A'),
+    status?.disruptionsAllowed ?? 0,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};
