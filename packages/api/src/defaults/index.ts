@@ -26,6 +26,9 @@ import { defaultReplicationController } from '../kinds/core/replication-controll
 import { defaultResourceQuota } from '../kinds/core/resource-quota.ts';
 import { defaultSecret } from '../kinds/core/secret/index.ts';
 import { defaultService } from '../kinds/core/service/index.ts';
+import { defaultEndpointSlice } from '../kinds/discovery/endpoint-slice.ts';
+import { defaultIngressClass } from '../kinds/networking/ingress-class.ts';
+import { defaultNetworkPolicy } from '../kinds/networking/network-policy.ts';
 import type { KubeObject } from '../meta.ts';
 import {
   defaultMutatingWebhooks,
@@ -35,14 +38,8 @@ import {
 } from './admission.ts';
 import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
 import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
-import { defaultEndpointSlice, defaultNetworkPolicy } from './networking.ts';
 import { defaultRoleBinding } from './rbac.ts';
-import {
-  defaultCsiDriver,
-  defaultIngressClass,
-  defaultPriorityClass,
-  defaultStorageClass,
-} from './small-kinds.ts';
+import { defaultCsiDriver, defaultPriorityClass, defaultStorageClass } from './small-kinds.ts';
 
 export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 

@@ -1,13 +1,9 @@
 /** Defaults of kinds that have only one or two. */
-import type { CSIDriver, IngressClass, PriorityClass, StorageClass } from '../generated/types.ts';
+import type { CSIDriver, PriorityClass, StorageClass } from '../generated/types.ts';
 
 export function defaultStorageClass(storageClass: StorageClass): void {
   storageClass.reclaimPolicy ??= 'Delete';
   storageClass.volumeBindingMode ??= 'Immediate';
-}
-
-export function defaultIngressClass({ spec }: IngressClass): void {
-  if (spec?.parameters !== undefined) spec.parameters.scope ??= 'Cluster';
 }
 
 export function defaultPriorityClass(priorityClass: PriorityClass): void {

@@ -27,11 +27,11 @@ import { dropNodeConfig } from '../kinds/core/node/index.ts';
 import { mergeLabelKeys } from '../kinds/core/pod/strategy.ts';
 import { keepSecretNames } from '../kinds/core/service-account.ts';
 import { prepareService, prepareServiceUpdate } from '../kinds/core/service/strategy.ts';
+import { dropTopology } from '../kinds/discovery/endpoint-slice.ts';
 import { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 import type { KubeObject } from '../meta.ts';
 import { stampTaints } from './devices.ts';
 import { firstGeneration, nextGeneration } from './generation.ts';
-import { dropTopology } from './retired-fields.ts';
 import { firstStatus } from './status.ts';
 import { keepToSubresource } from './subresources.ts';
 

@@ -28,6 +28,12 @@ import { replicationControllerPrinter } from '../kinds/core/replication-controll
 import { resourceQuotaPrinter } from '../kinds/core/resource-quota.ts';
 import { secretPrinter } from '../kinds/core/secret/index.ts';
 import { servicePrinter } from '../kinds/core/service/table.ts';
+import { endpointSlicePrinter } from '../kinds/discovery/endpoint-slice.ts';
+import { ingressClassPrinter } from '../kinds/networking/ingress-class.ts';
+import { ingressPrinter } from '../kinds/networking/ingress.ts';
+import { ipAddressPrinter } from '../kinds/networking/ip-address.ts';
+import { networkPolicyPrinter } from '../kinds/networking/network-policy.ts';
+import { serviceCidrPrinter } from '../kinds/networking/service-cidr.ts';
 import { podDisruptionBudgetPrinter } from '../kinds/policy/pod-disruption-budget.ts';
 import {
   agePrinter,
@@ -64,14 +70,6 @@ import {
   priorityLevelPrinter,
   webhooksPrinter,
 } from './policy.ts';
-import {
-  endpointSlicePrinter,
-  ingressClassPrinter,
-  ingressPrinter,
-  ipAddressPrinter,
-  networkPolicyPrinter,
-  serviceCidrPrinter,
-} from './services.ts';
 import { storageVersionMigrationPrinter, storageVersionPrinter } from './storage-versions.ts';
 import {
   csiDriverPrinter,

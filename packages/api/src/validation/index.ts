@@ -29,6 +29,12 @@ import { validateReplicationController } from '../kinds/core/replication-control
 import { validateResourceQuota } from '../kinds/core/resource-quota.ts';
 import { validateSecret } from '../kinds/core/secret/index.ts';
 import { validateService } from '../kinds/core/service/validation.ts';
+import { validateEndpointSlice } from '../kinds/discovery/endpoint-slice.ts';
+import { validateIngressClass } from '../kinds/networking/ingress-class.ts';
+import { validateIngress } from '../kinds/networking/ingress.ts';
+import { validateIpAddress } from '../kinds/networking/ip-address.ts';
+import { validateNetworkPolicy } from '../kinds/networking/network-policy.ts';
+import { validateServiceCidr } from '../kinds/networking/service-cidr.ts';
 import { validatePodDisruptionBudget } from '../kinds/policy/pod-disruption-budget.ts';
 import type { Errors } from '../kinds/shared/checks.ts';
 import {
@@ -55,11 +61,8 @@ import {
   validateResourceClaimTemplate,
 } from './device-requests.ts';
 import { validateResourceSlice } from './device-slices.ts';
-import { validateEndpointSlice } from './endpoints.ts';
 import { validateFlowSchema, validatePriorityLevel } from './flow-control.ts';
-import { validateIngress, validateIngressClass } from './ingress.ts';
 import { validateLease, validateLeaseCandidate } from './leases.ts';
-import { validateNetworkPolicy } from './network-policy.ts';
 import { validatePodCertificateRequest } from './pod-certificate-request.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
 import { validatePriorityClass } from './policy.ts';
@@ -69,7 +72,6 @@ import {
   validateRole,
   validateRoleBinding,
 } from './rbac.ts';
-import { validateIpAddress, validateServiceCidr } from './service-networks.ts';
 import { validateRuntimeClass } from './small-kinds.ts';
 import { validateStatus } from './status/index.ts';
 import { validateStorageClass, validateVolumeAttributesClass } from './storage-classes.ts';

@@ -3,15 +3,7 @@
  * strategies).
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
-import type {
-  CronJob,
-  Ingress,
-  Job,
-  Pod,
-  PodTemplate,
-  ResourceSlice,
-  RuntimeClass,
-} from '../generated/types.ts';
+import type { CronJob, Job, Pod, PodTemplate, ResourceSlice, RuntimeClass } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
 import { statefulSetWarnings } from '../kinds/apps/stateful-set.ts';
 import { jobWarnings } from '../kinds/batch/job/index.ts';
@@ -22,13 +14,15 @@ import { volumeWarnings } from '../kinds/core/persistent-volume/index.ts';
 import { secretWarnings } from '../kinds/core/secret/index.ts';
 import { accountWarnings } from '../kinds/core/service-account.ts';
 import { serviceWarnings } from '../kinds/core/service/index.ts';
+import { sliceWarnings } from '../kinds/discovery/endpoint-slice.ts';
+import { ingressWarnings } from '../kinds/networking/ingress.ts';
+import { policyWarnings } from '../kinds/networking/network-policy.ts';
 import { finalizerWarnings } from '../kinds/shared/metadata.ts';
 import { oldLabel } from '../kinds/shared/node-labels.ts';
 import { podWarnings } from '../kinds/shared/pod-template/warnings.ts';
 import { hostnameWarnings, onCreate, onNewSpec } from '../kinds/shared/warnings.ts';
 import { namedWorkloadWarnings, workloadWarnings } from '../kinds/shared/workloads.ts';
 import type { KubeObject } from '../meta.ts';
-import { policyWarnings, sliceWarnings } from './addresses.ts';
 import { capacityWarnings, storageClassWarnings } from './storage.ts';
 
 type Warn = (object: never, old: KubeObject | undefined) => Iterable<string>;
@@ -86,11 +80,4 @@ function* driverWarnings({ spec }: ResourceSlice): Iterable<string> {
   const { driver } = spec;
   if (driver !== driver.toLowerCase())
     yield `spec.driver: driver names should be lowercase; ${JSON.stringify(driver)} contains uppercase characters`;
-}
-
-const INGRESS_CLASS = 'kubernetes.io/ingress.class';
-
-function* ingressWarnings({ metadata, spec }: Ingress): Iterable<string> {
-  if (metadata.annotations?.[INGRESS_CLASS] !== undefined && spec?.ingressClassName === undefined)
-    yield `annotation "${INGRESS_CLASS}" is deprecated, please use 'spec.ingressClassName' instead`;
 }

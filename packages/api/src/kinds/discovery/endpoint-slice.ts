@@ -1,9 +1,11 @@
-/** Validates Endpoints and EndpointSlices. */
 import { isIP } from 'node:net';
-import { duplicate, invalid, notSupported, required, tooMany } from '../field-errors.ts';
-import type { Endpoint, EndpointHints, EndpointSlice } from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { ipAddress, reachableIp } from '../kinds/shared/addresses.ts';
+import { duplicate, invalid, notSupported, required, tooMany } from '../../field-errors.ts';
+import type { Endpoint, EndpointHints, EndpointSlice } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KubeObject } from '../../meta.ts';
+import { dns1123SubdomainErrors, labelValueErrors } from '../../names.ts';
+import { ipAddress, listedIpWarnings, reachableIp } from '../shared/addresses.ts';
+import { ageOf } from '../shared/age.ts';
 import {
   because,
   dnsLabel,
@@ -14,9 +16,30 @@ import {
   oneOf,
   PROTOCOLS,
   qualifiedName,
-} from '../kinds/shared/checks.ts';
-import { validateLabels } from '../kinds/shared/labels.ts';
-import { dns1123SubdomainErrors, labelValueErrors } from '../names.ts';
+} from '../shared/checks.ts';
+import { validateLabels } from '../shared/labels.ts';
+import { columns, shortened, type TablePrinter, UNSET } from '../shared/table.ts';
+
+export function defaultEndpointSlice(slice: EndpointSlice): void {
+  for (const port of slice.ports ?? []) {
+    port.name ??= '';
+    port.protocol ??= 'TCP';
+  }
+}
+
+const HOST_NAME = 'kubernetes.io/hostname';
+
+/** An endpoint names its node in a field today, and its zone in another one. */
+export function dropTopology(slice: EndpointSlice, old?: EndpointSlice): void {
+  const endpoints = slice.endpoints ?? [];
+  if (endpoints.every(({ deprecatedTopology }) => deprecatedTopology === undefined)) return;
+  if (old !== undefined && semanticEqual(endpoints, old.endpoints)) return;
+  const known = new Set(old?.endpoints?.map(({ deprecatedTopology }) => deprecatedTopology?.[HOST_NAME]));
+  slice.endpoints = endpoints.map(({ deprecatedTopology, ...endpoint }) => {
+    const host = deprecatedTopology?.[HOST_NAME];
+    return host && known.has(host) ? { nodeName: host, ...endpoint } : endpoint;
+  });
+}
 
 const ADDRESS_TYPES = ['FQDN', 'IPv4', 'IPv6'];
 const ENDPOINTS_MAX = 1000;
@@ -116,3 +139,30 @@ function* validateSlicePorts({ ports }: EndpointSlice): Errors {
     if (appProtocol !== undefined) yield* qualifiedName(`${at}.appProtocol`, appProtocol);
   }
 }
+
+export function* sliceWarnings(
+  { addressType, endpoints }: EndpointSlice,
+  old: KubeObject | undefined,
+): Iterable<string> {
+  if (addressType === 'FQDN' && old === undefined) yield 'spec.addressType: FQDN endpoints are deprecated';
+  if (addressType !== 'IPv6') return;
+  for (const [index, { addresses }] of (endpoints ?? []).entries())
+    yield* listedIpWarnings(addresses, `endpoints[${index}].addresses`);
+}
+
+export const endpointSlicePrinter: TablePrinter<EndpointSlice> = {
+  columns: columns('Name', 'AddressType', 'Ports', 'Endpoints', 'Age'),
+  cells: ({ metadata, addressType, ports, endpoints }, nowMs) => [
+    metadata.name,
+    addressType,
+    shortened(
+      (ports ?? []).map(({ name, port }) => String(port ?? (name || '*'))),
+      UNSET,
+    ),
+    shortened(
+      (endpoints ?? []).flatMap(({ addresses }) => addresses),
+      UNSET,
+    ),
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

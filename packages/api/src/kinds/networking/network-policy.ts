@@ -1,9 +1,23 @@
 import { type IpNetwork, parseNetwork } from '@kubelab/component-base/ip';
-import { forbidden, invalid, required } from '../field-errors.ts';
-import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../generated/types.ts';
-import { cidr } from '../kinds/shared/addresses.ts';
-import { type Errors, optionalOneOf, portNumber, portNumberOrName } from '../kinds/shared/checks.ts';
-import { validateLabelSelector } from '../kinds/shared/labels.ts';
+import { forbidden, invalid, required } from '../../field-errors.ts';
+import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.ts';
+import { formatLabelSelector } from '../../selectors/labels.ts';
+import { cidr, cidrWarnings } from '../shared/addresses.ts';
+import { ageOf } from '../shared/age.ts';
+import { type Errors, optionalOneOf, portNumber, portNumberOrName } from '../shared/checks.ts';
+import { validateLabelSelector } from '../shared/labels.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+export function defaultNetworkPolicy(policy: NetworkPolicy): void {
+  policy.spec ??= {};
+  const { spec } = policy;
+  spec.podSelector ??= {};
+  for (const rule of [...(spec.ingress ?? []), ...(spec.egress ?? [])]) {
+    for (const port of rule.ports ?? []) port.protocol ??= 'TCP';
+  }
+  if ((spec.policyTypes ?? []).length > 0) return;
+  spec.policyTypes = (spec.egress ?? []).length > 0 ? ['Ingress', 'Egress'] : ['Ingress'];
+}
 
 export function* validateNetworkPolicy({ spec }: NetworkPolicy): Errors {
   if (spec === undefined) return;
@@ -78,3 +92,28 @@ function isInside(part: IpNetwork, whole: IpNetwork): boolean {
   const isSmaller = part.family === whole.family && part.prefixBits > whole.prefixBits;
   return isSmaller && part.first >> hostBits === whole.first >> hostBits;
 }
+
+export function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
+  const rules = [
+    ...(spec?.ingress ?? []).map(({ from }, i) => ({ peers: from, path: `spec.ingress[${i}].from` })),
+    ...(spec?.egress ?? []).map(({ to }, i) => ({ peers: to, path: `spec.egress[${i}].to` })),
+  ];
+  for (const { peers = [], path } of rules) {
+    for (const [index, { ipBlock }] of peers.entries()) {
+      if (ipBlock === undefined) continue;
+      const at = `${path}[${index}].ipBlock`;
+      yield* cidrWarnings(ipBlock.cidr, `${at}.cidr`);
+      for (const [i, range] of (ipBlock.except ?? []).entries())
+        yield* cidrWarnings(range, `${at}.except[${i}]`);
+    }
+  }
+}
+
+export const networkPolicyPrinter: TablePrinter<NetworkPolicy> = {
+  columns: columns('Name', 'Pod-Selector', 'Age'),
+  cells: ({ metadata, spec }, nowMs) => [
+    metadata.name,
+    formatLabelSelector(spec?.podSelector ?? {}),
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

@@ -1,10 +1,10 @@
-/** Validates ServiceCIDRs, from which cluster IPs are taken, and IPAddresses, each of which stands for one that is taken. */
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { invalid, required } from '../field-errors.ts';
-import type { IPAddress, ServiceCIDR } from '../generated/types.ts';
-import { canonicalCidr, canonicalIp } from '../kinds/shared/addresses.ts';
-import { because, dnsSubdomain, type Errors, immutable } from '../kinds/shared/checks.ts';
-import { pathSegmentErrors } from '../names.ts';
+import { invalid, required } from '../../field-errors.ts';
+import type { ServiceCIDR } from '../../generated/types.ts';
+import { canonicalCidr } from '../shared/addresses.ts';
+import { ageOf } from '../shared/age.ts';
+import type { Errors } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
 
 const IMMUTABLE = 'field is immutable';
 
@@ -41,21 +41,11 @@ function* validateCidrs(cidrs: readonly string[]): Errors {
   }
 }
 
-export function* validateIpAddress({ metadata, spec }: IPAddress, old?: IPAddress): Errors {
-  const parent = spec?.parentRef;
-  if (old !== undefined) {
-    yield* immutable('spec.parentRef', parent, old.spec?.parentRef);
-    return;
-  }
-  yield* canonicalIp('metadata.name', metadata.name);
-  if (parent === undefined) {
-    yield required('spec.parentRef');
-    return;
-  }
-  if (parent.group) yield* dnsSubdomain('spec.parentRef.group', parent.group);
-  for (const field of ['resource', 'name', 'namespace'] as const) {
-    const value = parent[field];
-    if (value) yield* because(`spec.parentRef.${field}`, value, pathSegmentErrors(value));
-    else if (field !== 'namespace') yield required(`spec.parentRef.${field}`);
-  }
-}
+export const serviceCidrPrinter: TablePrinter<ServiceCIDR> = {
+  columns: columns('Name', 'CIDRs', 'Age'),
+  cells: ({ metadata, spec }, nowMs) => [
+    metadata.name,
+    (spec?.cidrs ?? []).join(','),
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

@@ -1,26 +1,23 @@
-/** Validates Ingresses and their classes. */
-import { forbidden, invalid, notSupported, required, tooLong } from '../field-errors.ts';
+import { invalid, notSupported, required } from '../../field-errors.ts';
 import type {
   HTTPIngressPath,
   Ingress,
   IngressBackend,
-  IngressClass,
-  IngressClassParametersReference,
   TypedLocalObjectReference,
-} from '../generated/types.ts';
-import { isAddress } from '../kinds/shared/addresses.ts';
+} from '../../generated/types.ts';
+import { dns1123SubdomainErrors, pathSegmentErrors, regexError } from '../../names.ts';
+import { ipAddress, isAddress } from '../shared/addresses.ts';
+import { ageOf } from '../shared/age.ts';
 import {
   because,
   dnsLabel,
   dnsSubdomain,
-  domainPrefixedPath,
   type Errors,
-  immutable,
-  oneOf,
   portNumber,
   portNumberOrName,
-} from '../kinds/shared/checks.ts';
-import { dns1123SubdomainErrors, pathSegmentErrors, regexError } from '../names.ts';
+} from '../shared/checks.ts';
+import { balancerAddresses, reportedAddresses, validateHostname } from '../shared/load-balancer.ts';
+import { columns, NONE, shortened, type TablePrinter } from '../shared/table.ts';
 
 const OLD_CLASS = 'kubernetes.io/ingress.class';
 
@@ -107,7 +104,7 @@ function* validateBackend({ service, resource }: IngressBackend, path: string): 
   } else yield invalid(path, '', 'resource or service backend is required');
 }
 
-function* validateReference(reference: TypedLocalObjectReference, path: string): Errors {
+export function* validateReference(reference: TypedLocalObjectReference, path: string): Errors {
   if (reference.apiGroup !== undefined) yield* dnsSubdomain(`${path}.apiGroup`, reference.apiGroup);
   for (const field of ['kind', 'name'] as const) {
     const value = reference[field];
@@ -116,24 +113,33 @@ function* validateReference(reference: TypedLocalObjectReference, path: string):
   }
 }
 
-const CONTROLLER_BYTES_MAX = 250;
-
-export function* validateIngressClass({ spec }: IngressClass, old?: IngressClass): Errors {
-  const { controller, parameters } = spec ?? {};
-  if (old !== undefined) yield* immutable('spec.controller', controller, old.spec?.controller);
-  if ((controller ?? '').length > CONTROLLER_BYTES_MAX)
-    yield tooLong('spec.controller', CONTROLLER_BYTES_MAX);
-  yield* domainPrefixedPath('spec.controller', controller);
-  if (parameters !== undefined) yield* validateParameters(parameters, 'spec.parameters');
+export function* validateIngressStatus({ status }: Ingress, old: Ingress): Errors {
+  const known = reportedAddresses(old);
+  for (const [index, { ip, hostname }] of (status?.loadBalancer?.ingress ?? []).entries()) {
+    const at = `status.loadBalancer.ingress[${index}]`;
+    if (ip) yield* ipAddress(`${at}.ip`, ip, known);
+    yield* validateHostname(hostname, `${at}.hostname`);
+  }
 }
 
-function* validateParameters(parameters: IngressClassParametersReference, path: string): Errors {
-  const { scope, namespace } = parameters;
-  yield* validateReference(parameters, path);
-  yield* oneOf(`${path}.scope`, scope, ['Cluster', 'Namespace']);
-  const why = `\`parameters.scope\` is set to '${scope ?? ''}'`;
-  if (scope === 'Cluster' && namespace !== undefined) yield forbidden(`${path}.namespace`, why);
-  if (scope !== 'Namespace') return;
-  if (namespace === undefined) yield required(`${path}.namespace`, why);
-  else yield* dnsLabel(`${path}.namespace`, namespace);
+const INGRESS_CLASS = 'kubernetes.io/ingress.class';
+
+export function* ingressWarnings({ metadata, spec }: Ingress): Iterable<string> {
+  if (metadata.annotations?.[INGRESS_CLASS] !== undefined && spec?.ingressClassName === undefined)
+    yield `annotation "${INGRESS_CLASS}" is deprecated, please use 'spec.ingressClassName' instead`;
 }
+
+export const ingressPrinter: TablePrinter<Ingress> = {
+  columns: columns('Name', 'Class', 'Hosts', 'Address', 'Ports', 'Age'),
+  cells: ({ metadata, spec, status }, nowMs) => {
+    const hosts = (spec?.rules ?? []).map(({ host }) => host).filter((host): host is string => Boolean(host));
+    return [
+      metadata.name,
+      spec?.ingressClassName ?? NONE,
+      hosts.length > 0 ? shortened(hosts, '') : '*',
+      balancerAddresses(status).join(','),
+      (spec?.tls ?? []).length > 0 ? '80, 443' : '80',
+      ageOf(metadata.creationTimestamp, nowMs),
+    ];
+  },
+};

@@ -1,0 +1,36 @@
+import { required } from '../../field-errors.ts';
+import type { IPAddress } from '../../generated/types.ts';
+import { pathSegmentErrors } from '../../names.ts';
+import { canonicalIp } from '../shared/addresses.ts';
+import { ageOf } from '../shared/age.ts';
+import { because, dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
+import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+
+export function* validateIpAddress({ metadata, spec }: IPAddress, old?: IPAddress): Errors {
+  const parent = spec?.parentRef;
+  if (old !== undefined) {
+    yield* immutable('spec.parentRef', parent, old.spec?.parentRef);
+    return;
+  }
+  yield* canonicalIp('metadata.name', metadata.name);
+  if (parent === undefined) {
+    yield required('spec.parentRef');
+    return;
+  }
+  if (parent.group) yield* dnsSubdomain('spec.parentRef.group', parent.group);
+  for (const field of ['resource', 'name', 'namespace'] as const) {
+    const value = parent[field];
+    if (value) yield* because(`spec.parentRef.${field}`, value, pathSegmentErrors(value));
+    else if (field !== 'namespace') yield required(`spec.parentRef.${field}`);
+  }
+}
+
+export const ipAddressPrinter: TablePrinter<IPAddress> = {
+  columns: columns('Name', 'ParentRef', 'Age'),
+  cells: ({ metadata, spec }, nowMs) => {
+    const parent = spec?.parentRef;
+    const words = [parent?.resource, parent?.group].filter(Boolean).join('.');
+    const path = [words, parent?.namespace, parent?.name].filter(Boolean).join('/');
+    return [metadata.name, path || NONE, ageOf(metadata.creationTimestamp, nowMs)];
+  },
+};
