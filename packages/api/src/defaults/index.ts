@@ -29,6 +29,8 @@ import { defaultService } from '../kinds/core/service/index.ts';
 import { defaultEndpointSlice } from '../kinds/discovery/endpoint-slice.ts';
 import { defaultIngressClass } from '../kinds/networking/ingress-class.ts';
 import { defaultNetworkPolicy } from '../kinds/networking/network-policy.ts';
+import { defaultCsiDriver } from '../kinds/storage/csi-driver.ts';
+import { defaultStorageClass } from '../kinds/storage/storage-class.ts';
 import type { KubeObject } from '../meta.ts';
 import {
   defaultMutatingWebhooks,
@@ -39,7 +41,7 @@ import {
 import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
 import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
 import { defaultRoleBinding } from './rbac.ts';
-import { defaultCsiDriver, defaultPriorityClass, defaultStorageClass } from './small-kinds.ts';
+import { defaultPriorityClass } from './small-kinds.ts';
 
 export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 

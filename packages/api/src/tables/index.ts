@@ -29,6 +29,7 @@ import { resourceQuotaPrinter } from '../kinds/core/resource-quota.ts';
 import { secretPrinter } from '../kinds/core/secret/index.ts';
 import { servicePrinter } from '../kinds/core/service/table.ts';
 import { endpointSlicePrinter } from '../kinds/discovery/endpoint-slice.ts';
+import { storageVersionPrinter } from '../kinds/internal/storage-version.ts';
 import { ingressClassPrinter } from '../kinds/networking/ingress-class.ts';
 import { ingressPrinter } from '../kinds/networking/ingress.ts';
 import { ipAddressPrinter } from '../kinds/networking/ip-address.ts';
@@ -45,6 +46,13 @@ import {
   type TablePrinter,
   type TableRow,
 } from '../kinds/shared/table.ts';
+import { csiDriverPrinter } from '../kinds/storage/csi-driver.ts';
+import { csiNodePrinter } from '../kinds/storage/csi-node.ts';
+import { csiStorageCapacityPrinter } from '../kinds/storage/csi-storage-capacity.ts';
+import { storageClassPrinter } from '../kinds/storage/storage-class.ts';
+import { volumeAttachmentPrinter } from '../kinds/storage/volume-attachment.ts';
+import { volumeAttributesClassPrinter } from '../kinds/storage/volume-attributes-class.ts';
+import { storageVersionMigrationPrinter } from '../kinds/storagemigration/storage-version-migration.ts';
 import type { KubeObject } from '../meta.ts';
 import { clusterTrustBundlePrinter, podCertificateRequestPrinter } from './certificates.ts';
 import {
@@ -70,15 +78,6 @@ import {
   priorityLevelPrinter,
   webhooksPrinter,
 } from './policy.ts';
-import { storageVersionMigrationPrinter, storageVersionPrinter } from './storage-versions.ts';
-import {
-  csiDriverPrinter,
-  csiNodePrinter,
-  csiStorageCapacityPrinter,
-  storageClassPrinter,
-  volumeAttachmentPrinter,
-  volumeAttributesClassPrinter,
-} from './storage.ts';
 
 export { ageOf, humanDuration } from '../kinds/shared/age.ts';
 export type { ColumnDefinition, Table, TableMeta, TablePrinter, TableRow } from '../kinds/shared/table.ts';

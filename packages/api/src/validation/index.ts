@@ -43,6 +43,13 @@ import {
   validateObjectMetaUpdate,
   validateResourceVersionGiven,
 } from '../kinds/shared/metadata.ts';
+import { validateCsiDriver } from '../kinds/storage/csi-driver.ts';
+import { validateCsiNode } from '../kinds/storage/csi-node.ts';
+import { validateCsiStorageCapacity } from '../kinds/storage/csi-storage-capacity.ts';
+import { validateStorageClass } from '../kinds/storage/storage-class.ts';
+import { validateVolumeAttachment } from '../kinds/storage/volume-attachment.ts';
+import { validateVolumeAttributesClass } from '../kinds/storage/volume-attributes-class.ts';
+import { validateStorageVersionMigration } from '../kinds/storagemigration/storage-version-migration.ts';
 import type { KubeObject } from '../meta.ts';
 import {
   configMapKeyErrors,
@@ -74,14 +81,6 @@ import {
 } from './rbac.ts';
 import { validateRuntimeClass } from './small-kinds.ts';
 import { validateStatus } from './status/index.ts';
-import { validateStorageClass, validateVolumeAttributesClass } from './storage-classes.ts';
-import {
-  validateCsiDriver,
-  validateCsiNode,
-  validateCsiStorageCapacity,
-  validateStorageVersionMigration,
-  validateVolumeAttachment,
-} from './storage-kinds.ts';
 
 export { cronError } from '../kinds/batch/cron-job.ts';
 export { validateBinding } from '../kinds/core/binding.ts';

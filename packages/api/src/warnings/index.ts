@@ -22,8 +22,9 @@ import { oldLabel } from '../kinds/shared/node-labels.ts';
 import { podWarnings } from '../kinds/shared/pod-template/warnings.ts';
 import { hostnameWarnings, onCreate, onNewSpec } from '../kinds/shared/warnings.ts';
 import { namedWorkloadWarnings, workloadWarnings } from '../kinds/shared/workloads.ts';
+import { capacityWarnings } from '../kinds/storage/csi-storage-capacity.ts';
+import { storageClassWarnings } from '../kinds/storage/storage-class.ts';
 import type { KubeObject } from '../meta.ts';
-import { capacityWarnings, storageClassWarnings } from './storage.ts';
 
 type Warn = (object: never, old: KubeObject | undefined) => Iterable<string>;
 

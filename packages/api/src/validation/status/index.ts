@@ -16,7 +16,7 @@ import { validateIngressStatus } from '../../kinds/networking/ingress.ts';
 import { validateDisruptionStatus } from '../../kinds/policy/pod-disruption-budget.ts';
 import type { Errors } from '../../kinds/shared/checks.ts';
 import { validateReplicaSetStatus } from '../../kinds/shared/workloads.ts';
-import { validateVolumeAttachment } from '../storage-kinds.ts';
+import { validateVolumeAttachment } from '../../kinds/storage/volume-attachment.ts';
 import { validateConditionTypes } from './small-kinds.ts';
 
 /** `never`, because each function takes its own kind, which is determined by the table's key. */

@@ -1,16 +1,16 @@
-/** Validates StorageClasses and VolumeAttributesClasses. */
-import { duplicate, forbidden, invalid, required, tooLong } from '../field-errors.ts';
-import type { StorageClass, VolumeAttributesClass } from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import {
-  because,
-  type Errors,
-  immutable,
-  oneOf,
-  optionalOneOf,
-  qualifiedName,
-} from '../kinds/shared/checks.ts';
-import { labelKeyErrors } from '../names.ts';
+import { duplicate, forbidden, invalid, required, tooLong } from '../../field-errors.ts';
+import type { StorageClass } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { labelKeyErrors } from '../../names.ts';
+import { ageOf } from '../shared/age.ts';
+import { because, type Errors, immutable, oneOf, optionalOneOf, qualifiedName } from '../shared/checks.ts';
+import { oldLabel } from '../shared/node-labels.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+export function defaultStorageClass(storageClass: StorageClass): void {
+  storageClass.reclaimPolicy ??= 'Delete';
+  storageClass.volumeBindingMode ??= 'Immediate';
+}
 
 const PARAMETERS_MAX = 512;
 const PARAMETER_BYTES_MAX = 256 * 1024;
@@ -28,29 +28,18 @@ export function* validateStorageClass(storageClass: StorageClass, old?: StorageC
   yield* validateTopologies(storageClass.allowedTopologies ?? []);
 }
 
-export function* validateVolumeAttributesClass(
-  attributes: VolumeAttributesClass,
-  old?: VolumeAttributesClass,
-): Errors {
-  if (old !== undefined) yield* validateFixed(attributes, old, ['driverName', 'parameters']);
-  yield* validateDriver('driverName', attributes.driverName);
-  yield* validateParameters(attributes.parameters);
-  if (Object.keys(attributes.parameters ?? {}).length === 0)
-    yield required('parameters', 'must contain at least one key/value pair');
-}
-
-function* validateFixed<Kind>(now: Kind, old: Kind, fields: readonly (keyof Kind & string)[]): Errors {
+export function* validateFixed<Kind>(now: Kind, old: Kind, fields: readonly (keyof Kind & string)[]): Errors {
   for (const field of fields)
     if (!semanticEqual(now[field] ?? {}, old[field] ?? {}))
       yield forbidden(field, `updates to ${field} are forbidden.`);
 }
 
-function* validateDriver(field: string, name: string | undefined): Errors {
+export function* validateDriver(field: string, name: string | undefined): Errors {
   if (!name) yield required(field);
   else yield* qualifiedName(field, name.toLowerCase());
 }
 
-function* validateParameters(parameters: Readonly<Record<string, string>> = {}): Errors {
+export function* validateParameters(parameters: Readonly<Record<string, string>> = {}): Errors {
   const entries = Object.entries(parameters);
   if (entries.length > PARAMETERS_MAX) {
     yield tooLong('parameters', PARAMETERS_MAX);
@@ -79,3 +68,35 @@ function* validateTopologies(terms: NonNullable<StorageClass['allowedTopologies'
     places.push(place);
   }
 }
+
+export function* storageClassWarnings({ allowedTopologies }: StorageClass): Iterable<string> {
+  for (const [index, { matchLabelExpressions }] of (allowedTopologies ?? []).entries())
+    for (const [i, { key }] of (matchLabelExpressions ?? []).entries()) {
+      const why = oldLabel(key);
+      if (why !== undefined) yield `allowedTopologies[${index}].matchLabelExpressions[${i}].key: ${why}`;
+    }
+}
+
+const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class';
+
+export const storageClassPrinter: TablePrinter<StorageClass> = {
+  columns: columns(
+    'Name',
+    'Provisioner',
+    'ReclaimPolicy',
+    'VolumeBindingMode',
+    'AllowVolumeExpansion',
+    'Age',
+  ),
+  cells: (storageClass, nowMs) => {
+    const { name, annotations, creationTimestamp } = storageClass.metadata;
+    return [
+      annotations?.[IS_DEFAULT] === 'true' ? `${name} (default)` : name,
+      storageClass.provisioner,
+      storageClass.reclaimPolicy ?? 'Delete',
+      storageClass.volumeBindingMode ?? 'Immediate',
+      storageClass.allowVolumeExpansion ?? false,
+      ageOf(creationTimestamp, nowMs),
+    ];
+  },
+};

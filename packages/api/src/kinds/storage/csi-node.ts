@@ -1,0 +1,40 @@
+import { duplicate, invalid, required } from '../../field-errors.ts';
+import type { CSINode } from '../../generated/types.ts';
+import { ageOf } from '../shared/age.ts';
+import { type Errors, immutable, nonNegative, qualifiedName } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+import { validateCsiDriverName } from '../shared/volume-sources.ts';
+
+const NODE_ID_MAX = 256;
+
+export function* validateCsiNode({ spec }: CSINode, old?: CSINode): Errors {
+  const names = new Set<string>();
+  for (const [index, driver] of spec.drivers.entries()) {
+    const at = `spec.drivers[${index}]`;
+    const { name, nodeID, topologyKeys = [] } = driver;
+    yield* validateCsiDriverName(name, `${at}.name`);
+    if (nodeID === '') yield required(`${at}.nodeID`);
+    if (nodeID.length > NODE_ID_MAX)
+      yield invalid(`${at}.nodeID`, nodeID, `must be ${NODE_ID_MAX} characters or less`);
+    yield* nonNegative(`${at}.allocatable.count`, driver.allocatable?.count);
+    if (names.has(name)) yield duplicate(`${at}.name`, name);
+    names.add(name);
+    for (const [i, key] of topologyKeys.entries()) {
+      if (key === '') yield required(at);
+      if (topologyKeys.indexOf(key) < i) yield duplicate(at, key);
+      yield* qualifiedName(at, key);
+    }
+  }
+  for (const before of old?.spec.drivers ?? [])
+    for (const driver of spec.drivers)
+      if (driver.name === before.name) yield* immutable('CSINodeDriver', driver, before);
+}
+
+export const csiNodePrinter: TablePrinter<CSINode> = {
+  columns: columns('Name', 'Drivers:integer', 'Age'),
+  cells: ({ metadata, spec }, nowMs) => [
+    metadata.name,
+    (spec?.drivers ?? []).length,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

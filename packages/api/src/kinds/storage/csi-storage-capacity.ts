@@ -1,0 +1,34 @@
+import type { CSIStorageCapacity } from '../../generated/types.ts';
+import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
+import { validateLabelSelector } from '../shared/labels.ts';
+import { nodeTermWarnings, oldLabel } from '../shared/node-labels.ts';
+import { validateAmount } from '../shared/resources.ts';
+import { columns, type TablePrinter, UNSET } from '../shared/table.ts';
+
+export function* validateCsiStorageCapacity(capacity: CSIStorageCapacity, old?: CSIStorageCapacity): Errors {
+  if (old !== undefined) {
+    yield* immutable('nodeTopology', capacity.nodeTopology, old.nodeTopology);
+    yield* immutable('storageClassName', capacity.storageClassName, old.storageClassName);
+    return;
+  }
+  yield* validateLabelSelector(capacity.nodeTopology, 'nodeTopology');
+  yield* dnsSubdomain('storageClassName', capacity.storageClassName);
+  if (capacity.capacity !== undefined) yield* validateAmount('storage', capacity.capacity, 'capacity');
+}
+
+export function* capacityWarnings({ nodeTopology }: CSIStorageCapacity): Iterable<string> {
+  yield* nodeTermWarnings(nodeTopology as Parameters<typeof nodeTermWarnings>[0], 'nodeTopology');
+  for (const label of Object.keys(nodeTopology?.matchLabels ?? {})) {
+    const why = oldLabel(label);
+    if (why !== undefined) yield `nodeTopology.matchLabels.${label}: ${why}`;
+  }
+}
+
+export const csiStorageCapacityPrinter: TablePrinter<CSIStorageCapacity> = {
+  columns: columns('Name', 'StorageClassName', 'Capacity'),
+  cells: ({ metadata, storageClassName, capacity }) => [
+    metadata.name,
+    storageClassName,
+    String(capacity ?? UNSET),
+  ],
+};

@@ -1,0 +1,53 @@
+import { forbidden, required, tooLong } from '../../field-errors.ts';
+import type { VolumeAttachment } from '../../generated/types.ts';
+import { validateInlineVolume } from '../core/persistent-volume/validation.ts';
+import { ageOf } from '../shared/age.ts';
+import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+import { validateCsiDriverName } from '../shared/volume-sources.ts';
+
+const METADATA_BYTES_MAX = 256 * 1024;
+const ERROR_BYTES_MAX = 1024;
+
+export function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAttachment): Errors {
+  const { spec, status } = attachment;
+  if (!spec.attacher) yield required('spec.attacher');
+  yield* validateAttached(spec.source, 'spec.source');
+  yield* dnsSubdomain('spec.nodeName', spec.nodeName);
+  const metadata = Object.entries(status?.attachmentMetadata ?? {}).flat();
+  if (Buffer.byteLength(metadata.join('')) > METADATA_BYTES_MAX)
+    yield tooLong('status.attachmentMetadata', METADATA_BYTES_MAX);
+  for (const field of ['attachError', 'detachError'] as const)
+    if (Buffer.byteLength(status?.[field]?.message ?? '') > ERROR_BYTES_MAX)
+      // Upstream names the limit of the metadata here.
+      yield tooLong(`status.${field}.message`, METADATA_BYTES_MAX);
+  if (old !== undefined) {
+    yield* immutable('spec', spec, old.spec);
+    return;
+  }
+  yield* validateCsiDriverName(spec.attacher, 'spec.attacher');
+  const { persistentVolumeName: name } = spec.source;
+  if (name !== undefined) yield* dnsSubdomain('spec.source.persistentVolumeName', name);
+}
+
+function* validateAttached(source: VolumeAttachment['spec']['source'], path: string): Errors {
+  const { persistentVolumeName: name, inlineVolumeSpec: inline } = source;
+  const why = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName';
+  if (name !== undefined && inline !== undefined) yield forbidden(path, why);
+  else if (inline !== undefined) yield* validateInlineVolume(inline, `${path}.inlineVolumeSpec`);
+  else if (name === undefined) yield required(path, why);
+  else if (name === '')
+    yield required(`${path}.persistentVolumeName`, 'must specify non empty persistentVolumeName');
+}
+
+export const volumeAttachmentPrinter: TablePrinter<VolumeAttachment> = {
+  columns: columns('Name', 'Attacher', 'PV', 'Node', 'Attached:boolean', 'Age'),
+  cells: ({ metadata, spec, status }, nowMs) => [
+    metadata.name,
+    spec.attacher,
+    spec.source.persistentVolumeName ?? '',
+    spec.nodeName,
+    status?.attached ?? false,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

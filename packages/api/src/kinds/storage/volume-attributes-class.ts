@@ -1,0 +1,26 @@
+import { required } from '../../field-errors.ts';
+import type { VolumeAttributesClass } from '../../generated/types.ts';
+import { ageOf } from '../shared/age.ts';
+import type { Errors } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+import { validateDriver, validateFixed, validateParameters } from './storage-class.ts';
+
+export function* validateVolumeAttributesClass(
+  attributes: VolumeAttributesClass,
+  old?: VolumeAttributesClass,
+): Errors {
+  if (old !== undefined) yield* validateFixed(attributes, old, ['driverName', 'parameters']);
+  yield* validateDriver('driverName', attributes.driverName);
+  yield* validateParameters(attributes.parameters);
+  if (Object.keys(attributes.parameters ?? {}).length === 0)
+    yield required('parameters', 'must contain at least one key/value pair');
+}
+
+export const volumeAttributesClassPrinter: TablePrinter<VolumeAttributesClass> = {
+  columns: columns('Name', 'DriverName', 'Age'),
+  cells: ({ metadata, driverName }, nowMs) => [
+    metadata.name,
+    driverName,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};
