@@ -29,6 +29,7 @@ import { defaultService } from '../kinds/core/service/index.ts';
 import { defaultEndpointSlice } from '../kinds/discovery/endpoint-slice.ts';
 import { defaultIngressClass } from '../kinds/networking/ingress-class.ts';
 import { defaultNetworkPolicy } from '../kinds/networking/network-policy.ts';
+import { defaultRoleBinding } from '../kinds/rbac/role-binding.ts';
 import { defaultCsiDriver } from '../kinds/storage/csi-driver.ts';
 import { defaultStorageClass } from '../kinds/storage/storage-class.ts';
 import type { KubeObject } from '../meta.ts';
@@ -40,7 +41,6 @@ import {
 } from './admission.ts';
 import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
 import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
-import { defaultRoleBinding } from './rbac.ts';
 import { defaultPriorityClass } from './small-kinds.ts';
 
 export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';

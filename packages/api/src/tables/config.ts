@@ -1,13 +1,10 @@
 /** Tables for namespaces, configuration, accounts, access and limits. */
 import type {
   CertificateSigningRequest,
-  ClusterRoleBinding,
   Lease,
   LeaseCandidate,
   PriorityClass,
-  RoleBinding,
   RuntimeClass,
-  Subject,
 } from '../generated/types.ts';
 import { ageOf, humanDuration } from '../kinds/shared/age.ts';
 import { columns, NONE, type TablePrinter } from '../kinds/shared/table.ts';
@@ -66,21 +63,4 @@ function csrCondition({ status }: CertificateSigningRequest): string {
   if (has('Failed')) words.push('Failed');
   if (status?.certificate) words.push('Issued');
   return words.join(',');
-}
-
-export const roleBindingPrinter: TablePrinter<RoleBinding | ClusterRoleBinding> = {
-  columns: columns('Name', 'Role', 'Age', '|Users', '|Groups', '|ServiceAccounts'),
-  cells: ({ metadata, roleRef, subjects }, nowMs) => [
-    metadata.name,
-    `${roleRef.kind}/${roleRef.name}`,
-    ageOf(metadata.creationTimestamp, nowMs),
-    subjectNames(subjects, 'User'),
-    subjectNames(subjects, 'Group'),
-    subjectNames(subjects, 'ServiceAccount'),
-  ],
-};
-
-function subjectNames(subjects: readonly Subject[] | undefined, kind: string): string {
-  const ofKind = (subjects ?? []).filter((subject) => subject.kind === kind);
-  return ofKind.map(({ name, namespace }) => (namespace ? `${namespace}/${name}` : name)).join(', ');
 }

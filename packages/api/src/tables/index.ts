@@ -36,6 +36,7 @@ import { ipAddressPrinter } from '../kinds/networking/ip-address.ts';
 import { networkPolicyPrinter } from '../kinds/networking/network-policy.ts';
 import { serviceCidrPrinter } from '../kinds/networking/service-cidr.ts';
 import { podDisruptionBudgetPrinter } from '../kinds/policy/pod-disruption-budget.ts';
+import { roleBindingPrinter } from '../kinds/rbac/role-binding.ts';
 import {
   agePrinter,
   type AnyPrinter,
@@ -60,7 +61,6 @@ import {
   leaseCandidatePrinter,
   leasePrinter,
   priorityClassPrinter,
-  roleBindingPrinter,
   runtimeClassPrinter,
 } from './config.ts';
 import {

@@ -36,6 +36,10 @@ import { validateIpAddress } from '../kinds/networking/ip-address.ts';
 import { validateNetworkPolicy } from '../kinds/networking/network-policy.ts';
 import { validateServiceCidr } from '../kinds/networking/service-cidr.ts';
 import { validatePodDisruptionBudget } from '../kinds/policy/pod-disruption-budget.ts';
+import { validateClusterRoleBinding } from '../kinds/rbac/cluster-role-binding.ts';
+import { validateClusterRole } from '../kinds/rbac/cluster-role.ts';
+import { validateRoleBinding } from '../kinds/rbac/role-binding.ts';
+import { validateRole } from '../kinds/rbac/role.ts';
 import type { Errors } from '../kinds/shared/checks.ts';
 import {
   type NameCheck,
@@ -73,12 +77,6 @@ import { validateLease, validateLeaseCandidate } from './leases.ts';
 import { validatePodCertificateRequest } from './pod-certificate-request.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
 import { validatePriorityClass } from './policy.ts';
-import {
-  validateClusterRole,
-  validateClusterRoleBinding,
-  validateRole,
-  validateRoleBinding,
-} from './rbac.ts';
 import { validateRuntimeClass } from './small-kinds.ts';
 import { validateStatus } from './status/index.ts';
 

@@ -1,0 +1,74 @@
+import { invalid, notSupported, required } from '../../field-errors.ts';
+import type { ClusterRoleBinding, RoleBinding, Subject } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { dns1123SubdomainErrors, pathSegmentErrors } from '../../names.ts';
+import { ageOf } from '../shared/age.ts';
+import { because, type Errors } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+export const RBAC_GROUP = 'rbac.authorization.k8s.io';
+
+export function defaultRoleBinding(binding: RoleBinding | ClusterRoleBinding): void {
+  if (binding.roleRef !== undefined) binding.roleRef.apiGroup ||= RBAC_GROUP;
+  for (const subject of binding.subjects ?? []) {
+    if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ||= RBAC_GROUP;
+  }
+}
+
+export function* validateRoleBinding(binding: RoleBinding, old?: RoleBinding): Errors {
+  yield* validateRoleAndSubjects(binding, ['Role', 'ClusterRole'], old);
+}
+
+export function* validateRoleAndSubjects(
+  binding: RoleBinding | ClusterRoleBinding,
+  kinds: readonly string[],
+  old: RoleBinding | ClusterRoleBinding | undefined,
+): Errors {
+  const { apiGroup, kind, name } = binding.roleRef ?? {};
+  if (apiGroup !== RBAC_GROUP) yield notSupported('roleRef.apiGroup', apiGroup ?? '', [RBAC_GROUP]);
+  if (!kinds.includes(kind)) yield notSupported('roleRef.kind', kind ?? '', kinds);
+  if (!name) yield required('roleRef.name');
+  else yield* because('roleRef.name', name, pathSegmentErrors(name));
+  const isNamespaced = kinds.includes('Role');
+  for (const [index, subject] of (binding.subjects ?? []).entries()) {
+    yield* validateSubject(subject, isNamespaced, `subjects[${index}]`);
+  }
+  if (old !== undefined && !semanticEqual(binding.roleRef, old.roleRef)) {
+    yield invalid('roleRef', binding.roleRef, 'cannot change roleRef');
+  }
+}
+
+function* validateSubject(subject: Subject, isNamespaced: boolean, path: string): Errors {
+  if (!subject.name) yield required(`${path}.name`);
+  switch (subject.kind) {
+    case 'ServiceAccount':
+      if (subject.name) yield* because(`${path}.name`, subject.name, dns1123SubdomainErrors(subject.name));
+      if (subject.apiGroup) yield notSupported(`${path}.apiGroup`, subject.apiGroup, ['']);
+      if (!isNamespaced && !subject.namespace) yield required(`${path}.namespace`);
+      return;
+    case 'User':
+    case 'Group':
+      if (subject.apiGroup !== RBAC_GROUP)
+        yield notSupported(`${path}.apiGroup`, subject.apiGroup ?? '', [RBAC_GROUP]);
+      return;
+    default:
+      yield notSupported(`${path}.kind`, subject.kind ?? '', ['ServiceAccount', 'User', 'Group']);
+  }
+}
+
+export const roleBindingPrinter: TablePrinter<RoleBinding | ClusterRoleBinding> = {
+  columns: columns('Name', 'Role', 'Age', '|Users', '|Groups', '|ServiceAccounts'),
+  cells: ({ metadata, roleRef, subjects }, nowMs) => [
+    metadata.name,
+    `${roleRef.kind}/${roleRef.name}`,
+    ageOf(metadata.creationTimestamp, nowMs),
+    subjectNames(subjects, 'User'),
+    subjectNames(subjects, 'Group'),
+    subjectNames(subjects, 'ServiceAccount'),
+  ],
+};
+
+function subjectNames(subjects: readonly Subject[] | undefined, kind: string): string {
+  const ofKind = (subjects ?? []).filter((subject) => subject.kind === kind);
+  return ofKind.map(({ name, namespace }) => (namespace ? `${namespace}/${name}` : name)).join(', ');
+}

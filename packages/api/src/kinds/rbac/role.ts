@@ -1,0 +1,33 @@
+import { invalid, required } from '../../field-errors.ts';
+import type { PolicyRule, Role } from '../../generated/types.ts';
+import type { Errors } from '../shared/checks.ts';
+
+export function* validateRole(role: Role): Errors {
+  for (const [index, rule] of (role.rules ?? []).entries())
+    yield* validateRule(rule, true, `rules[${index}]`);
+}
+
+/** A rule refers either to resources or to paths, never to both. */
+export function* validateRule(rule: PolicyRule, isNamespaced: boolean, path: string): Errors {
+  const { nonResourceURLs = [], apiGroups = [], resources = [], resourceNames = [] } = rule;
+  if ((rule.verbs ?? []).length === 0)
+    yield required(`${path}.verbs`, 'verbs must contain at least one value');
+  if (nonResourceURLs.length > 0) {
+    if (isNamespaced) {
+      yield invalid(
+        `${path}.nonResourceURLs`,
+        nonResourceURLs,
+        'namespaced rules cannot apply to non-resource URLs',
+      );
+    }
+    if (apiGroups.length > 0 || resources.length > 0 || resourceNames.length > 0) {
+      const why = 'rules cannot apply to both regular resources and non-resource URLs';
+      yield invalid(`${path}.nonResourceURLs`, nonResourceURLs, why);
+    }
+    return;
+  }
+  if (apiGroups.length === 0)
+    yield required(`${path}.apiGroups`, 'resource rules must supply at least one api group');
+  if (resources.length === 0)
+    yield required(`${path}.resources`, 'resource rules must supply at least one resource');
+}
