@@ -1,6 +1,7 @@
 /** The fields that each subresource can change. All others are taken from the stored object. */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { CertificateSigningRequest, Namespace, Node, Pod } from '../generated/types.ts';
+import { keepDecisions, keepToApproval } from '../kinds/certificates/certificate-signing-request/index.ts';
 import { keepToFinalizers } from '../kinds/core/namespace/index.ts';
 import { dropNodeConfig } from '../kinds/core/node/index.ts';
 import { keepToEphemeralContainers, keepToResources } from '../kinds/core/pod/strategy.ts';
@@ -49,22 +50,4 @@ function keepToStatus(rt: NamedResource, object: KubeObject, old: KubeObject): v
     const { conditions } = (old as CertificateSigningRequest).status ?? {};
     csr.status = { ...csr.status, conditions: keepDecisions(csr.status?.conditions ?? [], conditions ?? []) };
   }
-}
-
-/** Signers cannot change a decision. One that they add or leave out stays as it is here, so that validation reports it. */
-function keepDecisions<T extends { type: string }>(conditions: readonly T[], before: readonly T[]): T[] {
-  const kept = [...conditions];
-  for (const type of ['Approved', 'Denied']) {
-    const decisions = before.filter((condition) => condition.type === type);
-    const places = conditions.flatMap((condition, index) => (condition.type === type ? [index] : []));
-    if (places.length !== decisions.length) continue;
-    for (const [nth, place] of places.entries()) kept[place] = decisions[nth] ?? kept[place]!;
-  }
-  return kept;
-}
-
-/** `/approval` sets conditions of any type, and keeps the signer's certificate. Validation prevents a decision from being reversed. */
-function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
-  const conditions = csr.status?.conditions;
-  replaceAll(csr, { ...old, metadata: csr.metadata, status: { ...old.status, conditions } });
 }

@@ -14,6 +14,9 @@ import { statefulSetPrinter } from '../kinds/apps/stateful-set.ts';
 import { hpaPrinter } from '../kinds/autoscaling/horizontal-pod-autoscaler/table.ts';
 import { cronJobPrinter } from '../kinds/batch/cron-job.ts';
 import { jobPrinter } from '../kinds/batch/job/index.ts';
+import { csrPrinter } from '../kinds/certificates/certificate-signing-request/index.ts';
+import { clusterTrustBundlePrinter } from '../kinds/certificates/cluster-trust-bundle/index.ts';
+import { podCertificateRequestPrinter } from '../kinds/certificates/pod-certificate-request/index.ts';
 import { componentStatusPrinter } from '../kinds/core/component-status.ts';
 import { configMapPrinter } from '../kinds/core/config-map.ts';
 import { endpointsPrinter } from '../kinds/core/endpoints.ts';
@@ -55,14 +58,7 @@ import { volumeAttachmentPrinter } from '../kinds/storage/volume-attachment.ts';
 import { volumeAttributesClassPrinter } from '../kinds/storage/volume-attributes-class.ts';
 import { storageVersionMigrationPrinter } from '../kinds/storagemigration/storage-version-migration.ts';
 import type { KubeObject } from '../meta.ts';
-import { clusterTrustBundlePrinter, podCertificateRequestPrinter } from './certificates.ts';
-import {
-  csrPrinter,
-  leaseCandidatePrinter,
-  leasePrinter,
-  priorityClassPrinter,
-  runtimeClassPrinter,
-} from './config.ts';
+import { leaseCandidatePrinter, leasePrinter, priorityClassPrinter, runtimeClassPrinter } from './config.ts';
 import {
   deviceTaintRulePrinter,
   poolStatusRequestPrinter,

@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import { createAuthority, createCertificateRequest } from '@kubelab/pki';
 import { fieldErrorMessage } from '../field-errors.ts';
 import type { CertificateSigningRequest, CertificateSigningRequestStatus } from '../generated/types.ts';
-import { validateCertificateSigningRequest } from './certificate-signing-request.ts';
+import { validateCertificateSigningRequest } from '../kinds/certificates/certificate-signing-request/validation.ts';
 
 const metadata = { name: 'x', uid: 'u', resourceVersion: '1', creationTimestamp: 't' };
 const base64 = (text: string) => Buffer.from(text).toString('base64');

@@ -15,6 +15,9 @@ import { validateStatefulSet } from '../kinds/apps/stateful-set.ts';
 import { validateHorizontalPodAutoscaler } from '../kinds/autoscaling/horizontal-pod-autoscaler/validation.ts';
 import { CRON_JOB_NAME_MAX, validateCronJob } from '../kinds/batch/cron-job.ts';
 import { validateJob } from '../kinds/batch/job/validation.ts';
+import { validateCertificateSigningRequest } from '../kinds/certificates/certificate-signing-request/validation.ts';
+import { validateClusterTrustBundle } from '../kinds/certificates/cluster-trust-bundle/index.ts';
+import { validatePodCertificateRequest } from '../kinds/certificates/pod-certificate-request/validation.ts';
 import { validateConfigMap } from '../kinds/core/config-map.ts';
 import { validateEndpoints } from '../kinds/core/endpoints.ts';
 import { validateEvent } from '../kinds/core/event/index.ts';
@@ -63,8 +66,6 @@ import {
   pathSegmentErrors,
 } from '../names.ts';
 import { allowsUnconditionalUpdate } from '../strategies/update-rules.ts';
-import { validateCertificateSigningRequest } from './certificate-signing-request.ts';
-import { validateClusterTrustBundle } from './certificates.ts';
 import { validateDeviceTaintRule, validatePoolStatusRequest } from './device-kinds.ts';
 import {
   validateDeviceClass,
@@ -74,7 +75,6 @@ import {
 import { validateResourceSlice } from './device-slices.ts';
 import { validateFlowSchema, validatePriorityLevel } from './flow-control.ts';
 import { validateLease, validateLeaseCandidate } from './leases.ts';
-import { validatePodCertificateRequest } from './pod-certificate-request.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
 import { validatePriorityClass } from './policy.ts';
 import { validateRuntimeClass } from './small-kinds.ts';

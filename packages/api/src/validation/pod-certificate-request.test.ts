@@ -5,7 +5,7 @@ import { createAuthority, createCertificateRequest, signCertificateRequest } fro
 import { fieldErrorMessage } from '../field-errors.ts';
 import type { PodCertificateRequest, PodCertificateRequestStatus } from '../generated/types.ts';
 import { pemBlocks } from '../x509/pem.ts';
-import { validatePodCertificateRequest } from './pod-certificate-request.ts';
+import { validatePodCertificateRequest } from '../kinds/certificates/pod-certificate-request/validation.ts';
 
 const NOW_MS = Date.parse('2026-05-01T10:00:00Z');
 const HOUR_MS = 3_600_000;

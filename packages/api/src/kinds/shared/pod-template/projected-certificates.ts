@@ -1,7 +1,8 @@
 /** Validates the certificates that a projected volume may contain: a signer's trust anchors, and a certificate for the pod itself. */
 import { invalid, notSupported, required } from '../../../field-errors.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../../../generated/types.ts';
-import { trustBundleNameErrors, validateSignerName } from '../../../validation/certificates.ts';
+import { trustBundleNameErrors } from '../../certificates/cluster-trust-bundle/index.ts';
+import { validateSignerName } from '../../certificates/signer-names.ts';
 import type { Errors } from '../checks.ts';
 import { validateLabelSelector } from '../labels.ts';
 import { unreservedPath } from './file-paths.ts';

@@ -1,10 +1,5 @@
-import type { ClusterTrustBundle, PodCertificateRequest } from '../generated/types.ts';
-import { columns, labelsText, NONE, type TablePrinter } from '../kinds/shared/table.ts';
-
-export const clusterTrustBundlePrinter: TablePrinter<ClusterTrustBundle> = {
-  columns: columns('Name', 'SignerName'),
-  cells: ({ metadata, spec }) => [metadata.name, spec.signerName || NONE],
-};
+import type { PodCertificateRequest } from '../../../generated/types.ts';
+import { columns, labelsText, type TablePrinter } from '../../shared/table.ts';
 
 export const podCertificateRequestPrinter: TablePrinter<PodCertificateRequest> = {
   columns: columns(

@@ -1,15 +1,15 @@
 /** Validates requests of kubelets for certificates of pods. */
 import { constants, type KeyObject, verify } from 'node:crypto';
-import { invalid, OMITTED, required, tooLong } from '../field-errors.ts';
-import type { PodCertificateRequest, PodCertificateRequestSpec } from '../generated/types.ts';
-import type { ValidationOptions } from '../kind-rules.ts';
-import { dnsSubdomain, type Errors, immutable } from '../kinds/shared/checks.ts';
-import { validateAnnotations } from '../kinds/shared/labels.ts';
-import { attempt } from '../x509/attempt.ts';
-import { certificateRequestOfDer } from '../x509/certificate-request.ts';
-import { publicKeyOf, weaknessOf } from '../x509/public-key.ts';
-import { validateSignerName } from './certificates.ts';
-import { validatePodCertificateOutcome } from './pod-certificate-outcome.ts';
+import { invalid, OMITTED, required, tooLong } from '../../../field-errors.ts';
+import type { PodCertificateRequest, PodCertificateRequestSpec } from '../../../generated/types.ts';
+import type { ValidationOptions } from '../../../kind-rules.ts';
+import { attempt } from '../../../x509/attempt.ts';
+import { certificateRequestOfDer } from '../../../x509/certificate-request.ts';
+import { publicKeyOf, weaknessOf } from '../../../x509/public-key.ts';
+import { dnsSubdomain, type Errors, immutable } from '../../shared/checks.ts';
+import { validateAnnotations } from '../../shared/labels.ts';
+import { validateSignerName } from '../signer-names.ts';
+import { validatePodCertificateOutcome } from './status.ts';
 
 const UID_BYTES_MAX = 128;
 const KEY_BYTES_MAX = 10 * 1024;

@@ -1,20 +1,20 @@
 /** Validates what a signer answers to a request for a pod's certificate. */
 import type { KeyObject, X509Certificate } from 'node:crypto';
-import { type FieldError, invalid, notSupported, OMITTED, required, tooLong } from '../field-errors.ts';
+import { type FieldError, invalid, notSupported, OMITTED, required, tooLong } from '../../../field-errors.ts';
 import type {
   PodCertificateRequest,
   PodCertificateRequestSpec,
   PodCertificateRequestStatus,
-} from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import type { Errors } from '../kinds/shared/checks.ts';
-import { validateMetaConditions } from '../kinds/shared/meta-conditions.ts';
-import { attempt } from '../x509/attempt.ts';
-import { certificateRequestOfDer } from '../x509/certificate-request.ts';
-import { certificateOfDer, namesOfCertificate } from '../x509/certificate.ts';
-import { isEmailAddress } from '../x509/email-address.ts';
-import { pemBlocks } from '../x509/pem.ts';
-import { publicKeyOf } from '../x509/public-key.ts';
+} from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { attempt } from '../../../x509/attempt.ts';
+import { certificateRequestOfDer } from '../../../x509/certificate-request.ts';
+import { certificateOfDer, namesOfCertificate } from '../../../x509/certificate.ts';
+import { isEmailAddress } from '../../../x509/email-address.ts';
+import { pemBlocks } from '../../../x509/pem.ts';
+import { publicKeyOf } from '../../../x509/public-key.ts';
+import type { Errors } from '../../shared/checks.ts';
+import { validateMetaConditions } from '../../shared/meta-conditions.ts';
 
 const CHAIN_BYTES_MAX = 100 * 1024;
 const MINUTE_MS = 60_000;

@@ -1,13 +1,16 @@
 /** Validates requests for certificates, decisions about them, and what signers answer (`pkg/apis/certificates/validation`). */
-import { duplicate, forbidden, invalid, notSupported, required } from '../field-errors.ts';
-import type { CertificateSigningRequest, CertificateSigningRequestCondition } from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import type { Errors } from '../kinds/shared/checks.ts';
-import { attempt } from '../x509/attempt.ts';
-import { certificateRequestOfPem } from '../x509/certificate-request.ts';
-import { certificateOfDer } from '../x509/certificate.ts';
-import { pemBlocks } from '../x509/pem.ts';
-import { validateSignerName } from './certificates.ts';
+import { duplicate, forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
+import type {
+  CertificateSigningRequest,
+  CertificateSigningRequestCondition,
+} from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { attempt } from '../../../x509/attempt.ts';
+import { certificateRequestOfPem } from '../../../x509/certificate-request.ts';
+import { certificateOfDer } from '../../../x509/certificate.ts';
+import { pemBlocks } from '../../../x509/pem.ts';
+import type { Errors } from '../../shared/checks.ts';
+import { validateSignerName } from '../signer-names.ts';
 
 const EXPIRATION_SECONDS_MIN = 600;
 const LEGACY_SIGNER = 'kubernetes.io/legacy-unknown';

@@ -1,45 +1,14 @@
-/** Validates names of signers, and their trust bundles. */
-import { invalid, required, tooLong } from '../field-errors.ts';
-import type { ClusterTrustBundle } from '../generated/types.ts';
-import { because, type Errors, immutable } from '../kinds/shared/checks.ts';
-import { dns1123LabelErrors, dns1123SubdomainErrors } from '../names.ts';
-import { attempt } from '../x509/attempt.ts';
-import { certificateOfDer } from '../x509/certificate.ts';
-import { type PemBlock, pemBlocks } from '../x509/pem.ts';
+import { invalid, tooLong } from '../../../field-errors.ts';
+import type { ClusterTrustBundle } from '../../../generated/types.ts';
+import { dns1123SubdomainErrors } from '../../../names.ts';
+import { attempt } from '../../../x509/attempt.ts';
+import { certificateOfDer } from '../../../x509/certificate.ts';
+import { type PemBlock, pemBlocks } from '../../../x509/pem.ts';
+import { because, type Errors, immutable } from '../../shared/checks.ts';
+import { columns, NONE, type TablePrinter } from '../../shared/table.ts';
+import { validateSignerName } from '../signer-names.ts';
 
 const TRUST_BUNDLE_BYTES_MAX = 1024 * 1024;
-const DOMAIN_BYTES_MAX = 253;
-/** Longest domain, a slash, a namespace, a dot and a name. */
-const SIGNER_NAME_BYTES_MAX = DOMAIN_BYTES_MAX + 1 + 63 + 1 + 253;
-
-/** `example.com/signer`: a domain and one more segment. */
-export function* validateSignerName(field: string, name: string | undefined): Errors {
-  if (!name) {
-    yield required(field);
-    return;
-  }
-  const [domain = '', path, ...rest] = name.split('/');
-  if (path === undefined || rest.length > 0) {
-    const form = "must be a fully qualified domain and path of the form 'example.com/signer-name'";
-    yield invalid(field, name, form);
-    return;
-  }
-  if (domain.length > DOMAIN_BYTES_MAX) yield tooLong(field, DOMAIN_BYTES_MAX);
-  yield* validateLabels(field, domain, dns1123LabelErrors);
-  if (!domain.includes('.'))
-    yield invalid(field, domain, 'should be a domain with at least two segments separated by dots');
-  yield* validateLabels(field, path, dns1123SubdomainErrors);
-  if (name.length > SIGNER_NAME_BYTES_MAX) yield tooLong(field, SIGNER_NAME_BYTES_MAX);
-}
-
-/** Only reports the first wrong label, because the messages for others would be the same. */
-function* validateLabels(field: string, name: string, errorsOf: (label: string) => string[]): Errors {
-  for (const label of name.split('.')) {
-    const errors = errorsOf(label);
-    for (const error of errors) yield invalid(field, name, `validating label "${label}": ${error}`);
-    if (errors.length > 0) return;
-  }
-}
 
 export function* validateClusterTrustBundle(
   { metadata, spec }: ClusterTrustBundle,
@@ -94,3 +63,8 @@ function anchorProblem({ type, hasHeaders, bytes }: PemBlock): string | undefine
   if (certificate === undefined) return 'does not parse as X.509';
   return certificate.ca ? undefined : 'does not have the CA bit set';
 }
+
+export const clusterTrustBundlePrinter: TablePrinter<ClusterTrustBundle> = {
+  columns: columns('Name', 'SignerName'),
+  cells: ({ metadata, spec }) => [metadata.name, spec.signerName || NONE],
+};

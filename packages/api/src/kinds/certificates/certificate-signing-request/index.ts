@@ -1,0 +1,45 @@
+import type { CertificateSigningRequest } from '../../../generated/types.ts';
+import { ageOf, humanDuration } from '../../shared/age.ts';
+import { replaceAll } from '../../shared/strategy.ts';
+import { columns, NONE, type TablePrinter } from '../../shared/table.ts';
+
+/** Signers cannot change a decision. One that they add or leave out stays as it is here, so that validation reports it. */
+export function keepDecisions<T extends { type: string }>(
+  conditions: readonly T[],
+  before: readonly T[],
+): T[] {
+  const kept = [...conditions];
+  for (const type of ['Approved', 'Denied']) {
+    const decisions = before.filter((condition) => condition.type === type);
+    const places = conditions.flatMap((condition, index) => (condition.type === type ? [index] : []));
+    if (places.length !== decisions.length) continue;
+    for (const [nth, place] of places.entries()) kept[place] = decisions[nth] ?? kept[place]!;
+  }
+  return kept;
+}
+
+/** `/approval` sets conditions of any type, and keeps the signer's certificate. Validation prevents a decision from being reversed. */
+export function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
+  const conditions = csr.status?.conditions;
+  replaceAll(csr, { ...old, metadata: csr.metadata, status: { ...old.status, conditions } });
+}
+
+export const csrPrinter: TablePrinter<CertificateSigningRequest> = {
+  columns: columns('Name', 'Age', 'SignerName', 'Requestor', 'RequestedDuration', 'Condition'),
+  cells: (csr, nowMs) => [
+    csr.metadata.name,
+    ageOf(csr.metadata.creationTimestamp, nowMs),
+    csr.spec.signerName || NONE,
+    csr.spec.username ?? '',
+    csr.spec.expirationSeconds === undefined ? NONE : humanDuration(csr.spec.expirationSeconds * 1000),
+    csrCondition(csr),
+  ],
+};
+
+function csrCondition({ status }: CertificateSigningRequest): string {
+  const has = (type: string) => status?.conditions?.some((condition) => condition.type === type) ?? false;
+  const words = [has('Denied') ? 'Denied' : has('Approved') ? 'Approved' : 'Pending'];
+  if (has('Failed')) words.push('Failed');
+  if (status?.certificate) words.push('Issued');
+  return words.join(',');
+}
