@@ -6,6 +6,9 @@
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { defaultMutatingWebhooks } from '../kinds/admissionregistration/mutating-webhook-configuration.ts';
+import { defaultPolicy, defaultPolicyBinding } from '../kinds/admissionregistration/policies.ts';
+import { defaultValidatingWebhooks } from '../kinds/admissionregistration/validating-webhook-configuration.ts';
 import { defaultDaemonSet } from '../kinds/apps/daemon-set.ts';
 import { defaultDeployment } from '../kinds/apps/deployment.ts';
 import { defaultReplicaSet } from '../kinds/apps/replica-set/index.ts';
@@ -27,20 +30,15 @@ import { defaultResourceQuota } from '../kinds/core/resource-quota.ts';
 import { defaultSecret } from '../kinds/core/secret/index.ts';
 import { defaultService } from '../kinds/core/service/index.ts';
 import { defaultEndpointSlice } from '../kinds/discovery/endpoint-slice.ts';
+import { defaultFlowSchema } from '../kinds/flowcontrol/flow-schema.ts';
+import { defaultPriorityLevel } from '../kinds/flowcontrol/priority-level-configuration.ts';
 import { defaultIngressClass } from '../kinds/networking/ingress-class.ts';
 import { defaultNetworkPolicy } from '../kinds/networking/network-policy.ts';
 import { defaultRoleBinding } from '../kinds/rbac/role-binding.ts';
 import { defaultCsiDriver } from '../kinds/storage/csi-driver.ts';
 import { defaultStorageClass } from '../kinds/storage/storage-class.ts';
 import type { KubeObject } from '../meta.ts';
-import {
-  defaultMutatingWebhooks,
-  defaultPolicy,
-  defaultPolicyBinding,
-  defaultValidatingWebhooks,
-} from './admission.ts';
 import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
-import { defaultFlowSchema, defaultPriorityLevel } from './flow-control.ts';
 import { defaultPriorityClass } from './small-kinds.ts';
 
 export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';

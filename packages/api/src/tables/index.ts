@@ -6,6 +6,10 @@
 import { assert } from '@kubelab/component-base';
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
+import { mutatingPolicyPrinter } from '../kinds/admissionregistration/mutating-admission-policy.ts';
+import { admissionPolicyBindingPrinter } from '../kinds/admissionregistration/policies.ts';
+import { admissionPolicyPrinter } from '../kinds/admissionregistration/validating-admission-policy.ts';
+import { webhooksPrinter } from '../kinds/admissionregistration/webhooks.ts';
 import { controllerRevisionPrinter } from '../kinds/apps/controller-revision.ts';
 import { daemonSetPrinter } from '../kinds/apps/daemon-set.ts';
 import { deploymentPrinter } from '../kinds/apps/deployment.ts';
@@ -32,6 +36,8 @@ import { resourceQuotaPrinter } from '../kinds/core/resource-quota.ts';
 import { secretPrinter } from '../kinds/core/secret/index.ts';
 import { servicePrinter } from '../kinds/core/service/table.ts';
 import { endpointSlicePrinter } from '../kinds/discovery/endpoint-slice.ts';
+import { flowSchemaPrinter } from '../kinds/flowcontrol/flow-schema.ts';
+import { priorityLevelPrinter } from '../kinds/flowcontrol/priority-level-configuration.ts';
 import { storageVersionPrinter } from '../kinds/internal/storage-version.ts';
 import { ingressClassPrinter } from '../kinds/networking/ingress-class.ts';
 import { ingressPrinter } from '../kinds/networking/ingress.ts';
@@ -66,14 +72,6 @@ import {
   resourceSlicePrinter,
 } from './devices.ts';
 import { podGroupPrinter } from './pod-groups.ts';
-import {
-  admissionPolicyBindingPrinter,
-  admissionPolicyPrinter,
-  flowSchemaPrinter,
-  mutatingPolicyPrinter,
-  priorityLevelPrinter,
-  webhooksPrinter,
-} from './policy.ts';
 
 export { ageOf, humanDuration } from '../kinds/shared/age.ts';
 export type { ColumnDefinition, Table, TableMeta, TablePrinter, TableRow } from '../kinds/shared/table.ts';

@@ -33,6 +33,8 @@ import { validateResourceQuota } from '../kinds/core/resource-quota.ts';
 import { validateSecret } from '../kinds/core/secret/index.ts';
 import { validateService } from '../kinds/core/service/validation.ts';
 import { validateEndpointSlice } from '../kinds/discovery/endpoint-slice.ts';
+import { validateFlowSchema } from '../kinds/flowcontrol/flow-schema.ts';
+import { validatePriorityLevel } from '../kinds/flowcontrol/priority-level-configuration.ts';
 import { validateIngressClass } from '../kinds/networking/ingress-class.ts';
 import { validateIngress } from '../kinds/networking/ingress.ts';
 import { validateIpAddress } from '../kinds/networking/ip-address.ts';
@@ -73,7 +75,6 @@ import {
   validateResourceClaimTemplate,
 } from './device-requests.ts';
 import { validateResourceSlice } from './device-slices.ts';
-import { validateFlowSchema, validatePriorityLevel } from './flow-control.ts';
 import { validateLease, validateLeaseCandidate } from './leases.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
 import { validatePriorityClass } from './policy.ts';

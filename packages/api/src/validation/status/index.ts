@@ -12,12 +12,12 @@ import { validateClaimStatus } from '../../kinds/core/persistent-volume-claim/va
 import { validatePodStatus } from '../../kinds/core/pod/status.ts';
 import { validateQuotaStatus } from '../../kinds/core/resource-quota.ts';
 import { validateServiceStatus } from '../../kinds/core/service/validation.ts';
+import { validateConditionTypes } from '../../kinds/flowcontrol/conditions.ts';
 import { validateIngressStatus } from '../../kinds/networking/ingress.ts';
 import { validateDisruptionStatus } from '../../kinds/policy/pod-disruption-budget.ts';
 import type { Errors } from '../../kinds/shared/checks.ts';
 import { validateReplicaSetStatus } from '../../kinds/shared/workloads.ts';
 import { validateVolumeAttachment } from '../../kinds/storage/volume-attachment.ts';
-import { validateConditionTypes } from './small-kinds.ts';
 
 /** `never`, because each function takes its own kind, which is determined by the table's key. */
 type ValidateStatus = (object: never, old: never) => Errors;

@@ -1,6 +1,5 @@
-/** The status of kinds with only a few rules. */
 import { duplicate, required } from '../../field-errors.ts';
-import type { Errors } from '../../kinds/shared/checks.ts';
+import type { Errors } from '../shared/checks.ts';
 
 interface WithConditions {
   readonly status?: { readonly conditions?: readonly { readonly type?: string | undefined }[] | undefined };

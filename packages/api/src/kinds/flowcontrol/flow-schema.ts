@@ -1,25 +1,24 @@
-/** Validates priority and fairness: flow schemas, which classify requests, and priority levels, which limit their number. */
-import { type FieldError, forbidden, invalid, notSupported, required } from '../field-errors.ts';
+import { type FieldError, forbidden, invalid, notSupported, required } from '../../field-errors.ts';
 import type {
   FlowcontrolV1Subject,
   FlowSchema,
-  LimitedPriorityLevelConfiguration,
   NonResourcePolicyRule,
-  PriorityLevelConfiguration,
-  QueuingConfiguration,
   ResourcePolicyRule,
-} from '../generated/types.ts';
-import { ownValue } from '../helpers/own-value.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { dnsLabel, dnsSubdomain, type Errors, oneOf } from '../kinds/shared/checks.ts';
-import { dns1123LabelErrors } from '../names.ts';
+} from '../../generated/types.ts';
+import { getCondition } from '../../helpers/conditions.ts';
+import { ownValue } from '../../helpers/own-value.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { dns1123LabelErrors } from '../../names.ts';
+import { ageOf } from '../shared/age.ts';
+import { dnsLabel, dnsSubdomain, type Errors, oneOf } from '../shared/checks.ts';
+import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+
+export function defaultFlowSchema(schema: FlowSchema): void {
+  if (schema.spec !== undefined) schema.spec.matchingPrecedence ||= 1000;
+}
 
 const PRECEDENCE_MAX = 10_000;
 const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
-
-/** A request's queues are chosen by parts of one hash value, which has this many usable bits. */
-const HASH_BITS_MAX = 60;
-const QUEUES_MAX = 10_000_000;
 
 const EVERYTHING = {
   resourceRules: [
@@ -42,10 +41,6 @@ const MANDATORY_FLOW_SCHEMAS: Readonly<Record<string, FlowSchema['spec']>> = {
     distinguisherMethod: { type: 'ByUser' },
     rules: [{ subjects: groups('system:unauthenticated', 'system:authenticated'), ...EVERYTHING }],
   },
-};
-const CATCH_ALL_LEVEL: PriorityLevelConfiguration['spec'] = {
-  type: 'Limited',
-  limited: { nominalConcurrencyShares: 5, lendablePercent: 0, limitResponse: { type: 'Reject' } },
 };
 
 export function* validateFlowSchema({ metadata, spec }: FlowSchema): Errors {
@@ -164,71 +159,22 @@ function urlPathError(path: string): string | undefined {
   return /^[^*]*(\/\*)?$/.test(path) ? undefined : 'wildcard can only do suffix matching';
 }
 
-export function* validatePriorityLevel({ metadata, spec }: PriorityLevelConfiguration): Errors {
-  const { type, limited, exempt } = spec ?? {};
-  if ((metadata.name === 'exempt') !== (type === 'Exempt'))
-    yield invalid('spec.type', type ?? '', "type must be 'Exempt' if and only if name is 'exempt'");
-  if (type === 'Exempt') {
-    if (limited !== undefined) yield forbidden('spec.limited', 'must be nil if the type is not Limited');
-    yield* validateShares(exempt, 'spec.exempt');
-  } else if (type === 'Limited') {
-    if (exempt !== undefined) yield forbidden('spec.exempt', 'must be nil if the type is Limited');
-    if (limited === undefined) yield required('spec.limited', 'must not be empty when type is Limited');
-    else yield* validateLimited(limited, 'spec.limited');
-  } else yield notSupported('spec.type', type ?? '', ['Exempt', 'Limited']);
-  yield* validateMandatoryLevel(metadata.name, spec);
-}
-
-function* validateMandatoryLevel(name: string, spec: PriorityLevelConfiguration['spec']): Errors {
-  // The shares of the exempt level can be changed.
-  if (name === 'exempt' && !semanticEqual({ ...spec, exempt: undefined }, { type: 'Exempt' }))
-    yield invalid('spec', spec, "spec of 'exempt' except the 'spec.exempt' field must equal the fixed value");
-  if (name === 'catch-all' && !semanticEqual(spec, CATCH_ALL_LEVEL))
-    yield invalid('spec', spec, "spec of 'catch-all' must equal the fixed value");
-}
-
-type Shares = Pick<LimitedPriorityLevelConfiguration, 'nominalConcurrencyShares' | 'lendablePercent'>;
-
-function* validateShares(shares: Shares | undefined, path: string): Errors {
-  const { nominalConcurrencyShares = 0, lendablePercent = 0 } = shares ?? {};
-  if (nominalConcurrencyShares < 0)
-    yield invalid(
-      `${path}.nominalConcurrencyShares`,
-      nominalConcurrencyShares,
-      'must be a non-negative integer',
+export const flowSchemaPrinter: TablePrinter<FlowSchema> = {
+  // As in upstream, the schema that is tried first comes first.
+  order: (a, b) => (a.spec?.matchingPrecedence ?? 0) - (b.spec?.matchingPrecedence ?? 0),
+  columns: columns('Name', 'PriorityLevel', 'MatchingPrecedence', 'DistinguisherMethod', 'Age', 'MissingPL'),
+  cells: ({ metadata, spec, status }, nowMs) => {
+    const dangling = getCondition(
+      (status?.conditions ?? []).map((c) => ({ type: c.type ?? '', status: c.status ?? '' })),
+      'Dangling',
     );
-  if (lendablePercent < 0 || lendablePercent > 100)
-    yield invalid(`${path}.lendablePercent`, lendablePercent, 'must be between 0 and 100, inclusive');
-}
-
-function* validateLimited(limited: LimitedPriorityLevelConfiguration, path: string): Errors {
-  yield* validateShares(limited, path);
-  const borrowed = limited.borrowingLimitPercent;
-  if (borrowed !== undefined && borrowed < 0)
-    yield invalid(`${path}.borrowingLimitPercent`, borrowed, 'if specified, must be a non-negative integer');
-  const { type, queuing } = limited.limitResponse ?? {};
-  const at = `${path}.limitResponse`;
-  yield* oneOf(`${at}.type`, type, ['Queue', 'Reject']);
-  if (type === 'Reject' && queuing !== undefined)
-    yield forbidden(`${at}.queuing`, 'must be nil if limited.limitResponse.type is not Limited');
-  if (type !== 'Queue') return;
-  if (queuing === undefined) {
-    yield required(`${at}.queuing`, 'must not be empty if limited.limitResponse.type is Limited');
-    return;
-  }
-  yield* validateQueuing(queuing, `${at}.queuing`);
-}
-
-function* validateQueuing(queuing: QueuingConfiguration, path: string): Errors {
-  const { queues = 0, handSize = 0, queueLengthLimit = 0 } = queuing;
-  for (const [field, value] of Object.entries({ queueLengthLimit, queues, handSize }))
-    if (value <= 0) yield invalid(`${path}.${field}`, value, 'must be positive');
-  if (queues > QUEUES_MAX) yield invalid(`${path}.queues`, queues, `must not be greater than ${QUEUES_MAX}`);
-  if (handSize <= 0) return;
-  if (handSize > queues) {
-    yield invalid(`${path}.handSize`, handSize, `should not be greater than queues (${queues})`);
-  } else if (Math.ceil(Math.log2(queues) * handSize) > HASH_BITS_MAX) {
-    const bits = `required entropy bits of deckSize ${queues} and handSize ${handSize}`;
-    yield invalid(`${path}.handSize`, handSize, `${bits} should not be greater than ${HASH_BITS_MAX}`);
-  }
-}
+    return [
+      metadata.name,
+      spec?.priorityLevelConfiguration?.name ?? '',
+      spec?.matchingPrecedence ?? 0,
+      spec?.distinguisherMethod?.type ?? NONE,
+      ageOf(metadata.creationTimestamp, nowMs),
+      dangling?.status ?? '?',
+    ];
+  },
+};

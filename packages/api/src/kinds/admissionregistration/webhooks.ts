@@ -1,0 +1,29 @@
+import type {
+  MutatingWebhook,
+  MutatingWebhookConfiguration,
+  ValidatingWebhook,
+  ValidatingWebhookConfiguration,
+} from '../../generated/types.ts';
+import { ageOf } from '../shared/age.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+const HTTPS_PORT = 443;
+
+export function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): void {
+  webhook.failurePolicy ??= 'Fail';
+  webhook.matchPolicy ??= 'Equivalent';
+  webhook.namespaceSelector ??= {};
+  webhook.objectSelector ??= {};
+  webhook.timeoutSeconds ??= 10;
+  for (const rule of webhook.rules ?? []) rule.scope ??= '*';
+  if (webhook.clientConfig?.service !== undefined) webhook.clientConfig.service.port ??= HTTPS_PORT;
+}
+
+export const webhooksPrinter: TablePrinter<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
+  columns: columns('Name', 'Webhooks:integer', 'Age'),
+  cells: ({ metadata, webhooks }, nowMs) => [
+    metadata.name,
+    (webhooks ?? []).length,
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};
