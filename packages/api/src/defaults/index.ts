@@ -35,10 +35,11 @@ import { defaultPriorityLevel } from '../kinds/flowcontrol/priority-level-config
 import { defaultIngressClass } from '../kinds/networking/ingress-class.ts';
 import { defaultNetworkPolicy } from '../kinds/networking/network-policy.ts';
 import { defaultRoleBinding } from '../kinds/rbac/role-binding.ts';
+import { defaultResourceClaimTemplate } from '../kinds/resource/resource-claim-template.ts';
+import { defaultResourceClaim } from '../kinds/resource/resource-claim/index.ts';
 import { defaultCsiDriver } from '../kinds/storage/csi-driver.ts';
 import { defaultStorageClass } from '../kinds/storage/storage-class.ts';
 import type { KubeObject } from '../meta.ts';
-import { defaultResourceClaim, defaultResourceClaimTemplate } from './devices.ts';
 import { defaultPriorityClass } from './small-kinds.ts';
 
 export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';

@@ -21,6 +21,7 @@ import {
   podUsage,
 } from '../kinds/core/pod/quota.ts';
 import { serviceUsage } from '../kinds/core/service/quota.ts';
+import { DEVICES_MARK, deviceUsage } from '../kinds/resource/resource-claim/quota.ts';
 import type { KubeObject } from '../meta.ts';
 import type { MutableResourceList } from './resource-list.ts';
 
@@ -37,7 +38,6 @@ const PLAIN_NAMES = new Set([
   'secrets',
   'services',
 ]);
-const DEVICES_MARK = '.deviceclass.resource.k8s.io/devices';
 /** Events are not counted, because a full quota must not prevent them. */
 const UNCOUNTED = new Set(['events', 'events.events.k8s.io']);
 
@@ -63,16 +63,6 @@ export function quotaUsage(resource: NamedResource, object: Seen, nowMs: number)
     Object.assign(usage, claimUsage(object as DeepReadonly<PersistentVolumeClaim>));
   if (name === 'resourceclaims.resource.k8s.io')
     Object.assign(usage, deviceUsage(object as DeepReadonly<ResourceClaim>));
-  return usage;
-}
-
-function deviceUsage({ spec }: DeepReadonly<ResourceClaim>): MutableResourceList {
-  const usage: MutableResourceList = {};
-  for (const { exactly } of spec.devices?.requests ?? []) {
-    if (exactly === undefined) continue;
-    const name = `${exactly.deviceClassName}${DEVICES_MARK}`;
-    usage[name] = String(Number(usage[name] ?? 0) + (exactly.count ?? 1));
-  }
   return usage;
 }
 

@@ -1,8 +1,8 @@
 /** What the server itself changes in the kinds of `resource.k8s.io`. */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../generated/types.ts';
+import { dropReleasedDevices } from '../kinds/resource/resource-claim/status.ts';
 import type { KubeObject } from '../meta.ts';
-import type { DevicePlace } from '../validation/device-claim-status.ts';
 
 /**
  * Sets the time of taints that have none. For a rule it is the time of the effect, because a claim may tolerate an effect for a while: if
@@ -25,24 +25,9 @@ export function stampTaints(rt: NamedResource, object: KubeObject, now: string, 
   }
 }
 
-const placeOf = ({ driver, pool, device, shareID = '' }: DevicePlace) =>
-  [driver, pool, device, shareID].join('/');
-
 /** For these kinds, the status comes without any metadata, and without reports about devices that a claim no longer has. */
 export function keepDeviceStatus(object: KubeObject, old: KubeObject): void {
   for (const field of ['labels', 'annotations', 'finalizers'] as const)
     Object.assign(object.metadata, { [field]: old.metadata[field] });
   if (object.kind === 'ResourceClaim') dropReleasedDevices(object as ResourceClaim, old as ResourceClaim);
-}
-
-function dropReleasedDevices(claim: ResourceClaim, old: ResourceClaim): void {
-  const { status } = claim;
-  if (status?.devices === undefined) return;
-  const allocated = ({ status: of }: ResourceClaim) =>
-    new Set((of?.allocation?.devices?.results ?? []).map(placeOf));
-  const [before, now] = [allocated(old), allocated(claim)];
-  const isReleased = (place: string) => before.has(place) && !now.has(place);
-  const devices = status.devices.filter((device) => !isReleased(placeOf(device)));
-  if (devices.length > 0) status.devices = devices;
-  else delete status.devices;
 }

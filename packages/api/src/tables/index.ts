@@ -46,6 +46,10 @@ import { networkPolicyPrinter } from '../kinds/networking/network-policy.ts';
 import { serviceCidrPrinter } from '../kinds/networking/service-cidr.ts';
 import { podDisruptionBudgetPrinter } from '../kinds/policy/pod-disruption-budget.ts';
 import { roleBindingPrinter } from '../kinds/rbac/role-binding.ts';
+import { deviceTaintRulePrinter } from '../kinds/resource/device-taint-rule.ts';
+import { resourceClaimPrinter } from '../kinds/resource/resource-claim/index.ts';
+import { poolStatusRequestPrinter } from '../kinds/resource/resource-pool-status-request.ts';
+import { resourceSlicePrinter } from '../kinds/resource/resource-slice/index.ts';
 import {
   agePrinter,
   type AnyPrinter,
@@ -65,12 +69,6 @@ import { volumeAttributesClassPrinter } from '../kinds/storage/volume-attributes
 import { storageVersionMigrationPrinter } from '../kinds/storagemigration/storage-version-migration.ts';
 import type { KubeObject } from '../meta.ts';
 import { leaseCandidatePrinter, leasePrinter, priorityClassPrinter, runtimeClassPrinter } from './config.ts';
-import {
-  deviceTaintRulePrinter,
-  poolStatusRequestPrinter,
-  resourceClaimPrinter,
-  resourceSlicePrinter,
-} from './devices.ts';
 import { podGroupPrinter } from './pod-groups.ts';
 
 export { ageOf, humanDuration } from '../kinds/shared/age.ts';

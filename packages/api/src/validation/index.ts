@@ -45,6 +45,12 @@ import { validateClusterRoleBinding } from '../kinds/rbac/cluster-role-binding.t
 import { validateClusterRole } from '../kinds/rbac/cluster-role.ts';
 import { validateRoleBinding } from '../kinds/rbac/role-binding.ts';
 import { validateRole } from '../kinds/rbac/role.ts';
+import { validateDeviceClass } from '../kinds/resource/device-class.ts';
+import { validateDeviceTaintRule } from '../kinds/resource/device-taint-rule.ts';
+import { validateResourceClaimTemplate } from '../kinds/resource/resource-claim-template.ts';
+import { validateResourceClaim } from '../kinds/resource/resource-claim/index.ts';
+import { validatePoolStatusRequest } from '../kinds/resource/resource-pool-status-request.ts';
+import { validateResourceSlice } from '../kinds/resource/resource-slice/validation.ts';
 import type { Errors } from '../kinds/shared/checks.ts';
 import {
   type NameCheck,
@@ -68,13 +74,6 @@ import {
   pathSegmentErrors,
 } from '../names.ts';
 import { allowsUnconditionalUpdate } from '../strategies/update-rules.ts';
-import { validateDeviceTaintRule, validatePoolStatusRequest } from './device-kinds.ts';
-import {
-  validateDeviceClass,
-  validateResourceClaim,
-  validateResourceClaimTemplate,
-} from './device-requests.ts';
-import { validateResourceSlice } from './device-slices.ts';
 import { validateLease, validateLeaseCandidate } from './leases.ts';
 import { validatePodGroup, validateWorkload } from './pod-groups.ts';
 import { validatePriorityClass } from './policy.ts';

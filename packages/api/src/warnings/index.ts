@@ -3,7 +3,7 @@
  * strategies).
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
-import type { CronJob, Job, Pod, PodTemplate, ResourceSlice, RuntimeClass } from '../generated/types.ts';
+import type { CronJob, Job, Pod, PodTemplate, RuntimeClass } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
 import { statefulSetWarnings } from '../kinds/apps/stateful-set.ts';
 import { jobWarnings } from '../kinds/batch/job/index.ts';
@@ -17,6 +17,7 @@ import { serviceWarnings } from '../kinds/core/service/index.ts';
 import { sliceWarnings } from '../kinds/discovery/endpoint-slice.ts';
 import { ingressWarnings } from '../kinds/networking/ingress.ts';
 import { policyWarnings } from '../kinds/networking/network-policy.ts';
+import { driverWarnings } from '../kinds/resource/resource-slice/index.ts';
 import { finalizerWarnings } from '../kinds/shared/metadata.ts';
 import { oldLabel } from '../kinds/shared/node-labels.ts';
 import { podWarnings } from '../kinds/shared/pod-template/warnings.ts';
@@ -75,10 +76,4 @@ function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {
     const why = oldLabel(label);
     if (why !== undefined) yield `scheduling.nodeSelector: ${why}`;
   }
-}
-
-function* driverWarnings({ spec }: ResourceSlice): Iterable<string> {
-  const { driver } = spec;
-  if (driver !== driver.toLowerCase())
-    yield `spec.driver: driver names should be lowercase; ${JSON.stringify(driver)} contains uppercase characters`;
 }

@@ -1,5 +1,5 @@
 /** Validates ResourceSlices, in which drivers publish their devices. */
-import { type FieldError, forbidden, invalid, required, tooLong, tooMany } from '../field-errors.ts';
+import { type FieldError, forbidden, invalid, required, tooLong, tooMany } from '../../../field-errors.ts';
 import type {
   CapacityRequestPolicy,
   CapacityRequestPolicyRange,
@@ -14,12 +14,12 @@ import type {
   ResourcePool,
   ResourceSlice,
   ResourceSliceSpec,
-} from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { dnsLabel, dnsSubdomain, type Errors, immutable } from '../kinds/shared/checks.ts';
-import { validateNodeSelector } from '../kinds/shared/pod-template/affinity.ts';
-import { addQuantities, compareQuantities, parseQuantity } from '../quantity.ts';
-import * as check from './device-checks.ts';
+} from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { addQuantities, compareQuantities, parseQuantity } from '../../../quantity.ts';
+import { dnsLabel, dnsSubdomain, type Errors, immutable } from '../../shared/checks.ts';
+import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
+import * as check from '../checks.ts';
 
 const DEVICES_MAX = 128;
 /** The limit if a device has taints, counters or lists as attributes, because such devices are larger. */

@@ -1,86 +1,34 @@
-/** Validates requests for devices: device classes, claims, and templates of claims. */
-import { forbidden, invalid, required, tooLong } from '../field-errors.ts';
+import { forbidden, invalid, required, tooLong } from '../../field-errors.ts';
 import type {
   DeviceClaim,
-  DeviceClass,
   DeviceConstraint,
   DeviceRequest,
   DeviceSelector,
   DeviceSubRequest,
   ExactDeviceRequest,
-  ResourceClaim,
-  ResourceClaimTemplate,
-} from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import type { ValidationOptions } from '../kind-rules.ts';
-import { dnsLabel, type Errors, immutable, oneOf } from '../kinds/shared/checks.ts';
-import { validateAnnotations, validateLabels } from '../kinds/shared/labels.ts';
-import { isExtendedResource } from '../kinds/shared/resources.ts';
-import * as check from './device-checks.ts';
-import { validateClaimStatus } from './device-claim-status.ts';
+} from '../../generated/types.ts';
+import type { ValidationOptions } from '../../kind-rules.ts';
+import { dnsLabel, type Errors, oneOf } from '../shared/checks.ts';
+import * as check from './checks.ts';
+
+export function defaultDeviceClaim(claim: DeviceClaim | undefined): void {
+  for (const { exactly, firstAvailable } of claim?.requests ?? []) {
+    for (const request of [...(exactly === undefined ? [] : [exactly]), ...(firstAvailable ?? [])]) {
+      request.allocationMode ||= 'ExactCount';
+      if (request.allocationMode === 'ExactCount') request.count ||= 1;
+      for (const toleration of request.tolerations ?? []) toleration.operator ||= 'Equal';
+    }
+  }
+}
 
 const REQUESTS_MAX = 32;
 const ALTERNATIVES_MAX = 8;
 const SELECTORS_MAX = 32;
 const CONSTRAINTS_MAX = 32;
-const CONFIGURATIONS_MAX = 32;
+export const CONFIGURATIONS_MAX = 32;
 const EXPRESSION_BYTES_MAX = 10 * 1024;
 
-export function* validateDeviceClass(
-  { spec }: DeviceClass,
-  old: DeviceClass | undefined,
-  _subresource?: string,
-  options: ValidationOptions = {},
-): Errors {
-  const { selectors, config, extendedResourceName: name } = spec ?? {};
-  const isStored = (field: 'selectors' | 'config') =>
-    old !== undefined && semanticEqual(spec?.[field], old.spec?.[field]);
-  // What is stored was valid when it was written.
-  yield* validateSelectors(selectors, 'spec.selectors', isStored('selectors') ? undefined : options);
-  yield* check.list(config, 'spec.config', CONFIGURATIONS_MAX, ({ opaque }, at) =>
-    check.validateConfiguration(opaque, at, isStored('config')),
-  );
-  if (name !== undefined && !isExtendedResource(name))
-    yield invalid('spec.extendedResourceName', name, 'must be a valid extended resource name');
-}
-
-export function* validateResourceClaim(
-  claim: ResourceClaim,
-  old: ResourceClaim | undefined,
-  subresource?: string,
-  options: ValidationOptions = {},
-): Errors {
-  if (subresource === 'status' && old !== undefined)
-    yield* validateClaimStatus(claim, old, requestNamesOf(claim.spec?.devices));
-  else if (old === undefined) yield* validateDeviceClaim(claim.spec?.devices, 'spec.devices', options);
-  else yield* immutable('spec', claim.spec, old.spec);
-}
-
-export function* validateResourceClaimTemplate(
-  { spec }: ResourceClaimTemplate,
-  old: ResourceClaimTemplate | undefined,
-  _subresource?: string,
-  options: ValidationOptions = {},
-): Errors {
-  if (old !== undefined) {
-    yield* immutable('spec', spec, old.spec);
-    return;
-  }
-  yield* validateTemplateMeta(spec?.metadata, 'spec.metadata');
-  yield* validateDeviceClaim(spec?.spec?.devices, 'spec.spec.devices', options);
-}
-
-/** A claim that is created from a template gets no other metadata. */
-function* validateTemplateMeta(meta: ResourceClaimTemplate['spec']['metadata'], path: string): Errors {
-  const { annotations, labels, ...others } = meta ?? {};
-  yield* validateAnnotations(annotations, `${path}.annotations`);
-  yield* validateLabels(labels, `${path}.labels`);
-  for (const [field, value] of Object.entries(others))
-    if (value !== undefined && value !== null && value !== '')
-      yield forbidden(`${path}.${field}`, 'cannot be set');
-}
-
-function* validateDeviceClaim(
+export function* validateDeviceClaim(
   claim: DeviceClaim | undefined,
   path: string,
   options: ValidationOptions,
@@ -140,7 +88,7 @@ function* validateExactRequest(
 }
 
 /** Without options, the expressions are stored already and need not be compiled. */
-function validateSelectors(
+export function validateSelectors(
   selectors: readonly DeviceSelector[] | undefined,
   path: string,
   options: ValidationOptions | undefined,
@@ -176,7 +124,7 @@ function* validateConstraint(constraint: DeviceConstraint, path: string, names: 
     );
 }
 
-function requestNamesOf(claim: DeviceClaim | undefined): check.RequestNames {
+export function requestNamesOf(claim: DeviceClaim | undefined): check.RequestNames {
   const requests = claim?.requests ?? [];
   return new Set(
     requests.flatMap(({ name, firstAvailable }) => [

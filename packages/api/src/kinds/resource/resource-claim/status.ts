@@ -1,6 +1,5 @@
-/** Validates the status of a claim: the allocated devices, the pods that use them, and the state of each device. */
 import { formatIp, parseIp, parseNetwork } from '@kubelab/component-base/ip';
-import { forbidden, invalid, tooLong, tooMany } from '../field-errors.ts';
+import { forbidden, invalid, tooLong, tooMany } from '../../../field-errors.ts';
 import type {
   AllocatedDeviceStatus,
   AllocationResult,
@@ -8,12 +7,12 @@ import type {
   DeviceRequestAllocationResult,
   NetworkDeviceData,
   ResourceClaim,
-} from '../generated/types.ts';
-import { semanticEqual } from '../helpers/semantic-equal.ts';
-import { dnsLabel, type Errors, immutable, oneOf, present } from '../kinds/shared/checks.ts';
-import { validateConditions } from '../kinds/shared/conditions.ts';
-import { validateNodeSelector } from '../kinds/shared/pod-template/affinity.ts';
-import * as check from './device-checks.ts';
+} from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { dnsLabel, type Errors, immutable, oneOf, present } from '../../shared/checks.ts';
+import { validateConditions } from '../../shared/conditions.ts';
+import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
+import * as check from '../checks.ts';
 
 const CONSUMERS_MAX = 256;
 const RESULTS_MAX = 32;
@@ -57,7 +56,7 @@ export function* validateClaimStatus(
   else yield* validateAllocation(allocation, 'status.allocation', names);
 }
 
-export interface DevicePlace {
+interface DevicePlace {
   readonly driver: string;
   readonly pool: string;
   readonly device: string;
@@ -151,4 +150,19 @@ function* interfaceAddress(path: string, text: string): Errors {
   }
   const canonical = `${formatIp(ip)}/${Number(bits)}`;
   if (text !== canonical) yield invalid(path, text, `must be in canonical form ("${canonical}")`);
+}
+
+const placeOf = ({ driver, pool, device, shareID = '' }: DevicePlace) =>
+  [driver, pool, device, shareID].join('/');
+
+export function dropReleasedDevices(claim: ResourceClaim, old: ResourceClaim): void {
+  const { status } = claim;
+  if (status?.devices === undefined) return;
+  const allocated = ({ status: of }: ResourceClaim) =>
+    new Set((of?.allocation?.devices?.results ?? []).map(placeOf));
+  const [before, now] = [allocated(old), allocated(claim)];
+  const isReleased = (place: string) => before.has(place) && !now.has(place);
+  const devices = status.devices.filter((device) => !isReleased(placeOf(device)));
+  if (devices.length > 0) status.devices = devices;
+  else delete status.devices;
 }

@@ -1,6 +1,7 @@
 /** Checks that several kinds of `resource.k8s.io` share: names of drivers, pools and attributes, taints, configuration, and lists. */
-import { duplicate, invalid, notSupported, required, tooLong, tooMany } from '../field-errors.ts';
-import type { DeviceToleration, OpaqueDeviceConfiguration } from '../generated/types.ts';
+import { duplicate, invalid, notSupported, required, tooLong, tooMany } from '../../field-errors.ts';
+import type { DeviceToleration, OpaqueDeviceConfiguration } from '../../generated/types.ts';
+import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
 import {
   because,
   dnsLabel,
@@ -9,9 +10,8 @@ import {
   oneOf,
   optionalOneOf,
   qualifiedName,
-} from '../kinds/shared/checks.ts';
-import { validateCsiDriverName } from '../kinds/shared/volume-sources.ts';
-import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../names.ts';
+} from '../shared/checks.ts';
+import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
 const NAME_BYTES_MAX = 32;
 const DOMAIN_BYTES_MAX = 63;

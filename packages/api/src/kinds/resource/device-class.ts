@@ -1,0 +1,26 @@
+import { invalid } from '../../field-errors.ts';
+import type { DeviceClass } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { ValidationOptions } from '../../kind-rules.ts';
+import type { Errors } from '../shared/checks.ts';
+import { isExtendedResource } from '../shared/resources.ts';
+import * as check from './checks.ts';
+import { CONFIGURATIONS_MAX, validateSelectors } from './requests.ts';
+
+export function* validateDeviceClass(
+  { spec }: DeviceClass,
+  old: DeviceClass | undefined,
+  _subresource?: string,
+  options: ValidationOptions = {},
+): Errors {
+  const { selectors, config, extendedResourceName: name } = spec ?? {};
+  const isStored = (field: 'selectors' | 'config') =>
+    old !== undefined && semanticEqual(spec?.[field], old.spec?.[field]);
+  // What is stored was valid when it was written.
+  yield* validateSelectors(selectors, 'spec.selectors', isStored('selectors') ? undefined : options);
+  yield* check.list(config, 'spec.config', CONFIGURATIONS_MAX, ({ opaque }, at) =>
+    check.validateConfiguration(opaque, at, isStored('config')),
+  );
+  if (name !== undefined && !isExtendedResource(name))
+    yield invalid('spec.extendedResourceName', name, 'must be a valid extended resource name');
+}
