@@ -37,10 +37,10 @@ import { defaultNetworkPolicy } from '../kinds/networking/network-policy.ts';
 import { defaultRoleBinding } from '../kinds/rbac/role-binding.ts';
 import { defaultResourceClaimTemplate } from '../kinds/resource/resource-claim-template.ts';
 import { defaultResourceClaim } from '../kinds/resource/resource-claim/index.ts';
+import { defaultPriorityClass } from '../kinds/scheduling/priority-class.ts';
 import { defaultCsiDriver } from '../kinds/storage/csi-driver.ts';
 import { defaultStorageClass } from '../kinds/storage/storage-class.ts';
 import type { KubeObject } from '../meta.ts';
-import { defaultPriorityClass } from './small-kinds.ts';
 
 export { mirrorServiceAccount } from '../kinds/shared/pod-template/defaults.ts';
 

@@ -21,6 +21,8 @@ import { jobPrinter } from '../kinds/batch/job/index.ts';
 import { csrPrinter } from '../kinds/certificates/certificate-signing-request/index.ts';
 import { clusterTrustBundlePrinter } from '../kinds/certificates/cluster-trust-bundle/index.ts';
 import { podCertificateRequestPrinter } from '../kinds/certificates/pod-certificate-request/index.ts';
+import { leaseCandidatePrinter } from '../kinds/coordination/lease-candidate.ts';
+import { leasePrinter } from '../kinds/coordination/lease.ts';
 import { componentStatusPrinter } from '../kinds/core/component-status.ts';
 import { configMapPrinter } from '../kinds/core/config-map.ts';
 import { endpointsPrinter } from '../kinds/core/endpoints.ts';
@@ -44,12 +46,15 @@ import { ingressPrinter } from '../kinds/networking/ingress.ts';
 import { ipAddressPrinter } from '../kinds/networking/ip-address.ts';
 import { networkPolicyPrinter } from '../kinds/networking/network-policy.ts';
 import { serviceCidrPrinter } from '../kinds/networking/service-cidr.ts';
+import { runtimeClassPrinter } from '../kinds/node/runtime-class.ts';
 import { podDisruptionBudgetPrinter } from '../kinds/policy/pod-disruption-budget.ts';
 import { roleBindingPrinter } from '../kinds/rbac/role-binding.ts';
 import { deviceTaintRulePrinter } from '../kinds/resource/device-taint-rule.ts';
 import { resourceClaimPrinter } from '../kinds/resource/resource-claim/index.ts';
 import { poolStatusRequestPrinter } from '../kinds/resource/resource-pool-status-request.ts';
 import { resourceSlicePrinter } from '../kinds/resource/resource-slice/index.ts';
+import { podGroupPrinter } from '../kinds/scheduling/pod-group.ts';
+import { priorityClassPrinter } from '../kinds/scheduling/priority-class.ts';
 import {
   agePrinter,
   type AnyPrinter,
@@ -68,8 +73,6 @@ import { volumeAttachmentPrinter } from '../kinds/storage/volume-attachment.ts';
 import { volumeAttributesClassPrinter } from '../kinds/storage/volume-attributes-class.ts';
 import { storageVersionMigrationPrinter } from '../kinds/storagemigration/storage-version-migration.ts';
 import type { KubeObject } from '../meta.ts';
-import { leaseCandidatePrinter, leasePrinter, priorityClassPrinter, runtimeClassPrinter } from './config.ts';
-import { podGroupPrinter } from './pod-groups.ts';
 
 export { ageOf, humanDuration } from '../kinds/shared/age.ts';
 export type { ColumnDefinition, Table, TableMeta, TablePrinter, TableRow } from '../kinds/shared/table.ts';

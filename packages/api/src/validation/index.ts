@@ -18,6 +18,8 @@ import { validateJob } from '../kinds/batch/job/validation.ts';
 import { validateCertificateSigningRequest } from '../kinds/certificates/certificate-signing-request/validation.ts';
 import { validateClusterTrustBundle } from '../kinds/certificates/cluster-trust-bundle/index.ts';
 import { validatePodCertificateRequest } from '../kinds/certificates/pod-certificate-request/validation.ts';
+import { validateLeaseCandidate } from '../kinds/coordination/lease-candidate.ts';
+import { validateLease } from '../kinds/coordination/lease.ts';
 import { validateConfigMap } from '../kinds/core/config-map.ts';
 import { validateEndpoints } from '../kinds/core/endpoints.ts';
 import { validateEvent } from '../kinds/core/event/index.ts';
@@ -40,6 +42,7 @@ import { validateIngress } from '../kinds/networking/ingress.ts';
 import { validateIpAddress } from '../kinds/networking/ip-address.ts';
 import { validateNetworkPolicy } from '../kinds/networking/network-policy.ts';
 import { validateServiceCidr } from '../kinds/networking/service-cidr.ts';
+import { validateRuntimeClass } from '../kinds/node/runtime-class.ts';
 import { validatePodDisruptionBudget } from '../kinds/policy/pod-disruption-budget.ts';
 import { validateClusterRoleBinding } from '../kinds/rbac/cluster-role-binding.ts';
 import { validateClusterRole } from '../kinds/rbac/cluster-role.ts';
@@ -51,6 +54,9 @@ import { validateResourceClaimTemplate } from '../kinds/resource/resource-claim-
 import { validateResourceClaim } from '../kinds/resource/resource-claim/index.ts';
 import { validatePoolStatusRequest } from '../kinds/resource/resource-pool-status-request.ts';
 import { validateResourceSlice } from '../kinds/resource/resource-slice/validation.ts';
+import { validatePodGroup } from '../kinds/scheduling/pod-group.ts';
+import { validatePriorityClass } from '../kinds/scheduling/priority-class.ts';
+import { validateWorkload } from '../kinds/scheduling/workload.ts';
 import type { Errors } from '../kinds/shared/checks.ts';
 import {
   type NameCheck,
@@ -74,10 +80,6 @@ import {
   pathSegmentErrors,
 } from '../names.ts';
 import { allowsUnconditionalUpdate } from '../strategies/update-rules.ts';
-import { validateLease, validateLeaseCandidate } from './leases.ts';
-import { validatePodGroup, validateWorkload } from './pod-groups.ts';
-import { validatePriorityClass } from './policy.ts';
-import { validateRuntimeClass } from './small-kinds.ts';
 import { validateStatus } from './status/index.ts';
 
 export { cronError } from '../kinds/batch/cron-job.ts';

@@ -3,7 +3,7 @@
  * strategies).
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
-import type { CronJob, Job, Pod, PodTemplate, RuntimeClass } from '../generated/types.ts';
+import type { CronJob, Job, Pod, PodTemplate } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
 import { statefulSetWarnings } from '../kinds/apps/stateful-set.ts';
 import { jobWarnings } from '../kinds/batch/job/index.ts';
@@ -17,9 +17,9 @@ import { serviceWarnings } from '../kinds/core/service/index.ts';
 import { sliceWarnings } from '../kinds/discovery/endpoint-slice.ts';
 import { ingressWarnings } from '../kinds/networking/ingress.ts';
 import { policyWarnings } from '../kinds/networking/network-policy.ts';
+import { runtimeClassWarnings } from '../kinds/node/runtime-class.ts';
 import { driverWarnings } from '../kinds/resource/resource-slice/index.ts';
 import { finalizerWarnings } from '../kinds/shared/metadata.ts';
-import { oldLabel } from '../kinds/shared/node-labels.ts';
 import { podWarnings } from '../kinds/shared/pod-template/warnings.ts';
 import { hostnameWarnings, onCreate, onNewSpec } from '../kinds/shared/warnings.ts';
 import { namedWorkloadWarnings, workloadWarnings } from '../kinds/shared/workloads.ts';
@@ -69,11 +69,4 @@ export function warningsFor(
 ): Iterable<string> {
   if (rt.rules !== undefined) return rt.rules.warnings?.(object, old) ?? finalizerWarnings(object, old);
   return WARNINGS[qualifiedResource(rt)]?.(object as never, old) ?? [];
-}
-
-function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {
-  for (const label of Object.keys(scheduling?.nodeSelector ?? {})) {
-    const why = oldLabel(label);
-    if (why !== undefined) yield `scheduling.nodeSelector: ${why}`;
-  }
 }

@@ -1,17 +1,9 @@
-import { forbidden, invalid, notSupported, required } from '../field-errors.ts';
-import type { Lease, LeaseCandidate } from '../generated/types.ts';
-import { because, type Errors, immutable, nonNegative, positive } from '../kinds/shared/checks.ts';
-import { qualifiedNameErrors } from '../names.ts';
-
-const STRATEGIES = ['OldestEmulationVersion'];
-
-export function* validateLease({ spec }: Lease): Errors {
-  yield* positive('spec.leaseDurationSeconds', spec?.leaseDurationSeconds);
-  yield* nonNegative('spec.leaseTransitions', spec?.leaseTransitions);
-  if (spec?.strategy !== undefined) yield* validateStrategy(spec.strategy);
-  if (spec?.preferredHolder && !spec.strategy)
-    yield forbidden('spec.preferredHolder', 'may only be specified if `strategy` is defined');
-}
+import { invalid, required } from '../../field-errors.ts';
+import type { LeaseCandidate } from '../../generated/types.ts';
+import { ageOf } from '../shared/age.ts';
+import { type Errors, immutable } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+import { STRATEGIES, validateStrategy } from './lease.ts';
 
 export function* validateLeaseCandidate({ spec }: LeaseCandidate, old?: LeaseCandidate): Errors {
   if (!spec.leaseName) yield required('spec.leaseName');
@@ -39,13 +31,6 @@ export function* validateLeaseCandidate({ spec }: LeaseCandidate, old?: LeaseCan
   if (old !== undefined) yield* immutable('spec.leaseName', spec.leaseName, old.spec.leaseName);
 }
 
-/** One that Kubernetes defines, or a name of somebody's own with a domain. */
-function* validateStrategy(strategy: string): Errors {
-  const field = 'spec.strategy.strategy';
-  if (strategy.includes('/')) yield* because(field, strategy, qualifiedNameErrors(strategy));
-  else if (!STRATEGIES.includes(strategy)) yield notSupported(field, strategy, STRATEGIES);
-}
-
 function versionOf(text: string | undefined): readonly number[] | undefined {
   const parts = /^(\d+)\.(\d+)\.(\d+)(-[\w.-]+)?(\+[\w.-]+)?$/.exec(text ?? '');
   return parts === null ? undefined : parts.slice(1, 4).map(Number);
@@ -55,3 +40,14 @@ function isOlder(a: readonly number[], b: readonly number[]): boolean {
   const first = a.findIndex((part, i) => part !== b[i]);
   return first >= 0 && (a[first] ?? 0) < (b[first] ?? 0);
 }
+
+export const leaseCandidatePrinter: TablePrinter<LeaseCandidate> = {
+  columns: columns('Name', 'LeaseName', 'BinaryVersion', 'EmulationVersion', 'Age'),
+  cells: ({ metadata, spec }, nowMs) => [
+    metadata.name,
+    spec?.leaseName ?? '',
+    spec?.binaryVersion ?? '',
+    spec?.emulationVersion ?? '',
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

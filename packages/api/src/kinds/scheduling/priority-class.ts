@@ -1,7 +1,13 @@
-/** Validates disruption budgets and priority classes. */
-import { forbidden, invalid } from '../field-errors.ts';
-import type { PriorityClass } from '../generated/types.ts';
-import { type Errors, optionalOneOf } from '../kinds/shared/checks.ts';
+import { forbidden, invalid } from '../../field-errors.ts';
+import type { PriorityClass } from '../../generated/types.ts';
+import { ageOf } from '../shared/age.ts';
+import { type Errors, optionalOneOf } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+export function defaultPriorityClass(priorityClass: PriorityClass): void {
+  priorityClass.preemptionPolicy ??= 'PreemptLowerPriority';
+  priorityClass.value ??= 0;
+}
 
 const USER_PRIORITY_MAX = 1_000_000_000;
 const SYSTEM_CLASSES = new Set(['system-node-critical', 'system-cluster-critical']);
@@ -24,3 +30,14 @@ export function* validatePriorityClass(priorityClass: PriorityClass, old?: Prior
     yield invalid('preemptionPolicy', priorityClass.preemptionPolicy, 'field is immutable');
   }
 }
+
+export const priorityClassPrinter: TablePrinter<PriorityClass> = {
+  columns: columns('Name', 'Value:integer', 'Global-Default:boolean', 'Age', 'PreemptionPolicy'),
+  cells: (priorityClass, nowMs) => [
+    priorityClass.metadata.name,
+    priorityClass.value ?? 0,
+    priorityClass.globalDefault ?? false,
+    ageOf(priorityClass.metadata.creationTimestamp, nowMs),
+    priorityClass.preemptionPolicy ?? 'PreemptLowerPriority',
+  ],
+};

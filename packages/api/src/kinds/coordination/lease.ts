@@ -1,0 +1,32 @@
+import { forbidden, notSupported } from '../../field-errors.ts';
+import type { Lease } from '../../generated/types.ts';
+import { qualifiedNameErrors } from '../../names.ts';
+import { ageOf } from '../shared/age.ts';
+import { because, type Errors, nonNegative, positive } from '../shared/checks.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+export const STRATEGIES = ['OldestEmulationVersion'];
+
+export function* validateLease({ spec }: Lease): Errors {
+  yield* positive('spec.leaseDurationSeconds', spec?.leaseDurationSeconds);
+  yield* nonNegative('spec.leaseTransitions', spec?.leaseTransitions);
+  if (spec?.strategy !== undefined) yield* validateStrategy(spec.strategy);
+  if (spec?.preferredHolder && !spec.strategy)
+    yield forbidden('spec.preferredHolder', 'may only be specified if `strategy` is defined');
+}
+
+/** One that Kubernetes defines, or a name of somebody's own with a domain. */
+export function* validateStrategy(strategy: string): Errors {
+  const field = 'spec.strategy.strategy';
+  if (strategy.includes('/')) yield* because(field, strategy, qualifiedNameErrors(strategy));
+  else if (!STRATEGIES.includes(strategy)) yield notSupported(field, strategy, STRATEGIES);
+}
+
+export const leasePrinter: TablePrinter<Lease> = {
+  columns: columns('Name', 'Holder', 'Age'),
+  cells: ({ metadata, spec }, nowMs) => [
+    metadata.name,
+    spec?.holderIdentity ?? '',
+    ageOf(metadata.creationTimestamp, nowMs),
+  ],
+};

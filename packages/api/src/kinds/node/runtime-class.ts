@@ -1,0 +1,42 @@
+import { duplicate } from '../../field-errors.ts';
+import type { RuntimeClass } from '../../generated/types.ts';
+import { ageOf } from '../shared/age.ts';
+import { dnsLabel, type Errors, immutable } from '../shared/checks.ts';
+import { validateLabels } from '../shared/labels.ts';
+import { oldLabel } from '../shared/node-labels.ts';
+import { validateTolerations } from '../shared/pod-template/affinity.ts';
+import { validateRequirements } from '../shared/resources.ts';
+import { columns, type TablePrinter } from '../shared/table.ts';
+
+export function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): Errors {
+  const { handler = '', overhead, scheduling } = runtimeClass as Partial<RuntimeClass>;
+  if (old !== undefined) {
+    yield* immutable('handler', handler, old.handler);
+    return;
+  }
+  yield* dnsLabel('handler', handler);
+  yield* validateRequirements({ limits: overhead?.podFixed }, 'overhead');
+  yield* validateLabels(scheduling?.nodeSelector, 'scheduling.nodeSelector');
+  const tolerations = scheduling?.tolerations ?? [];
+  // Upstream doubles the field here.
+  yield* validateTolerations(tolerations, 'scheduling.tolerations.tolerations');
+  const seen = new Set<string>();
+  for (const [index, toleration] of tolerations.entries()) {
+    const { key = '', operator = '', value = '', effect = '' } = toleration;
+    const listKey = [key, operator, value, effect].join('\n');
+    if (seen.has(listKey)) yield duplicate(`scheduling.tolerations[${index}]`, toleration);
+    seen.add(listKey);
+  }
+}
+
+export function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {
+  for (const label of Object.keys(scheduling?.nodeSelector ?? {})) {
+    const why = oldLabel(label);
+    if (why !== undefined) yield `scheduling.nodeSelector: ${why}`;
+  }
+}
+
+export const runtimeClassPrinter: TablePrinter<RuntimeClass> = {
+  columns: columns('Name', 'Handler', 'Age'),
+  cells: ({ metadata, handler }, nowMs) => [metadata.name, handler, ageOf(metadata.creationTimestamp, nowMs)],
+};

@@ -1,0 +1,25 @@
+import { required } from '../../field-errors.ts';
+import type { Workload } from '../../generated/types.ts';
+import { type Errors, immutable, present } from '../shared/checks.ts';
+import { validateClaims, validateNames, validatePolicy } from './pod-group.ts';
+
+const TEMPLATES_MAX = 8;
+
+export function* validateWorkload({ spec }: Workload, old: Workload | undefined): Errors {
+  const { controllerRef, podGroupTemplates: templates } = spec;
+  if (controllerRef !== undefined) {
+    yield* present('spec.controllerRef.kind', controllerRef.kind);
+    yield* present('spec.controllerRef.name', controllerRef.name);
+  }
+  if (templates.length === 0) yield required('spec.podGroupTemplates');
+  yield* validateNames('spec.podGroupTemplates', templates, TEMPLATES_MAX);
+  for (const [index, template] of templates.entries()) {
+    const path = `spec.podGroupTemplates[${index}]`;
+    yield* validatePolicy(template.schedulingPolicy, `${path}.schedulingPolicy`);
+    yield* validateClaims(template.resourceClaims ?? [], `${path}.resourceClaims`);
+  }
+  if (old === undefined) return;
+  yield* immutable('spec.podGroupTemplates', templates, old.spec.podGroupTemplates);
+  if (old.spec.controllerRef !== undefined)
+    yield* immutable('spec.controllerRef', controllerRef, old.spec.controllerRef);
+}
