@@ -1,10 +1,10 @@
 import { forbidden, invalid, required } from '../../field-errors.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
-import { defaultPersistentVolumeClaim, storageWarnings } from '../core/persistent-volume-claim/index.ts';
-import { validateClaimSpec } from '../core/persistent-volume-claim/validation.ts';
+import { defaultPersistentVolumeClaim } from '../core/persistent-volume-claim/index.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from '../shared/checks.ts';
+import { storageWarnings, validateClaimSpec } from '../shared/claim-spec.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { columns, containerCells, type TablePrinter } from '../shared/table.ts';
 import {

@@ -6,7 +6,7 @@ import { ageOf } from '../shared/age.ts';
 import { because, type Errors } from '../shared/checks.ts';
 import { columns, type TablePrinter } from '../shared/table.ts';
 
-export const RBAC_GROUP = 'rbac.authorization.k8s.io';
+const RBAC_GROUP = 'rbac.authorization.k8s.io';
 
 export function defaultRoleBinding(binding: RoleBinding | ClusterRoleBinding): void {
   if (binding.roleRef !== undefined) binding.roleRef.apiGroup ||= RBAC_GROUP;

@@ -21,12 +21,12 @@ export function isAddress(text: string): boolean {
 }
 
 /** `010.0.0.1` → `10.0.0.1`. */
-export function withoutZeros(text: string): string {
+function withoutZeros(text: string): string {
   return text.includes(':') ? text : text.replace(/(^|[./])0+(?=\d)/g, '$1');
 }
 
 /** The IPv4 address in `::ffff:10.0.0.1`; undefined for all others. */
-export function mappedAddress(text: string): bigint | undefined {
+function mappedAddress(text: string): bigint | undefined {
   const ip = parseIp(text);
   return ip?.family === 'IPv6' && ip.value >> 32n === 0xffffn ? ip.value & 0xffff_ffffn : undefined;
 }

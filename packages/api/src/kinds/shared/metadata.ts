@@ -17,7 +17,7 @@ export interface MetaRules {
 }
 
 /** Finalizers that are older than the rule that their names need a domain. */
-export const STANDARD_FINALIZERS = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
+const STANDARD_FINALIZERS = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
 export function* validateObjectMeta(meta: ObjectMeta, rules: MetaRules, path = 'metadata'): Errors {
   if (meta.generateName) {

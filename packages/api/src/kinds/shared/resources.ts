@@ -41,7 +41,7 @@ const NANOS_PER_UNIT = 1_000_000_000n;
 const isPageSize = (name: string) => name.startsWith('hugepages-');
 const isHugePages = (name: string) => isPageSize(name) || name.startsWith('requests.hugepages-');
 /** Kubernetes' own resources, with or without its domain. */
-export const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/');
+const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/');
 /** `example.com/gpu`, but not `requests.…` as in quotas. */
 export const isExtendedResource = (name: string) =>
   !isNative(name) && !name.startsWith('requests.') && qualifiedNameErrors(`requests.${name}`).length === 0;

@@ -24,7 +24,7 @@ export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = {
 const SHOWN_MAX = 2;
 
 /** Present values and targets: `cpu: 10%/80%, memory: <unknown>/200Mi + 1 more...`. */
-export function hpaTargets({ spec, status }: HorizontalPodAutoscaler): string {
+function hpaTargets({ spec, status }: HorizontalPodAutoscaler): string {
   const metrics = spec.metrics ?? [];
   if (metrics.length === 0) return NONE;
   const shown = metrics

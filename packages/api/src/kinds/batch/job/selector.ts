@@ -6,7 +6,7 @@ import type { Errors } from '../../shared/checks.ts';
 import { validateLabelSelector } from '../../shared/labels.ts';
 
 /** The labels by which a job finds its pods. The two older ones are for clients that still use them. */
-export function generatedLabels({ name, uid }: Job['metadata']): Record<string, string> {
+function generatedLabels({ name, uid }: Job['metadata']): Record<string, string> {
   return {
     'batch.kubernetes.io/controller-uid': uid,
     'batch.kubernetes.io/job-name': name,

@@ -10,7 +10,7 @@ import { certificateRequestOfPem } from '../../../x509/certificate-request.ts';
 import { certificateOfDer } from '../../../x509/certificate.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
 import type { Errors } from '../../shared/checks.ts';
-import { validateSignerName } from '../signer-names.ts';
+import { validateSignerName } from '../../shared/signer-names.ts';
 
 const EXPIRATION_SECONDS_MIN = 600;
 const LEGACY_SIGNER = 'kubernetes.io/legacy-unknown';

@@ -1,12 +1,11 @@
 import { invalid, tooLong } from '../../../field-errors.ts';
 import type { ClusterTrustBundle } from '../../../generated/types.ts';
-import { dns1123SubdomainErrors } from '../../../names.ts';
 import { attempt } from '../../../x509/attempt.ts';
 import { certificateOfDer } from '../../../x509/certificate.ts';
 import { type PemBlock, pemBlocks } from '../../../x509/pem.ts';
 import { because, type Errors, immutable } from '../../shared/checks.ts';
+import { trustBundleNameErrors, validateSignerName } from '../../shared/signer-names.ts';
 import { columns, NONE, type TablePrinter } from '../../shared/table.ts';
-import { validateSignerName } from '../signer-names.ts';
 
 const TRUST_BUNDLE_BYTES_MAX = 1024 * 1024;
 
@@ -18,18 +17,6 @@ export function* validateClusterTrustBundle(
   if (spec.signerName) yield* validateSignerName('spec.signerName', spec.signerName);
   if (spec.trustBundle !== old?.spec.trustBundle) yield* validateTrustBundle(spec.trustBundle);
   if (old !== undefined) yield* immutable('spec.signerName', spec.signerName, old.spec.signerName);
-}
-
-/** The name of a signer's bundle begins with the signer's name. */
-export function trustBundleNameErrors(name: string, signer: string | undefined): string[] {
-  if (!signer) {
-    if (name.includes(':')) return ['ClusterTrustBundle without signer name must not have ":" in its name'];
-    return dns1123SubdomainErrors(name);
-  }
-  const prefix = `${signer.replaceAll('/', ':')}:`;
-  if (!name.startsWith(prefix))
-    return [`ClusterTrustBundle for signerName ${signer} must be named with prefix ${prefix}`];
-  return dns1123SubdomainErrors(name.slice(prefix.length));
 }
 
 function* validateTrustBundle(text = ''): Errors {

@@ -8,7 +8,7 @@ import { certificateRequestOfDer } from '../../../x509/certificate-request.ts';
 import { publicKeyOf, weaknessOf } from '../../../x509/public-key.ts';
 import { dnsSubdomain, type Errors, immutable } from '../../shared/checks.ts';
 import { validateAnnotations } from '../../shared/labels.ts';
-import { validateSignerName } from '../signer-names.ts';
+import { validateSignerName } from '../../shared/signer-names.ts';
 import { validatePodCertificateOutcome } from './status.ts';
 
 const UID_BYTES_MAX = 128;

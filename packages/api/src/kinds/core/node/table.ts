@@ -43,7 +43,7 @@ function nodeStatus(node: Node): string {
   return words.join(',');
 }
 
-export function nodeRoles(node: Node): string[] {
+function nodeRoles(node: Node): string[] {
   const roles = new Set<string>();
   for (const [label, value] of Object.entries(node.metadata.labels ?? {})) {
     if (label.startsWith(ROLE_PREFIX) && label.length > ROLE_PREFIX.length)

@@ -1,20 +1,9 @@
-import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../../generated/types.ts';
+import type { PersistentVolumeClaim } from '../../../generated/types.ts';
 import type { NewObject } from '../../../meta.ts';
 import { ageOf } from '../../shared/age.ts';
-import { canonicalizeResources, fractionWarnings } from '../../shared/resources.ts';
+import { defaultClaimSpec, storageWarnings } from '../../shared/claim-spec.ts';
 import { columns, type TablePrinter, UNSET } from '../../shared/table.ts';
 import { accessModes, classOf, phaseOf } from '../persistent-volume/index.ts';
-
-export function defaultClaimSpec(spec: PersistentVolumeClaimSpec): void {
-  spec.volumeMode ??= 'Filesystem';
-  spec.resources ??= {};
-  canonicalizeResources(spec.resources.limits);
-  canonicalizeResources(spec.resources.requests);
-  // Both fields name the same source, but the older one supports fewer kinds.
-  if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource };
-  else if (spec.dataSourceRef !== undefined && !spec.dataSourceRef.namespace)
-    spec.dataSource = { ...spec.dataSourceRef };
-}
 
 export function defaultPersistentVolumeClaim(
   claim: PersistentVolumeClaim | NewObject<PersistentVolumeClaim>,
@@ -42,11 +31,6 @@ export function* claimWarnings({ metadata, spec }: PersistentVolumeClaim): Itera
   if (metadata.annotations?.[OLD_CLASS] !== undefined)
     yield `metadata.annotations[${OLD_CLASS}]: deprecated since v1.8; use "storageClassName" attribute instead`;
   if (spec !== undefined) yield* storageWarnings(spec, 'spec');
-}
-
-export function* storageWarnings({ resources }: PersistentVolumeClaimSpec, path: string): Iterable<string> {
-  yield* fractionWarnings(resources?.requests, ['storage'], `${path}.resources.requests`);
-  yield* fractionWarnings(resources?.limits, ['storage'], `${path}.resources.limits`);
 }
 
 export const persistentVolumeClaimPrinter: TablePrinter<PersistentVolumeClaim> = {

@@ -8,11 +8,11 @@ import type {
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { dnsSubdomain, type Errors, immutable, optionalOneOf } from '../../shared/checks.ts';
+import { validateAccessModes, VOLUME_MODES } from '../../shared/claim-spec.ts';
 import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import { noBacksteps } from '../../shared/pod-template/file-paths.ts';
 import { notBelowZero, positiveAmount } from '../../shared/resources.ts';
 import { COMMON_SOURCES, type SourceOwner } from '../../shared/volume-sources.ts';
-import { validateAccessModes, VOLUME_MODES } from '../persistent-volume-claim/validation.ts';
 
 type Validate = (source: never, path: string, owner: SourceOwner) => Errors;
 

@@ -11,7 +11,7 @@ import type {
   Volume,
   VolumeProjection,
 } from '../../../generated/types.ts';
-import { defaultClaimSpec } from '../../core/persistent-volume-claim/index.ts';
+import { defaultClaimSpec } from '../claim-spec.ts';
 import { canonicalizeRequirements, canonicalizeResources } from '../resources.ts';
 import { defaultDriverSources } from '../volume-sources.ts';
 
@@ -45,7 +45,7 @@ export function defaultPodTemplate(template: PodTemplateSpec | undefined): void 
   defaultPodSpec(template.spec);
 }
 
-export function allContainers(spec: PodSpec) {
+function allContainers(spec: PodSpec) {
   return [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])];
 }
 
@@ -56,7 +56,7 @@ export function defaultHostPorts(spec: PodSpec): void {
   }
 }
 
-export function defaultContainer(container: Container | EphemeralContainer): void {
+function defaultContainer(container: Container | EphemeralContainer): void {
   container.imagePullPolicy ||= pullPolicyOf(container.image ?? '');
   container.terminationMessagePath ||= '/dev/termination-log';
   container.terminationMessagePolicy ||= 'File';
@@ -87,7 +87,7 @@ function defaultEnvVar(variable: EnvVar): void {
   if (resourceFieldRef !== undefined) resourceFieldRef.divisor ??= '0';
 }
 
-export function defaultProbe(probe: Probe | undefined): void {
+function defaultProbe(probe: Probe | undefined): void {
   if (probe === undefined) return;
   probe.timeoutSeconds ||= 1;
   probe.periodSeconds ||= 10;
@@ -97,7 +97,7 @@ export function defaultProbe(probe: Probe | undefined): void {
   if (probe.grpc !== undefined) probe.grpc.service ??= '';
 }
 
-export function defaultHttpGet(action: HTTPGetAction | undefined): void {
+function defaultHttpGet(action: HTTPGetAction | undefined): void {
   if (action === undefined) return;
   action.path ||= '/';
   action.scheme ||= 'HTTP';
@@ -106,7 +106,7 @@ export function defaultHttpGet(action: HTTPGetAction | undefined): void {
 const FILE_MODE = 0o644;
 const TOKEN_SECONDS = 3600;
 
-export function defaultVolume(volume: Volume): void {
+function defaultVolume(volume: Volume): void {
   const hasSource = Object.entries(volume).some(
     ([field, value]) => field !== 'name' && value !== undefined && value !== null,
   );

@@ -1,10 +1,9 @@
 /** Validates the certificates that a projected volume may contain: a signer's trust anchors, and a certificate for the pod itself. */
 import { invalid, notSupported, required } from '../../../field-errors.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../../../generated/types.ts';
-import { trustBundleNameErrors } from '../../certificates/cluster-trust-bundle/index.ts';
-import { validateSignerName } from '../../certificates/signer-names.ts';
 import type { Errors } from '../checks.ts';
 import { validateLabelSelector } from '../labels.ts';
+import { trustBundleNameErrors, validateSignerName } from '../signer-names.ts';
 import { unreservedPath } from './file-paths.ts';
 
 export function* validateTrustBundleSource(source: ClusterTrustBundleProjection, path: string): Errors {

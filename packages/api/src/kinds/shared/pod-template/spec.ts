@@ -27,7 +27,7 @@ import { validateVolumes } from './volume.ts';
 import { validateHostProcesses } from './windows.ts';
 
 const DEADLINE_MAX = 2_147_483_647;
-export const RESTART_POLICIES = ['Always', 'OnFailure', 'Never'];
+const RESTART_POLICIES = ['Always', 'OnFailure', 'Never'];
 const DNS_POLICIES = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
 
 export interface PodSpecRules {

@@ -8,8 +8,8 @@ import type {
 } from '../../../generated/types.ts';
 import { dns1123SubdomainErrors } from '../../../names.ts';
 import { compareQuantities, isQuantity } from '../../../quantity.ts';
-import { validateClaimSpec } from '../../core/persistent-volume-claim/validation.ts';
 import { dnsLabel, type Errors, NONE, oneOf, tokenSeconds } from '../checks.ts';
+import { validateClaimSpec } from '../claim-spec.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
 import { COMMON_SOURCES, type SourceOwner } from '../volume-sources.ts';
 import { validateFileFieldRef, validateResourceRef } from './env.ts';

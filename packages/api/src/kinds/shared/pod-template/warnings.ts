@@ -8,8 +8,8 @@ import type {
   Volume,
 } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
-import { storageWarnings } from '../../core/persistent-volume-claim/index.ts';
 import { ipWarnings, listedIpWarnings } from '../addresses.ts';
+import { storageWarnings } from '../claim-spec.ts';
 import { nodeTermWarnings, oldLabel } from '../node-labels.ts';
 import { fractionWarnings } from '../resources.ts';
 import { overlapWarnings } from './volume-paths.ts';

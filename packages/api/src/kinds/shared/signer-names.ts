@@ -1,6 +1,7 @@
+/** Validates the names of signers and of their trust bundles, for the kinds of `certificates.k8s.io` and for projected volumes. */
 import { invalid, required, tooLong } from '../../field-errors.ts';
 import { dns1123LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
-import type { Errors } from '../shared/checks.ts';
+import type { Errors } from './checks.ts';
 
 const DOMAIN_BYTES_MAX = 253;
 /** Longest domain, a slash, a namespace, a dot and a name. */
@@ -33,4 +34,16 @@ function* validateLabels(field: string, name: string, errorsOf: (label: string) 
     for (const error of errors) yield invalid(field, name, `validating label "${label}": ${error}`);
     if (errors.length > 0) return;
   }
+}
+
+/** The name of a signer's bundle begins with the signer's name. */
+export function trustBundleNameErrors(name: string, signer: string | undefined): string[] {
+  if (!signer) {
+    if (name.includes(':')) return ['ClusterTrustBundle without signer name must not have ":" in its name'];
+    return dns1123SubdomainErrors(name);
+  }
+  const prefix = `${signer.replaceAll('/', ':')}:`;
+  if (!name.startsWith(prefix))
+    return [`ClusterTrustBundle for signerName ${signer} must be named with prefix ${prefix}`];
+  return dns1123SubdomainErrors(name.slice(prefix.length));
 }
