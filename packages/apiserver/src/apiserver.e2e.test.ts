@@ -95,7 +95,8 @@ test('kubectl apply removes what a manifest no longer has: by label, and by an a
   assert.equal((await lab.kubectl(['create', 'namespace', ns])).code, 0);
   const apply = async (names: readonly string[], ...flags: string[]): Promise<string> => {
     const items = names.map((name) => ({
-      ...{ apiVersion: 'v1', kind: 'ConfigMap' },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
       metadata: { name, labels: { app: 'shop' } },
       data: { name },
     }));

@@ -1,135 +1,229 @@
-import type { FlagSpecs } from '@kubelab/component-base';
+import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import { DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
-import { SECURITY_FLAGS } from './security-flags.ts';
+import { reviewVersionFlag } from './core/review-version.ts';
+import { PARTS } from './optional/parts.ts';
 
-/** Upstream's names. `--grpc-port` only exists in kubelab. */
-export const FLAGS = {
+/** The names are upstream's. Only `--grpc-port` and `--member-logs-endpoint` are kubelab's own. */
+const OWN_FLAGS = {
+  // Serving
   'bind-address': {
     type: 'string',
     default: '0.0.0.0',
-    description: 'address to listen on; further ones for the REST API behind a comma',
+    description: 'the address to listen on; further addresses, separated by commas, serve only the REST API',
   },
-  'secure-port': {
-    type: 'number',
-    default: 6443,
-    description: 'port of the REST API (HTTP/1.1 and HTTP/2 over TLS)',
-  },
-  'grpc-port': {
-    type: 'number',
-    default: 6444,
-    description: "port of kubelab's own components (gRPC over TLS)",
-  },
+  'secure-port': { type: 'number', default: 6443, description: 'the HTTPS port of the REST API' },
+  'grpc-port': { type: 'number', default: 6444, description: "the gRPC port for kubelab's own components" },
   'advertise-address': {
     type: 'string',
-    description: 'address at which others reach this server; of the default route if not given',
+    description: 'the address at which others reach this server; by default the one it listens on',
   },
-  'etcd-servers': { type: 'list', required: true, description: 'URLs of the store' },
-  'etcd-cafile': { type: 'string', description: "CA of the store's certificates" },
-  'etcd-certfile': { type: 'string', description: 'client certificate for the store' },
-  'etcd-keyfile': { type: 'string', description: 'key of the client certificate for the store' },
-  'etcd-compaction-interval': {
-    type: 'duration',
-    default: 300_000,
-    description: 'how often old revisions are given up; 0 never',
-  },
-  'client-ca-file': { type: 'string', required: true, description: "CA of the clients' certificates" },
-  'tls-cert-file': { type: 'string', required: true, description: 'serving certificate' },
-  'tls-private-key-file': { type: 'string', required: true, description: 'key of the serving certificate' },
-  'service-cluster-ip-range': {
-    type: 'string',
-    default: DEFAULT_SERVICE_CIDRS.IPv4,
-    description: 'CIDR of the addresses of Services; with a comma one of each family, the default first',
-  },
-  'service-node-port-range': {
-    type: 'string',
-    default: '30000-32767',
-    description: 'ports given to Services of type NodePort',
-  },
-  'service-account-issuer': {
-    type: 'string',
-    default: 'https://kubernetes.default.svc.cluster.local',
-    description: 'issuer of service account tokens',
-  },
-  'service-account-key-file': {
-    type: 'list',
-    required: true,
-    description: 'public keys that verify service account tokens',
-  },
-  'service-account-signing-key-file': {
+  'tls-cert-file': { type: 'string', required: true, description: 'the serving certificate' },
+  'tls-private-key-file': {
     type: 'string',
     required: true,
-    description: 'key that signs service account tokens',
+    description: 'the key of the serving certificate',
   },
-  'api-audiences': { type: 'list', description: 'audiences of this API; the issuer if not given' },
-  'service-account-max-token-expiration': {
-    type: 'duration',
-    default: 0,
-    description: 'the longest life of a token; 0: as asked',
+  'max-requests-inflight': {
+    type: 'number',
+    default: 400,
+    description: 'with --max-mutating-requests-inflight, the number of seats that all priority levels share',
   },
-  'service-account-extend-token-expiration': {
-    type: 'boolean',
-    default: true,
-    description: 'tokens of pods outlive their hour by far, for programs that never read them again',
-  },
-  'kubelet-certificate-authority': {
-    type: 'string',
-    description: "CA of the kubelets' serving certificates",
-  },
-  'kubelet-client-certificate': { type: 'string', description: 'client certificate for the kubelets' },
-  'kubelet-client-key': { type: 'string', description: 'key of the client certificate for the kubelets' },
-  'member-logs-endpoint': {
-    type: 'string',
-    description: 'URL of what has the logs of pods that stand for the members of a lab',
+  'max-mutating-requests-inflight': {
+    type: 'number',
+    default: 200,
+    description: 'further seats, added to --max-requests-inflight',
   },
   'runtime-config': {
     type: 'list',
     default: [],
-    description: 'versions to serve or not: api/all=true, api/beta=true, group/version=true, …',
+    description: 'API versions to turn on or off, such as api/beta=true or batch/v1=false',
   },
   ...featureGatesFlag,
+
+  // Storage
+  'etcd-servers': { type: 'list', required: true, description: 'the URLs of the etcd members' },
+  'etcd-cafile': { type: 'string', description: "the CA that verifies etcd's certificates" },
+  'etcd-certfile': { type: 'string', description: 'the client certificate for etcd' },
+  'etcd-keyfile': { type: 'string', description: 'the key of the client certificate for etcd' },
+  'etcd-compaction-interval': {
+    type: 'duration',
+    default: 300_000,
+    description: 'how often old revisions are compacted; 0 turns compaction off',
+  },
+  'event-ttl': { type: 'duration', default: 3_600_000, description: 'how long events are kept' },
+  'service-cluster-ip-range': {
+    type: 'string',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
+    description: 'the CIDR of cluster IPs; for dual stack two with a comma, the default family first',
+  },
+  'service-node-port-range': {
+    type: 'string',
+    default: '30000-32767',
+    description: 'the range of node ports',
+  },
+
+  // Authentication
+  'client-ca-file': {
+    type: 'string',
+    required: true,
+    description: 'the CA that verifies client certificates',
+  },
+  'anonymous-auth': {
+    type: 'boolean',
+    description: 'treat requests without credentials as those of system:anonymous (default true)',
+  },
+  'service-account-issuer': {
+    type: 'string',
+    default: 'https://kubernetes.default.svc.cluster.local',
+    description: 'the issuer that service account tokens name',
+  },
+  'service-account-key-file': {
+    type: 'list',
+    required: true,
+    description: 'the public keys that verify service account tokens',
+  },
+  'service-account-signing-key-file': {
+    type: 'string',
+    required: true,
+    description: 'the private key that signs service account tokens',
+  },
+  'api-audiences': {
+    type: 'list',
+    description: 'a token must be valid for one of these audiences; by default --service-account-issuer',
+  },
+  'service-account-max-token-expiration': {
+    type: 'duration',
+    default: 0,
+    description: 'the longest time for which a service account token is issued; 0 means no limit',
+  },
+  'service-account-extend-token-expiration': {
+    type: 'boolean',
+    default: true,
+    description: 'keep the tokens of pods valid for a year, for programs that read their token only once',
+  },
+
+  // Authorization
+  'authorization-mode': {
+    type: 'list',
+    default: ['Node', 'RBAC'],
+    description: 'the authorizers to ask, in order: Node, RBAC, ABAC, Webhook, AlwaysAllow or AlwaysDeny',
+  },
+  'authorization-config': {
+    type: 'string',
+    description:
+      'an AuthorizationConfiguration file that replaces --authorization-mode; changes are reloaded',
+  },
+  'authorization-policy-file': {
+    type: 'string',
+    description: 'the policies of the ABAC authorizer, one JSON object on each line',
+  },
+  'authorization-webhook-config-file': {
+    type: 'string',
+    description: 'a kubeconfig that names the server of the Webhook authorizer',
+  },
+  'authorization-webhook-cache-authorized-ttl': {
+    type: 'duration',
+    default: 300_000,
+    description: 'how long to cache that the authorization webhook has allowed a request',
+  },
+  'authorization-webhook-cache-unauthorized-ttl': {
+    type: 'duration',
+    default: 30_000,
+    description: 'how long to cache that the authorization webhook has not allowed a request',
+  },
+  'authorization-webhook-version': {
+    ...reviewVersionFlag,
+    description: 'the version of the SubjectAccessReviews sent to the authorization webhook: v1 or v1beta1',
+  },
+
+  // Admission
   'enable-admission-plugins': {
     type: 'list',
     default: [],
-    description: 'admission plugins to run beside those that are on by default',
-  },
-  'admission-control-config-file': {
-    type: 'string',
-    description: 'settings of admission plugins (AdmissionConfiguration): of PodSecurity',
+    description: 'admission plugins to run in addition to the default ones',
   },
   'disable-admission-plugins': {
     type: 'list',
     default: [],
-    description: 'admission plugins not to run, although they are on by default',
+    description: 'default admission plugins to turn off',
   },
-  'proxy-client-cert-file': {
+  'admission-control-config-file': {
     type: 'string',
-    description: 'client certificate for aggregated API servers: proves that the user headers are true',
-  },
-  'proxy-client-key-file': {
-    type: 'string',
-    description: 'key of the client certificate for aggregated API servers',
+    description: 'an AdmissionConfiguration file with the settings of admission plugins',
   },
   'default-not-ready-toleration-seconds': {
     type: 'number',
     default: 300,
-    description: 'how long pods stay on a node that is not ready',
+    description: 'how long a pod stays on a node that is not ready, unless it has its own toleration',
   },
   'default-unreachable-toleration-seconds': {
     type: 'number',
     default: 300,
-    description: 'how long pods stay on a node that is not reachable',
+    description: 'how long a pod stays on an unreachable node, unless it has its own toleration',
   },
-  'encryption-provider-config': {
+
+  // Audit
+  'audit-policy-file': {
     type: 'string',
-    description: 'file that says which resources are encrypted in the store, and with which keys',
+    description: 'the audit policy, which says what is recorded; without it nothing is',
   },
-  'encryption-provider-config-automatic-reload': {
-    type: 'boolean',
-    default: false,
-    description: 'apply changes of that file while the server runs',
+  'audit-log-path': { type: 'string', description: "the file of the audit log, or '-' for standard output" },
+  'audit-log-maxage': {
+    type: 'number',
+    default: 0,
+    description: 'how many days rotated audit logs are kept; 0 means no limit',
   },
-  'event-ttl': { type: 'duration', default: 3_600_000, description: 'how long events are kept' },
-  'token-auth-file': { type: 'string', description: 'file of static tokens: token,user,uid,"groups"' },
-  ...SECURITY_FLAGS,
+  'audit-log-maxbackup': {
+    type: 'number',
+    default: 0,
+    description: 'how many rotated audit logs are kept; 0 means all',
+  },
+  'audit-log-maxsize': {
+    type: 'number',
+    default: 0,
+    description: 'the size in megabytes at which the audit log is rotated; 0 means never',
+  },
+  'audit-webhook-config-file': {
+    type: 'string',
+    description: 'a kubeconfig that names a server to send audit events to',
+  },
+  'audit-webhook-batch-max-size': {
+    type: 'number',
+    default: 400,
+    description: 'the largest number of audit events in one request to the audit webhook',
+  },
+  'audit-webhook-batch-max-wait': {
+    type: 'duration',
+    default: 30_000,
+    description: 'how long to wait before a batch of audit events is sent that is not full',
+  },
+
+  // Connections to kubelets and aggregated API servers
+  'kubelet-certificate-authority': {
+    type: 'string',
+    description: "the CA that verifies the kubelets' serving certificates",
+  },
+  'kubelet-client-certificate': { type: 'string', description: 'the client certificate for kubelets' },
+  'kubelet-client-key': { type: 'string', description: 'the key of the client certificate for kubelets' },
+  'member-logs-endpoint': {
+    type: 'string',
+    description: "the URL of the service with the logs of a lab's members, which are shown as pods",
+  },
+  'proxy-client-cert-file': {
+    type: 'string',
+    description: 'the client certificate with which requests are passed on to aggregated API servers',
+  },
+  'proxy-client-key-file': {
+    type: 'string',
+    description: 'the key of the client certificate for aggregated API servers',
+  },
 } as const satisfies FlagSpecs;
+
+/** All flags that have an effect. Each optional part declares its own, so a server without the part refuses them as unknown. */
+export const FLAGS = {
+  ...OWN_FLAGS,
+  ...Object.fromEntries(PARTS.flatMap(({ flags = {} }) => Object.entries(flags))),
+};
+
+export type ApiServerFlags = Flags<typeof OWN_FLAGS>;

@@ -11,7 +11,7 @@ function listening(lines: string[]): Logger {
     void lines.push(
       `${message} ${JSON.stringify(fields, (_key, value: unknown) => (value instanceof Error ? String(value.stack) : value))}`,
     );
-  return { error: keep, warn: keep, info: keep, debug: keep, child: () => listening(lines) } as Logger;
+  return { error: keep, warn: keep, info: keep, debug: keep, child: () => listening(lines) };
 }
 
 test('S6 what is secret is in no log, metric, event or refusal', async (t) => {

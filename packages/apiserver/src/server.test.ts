@@ -389,9 +389,10 @@ test('a cache that is not synced answers 503, a store that does not answer 504',
 test('before the first load probes are answered, and nobody is turned away: 503', async () => {
   const { ApiServer } = await import('./server.ts');
   const { MemoryStore } = await import('./testing/memory-store.ts');
-  const { TEST_CONFIG } = await import('./testing/harness.ts');
+  const { testFlags } = await import('./testing/harness.ts');
   const { realClock, realRandom, silentLogger } = await import('@kubelab/component-base');
-  const unloaded = new ApiServer(TEST_CONFIG, {
+  const unloaded = await ApiServer.create(testFlags(), {
+    signal: new AbortController().signal,
     store: new MemoryStore(),
     clock: realClock,
     random: realRandom,

@@ -7,7 +7,7 @@ import { SAMPLES } from './testing/samples.ts';
 
 let api: Harness;
 before(async () => {
-  api = await Harness.start({ config: { serviceNodePortRange: '30000-30100' } });
+  api = await Harness.start({ flags: { 'service-node-port-range': '30000-30100' } });
   await api.namespace('surface');
   await api.make('/api/v1/namespaces/surface/pods', { metadata: { name: 'victim' }, ...SAMPLES['pods'] });
 });

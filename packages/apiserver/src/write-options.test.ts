@@ -84,7 +84,7 @@ test('a pod’s token for the API is good for a year, and says when it should ha
   const lifeOf = async (spec: object) => {
     const made = await api.make(`${accounts}/default/token`, { spec });
     const claims = JSON.parse(Buffer.from(made.status.token.split('.')[1], 'base64url').toString());
-    const renewal = (Date.parse(made.status.expirationTimestamp) / 1000 - claims.iat) as number;
+    const renewal = Date.parse(made.status.expirationTimestamp) / 1000 - claims.iat;
     return {
       seconds: claims.exp - claims.iat,
       renewal,

@@ -4,7 +4,7 @@ import { Harness } from '../testing/harness.ts';
 
 test('admission lets requests through a proxy pass, whose options have no metadata', async (t) => {
   const api = await Harness.start({
-    config: { admissionPlugins: { enabled: ['DenyServiceExternalIPs', 'NamespaceExists'], disabled: [] } },
+    flags: { 'enable-admission-plugins': ['DenyServiceExternalIPs', 'NamespaceExists'] },
   });
   t.after(() => api.stop());
   await api.make('/api/v1/nodes', { metadata: { name: 'n' } });

@@ -1,14 +1,12 @@
 import type { Pod, Toleration } from '@kubelab/api';
+import type { ApiServerFlags } from '../flags.ts';
 import { type AdmissionPlugin, isCore } from './plugin.ts';
 
 const NOT_READY = 'node.kubernetes.io/not-ready';
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
 
 /** Sets how long a pod stays on a node that is not ready or unreachable, if the pod does not have such a toleration. */
-export function defaultTolerationSeconds(seconds: {
-  readonly notReady: number;
-  readonly unreachable: number;
-}): AdmissionPlugin {
+export function defaultTolerationSeconds(flags: ApiServerFlags): AdmissionPlugin {
   return {
     name: 'DefaultTolerationSeconds',
     admit(attributes) {
@@ -16,8 +14,8 @@ export function defaultTolerationSeconds(seconds: {
         return;
       const { spec } = attributes.object as Pod;
       for (const [key, tolerationSeconds] of [
-        [NOT_READY, seconds.notReady],
-        [UNREACHABLE, seconds.unreachable],
+        [NOT_READY, flags['default-not-ready-toleration-seconds']],
+        [UNREACHABLE, flags['default-unreachable-toleration-seconds']],
       ] as const) {
         const tolerations = spec.tolerations ?? [];
         if (tolerations.some((toleration) => tolerates(toleration, key))) continue;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { createCertificateRequest } from '@kubelab/pki';
+import { fileWith } from '../testing/files.ts';
 import { Harness, pod } from '../testing/harness.ts';
-import { admissionConfigurationOf } from './read-configuration.ts';
 
 const NS = '/api/v1/namespaces/shop';
 const storageClass = (name: string, more: object = {}) => ({
@@ -149,21 +149,18 @@ suite('admission: what writes are given and refused by default', () => {
 });
 
 test('plugins are turned off by name, and a name that none has is refused', async (t) => {
-  const admissionPlugins = { enabled: [], disabled: ['TaintNodesByCondition'] };
-  const api = await Harness.start({ config: { admissionPlugins } });
+  const api = await Harness.start({ flags: { 'disable-admission-plugins': 'TaintNodesByCondition' } });
   t.after(() => api.stop());
   const node = await api.make('/api/v1/nodes', { metadata: { name: 'n1' } });
   assert.equal(node.spec?.taints, undefined);
-  const wrong = { enabled: ['NoSuchPlugin'], disabled: [] };
   await assert.rejects(
-    Harness.start({ config: { admissionPlugins: wrong } }),
+    Harness.start({ flags: { 'enable-admission-plugins': 'NoSuchPlugin' } }),
     /unknown admission plugin: NoSuchPlugin/,
   );
 });
 
 test('plugins that are off by default can be turned on, and PodSecurity has defaults and exemptions', async (t) => {
-  const admissionConfiguration = admissionConfigurationOf(
-    `
+  const configuration = fileWith(`
 apiVersion: apiserver.config.k8s.io/v1
 kind: AdmissionConfiguration
 plugins:
@@ -173,12 +170,10 @@ plugins:
     kind: PodSecurityConfiguration
     defaults: {enforce: baseline}
     exemptions: {namespaces: [kube-system]}
-`,
-    () => Buffer.alloc(0),
-  );
+`);
   const enabled = ['AlwaysPullImages', 'ExtendedResourceToleration', 'DenyServiceExternalIPs'];
-  const config = { admissionConfiguration, admissionPlugins: { enabled, disabled: [] } };
-  const api = await Harness.start({ config });
+  const flags = { 'admission-control-config-file': configuration, 'enable-admission-plugins': enabled };
+  const api = await Harness.start({ flags });
   t.after(() => api.stop());
   await api.namespace('shop');
   await api.make('/api/v1/namespaces/kube-system/serviceaccounts', { metadata: { name: 'default' } });
@@ -199,7 +194,7 @@ plugins:
 
 test('plugins that limit what owners and anti-affinity may do are on when named', async (t) => {
   const enabled = ['LimitPodHardAntiAffinityTopology', 'OwnerReferencesPermissionEnforcement'];
-  const api = await Harness.start({ config: { admissionPlugins: { enabled, disabled: [] } } });
+  const api = await Harness.start({ flags: { 'enable-admission-plugins': enabled } });
   t.after(() => api.stop());
   await api.namespace('shop');
   const term = { topologyKey: 'topology.kubernetes.io/zone', labelSelector: {} };

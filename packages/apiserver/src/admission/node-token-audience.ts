@@ -1,5 +1,6 @@
-import { CSIDriver, PersistentVolume, PersistentVolumeClaim, type Pod, type Volume } from '@kubelab/api';
+import type { Pod, Volume } from '@kubelab/api';
 import type { Authorizer } from '../authz/authorizer.ts';
+import { PARTS } from '../optional/parts.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { type Attributes, refused } from './plugin.ts';
 
@@ -47,20 +48,7 @@ async function names(volume: Volume, audience: string, pod: Pod, lookup: Lookup)
     )
   )
     return true;
-  const driver = volume.csi?.driver ?? (await driverOfClaim(volume, pod, lookup));
-  if (driver === undefined) return false;
-  const isNamed = ({ spec }: CSIDriver) =>
-    (spec.tokenRequests ?? []).some((request) => (request.audience ?? '') === audience);
-  return (await lookup.fresh(CSIDriver, driver, isNamed)) !== undefined;
-}
-
-async function driverOfClaim(volume: Volume, { metadata }: Pod, lookup: Lookup): Promise<string | undefined> {
-  const claimName =
-    volume.persistentVolumeClaim?.claimName ??
-    (volume.ephemeral === undefined ? undefined : `${metadata.name}-${volume.name}`);
-  if (claimName === undefined) return undefined;
-  const claim = await lookup.fresh(PersistentVolumeClaim, `${metadata.namespace}/${claimName}`);
-  const volumeName = claim?.spec?.volumeName;
-  if (!volumeName) return undefined;
-  return (await lookup.fresh(PersistentVolume, volumeName))?.spec?.csi?.driver;
+  for (const part of PARTS)
+    if ((await part.needsToken?.(volume, pod, audience, lookup)) === true) return true;
+  return false;
 }

@@ -3,10 +3,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { suite, test } from 'node:test';
 import { FakeClock } from '@kubelab/component-base/testing';
+import { fileWith } from '../testing/files.ts';
 import { Harness, pod } from '../testing/harness.ts';
 import { eventRateLimit } from './event-rate-limit.ts';
 import type { Attributes } from './plugin.ts';
-import { admissionConfigurationOf } from './read-configuration.ts';
 
 const NS = '/api/v1/namespaces/shop';
 
@@ -16,18 +16,18 @@ async function having(
   plugin: string,
   configuration?: string,
 ): Promise<Harness> {
-  const file = (text: string) => `
+  const file = `
 apiVersion: apiserver.config.k8s.io/v1
 kind: AdmissionConfiguration
 plugins: [{name: ${plugin}, path: own.yaml}]
-${text}`;
-  const read = (path: string) => Buffer.from(path === 'own.yaml' ? (configuration ?? '') : kubeconfig);
-  const api = await Harness.start({
-    config: {
-      admissionPlugins: { enabled: [plugin], disabled: [] },
-      admissionConfiguration: configuration === undefined ? {} : admissionConfigurationOf(file(''), read),
-    },
-  });
+`;
+  const flags: Record<string, string> = { 'enable-admission-plugins': plugin };
+  if (configuration !== undefined)
+    flags['admission-control-config-file'] = fileWith(file, {
+      'own.yaml': configuration,
+      'policy.conf': kubeconfig,
+    });
+  const api = await Harness.start({ flags });
   t.after(() => api.stop());
   return api;
 }

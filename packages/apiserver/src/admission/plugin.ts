@@ -2,7 +2,7 @@ import { type ApiError, errors, type KubeObject, type StatusCause } from '@kubel
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../registry/objects.ts';
-import { Round } from './mutation.ts';
+import { Round } from './round.ts';
 
 /** The attributes of a write that admission plugins get. */
 export interface Attributes {

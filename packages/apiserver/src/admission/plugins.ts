@@ -1,6 +1,11 @@
 import type { ServedResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';
-import type { Feature, FeatureGates } from '@kubelab/component-base/feature-gates';
+import type { Feature } from '@kubelab/component-base/feature-gates';
+import { wantedNamespace } from '../bootstrap/basics.ts';
+import { Ensure } from '../bootstrap/ensure.ts';
+import type { Context } from '../context.ts';
+import type { ApiServerFlags } from '../flags.ts';
+import type { Storage } from '../registry/create-storage.ts';
 import { alwaysAdmit, alwaysDeny } from './always-decide.ts';
 import { alwaysPullImages } from './always-pull-images.ts';
 import {
@@ -36,7 +41,7 @@ import { podTolerationRestriction } from './pod-toleration-restriction.ts';
 import { podNodeSelector } from './pod-node-selector.ts';
 import { podTopologyLabels } from './pod-topology-labels.ts';
 import { priorityAdmission } from './priority.ts';
-import type { AdmissionConfiguration } from './read-configuration.ts';
+import { type AdmissionConfiguration, readAdmissionConfiguration } from './read-configuration.ts';
 import { resourceQuotaAdmission } from './resource-quota.ts';
 import { runtimeClassAdmission } from './runtime-class.ts';
 import { serviceAccountAdmission } from './service-account.ts';
@@ -44,15 +49,14 @@ import { storageObjectInUseProtection } from './storage-object-in-use-protection
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts';
 import { mutatingWebhooks, validatingWebhooks, type WebhookDeps } from './webhooks/admission.ts';
 
-export interface PluginDeps extends WebhookDeps {
+type AdmissionDeps = Context<ApiServerFlags> & Storage & WebhookDeps;
+
+interface PluginDeps extends AdmissionDeps {
   readonly upToDate: () => Promise<void>;
   readonly configuration: AdmissionConfiguration;
-  readonly features: FeatureGates;
   readonly createNamespace: (name: string) => Promise<void>;
   /** All served resources, because the parameters of policies may be of any kind. */
   readonly kinds: () => readonly ServedResource[];
-  readonly notReadyTolerationSeconds: number;
-  readonly unreachableTolerationSeconds: number;
 }
 
 interface Entry {
@@ -85,12 +89,7 @@ const PLUGINS: readonly Entry[] = [
   on('PodSecurity', ({ lookup, configuration }) => podSecurity(lookup, configuration.podSecurity)),
   off('PodNodeSelector', ({ lookup }) => podNodeSelector(lookup)),
   on('Priority', ({ lookup }) => priorityAdmission(lookup)),
-  on('DefaultTolerationSeconds', (deps) =>
-    defaultTolerationSeconds({
-      notReady: deps.notReadyTolerationSeconds,
-      unreachable: deps.unreachableTolerationSeconds,
-    }),
-  ),
+  on('DefaultTolerationSeconds', ({ flags }) => defaultTolerationSeconds(flags)),
   off('PodTolerationRestriction', ({ lookup, configuration }) =>
     podTolerationRestriction(lookup, configuration.podTolerations),
   ),
@@ -122,16 +121,18 @@ const PLUGINS: readonly Entry[] = [
   off('AlwaysDeny', () => alwaysDeny),
 ];
 
-export interface PluginSelection {
-  readonly enabled: readonly string[];
-  readonly disabled: readonly string[];
-}
-
 /** The enabled plugins. Throws an Error for an unknown name, and for one that is both enabled and disabled. */
-export function admissionPlugins(
-  deps: PluginDeps,
-  { enabled, disabled }: PluginSelection,
-): AdmissionPlugin[] {
+export function admissionPlugins(given: Omit<AdmissionDeps, 'kinds' | 'upToDate'>): AdmissionPlugin[] {
+  const { flags, objects, served } = given;
+  const deps: PluginDeps = {
+    ...given,
+    configuration: readAdmissionConfiguration(flags['admission-control-config-file']),
+    upToDate: () => objects.upToDate(),
+    createNamespace: (name) => new Ensure(objects).all([wantedNamespace(name)]),
+    kinds: () => served.all,
+  };
+  const enabled = flags['enable-admission-plugins'];
+  const disabled = flags['disable-admission-plugins'];
   for (const name of [...enabled, ...disabled]) {
     if (!PLUGINS.some((entry) => entry.name === name))
       throw new UsageError(`unknown admission plugin: ${name}`);

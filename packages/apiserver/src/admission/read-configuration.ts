@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
@@ -28,12 +30,11 @@ const READERS: Readonly<Record<string, Read>> = {
   PodTolerationRestriction: (value) => ({ podTolerations: podTolerationDefaultsOf(value) }),
 };
 
-/** Throws an Error for an invalid file, and for plugins that have no configuration here. */
-export function admissionConfigurationOf(
-  text: string,
-  readFile: (path: string) => Buffer,
-): AdmissionConfiguration {
-  const config = (parse(text) ?? {}) as { kind?: string; apiVersion?: string; plugins?: Plugin[] };
+/** Paths in the file are relative to it. Throws an Error for an invalid file, and for plugins that have no configuration here. */
+export function readAdmissionConfiguration(file: string | undefined): AdmissionConfiguration {
+  if (file === undefined) return {};
+  const readFile = (path: string) => readFileSync(resolve(dirname(file), path));
+  const config = (parse(readFileSync(file, 'utf8')) ?? {}) as { kind?: string; plugins?: Plugin[] };
   if (config.kind !== 'AdmissionConfiguration')
     throw new Error('expected kind AdmissionConfiguration of apiserver.config.k8s.io/v1');
   const read = (config.plugins ?? []).map(({ name = '', path, configuration }) => {

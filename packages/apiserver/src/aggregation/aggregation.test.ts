@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import type { ApiResponse } from '../core/messages.ts';
+import { fileWith } from '../testing/files.ts';
 import { Harness } from '../testing/harness.ts';
 import { startAggregatedServer, type AggregatedServer } from '../testing/start-aggregated-server.ts';
 import { wholeBody } from '../core/large-body.ts';
@@ -38,7 +39,13 @@ suite('aggregated API servers', () => {
   before(async () => {
     wardle = await startAggregatedServer();
     const { frontProxy, frontProxyCa } = wardle;
-    api = await Harness.start({ config: { frontProxy, frontProxyCa } });
+    api = await Harness.start({
+      flags: {
+        'proxy-client-cert-file': fileWith(frontProxy.cert),
+        'proxy-client-key-file': fileWith(frontProxy.key),
+        'requestheader-client-ca-file': fileWith(frontProxyCa),
+      },
+    });
     await api.make('/api/v1/namespaces/default/services', wardle.service);
     await api.make(SERVICES, wardle.apiService);
   });

@@ -6,6 +6,8 @@ import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import type { User } from '../core/user.ts';
 import { type Refusal, textOf, type Upgraded } from '../kubelet/client.ts';
 import type { ServicePort } from '../services/service-agent.ts';
+import { readIfGiven } from '../flag-files.ts';
+import type { ApiServerFlags } from '../flags.ts';
 
 /** Returns an agent for TLS connections to a Service, by any route to one of its endpoints. */
 export type AgentFor = (service: ServicePort, tls: BackendTls) => Agent;
@@ -15,12 +17,6 @@ export interface BackendTls {
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
   readonly rejectUnauthorized: boolean;
-}
-
-/** The certificate by which aggregated servers trust the user headers. */
-export interface ProxyIdentity {
-  readonly cert: string | undefined;
-  readonly key: string | undefined;
 }
 
 export interface BackendRequest {
@@ -34,13 +30,17 @@ export interface BackendRequest {
 
 export class Backends {
   readonly #agentFor: AgentFor;
-  readonly #identity: ProxyIdentity;
+  /** The certificate by which aggregated servers trust the user headers. */
+  readonly #identity: Readonly<Record<'cert' | 'key', string | undefined>>;
   /** Agents by APIService. If an APIService changes, its agent is replaced. */
   readonly #agents = new Map<string, { readonly key: string; readonly agent: Agent }>();
 
-  constructor(agentFor: AgentFor, identity: ProxyIdentity) {
+  constructor(agentFor: AgentFor, flags: ApiServerFlags) {
     this.#agentFor = agentFor;
-    this.#identity = identity;
+    this.#identity = {
+      cert: readIfGiven(flags['proxy-client-cert-file'])?.toString(),
+      key: readIfGiven(flags['proxy-client-key-file'])?.toString(),
+    };
   }
 
   /** Resolves when the response headers have arrived; the body is streamed. */

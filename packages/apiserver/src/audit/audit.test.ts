@@ -8,7 +8,8 @@ import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
-import { Harness, TEST_CONFIG } from '../testing/harness.ts';
+import { fileWith, kubeconfigFor } from '../testing/files.ts';
+import { Harness } from '../testing/harness.ts';
 import { LogFile } from './log-file.ts';
 import { AuditPolicy } from './policy.ts';
 
@@ -34,8 +35,8 @@ rules:
 test('the log tells who asked for what and what came of it, as much as the policy wants', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
   const path = join(folder, 'audit.log');
-  const audit = { policy: new AuditPolicy(POLICY), file: { path, maxSize: 0, maxBackups: 0, maxAge: 0 } };
-  const api = await Harness.start({ config: { security: { ...TEST_CONFIG.security, audit } } });
+  const flags = { 'audit-policy-file': fileWith(POLICY), 'audit-log-path': path };
+  const api = await Harness.start({ flags });
   t.after(async () => {
     await api.stop();
     await rm(folder, { recursive: true });
@@ -88,9 +89,9 @@ test('refused users, refused impersonations and upgraded connections are in the 
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
   const path = join(folder, 'audit.log');
   const rule = '{level: Metadata, users: [bob, "", admin], resources: [{group: "*"}]}';
-  const policy = new AuditPolicy(`{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [${rule}]}`);
-  const audit = { policy, file: { path, maxSize: 0, maxBackups: 0, maxAge: 0 } };
-  const api = await Harness.start({ config: { security: { ...TEST_CONFIG.security, audit } } });
+  const policy = fileWith(`{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [${rule}]}`);
+  const flags = { 'audit-policy-file': policy, 'audit-log-path': path };
+  const api = await Harness.start({ flags });
   t.after(async () => {
     await api.stop();
     await rm(folder, { recursive: true });
@@ -171,9 +172,12 @@ test('a server is sent the events, many in one request, and again what it did no
   });
   await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
   const { port } = receiver.address() as AddressInfo;
-  const webhook = { remote: { url: `http://127.0.0.1:${port}` }, batchMax: 400, maxWaitMs: 50 };
-  const audit = { policy: new AuditPolicy(POLICY), webhook };
-  const api = await Harness.start({ config: { security: { ...TEST_CONFIG.security, audit } } });
+  const flags = {
+    'audit-policy-file': fileWith(POLICY),
+    'audit-webhook-config-file': kubeconfigFor(`http://127.0.0.1:${port}`),
+    'audit-webhook-batch-max-wait': '50ms',
+  };
+  const api = await Harness.start({ flags });
   t.after(async () => {
     await api.stop();
     receiver.close();

@@ -32,12 +32,16 @@ const USER_AGENT_MAX = 1024;
 /** The audit log: who requested what, and with which result, in as much detail as the policy requires. */
 export class Audit {
   readonly #policy: AuditPolicy;
-  readonly #sink: AuditSink;
+  readonly #sinks: readonly AuditSink[];
   readonly #clock: Clock;
 
-  constructor(deps: { readonly policy: AuditPolicy; readonly sink: AuditSink; readonly clock: Clock }) {
+  constructor(deps: {
+    readonly policy: AuditPolicy;
+    readonly sinks: readonly AuditSink[];
+    readonly clock: Clock;
+  }) {
     this.#policy = deps.policy;
-    this.#sink = deps.sink;
+    this.#sinks = deps.sinks;
     this.#clock = deps.clock;
   }
 
@@ -50,14 +54,16 @@ export class Audit {
       about,
       rule,
       (stage, event) => {
-        if (!rule.omitStages.has(stage)) this.#sink.write(JSON.stringify(event));
+        if (rule.omitStages.has(stage)) return;
+        const line = JSON.stringify(event);
+        for (const sink of this.#sinks) sink.write(line);
       },
       this.#clock,
     );
   }
 
   close(): void {
-    this.#sink.close();
+    for (const sink of this.#sinks) sink.close();
   }
 }
 

@@ -3,8 +3,6 @@ import type { Clock } from '@kubelab/component-base';
 import type { ApiRequest } from '../core/messages.ts';
 import { anonymous, authenticated, type User } from '../core/user.ts';
 import { bearerToken } from './bearer.ts';
-import type { AnonymousRule } from './jwt-config.ts';
-import { type RequestHeaderConfig, userOfHeaders } from './request-header.ts';
 import { userOfCertificate } from './x509.ts';
 
 /** Identifies users by one kind of token. Returns undefined if the token is of another kind or invalid. */
@@ -24,37 +22,44 @@ export interface AuthenticatedToken {
   readonly audiences: readonly string[];
 }
 
+/** Which requests without credentials are anonymous. The others are refused. */
+export interface AnonymousRule {
+  readonly enabled: boolean;
+  /** Only requests for these paths; all if there is none. */
+  readonly conditions?: readonly { readonly path: string }[];
+}
+
+/** A proxy in front of the server, which has authenticated the user itself. */
+export interface FrontProxy {
+  /** The CA of its client certificate, in PEM. */
+  readonly ca: string;
+  /** Undefined if the request does not come from the proxy, or names no user. */
+  userOf(request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>): User | undefined;
+}
+
 /**
  * Determines the user of a request: from a trusted proxy's headers, by certificate, or by token; otherwise it is `system:anonymous`.
  * Invariants
  *   S1 an invalid credential leads to a 401, never to an anonymous request
  */
 export class Authenticator {
-  readonly #tokens: readonly TokenAuthenticator[];
-  readonly #audiences: readonly string[];
+  /** The API's own audiences. */
+  readonly audiences: readonly string[];
+  /** The kinds of tokens, in the order in which they are tried. */
+  readonly tokens: TokenAuthenticator[] = [];
+  frontProxy: FrontProxy | undefined;
+  anonymous: AnonymousRule = { enabled: false };
   readonly #clock: Clock;
-  readonly #requestHeader: RequestHeaderConfig | undefined;
-  /** Replaced when the configuration changes. */
-  anonymous: AnonymousRule;
 
-  constructor(deps: {
-    readonly tokens: readonly TokenAuthenticator[];
-    readonly audiences: readonly string[];
-    readonly clock: Clock;
-    readonly requestHeader?: RequestHeaderConfig | undefined;
-    readonly anonymous?: AnonymousRule;
-  }) {
-    this.#tokens = deps.tokens;
-    this.#audiences = deps.audiences;
-    this.#clock = deps.clock;
-    this.#requestHeader = deps.requestHeader;
-    this.anonymous = deps.anonymous ?? { enabled: true };
+  constructor(audiences: readonly string[], clock: Clock) {
+    this.audiences = audiences;
+    this.#clock = clock;
   }
 
   async authenticate(
     request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf' | 'isUpgrade' | 'path'>,
   ): Promise<User> {
-    const told = this.#requestHeader && userOfHeaders(request, this.#requestHeader);
+    const told = this.frontProxy?.userOf(request);
     if (told !== undefined) return authenticated(told);
     const { certificate } = request.peer;
     if (certificate === 'invalid') throw errors.unauthorized();
@@ -64,7 +69,7 @@ export class Authenticator {
       if (!this.#isAnonymous(request.path)) throw errors.unauthorized();
       return anonymous;
     }
-    const found = await this.token(token, this.#audiences);
+    const found = await this.token(token, this.audiences);
     if (found === undefined) throw errors.unauthorized();
     return authenticated(found.user);
   }
@@ -76,11 +81,11 @@ export class Authenticator {
 
   /** The user of a token that is valid for at least one of the audiences (default: the API server's own). */
   async token(token: string, audiences: readonly string[]): Promise<AuthenticatedToken | undefined> {
-    const wanted = audiences.length === 0 ? this.#audiences : audiences;
-    for (const authenticator of this.#tokens) {
+    const wanted = audiences.length === 0 ? this.audiences : audiences;
+    for (const authenticator of this.tokens) {
       const found = await authenticator.authenticate(token, wanted);
       if (found === undefined) continue;
-      const good = found.audiences ?? wanted.filter((audience) => this.#audiences.includes(audience));
+      const good = found.audiences ?? wanted.filter((audience) => this.audiences.includes(audience));
       return good.length === 0 ? undefined : { user: found.user, audiences: good };
     }
     return undefined;

@@ -115,8 +115,15 @@ function serviceAccountGroups(wanted: User): readonly string[] {
 /** One permission for each part of the wanted user. */
 function* partsOf(wanted: User, requester: User, verb: string): Iterable<AccessRequest> {
   const about = (what: Partial<AccessRequest> & { resource: string; name: string }): AccessRequest => ({
-    ...{ isResource: true, group: '', version: 'v1', subresource: '', namespace: '', path: '' },
-    ...{ selector: undefined, user: requester, verb },
+    isResource: true,
+    group: '',
+    version: 'v1',
+    subresource: '',
+    namespace: '',
+    path: '',
+    selector: undefined,
+    user: requester,
+    verb,
     ...what,
   });
   const account = serviceAccountOf(wanted);

@@ -5,8 +5,16 @@ import { Impersonation } from './impersonation.ts';
 
 /** What a node agent asks for: to list pods as its own node. */
 const access: AccessRequest = {
-  ...{ isResource: true, verb: 'list', group: '', version: 'v1', resource: 'pods' },
-  ...{ subresource: '', namespace: 'ns', name: '', path: '', selector: undefined },
+  isResource: true,
+  verb: 'list',
+  group: '',
+  version: 'v1',
+  resource: 'pods',
+  subresource: '',
+  namespace: 'ns',
+  name: '',
+  path: '',
+  selector: undefined,
   user: {
     name: 'system:serviceaccount:kube-system:agent',
     groups: ['system:serviceaccounts'],

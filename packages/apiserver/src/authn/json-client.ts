@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { Agent, request as httpsRequest } from 'node:https';
 import type { Clock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
@@ -44,6 +45,10 @@ export function remoteOf(kubeconfig: string, readFile: (path: string) => Buffer)
     token: user['token'],
     serverName: cluster['tls-server-name'],
   };
+}
+
+export function remoteOfFile(path: string): Remote {
+  return remoteOf(readFileSync(path, 'utf8'), readFileSync);
 }
 
 const ANSWER_BYTES_MAX = 1024 * 1024;

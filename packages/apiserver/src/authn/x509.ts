@@ -9,7 +9,9 @@ export function userOfCertificate(certificate: ClientCertificate, nowMs: number)
   const { commonName, organizations, uid, fingerprint, notAfterMs } = certificate;
   if (commonName === '' || nowMs > notAfterMs) throw errors.unauthorized();
   return {
-    ...{ name: commonName, uid, groups: [...organizations] },
+    name: commonName,
+    uid,
+    groups: [...organizations],
     ...(fingerprint !== undefined && { extra: { [CREDENTIAL_ID]: [`X509SHA256=${fingerprint}`] } }),
   };
 }

@@ -1,7 +1,6 @@
-import { aggregateMessages, errors } from '@kubelab/api';
+import { aggregateMessages, errors, type PolicyRule } from '@kubelab/api';
 import type { RequestInfo } from '../core/request-info.ts';
 import { ANONYMOUS, GROUP_MASTERS, type User } from '../core/user.ts';
-import type { Rule } from './rules.ts';
 
 /** A request for which permission is checked. */
 export interface AccessRequest {
@@ -38,7 +37,7 @@ export interface Authorizer {
 }
 
 export interface ListedRules {
-  readonly rules: readonly Rule[];
+  readonly rules: readonly PolicyRule[];
   /** Why there may be more. */
   readonly problem?: string | undefined;
 }

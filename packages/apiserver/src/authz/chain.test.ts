@@ -3,7 +3,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import type { SubjectAccessReview } from '@kubelab/api';
-import { Harness, TEST_CONFIG } from '../testing/harness.ts';
+import { fileWith, kubeconfigFor } from '../testing/files.ts';
+import { Harness } from '../testing/harness.ts';
 import { authorizersOf } from './configuration.ts';
 import { modesOf } from './modes.ts';
 
@@ -25,9 +26,8 @@ test('authorizers are asked in their order; a webhook may refuse for good, and i
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
-  const kubeconfig = `clusters: [{name: c, cluster: {server: "http://127.0.0.1:${(server.address() as AddressInfo).port}"}}]`;
-  const authorizers = authorizersOf(
-    `
+  const kubeconfig = kubeconfigFor(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const configuration = fileWith(`
 apiVersion: apiserver.config.k8s.io/v1
 kind: AuthorizationConfiguration
 authorizers:
@@ -37,14 +37,12 @@ authorizers:
     timeout: 3s
     authorizedTTL: 5m
     failurePolicy: NoOpinion
-    connectionInfo: {type: KubeConfigFile, kubeConfigFile: hook.conf}
+    connectionInfo: {type: KubeConfigFile, kubeConfigFile: "${kubeconfig}"}
     matchConditions: [{expression: "has(request.resourceAttributes) && request.resourceAttributes.resource == 'secrets'"}]
 - {type: Node, name: node}
 - {type: RBAC, name: rbac}
-`,
-    () => Buffer.from(kubeconfig),
-  );
-  const api = await Harness.start({ config: { security: { ...TEST_CONFIG.security, authorizers } } });
+`);
+  const api = await Harness.start({ flags: { 'authorization-config': configuration } });
   t.after(() => api.stop());
   for (const name of ['foe', 'friend', 'stranger']) {
     await api.make('/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {

@@ -11,6 +11,7 @@ import {
 import { CompileError, DYN, Environment } from '@kubelab/cel';
 import { parse } from 'yaml';
 import { remoteOf } from '../authn/json-client.ts';
+import { reviewVersionOf } from '../core/review-version.ts';
 import { refuseUnknownFields, type Shape } from '../core/unknown-fields.ts';
 import { AUTHORIZATION_MODES, type AuthorizationMode } from './modes.ts';
 import type { WebhookAuthorizerConfig } from './webhook.ts';
@@ -40,14 +41,21 @@ interface Entry {
 }
 
 const SHAPE: Shape = {
-  ...{ apiVersion: true, kind: true },
+  apiVersion: true,
+  kind: true,
   authorizers: [
     {
-      ...{ type: true, name: true },
+      type: true,
+      name: true,
       webhook: {
-        ...{ authorizedTTL: true, unauthorizedTTL: true, timeout: true, failurePolicy: true },
-        ...{ cacheAuthorizedRequests: true, cacheUnauthorizedRequests: true },
-        ...{ subjectAccessReviewVersion: true, matchConditionSubjectAccessReviewVersion: true },
+        authorizedTTL: true,
+        unauthorizedTTL: true,
+        timeout: true,
+        failurePolicy: true,
+        cacheAuthorizedRequests: true,
+        cacheUnauthorizedRequests: true,
+        subjectAccessReviewVersion: true,
+        matchConditionSubjectAccessReviewVersion: true,
         connectionInfo: { type: true, kubeConfigFile: true },
         matchConditions: [{ expression: true }],
       },
@@ -85,7 +93,7 @@ export function authorizersOf(text: string, readFile: (path: string) => Buffer):
       webhook: {
         name,
         remote: remoteOf(readFile(connectionInfo?.kubeConfigFile ?? '').toString(), readFile),
-        version: webhook.subjectAccessReviewVersion === 'v1beta1' ? 'v1beta1' : 'v1',
+        version: reviewVersionOf(webhook.subjectAccessReviewVersion),
         timeoutMs: durationMs(webhook.timeout ?? '3s') ?? 0,
         authorizedTtlMs: ttlMs(webhook.cacheAuthorizedRequests, webhook.authorizedTTL ?? '5m'),
         unauthorizedTtlMs: ttlMs(webhook.cacheUnauthorizedRequests, webhook.unauthorizedTTL ?? '30s'),

@@ -1,16 +1,10 @@
-import { parseFieldSelector, type Pod, type ResourceSlice, type Volume } from '@kubelab/api';
-import type { ResourceCache } from '../cache/resource-cache.ts';
+import { parseFieldSelector, PersistentVolumeClaim, Pod, ResourceSlice, type Volume } from '@kubelab/api';
 import { nodeOf, type User } from '../core/user.ts';
+import type { Lookup } from '../registry/lookup.ts';
 import { BY_NODE } from '../registry/read.ts';
 import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
 import { NODE_RULES } from './policy/node-rules.ts';
 import { ruleAllows } from './rules.ts';
-
-export interface NodeCaches {
-  readonly pods: ResourceCache;
-  readonly persistentVolumeClaims: ResourceCache;
-  readonly resourceSlices: ResourceCache;
-}
 
 /**
  * The permissions of kubelets (upstream: `plugin/pkg/auth/authorizer/node`): a fixed list of rules, restricted to objects that belong to
@@ -20,10 +14,10 @@ export interface NodeCaches {
  *       and only its own node's pods
  */
 export class NodeAuthorizer implements Authorizer {
-  readonly #caches: NodeCaches;
+  readonly #lookup: Lookup;
 
-  constructor(caches: NodeCaches) {
-    this.#caches = caches;
+  constructor(lookup: Lookup) {
+    this.#lookup = lookup;
   }
 
   authorize(request: AccessRequest): Decision {
@@ -88,7 +82,10 @@ export class NodeAuthorizer implements Authorizer {
   }
 
   #podsOn(node: string): Pod[] {
-    return this.#caches.pods.byIndex(BY_NODE, node).map((entry) => entry.object as Pod);
+    return this.#lookup
+      .cache(Pod)
+      .byIndex(BY_NODE, node)
+      .map((entry) => entry.object as Pod);
   }
 
   #refersTo(pod: Pod, resource: string, name: string): boolean {
@@ -113,7 +110,7 @@ export class NodeAuthorizer implements Authorizer {
   }
 
   #volumeOf(namespace: string, claim: string): string | undefined {
-    const found = this.#caches.persistentVolumeClaims.get(`${namespace}/${claim}`)?.object;
+    const found = this.#lookup.get(PersistentVolumeClaim, `${namespace}/${claim}`);
     return (found as { spec?: { volumeName?: string } } | undefined)?.spec?.volumeName;
   }
 
@@ -126,7 +123,7 @@ export class NodeAuthorizer implements Authorizer {
         ? allowed
         : refused('can only list/watch/deletecollection resourceslices with nodeName field selector');
     }
-    const slice = this.#caches.resourceSlices.get(name)?.object as ResourceSlice | undefined;
+    const slice = this.#lookup.get(ResourceSlice, name);
     return slice?.spec.nodeName === node
       ? allowed
       : refused(`no relationship found between node '${node}' and this object`);
@@ -140,7 +137,7 @@ export class NodeAuthorizer implements Authorizer {
       if (name === '') return refused(`can only list/watch pods with spec.nodeName field selector`);
     }
     if ((verb === 'get' || verb === 'list' || verb === 'watch') && subresource === '') {
-      const pod = this.#caches.pods.get(`${namespace}/${name}`)?.object as Pod | undefined;
+      const pod = this.#lookup.get(Pod, `${namespace}/${name}`);
       return pod?.spec.nodeName === node
         ? allowed
         : refused(`no relationship found between node '${node}' and this object`);

@@ -1,22 +1,23 @@
 import {
   aggregateMessages,
-  type ClusterRole,
-  type ClusterRoleBinding,
+  ClusterRole,
+  ClusterRoleBinding,
   labelSelectorMatcher,
-  type Role,
-  type RoleBinding,
+  Role,
+  RoleBinding,
   type RoleRef,
   type Subject,
 } from '@kubelab/api';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import { serviceAccountUserName, type User } from '../core/user.ts';
+import type { Lookup } from '../registry/lookup.ts';
 import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
 import { type Rule, ruleAllows } from './rules.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const BY_SUBJECT = 'subject';
 
-export interface RbacCaches {
+interface RbacCaches {
   readonly roles: ResourceCache;
   readonly clusterRoles: ResourceCache;
   readonly roleBindings: ResourceCache;
@@ -41,7 +42,13 @@ export class Rbac implements Authorizer {
   #aggregatedAt = -1;
 
   /** Adds indexes, so it must be called before the caches are loaded. */
-  constructor(caches: RbacCaches) {
+  constructor(lookup: Lookup) {
+    const caches = {
+      roles: lookup.cache(Role),
+      clusterRoles: lookup.cache(ClusterRole),
+      roleBindings: lookup.cache(RoleBinding),
+      clusterRoleBindings: lookup.cache(ClusterRoleBinding),
+    };
     this.#caches = caches;
     caches.roleBindings.addIndex(BY_SUBJECT, (object) => {
       const { metadata, subjects } = object as RoleBinding;

@@ -28,15 +28,13 @@ export function labelSelectorText(selector: LabelSelectorAttributes | undefined)
 
 const LABEL_OPERATORS = new Set(['In', 'NotIn', 'Exists', 'DoesNotExist']);
 const REVIEW_OPERATORS: Readonly<Partial<Record<LabelOperator, string>>> = {
-  ...{
-    '=': 'In',
-    '==': 'In',
-    in: 'In',
-    '!=': 'NotIn',
-    notin: 'NotIn',
-    exists: 'Exists',
-    '!': 'DoesNotExist',
-  },
+  '=': 'In',
+  '==': 'In',
+  in: 'In',
+  '!=': 'NotIn',
+  notin: 'NotIn',
+  exists: 'Exists',
+  '!': 'DoesNotExist',
 };
 
 /** The selectors for a review, without what cannot be understood. */
@@ -46,7 +44,9 @@ export function selectorAttributes({
 }: AccessRequest): Pick<ResourceAttributes, 'fieldSelector' | 'labelSelector'> {
   const fields = requirementsOf(() =>
     parseFieldSelector(selector ?? '').requirements.map(({ field, operator, value }) => ({
-      ...{ key: field, operator: operator === '=' ? 'In' : 'NotIn', values: [value] },
+      key: field,
+      operator: operator === '=' ? 'In' : 'NotIn',
+      values: [value],
     })),
   );
   const labels = requirementsOf(() =>

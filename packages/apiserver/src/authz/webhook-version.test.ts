@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { Harness, TEST_CONFIG } from '../testing/harness.ts';
-import { authorizersOf } from './configuration.ts';
+import { fileWith, kubeconfigFor } from '../testing/files.ts';
+import { Harness } from '../testing/harness.ts';
 
 interface Review {
   readonly apiVersion: string;
@@ -25,18 +25,20 @@ test('webhooks that know only v1beta1 are asked about tokens and permissions in 
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const connectionInfo = { type: 'KubeConfigFile', kubeConfigFile: 'hook.conf' };
+  const connectionInfo = { type: 'KubeConfigFile', kubeConfigFile: kubeconfigFor(url) };
   const webhook = { subjectAccessReviewVersion: 'v1beta1', failurePolicy: 'Deny', connectionInfo };
   const configuration = {
     apiVersion: 'apiserver.config.k8s.io/v1',
     kind: 'AuthorizationConfiguration',
     authorizers: [{ type: 'Webhook', name: 'house', webhook }],
   };
-  const kubeconfig = Buffer.from(JSON.stringify({ clusters: [{ name: 'c', cluster: { server: url } }] }));
-  const authorizers = authorizersOf(JSON.stringify(configuration), () => kubeconfig);
-  const tokenWebhook = { remote: { url }, ttlMs: 60_000, version: 'v1beta1' } as const;
-  const security = { ...TEST_CONFIG.security, authorizers, tokenWebhook };
-  const api = await Harness.start({ config: { security } });
+  const api = await Harness.start({
+    flags: {
+      'authorization-config': fileWith(configuration),
+      'authentication-token-webhook-config-file': kubeconfigFor(url),
+      'authentication-token-webhook-version': 'v1beta1',
+    },
+  });
   t.after(() => api.stop());
   const { code } = await api.ask('GET /api/v1/namespaces/default/secrets', { as: null, token: 'of-ann' });
   assert.equal(code, 200);

@@ -2,6 +2,8 @@ import { type KubeObject, type ServiceCIDR, semanticEqual } from '@kubelab/api';
 import { findResource } from '@kubelab/api/server';
 import { must, rfc3339 } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
+import type { Context } from '../context.ts';
+import type { ApiServerFlags } from '../flags.ts';
 import { defaultFlowSchemas, defaultPriorityLevels } from '../flow-control/defaults.ts';
 import { wanted, type Wanted } from './ensure.ts';
 
@@ -25,10 +27,7 @@ const PRIORITY_CLASSES = [
 const DEFAULT_SERVICE_CIDR = 'kubernetes';
 
 /** Objects that every cluster needs: namespaces, priority classes and levels, and the range of Service addresses. */
-export function wantedBasics(options: {
-  readonly serviceClusterIpRange: string;
-  readonly nowMs: number;
-}): Wanted[] {
+export function wantedBasics(context: Context<ApiServerFlags>): Wanted[] {
   const flowControl = 'flowcontrol.apiserver.k8s.io';
   const levels = must(findResource(flowControl, 'v1', 'prioritylevelconfigurations'));
   const schemas = must(findResource(flowControl, 'v1', 'flowschemas'));
@@ -41,7 +40,7 @@ export function wantedBasics(options: {
       const object = named('scheduling.k8s.io/v1', 'PriorityClass', name);
       return wanted(classes, { ...object, ...rest, globalDefault: false });
     }),
-    wantedServiceCidr(options),
+    wantedServiceCidr(context),
   ];
 }
 
@@ -49,34 +48,31 @@ export function wantedNamespace(name: string): Wanted {
   return wanted(must(findResource('', 'v1', 'namespaces')), named('v1', 'Namespace', name));
 }
 
-function wantedServiceCidr(options: {
-  readonly serviceClusterIpRange: string;
-  readonly nowMs: number;
-}): Wanted {
+function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wanted {
   const ready = {
     type: 'Ready',
     status: 'True',
     reason: '',
     message: 'Kubernetes default Service CIDR is ready',
-    lastTransitionTime: rfc3339(options.nowMs),
+    lastTransitionTime: rfc3339(clock.now()),
   };
   const object: ServiceCIDR = {
     ...named('networking.k8s.io/v1', 'ServiceCIDR', DEFAULT_SERVICE_CIDR),
-    spec: { cidrs: splitList(options.serviceClusterIpRange) },
+    spec: { cidrs: splitList(flags['service-cluster-ip-range']) },
     status: { conditions: [ready] },
   };
   return wanted(must(findResource('networking.k8s.io', 'v1', 'servicecidrs')), object);
 }
 
 export interface Authorities {
-  readonly clientCa: string | undefined;
+  readonly clientCa: string;
   readonly frontProxyCa: string | undefined;
 }
 
 /** Aggregated API servers read here which CAs to trust. */
 export function wantedAuthentication({ clientCa, frontProxyCa }: Authorities): Wanted[] {
   const data: Record<string, string> = {
-    ...(clientCa === undefined ? {} : { 'client-ca-file': clientCa }),
+    'client-ca-file': clientCa,
     ...(frontProxyCa === undefined
       ? {}
       : {

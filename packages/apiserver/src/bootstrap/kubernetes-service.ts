@@ -46,7 +46,7 @@ export interface MasterServiceOptions {
 export class MasterService {
   readonly #options: MasterServiceOptions;
   #timer: Timer | undefined;
-  #stopped = false;
+  #isRunning = false;
 
   constructor(options: MasterServiceOptions) {
     this.#options = options;
@@ -54,12 +54,15 @@ export class MasterService {
 
   /** Creates the Service, and then keeps its endpoints up to date. */
   async start(ensure: Ensure): Promise<void> {
+    this.#isRunning = true;
     await this.#ensureService(ensure);
     await this.#reconcileForever();
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
+    // A server whose port was taken must not remove the key of the server that has it.
+    if (!this.#isRunning) return;
+    this.#isRunning = false;
     this.#timer?.cancel();
     const { store } = this.#options;
     await store.txn({
@@ -98,7 +101,7 @@ export class MasterService {
         err: errorMessage(error),
       });
     }
-    if (this.#stopped) return;
+    if (!this.#isRunning) return;
     this.#timer = this.#options.clock.setTimer(pauseMs, () => void this.#reconcileForever());
   }
 

@@ -1,7 +1,8 @@
 import { type KubeObject, type PolicyRule, type RoleRef, semanticEqual, type Subject } from '@kubelab/api';
 import { findResource, type ServedResource } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
-import { type BootstrapRole, bootstrapRoles, namespaceRoles } from '../authz/policy/roles.ts';
+import { bootstrapRoles, namespaceRoles } from '../authz/policy/roles.ts';
+import type { BootstrapRole } from '../authz/policy/rule.ts';
 import { RBAC_GROUP } from '../authz/rbac.ts';
 import { uncovered } from '../authz/rules.ts';
 import { GROUP_MASTERS } from '../core/user.ts';

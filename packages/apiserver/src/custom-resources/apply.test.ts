@@ -55,7 +55,7 @@ suite('server-side apply to custom resources', () => {
   const apply = (live: KubeObject | undefined, manager: string, spec: object): KubeObject => {
     const patch = { apiVersion: 'example.com/v1', kind: 'Box', metadata: { name: 'a' }, spec };
     const options = { manager, force: false, subresource: '', nowText: '2026-01-01T00:00:00Z' };
-    return applyServerSide(boxes, live, patch, options).object as KubeObject;
+    return applyServerSide(boxes, live, patch, options).object;
   };
   const specOf = (object: KubeObject): unknown => (object as KubeObject & { spec: unknown }).spec;
 

@@ -113,7 +113,7 @@ test('a schema is refused with the field and the text that upstream gives', () =
   const at = 'spec.validation.openAPIV3Schema.properties[a]';
   const errorsOfSchema = (a: object): string[] => {
     const schema = { openAPIV3Schema: { type: 'object', properties: { a } } };
-    return errorsOf({ versions: [{ ...V1, schema }] } as Changes);
+    return errorsOf({ versions: [{ ...V1, schema }] });
   };
   const text = { type: 'string' };
   const list = (items: object, more: object): object => ({ type: 'array', items, ...more });

@@ -2,19 +2,49 @@
 import type { Level, RequestRecord } from './level.ts';
 
 const LEVEL_COLUMNS = [
-  ...['PriorityLevelName', 'ActiveQueues', 'IsIdle', 'IsQuiescing', 'WaitingRequests', 'ExecutingRequests'],
-  ...['DispatchedRequests', 'RejectedRequests', 'TimedoutRequests', 'CancelledRequests'],
+  'PriorityLevelName',
+  'ActiveQueues',
+  'IsIdle',
+  'IsQuiescing',
+  'WaitingRequests',
+  'ExecutingRequests',
+  'DispatchedRequests',
+  'RejectedRequests',
+  'TimedoutRequests',
+  'CancelledRequests',
 ];
 const QUEUE_COLUMNS = [
-  ...['PriorityLevelName', 'Index', 'PendingRequests', 'ExecutingRequests', 'SeatsInUse', 'NextDispatchR'],
-  ...['InitialSeatsSum', 'MaxSeatsSum', 'TotalWorkSum'],
+  'PriorityLevelName',
+  'Index',
+  'PendingRequests',
+  'ExecutingRequests',
+  'SeatsInUse',
+  'NextDispatchR',
+  'InitialSeatsSum',
+  'MaxSeatsSum',
+  'TotalWorkSum',
 ];
 const REQUEST_COLUMNS = [
-  ...['PriorityLevelName', 'FlowSchemaName', 'QueueIndex', 'RequestIndexInQueue', 'FlowDistingsher'],
-  ...['ArriveTime', 'InitialSeats', 'FinalSeats', 'AdditionalLatency', 'StartTime'],
+  'PriorityLevelName',
+  'FlowSchemaName',
+  'QueueIndex',
+  'RequestIndexInQueue',
+  'FlowDistingsher',
+  'ArriveTime',
+  'InitialSeats',
+  'FinalSeats',
+  'AdditionalLatency',
+  'StartTime',
 ];
 const DETAIL_COLUMNS = [
-  ...['UserName', 'Verb', 'APIPath', 'Namespace', 'Name', 'APIVersion', 'Resource', 'SubResource'],
+  'UserName',
+  'Verb',
+  'APIPath',
+  'Namespace',
+  'Name',
+  'APIVersion',
+  'Resource',
+  'SubResource',
 ];
 
 type Row = readonly (string | number | boolean)[];
@@ -58,8 +88,16 @@ export function dumpQueues(levels: readonly Level[]): string {
 export function dumpRequests(levels: readonly Level[], hasDetails: boolean): string {
   const rows = levels.flatMap((level) => {
     const rowOf = (request: RequestRecord, place: number): Row => [
-      ...[level.name, request.schema, request.queueIndex, place, request.flow, timeText(request.arrivedMs)],
-      ...[request.width, 0, '0s', timeText(request.startedMs)],
+      level.name,
+      request.schema,
+      request.queueIndex,
+      place,
+      request.flow,
+      timeText(request.arrivedMs),
+      request.width,
+      0,
+      '0s',
+      timeText(request.startedMs),
       ...(hasDetails ? detailsOf(request) : []),
     ];
     return [

@@ -4,7 +4,7 @@ import { isStatus } from '@kubelab/api';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { requestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
-import { Harness, TEST_CONFIG } from '../testing/harness.ts';
+import { Harness } from '../testing/harness.ts';
 import { dumpLevels, dumpQueues, dumpRequests } from './dump.ts';
 import { FlowController, type Seat } from './flow-controller.ts';
 
@@ -97,7 +97,9 @@ test('a list takes as many seats as it reads, and leaves them all', async (t) =>
 });
 
 test('schemas of the user’s own decide, and answers name who decided', async (t) => {
-  const api = await Harness.start({ config: { security: { ...TEST_CONFIG.security, requestsMax: 40 } } });
+  const api = await Harness.start({
+    flags: { 'max-requests-inflight': 30, 'max-mutating-requests-inflight': 10 },
+  });
   t.after(() => api.stop());
   const GROUP = '/apis/flowcontrol.apiserver.k8s.io/v1';
   const level = await api.make(`${GROUP}/prioritylevelconfigurations`, {

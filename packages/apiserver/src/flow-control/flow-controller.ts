@@ -77,8 +77,13 @@ export class FlowController {
     // Without any levels, the only requests are those of the server's own start.
     if (level === undefined || schema === undefined) return this.#seat(info);
     const record: RequestRecord = {
-      ...{ schema: schema.metadata.name, flow: flowOf(schema, user, info), user: user.name, info },
-      ...{ width: this.#widthOf(level, info), arrivedMs: this.#options.clock.now(), queueIndex: -1 },
+      schema: schema.metadata.name,
+      flow: flowOf(schema, user, info),
+      user: user.name,
+      info,
+      width: this.#widthOf(level, info),
+      arrivedMs: this.#options.clock.now(),
+      queueIndex: -1,
     };
     const request = { level, schema, record };
     if (level.isExempt || (level.waitingCount === 0 && this.#hasRoom(level, record.width)))

@@ -65,18 +65,12 @@ export class GrpcListener {
 
   async #call(request: CallRequest, call: CallInfo): Promise<CallResponse> {
     const method = METHOD_OF_VERB[request.verb];
-    const apiRequest = this.#request(call, {
-      method: method ?? 'GET',
-      path: request.path,
-      query: new URLSearchParams(request.query),
-      contentType: request.contentType,
-      body: request.body,
-      signal: call.signal,
-    });
     if (method === undefined)
       return refusalOf(
         errors.badRequest(`unknown verb ${JSON.stringify(String(request.verb).slice(0, 40))}`),
       );
+    const query = new URLSearchParams(request.query);
+    const apiRequest = this.#request(call, { ...request, method, query, signal: call.signal });
     return answerOf(await this.#options.pipeline.handle(apiRequest));
   }
 

@@ -7,7 +7,9 @@ import { peerOfSocket } from './peer.ts';
 const shown = (subject: object) => {
   const certificate = { subject, valid_to: 'Jan 1 00:00:00 2999 GMT', fingerprint256: 'AB:CD' };
   return peerOfSocket({
-    ...{ authorized: true, remoteAddress: '127.0.0.1', remotePort: 1 },
+    authorized: true,
+    remoteAddress: '127.0.0.1',
+    remotePort: 1,
     getPeerCertificate: () => certificate as unknown as DetailedPeerCertificate,
   }).certificate;
 };

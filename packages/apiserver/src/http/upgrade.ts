@@ -43,7 +43,9 @@ async function connect(
   if (call.info.subresource === 'proxy') {
     // A kubelet serves exec for such a GET request.
     if (call.info.resource === 'nodes') await call.mayAlso('create');
-    relay(connection, await forwardUpgrade(call.request, await backendOf(call, server)));
+    const { lookup, kubelets, objects } = server;
+    const backend = await backendOf(call, { lookup, kubelets, random: objects.random });
+    relay(connection, await forwardUpgrade(call.request, backend));
     return;
   }
   const isPod = call.resource.group === '' && call.resource.resource === 'pods';

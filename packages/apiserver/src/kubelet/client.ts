@@ -4,16 +4,9 @@ import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { apiErrorFrom, errors } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { readIfGiven } from '../flag-files.ts';
+import type { ApiServerFlags } from '../flags.ts';
 import type { KubeletAddress } from './locate.ts';
-
-/** The API server's client certificate for kubelets, and the CA that it trusts. */
-export interface KubeletTls {
-  readonly ca: string | Buffer | undefined;
-  readonly cert: string | Buffer | undefined;
-  readonly key: string | Buffer | undefined;
-  /** The service with the logs of a lab's members, which are shown as pods without a node. */
-  readonly members?: KubeletAddress | undefined;
-}
 
 const CONNECT_TIMEOUT_MS = 10_000;
 /** Time limit for the kubelet's answer. Attaching may have to wait for the engine. */
@@ -35,14 +28,17 @@ export interface Upgraded {
 
 /** A client of the kubelets. Their certificates are verified for the node's *name*, whatever the address is. */
 export class KubeletClient {
-  readonly #tls: KubeletTls;
+  /** The service with the logs of a lab's members, which are shown as pods without a node. */
+  readonly members: KubeletAddress | undefined;
+  readonly #tls: Readonly<Record<'ca' | 'cert' | 'key', Buffer | undefined>>;
 
-  constructor(tls: KubeletTls) {
-    this.#tls = tls;
-  }
-
-  get members(): KubeletAddress | undefined {
-    return this.#tls.members;
+  constructor(flags: ApiServerFlags) {
+    this.#tls = {
+      ca: readIfGiven(flags['kubelet-certificate-authority']),
+      cert: readIfGiven(flags['kubelet-client-certificate']),
+      key: readIfGiven(flags['kubelet-client-key']),
+    };
+    this.members = membersEndpoint(flags['member-logs-endpoint']);
   }
 
   /** Sends a GET request. Resolves when a successful response has begun. Throws an ApiError with the kubelet's message. */
@@ -160,4 +156,12 @@ export async function textOf(response: IncomingMessage): Promise<string> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString().trim();
+}
+
+/** The certificate of this service is for the lab's control service, or for the member that has the engine's socket. */
+function membersEndpoint(url: string | undefined): KubeletAddress | undefined {
+  if (url === undefined) return undefined;
+  const { hostname, port } = new URL(url);
+  const nodeName = hostname === '127.0.0.1' ? 'control' : hostname;
+  return { host: hostname, port: Number(port), nodeName };
 }

@@ -10,6 +10,7 @@ import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { WebSocket } from 'ws';
 import { RestListener } from '../http/listener.ts';
 import { upgradeHandler } from '../http/upgrade.ts';
+import { fileWith } from '../testing/files.ts';
 import { Harness, pod } from '../testing/harness.ts';
 import { wholeBody } from '../core/large-body.ts';
 
@@ -42,7 +43,13 @@ before(async () => {
   kubelet = fakeKubelet(await pair('system:node:node-1', ['server'], ['node-1']));
   await new Promise<void>((resolve) => kubelet.listen(0, '127.0.0.1', resolve));
   const identity = await pair('kube-apiserver-kubelet-client', ['client'], ['x'], ['kubeadm:cluster-admins']);
-  api = await Harness.start({ config: { kubelet: { ca: ca.cert, ...identity } } });
+  api = await Harness.start({
+    flags: {
+      'kubelet-certificate-authority': fileWith(ca.cert),
+      'kubelet-client-certificate': fileWith(identity.cert),
+      'kubelet-client-key': fileWith(identity.key),
+    },
+  });
   const tls = { ...(await pair('apiserver', ['server'])), clientCa: ca.cert };
   listener = new RestListener({
     pipeline: api.server.pipeline,

@@ -1,4 +1,12 @@
-import { errors, isMemberPod, type KubeObject, Node, parseLabelSelector, Pod } from '@kubelab/api';
+import {
+  errors,
+  isMemberPod,
+  type KubeObject,
+  Node,
+  parseLabelSelector,
+  Pod,
+  type ResourceType,
+} from '@kubelab/api';
 import type { Outcome } from '../core/messages.ts';
 import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
@@ -39,12 +47,12 @@ export function metricsHandlers(deps: { readonly lookup: Lookup; readonly usage:
   }
 
   const handlersFor = <T extends KubeObject>(
-    type: typeof Node | typeof Pod,
+    type: ResourceType<T>,
     of: (object: T) => Promise<object | undefined>,
   ) => ({
     get: async ({ info, resource }: Call): Promise<Outcome> => {
       const key = resource.namespaced ? `${info.namespace}/${info.name}` : info.name;
-      const object = lookup.get<KubeObject>(type, key) as T | undefined;
+      const object = lookup.get(type, key);
       const metrics = object && (await of(object));
       if (metrics === undefined) throw errors.notFound(resource, key);
       return { kind: 'object', code: 200, object: metrics };
@@ -52,10 +60,10 @@ export function metricsHandlers(deps: { readonly lookup: Lookup; readonly usage:
     list: async ({ info, query, resource }: Call): Promise<Outcome> => {
       const selector = parseLabelSelector(query.get('labelSelector') ?? '');
       const objects = lookup
-        .list<KubeObject>(type, info.namespace)
+        .list(type, info.namespace)
         .filter(({ metadata }) => selector.matches(metadata.labels ?? {}))
         .filter(({ metadata }) => info.name === '' || metadata.name === info.name);
-      const items = (await Promise.all(objects.map((object) => of(object as T)))).filter(
+      const items = (await Promise.all(objects.map((object) => of(object)))).filter(
         (one) => one !== undefined,
       );
       const { apiVersion, kind } = resource;
@@ -63,8 +71,8 @@ export function metricsHandlers(deps: { readonly lookup: Lookup; readonly usage:
     },
   });
   return {
-    [`nodes.${METRICS_GROUP}`]: handlersFor<Node>(Node, nodeMetrics),
-    [`pods.${METRICS_GROUP}`]: handlersFor<Pod>(Pod, podMetrics),
+    [`nodes.${METRICS_GROUP}`]: handlersFor(Node, nodeMetrics),
+    [`pods.${METRICS_GROUP}`]: handlersFor(Pod, podMetrics),
   };
 }
 

@@ -53,7 +53,7 @@ const nodes = [
 ];
 const pods = ['web', 'db'].map((name, index) => ({
   metadata: { name, namespace: 'ns', uid: name, labels: { app: name } },
-  spec: { nodeName: `node-${index + 1}` },
+  spec: { nodeName: `node-${index + 1}`, schedulerName: 'default-scheduler' },
 }));
 const cpu = { time: '2026-01-01T00:00:00Z', usageNanoCores: 12_000_000 };
 const memory = { workingSetBytes: 2048 };
@@ -130,7 +130,7 @@ test('usage is told as the metrics server tells it; nodes that do not answer are
 test("the pods that represent a lab's members have the usage that the lab measures", async () => {
   pods.push({
     metadata: { name: 'etcd-1', namespace: 'ns', uid: 'etcd', labels: { app: 'etcd' } },
-    spec: { nodeName: 'control-plane', ...{ schedulerName: MEMBERS_SCHEDULER } },
+    spec: { nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER },
   });
   const { containers } = (await ask('pods', 'get', 'etcd-1')) as { containers: object[] };
   assert.deepEqual(containers, [{ name: 'etcd', usage: { cpu: '12000000n', memory: '2Ki' } }]);

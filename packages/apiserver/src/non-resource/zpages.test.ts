@@ -42,7 +42,7 @@ suite('zpages', () => {
   });
 
   test('a feature gate takes them away', async () => {
-    const without = await Harness.start({ config: { featureGates: ['ComponentStatusz=false'] } });
+    const without = await Harness.start({ flags: { 'feature-gates': ['ComponentStatusz=false'] } });
     assert.equal((await without.ask('GET /statusz')).code, 404);
     await without.stop();
   });

@@ -4,7 +4,7 @@ import { connect as connectTls } from 'node:tls';
 import { Endpoints, errors, Pod, Service } from '@kubelab/api';
 import { established, type KubeletClient } from '../kubelet/client.ts';
 import { kubeletOf, podOf } from '../kubelet/locate.ts';
-import { realRandom } from '@kubelab/component-base';
+import type { Random } from '@kubelab/component-base';
 import type { Call } from '../registry/call.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { podDialer } from './dial-pod.ts';
@@ -18,6 +18,7 @@ export interface Backend {
 export interface BackendDeps {
   readonly lookup: Lookup;
   readonly kubelets: KubeletClient;
+  readonly random: Random;
 }
 
 interface Target {
@@ -73,7 +74,7 @@ async function serviceBackend(namespace: string, target: Target, deps: BackendDe
     const at = subset.ports?.find((one) => (one.name ?? '') === portName)?.port;
     return at === undefined ? [] : (subset.addresses ?? []).map((address) => ({ address, port: at }));
   });
-  const picked = endpoints[realRandom.int(Math.max(1, endpoints.length))];
+  const picked = endpoints[deps.random.int(Math.max(1, endpoints.length))];
   if (picked === undefined)
     throw errors.serviceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`);
   const { ip, targetRef } = picked.address;

@@ -12,7 +12,7 @@ const merge = 'application/merge-patch+json';
 suite('Services with addresses of two families', () => {
   let api: Harness;
   before(async () => {
-    api = await Harness.start({ config: { serviceClusterIpRange: '10.96.0.0/24,fd00:10:96::/112' } });
+    api = await Harness.start({ flags: { 'service-cluster-ip-range': '10.96.0.0/24,fd00:10:96::/112' } });
   });
   after(() => api.stop());
 
@@ -84,7 +84,7 @@ suite('Services with addresses of two families', () => {
 });
 
 test('a further ServiceCIDR gives addresses as soon as it is ready', async (t) => {
-  const api = await Harness.start({ config: { serviceClusterIpRange: '10.96.0.0/29' } });
+  const api = await Harness.start({ flags: { 'service-cluster-ip-range': '10.96.0.0/29' } });
   t.after(() => api.stop());
   const names = ['a', 'b', 'c', 'd', 'e', 'f'];
   const answers = [];

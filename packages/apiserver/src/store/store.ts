@@ -24,7 +24,7 @@ export interface KeyValue {
   readonly isOutdated?: boolean;
 }
 
-/** Linearizable unless `serializable` is set. `rangeEnd` is exclusive, and absent for a single key. */
+/** A linearizable read. `rangeEnd` is exclusive, and absent for a single key. */
 export interface RangeRequest {
   readonly key: string;
   readonly rangeEnd?: string;

@@ -14,6 +14,7 @@ import { rfc3339 } from '@kubelab/component-base';
 import { type Admission, type Attributes } from '../admission/plugin.ts';
 import type { KubernetesClaims, Named, ServiceAccountTokens } from '../authn/service-account.ts';
 import type { Outcome } from '../core/messages.ts';
+import type { ApiServerFlags } from '../flags.ts';
 import { bodyAs } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
@@ -31,9 +32,7 @@ export interface TokenDeps {
   readonly lookup: Lookup;
   readonly admission: Admission;
   readonly audiences: readonly string[];
-  /** 0 for no limit. */
-  readonly secondsMax: number;
-  readonly extendsExpiration: boolean;
+  readonly flags: ApiServerFlags;
 }
 
 /** POST serviceaccounts/x/token: a token for the account, optionally bound to a pod, secret or node. */
@@ -69,11 +68,12 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
     ...bound,
   };
   const wanted = spec.expirationSeconds;
-  const seconds = deps.secondsMax > 0 ? Math.min(wanted, deps.secondsMax) : wanted;
+  const secondsMax = Math.floor(deps.flags['service-account-max-token-expiration'] / 1000);
+  const seconds = secondsMax > 0 ? Math.min(wanted, secondsMax) : wanted;
   // Extended, because programs that only read their token at the start would lose access after an hour.
   const isOfPod = bound.pod !== undefined && seconds === KUBELET_SECONDS;
   const isForApi = audiences.every((audience) => deps.audiences.includes(audience));
-  const isExtended = deps.extendsExpiration && isOfPod && isForApi;
+  const isExtended = deps.flags['service-account-extend-token-expiration'] && isOfPod && isForApi;
   const { token, expiresMs } = await deps.tokens.issue(
     claims,
     audiences,

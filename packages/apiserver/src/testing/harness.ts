@@ -2,6 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import {
   type Clock,
   type Logger,
+  parseFlags,
   realClock,
   type Random,
   realRandom,
@@ -10,9 +11,10 @@ import {
 import type { KubeObject, ResourceType } from '@kubelab/api';
 import { served } from '../registry/lookup.ts';
 import type { ApiRequest, ApiResponse, ClientCertificate, Peer } from '../core/messages.ts';
-import type { ApiServerConfig } from '../config.ts';
+import { type ApiServerFlags, FLAGS } from '../flags.ts';
 import { ApiServer } from '../server.ts';
 import type { Store } from '../store/store.ts';
+import { fileWith } from './files.ts';
 import { MemoryStore } from './memory-store.ts';
 import { wholeBody } from '../core/large-body.ts';
 
@@ -22,43 +24,31 @@ const { privateKey, publicKey } = generateKeyPairSync('ec', {
   publicKeyEncoding: { type: 'spki', format: 'pem' },
 });
 
-export const TEST_CONFIG: ApiServerConfig = {
-  advertiseAddress: '10.0.0.1',
-  securePort: 6443,
-  serviceClusterIpRange: '10.96.0.0/24',
-  serviceNodePortRange: '30000-30009',
-  issuer: 'https://issuer.test',
-  audiences: ['https://issuer.test'],
-  signingKey: privateKey,
-  publicKeys: [publicKey],
-  tokenSecondsMax: 0,
-  extendsTokens: true,
-  tokenFile: 'secret-token,static-user,1,"group-a,group-b"\n',
-  kubelet: { ca: undefined, cert: undefined, key: undefined },
-  security: {
-    bootstrapTokens: true,
-    jwtIssuers: [],
-    anonymous: { enabled: true },
-    tokenWebhook: undefined,
-    requestHeader: undefined,
-    authorizers: [{ type: 'Node' }, { type: 'RBAC' }],
-    abacPolicy: undefined,
-    audit: undefined,
-    requestsMax: 600,
-  },
-  frontProxy: { cert: undefined, key: undefined },
-  frontProxyCa: undefined,
-  clientCa: undefined,
-  runtimeConfig: [],
-  featureGates: [],
-  admissionPlugins: { enabled: [], disabled: [] },
-  admissionConfiguration: {},
-  notReadyTolerationSeconds: 300,
-  unreachableTolerationSeconds: 300,
-  eventTtlMs: 3_600_000,
-  compactionIntervalMs: 0,
-  flags: { 'secure-port': '6443', 'audit-log-path': '' },
+/** What tests need to sign and verify tokens as the server does. */
+export const TEST_CONFIG = { issuer: 'https://issuer.test', signingKey: privateKey, publicKeys: [publicKey] };
+
+/** Flags by name, as a `--config` file has them. */
+export type TestFlags = Readonly<Record<string, string | number | boolean | readonly string[]>>;
+
+const TEST_FLAGS: TestFlags = {
+  'advertise-address': '10.0.0.1',
+  'service-cluster-ip-range': '10.96.0.0/24',
+  'service-node-port-range': '30000-30009',
+  'service-account-issuer': TEST_CONFIG.issuer,
+  'service-account-signing-key-file': fileWith(privateKey),
+  'service-account-key-file': fileWith(publicKey),
+  'token-auth-file': fileWith('secret-token,static-user,1,"group-a,group-b"\n'),
+  'client-ca-file': fileWith(''),
+  'etcd-compaction-interval': '0',
+  // These are required, but only the member reads them.
+  'etcd-servers': 'unused',
+  'tls-cert-file': 'unused',
+  'tls-private-key-file': 'unused',
 };
+
+export function testFlags(flags: TestFlags = {}): ApiServerFlags {
+  return parseFlags(FLAGS, { argv: [], file: { ...TEST_FLAGS, ...flags } });
+}
 
 export interface Answer {
   readonly code: number;
@@ -87,10 +77,12 @@ export interface Asked {
 export class Harness {
   readonly store: MemoryStore;
   readonly server: ApiServer;
+  readonly #stopper: AbortController;
 
-  private constructor(store: MemoryStore, server: ApiServer) {
+  private constructor(store: MemoryStore, server: ApiServer, stopper: AbortController) {
     this.store = store;
     this.server = server;
+    this.#stopper = stopper;
   }
 
   static async start(
@@ -101,20 +93,23 @@ export class Harness {
       /** The in-memory store behind `store`, if that is a wrapper. */
       readonly memory?: MemoryStore;
       readonly log?: Logger;
-      readonly config?: Partial<ApiServerConfig>;
+      readonly flags?: TestFlags;
     } = {},
   ): Promise<Harness> {
     const memory =
       options.memory ?? (options.store instanceof MemoryStore ? options.store : new MemoryStore());
     const store = options.store ?? memory;
     const { clock = realClock, random = realRandom, log = silentLogger } = options;
-    const server = new ApiServer({ ...TEST_CONFIG, ...options.config }, { store, clock, random, log });
+    const stopper = new AbortController();
+    const deps = { store, clock, random, log, signal: stopper.signal };
+    const server = await ApiServer.create(testFlags(options.flags), deps);
     await server.load();
     await server.bootstrap();
-    return new Harness(memory, server);
+    return new Harness(memory, server, stopper);
   }
 
   async stop(): Promise<void> {
+    this.#stopper.abort();
     await this.server.stop();
   }
 
@@ -197,5 +192,15 @@ function readAnswer(response: ApiResponse): Answer {
 export function pod(name: string, spec: object = {}, metadata: object = {}): object {
   return { metadata: { name, ...metadata }, spec: { containers: [{ name: 'c', image: 'nginx' }], ...spec } };
 }
+
+/** The user as whom a request without a certificate is seen, or else the code of its refusal. */
+export const whoIs = async (api: Harness, asked: object) => {
+  const { code, json } = await api.ask('POST /apis/authentication.k8s.io/v1/selfsubjectreviews', {
+    as: null,
+    body: {},
+    ...asked,
+  });
+  return code === 201 ? json.status.userInfo : code;
+};
 
 export const asNode = (name: string) => ({ name: `system:node:${name}`, groups: ['system:nodes'] });

@@ -47,6 +47,10 @@ const CLUSTER = {
   members: [{ name: 'apiserver-1', kind: 'apiserver', addresses: ['127.0.0.1'] }],
 } as const;
 
+export async function createPki(folder: string, url: string): Promise<void> {
+  await ensureLabPki(folder, { ...CLUSTER, publicServer: url, internalServer: url }, Date.now());
+}
+
 export interface LabOptions {
   readonly flags?: readonly string[];
   /** Number of API servers that share the store. */
@@ -58,13 +62,15 @@ export async function startLab(options: LabOptions = {}): Promise<Lab> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-apiserver-'));
   const [clientPort, peerPort, ...ports] = await freePorts(2 + 2 * (options.serverCount ?? 1));
   const url = `https://127.0.0.1:${ports[0]}`;
-  await ensureLabPki(folder, { ...CLUSTER, publicServer: url, internalServer: url }, Date.now());
+  await createPki(folder, url);
   const etcdUrl = `http://127.0.0.1:${clientPort}`;
   const store = new Member(() => startStore(folder, etcdUrl, must(peerPort)));
   const servers: LabServer[] = [];
   for (let i = 0; i + 1 < ports.length; i += 2) {
     const place = { port: must(ports[i]), grpcPort: must(ports[i + 1]) };
-    const member = new Member(() => startServer(folder, etcdUrl, place, options.flags ?? []));
+    const member = new Member(() =>
+      startServer([...serverArgs(folder, etcdUrl, place), ...(options.flags ?? [])]),
+    );
     servers.push(
       Object.assign(member, place, {
         url: `https://127.0.0.1:${place.port}`,
@@ -136,14 +142,13 @@ export class Member {
 
 const LOGS = process.env['LAB_LOGS'] === undefined ? 'ignore' : 'inherit';
 
-function startServer(
+export function serverArgs(
   folder: string,
   etcdUrl: string,
   { port, grpcPort }: { port: number; grpcPort: number },
-  flags: readonly string[],
-): ChildProcess {
+): string[] {
   const pki = join(folder, 'members/apiserver-1/pki');
-  const args = [
+  return [
     '--bind-address=127.0.0.1',
     '--advertise-address=127.0.0.1',
     `--secure-port=${port}`,
@@ -157,27 +162,33 @@ function startServer(
     `--kubelet-certificate-authority=${pki}/ca.crt`,
     `--kubelet-client-certificate=${pki}/apiserver-kubelet-client.crt`,
     `--kubelet-client-key=${pki}/apiserver-kubelet-client.key`,
-    ...flags,
   ];
+}
+
+function startServer(args: readonly string[]): ChildProcess {
   return spawn(process.execPath, [join(import.meta.dirname, '../main.ts'), ...args], {
     stdio: ['ignore', 'inherit', LOGS],
   });
 }
 
 /** Starts kubelab's own store, or with `KUBELAB_TEST_STORE=etcd` the installed etcd. */
-function startStore(folder: string, clientUrl: string, peerPort: number): ChildProcess {
+export function startStore(folder: string, clientUrl: string, peerPort: number): ChildProcess {
   const peer = `http://127.0.0.1:${peerPort}`;
   const args = [
-    ...[
-      '--data-dir',
-      join(folder, 'etcd'),
-      '--listen-client-urls',
-      clientUrl,
-      '--advertise-client-urls',
-      clientUrl,
-    ],
-    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
-    ...['--name', 'etcd-1', '--initial-cluster', `etcd-1=${peer}`],
+    '--data-dir',
+    join(folder, 'etcd'),
+    '--listen-client-urls',
+    clientUrl,
+    '--advertise-client-urls',
+    clientUrl,
+    '--listen-peer-urls',
+    peer,
+    '--initial-advertise-peer-urls',
+    peer,
+    '--name',
+    'etcd-1',
+    '--initial-cluster',
+    `etcd-1=${peer}`,
   ];
   if (process.env['KUBELAB_TEST_STORE'] === 'etcd') return spawn('etcd', args, { stdio: 'ignore' });
   const main = join(import.meta.dirname, '../../../etcd-lite/src/main.ts');
@@ -239,7 +250,7 @@ async function ended(child: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): Promis
   clearTimeout(force);
 }
 
-async function freePorts(count: number): Promise<number[]> {
+export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   const ports: number[] = [];
   for (const server of servers) {

@@ -50,10 +50,12 @@ export async function startAggregatedServer(): Promise<AggregatedServer> {
     apiService: {
       metadata: { name: 'v1alpha1.wardle.example.com' },
       spec: {
-        ...{ group: 'wardle.example.com', version: 'v1alpha1' },
+        group: 'wardle.example.com',
+        version: 'v1alpha1',
         service: { namespace: 'default', name: 'wardle', port },
         caBundle: Buffer.from(ca.cert).toString('base64'),
-        ...{ groupPriorityMinimum: 1000, versionPriority: 15 },
+        groupPriorityMinimum: 1000,
+        versionPriority: 15,
       },
     },
     kill: () => server.kill('SIGKILL'),

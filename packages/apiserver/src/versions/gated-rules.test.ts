@@ -35,7 +35,7 @@ const autoscaler = (type: string) => ({
 });
 
 async function start(t: { after(end: () => Promise<void>): void }, featureGates: readonly string[]) {
-  const api = await Harness.start({ config: { featureGates } });
+  const api = await Harness.start({ flags: { 'feature-gates': featureGates } });
   t.after(() => api.stop());
   await api.namespace('ns');
   return api;

@@ -19,7 +19,7 @@ test('serves what is there to stay, and previews to whom turns them on', () => {
 
 test('shows one object in each version that is served, and keeps it in one', async (t) => {
   const api = await Harness.start({
-    config: { runtimeConfig: ['resource.k8s.io/v1beta1', 'resource.k8s.io/v1beta2'] },
+    flags: { 'runtime-config': ['resource.k8s.io/v1beta1', 'resource.k8s.io/v1beta2'] },
   });
   t.after(() => api.stop());
   const path = (version: string): string =>
@@ -58,7 +58,7 @@ test('shows one object in each version that is served, and keeps it in one', asy
 });
 
 test('describes all that it serves in OpenAPI, previews too', async (t) => {
-  const api = await Harness.start({ config: { runtimeConfig: ['api/all=true'] } });
+  const api = await Harness.start({ flags: { 'runtime-config': ['api/all=true'] } });
   t.after(() => api.stop());
   const { paths } = (await api.ask('GET /openapi/v3')).json as {
     paths: Record<string, { serverRelativeURL: string }>;
@@ -72,7 +72,7 @@ test('describes all that it serves in OpenAPI, previews too', async (t) => {
 });
 
 test('pod groups are checked once their version is on', async (t) => {
-  const api = await Harness.start({ config: { runtimeConfig: ['scheduling.k8s.io/v1alpha2=true'] } });
+  const api = await Harness.start({ flags: { 'runtime-config': ['scheduling.k8s.io/v1alpha2=true'] } });
   t.after(() => api.stop());
   await api.namespace('ns');
   const path = '/apis/scheduling.k8s.io/v1alpha2/namespaces/ns';

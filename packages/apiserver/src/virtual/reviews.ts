@@ -33,7 +33,8 @@ export function reviewHandlers(deps: {
     const user = kind === 'SelfSubjectAccessReview' ? call.user : userOf(review.spec);
     const { allowed, reason, isFinal } = await authorizer.authorize(requestOf(review.spec, user));
     const status = {
-      ...{ allowed, ...(!allowed && isFinal === true && { denied: true }) },
+      allowed,
+      ...(!allowed && isFinal === true && { denied: true }),
       ...(reason !== '' && { reason }),
     };
     return created({ ...review, status } satisfies SubjectAccessReview);

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodSpec } from '@kubelab/api';
 import { Harness, pod } from '../../testing/harness.ts';
 import { checks } from './checks/index.ts';
 import { detailText, violationsOf } from './evaluate.ts';
@@ -20,10 +19,7 @@ const hardened = {
 };
 const judged = (spec: object, level: Level, minor: number | 'latest' = 'latest', annotations = {}) =>
   detailText(
-    violationsOf(
-      { annotations, spec: { containers: [container(hardened)], ...spec } as PodSpec },
-      { level, minor },
-    ),
+    violationsOf({ annotations, spec: { containers: [container(hardened)], ...spec } }, { level, minor }),
   );
 
 const BASELINE: readonly [string, object, string][] = [

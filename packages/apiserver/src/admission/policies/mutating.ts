@@ -12,7 +12,7 @@ import { conditionsHold, ExpressionInput } from '../expressions.ts';
 import { isExempt, namespaceOf } from '../matching.ts';
 import { changeThrough, viewAs } from '../equivalents.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
-import type { Repeats } from '../mutation.ts';
+import type { Repeats } from '../round.ts';
 import { type AdmissionPlugin, type Attributes, refused } from '../plugin.ts';
 import { type CompiledMutation, compiledMutation } from './compile.ts';
 import { type Invocation, invocationsFor, type Misconfigured, type PolicyDeps } from './invocations.ts';
@@ -115,7 +115,7 @@ function patchedBy(_view: Attributes, object: KubeObject, patch: unknown): KubeO
   } catch (error) {
     const { cause = error } = error as Error;
     if (isFailedTest(cause)) return object;
-    throw new Error(`JSON Patch: ${errorMessage(cause)}`, { cause });
+    throw new Error(`JSON Patch: ${errorMessage(cause)}`, { cause: error });
   }
 }
 

@@ -7,7 +7,6 @@ import {
   type ValidatingAdmissionPolicy,
   type ValidatingAdmissionPolicyBinding,
 } from '@kubelab/api';
-import type { AnyWebhook } from '../webhooks/hook.ts';
 import { webhookErrors } from '../webhooks/validate.ts';
 import { mutatingPolicyErrors, validatingBindingErrors, validatingPolicyErrors } from './validate.ts';
 
@@ -21,8 +20,7 @@ test('a webhook is refused with the field and the text that upstream gives', () 
     sideEffects: 'None',
     admissionReviewVersions: ['v1'],
   };
-  const errorsOf = (changes: object): string[] =>
-    texts(webhookErrors([{ ...good, ...changes } as unknown as AnyWebhook]));
+  const errorsOf = (changes: object): string[] => texts(webhookErrors([{ ...good, ...changes }]));
   const ofRule = (changes: object): string[] => errorsOf({ rules: [{ ...RULE, ...changes }] });
   const at = 'webhooks[0]';
   assert.deepEqual(errorsOf({}), []);

@@ -3,8 +3,8 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { AuditPolicy } from '../../audit/policy.ts';
-import { Harness, TEST_CONFIG } from '../../testing/harness.ts';
+import { fileWith } from '../../testing/files.ts';
+import { Harness } from '../../testing/harness.ts';
 import { patch, type Respond, WebhookServer } from '../../testing/webhook-server.ts';
 
 const GROUP = '/apis/admissionregistration.k8s.io/v1';
@@ -23,10 +23,9 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
   let folder: string;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-webhooks-'));
-    const file = { path: join(folder, 'audit.log'), maxSize: 0, maxBackups: 0, maxAge: 0 };
-    const audit = { policy: new AuditPolicy(POLICY), file };
+    const flags = { 'audit-policy-file': fileWith(POLICY), 'audit-log-path': join(folder, 'audit.log') };
     hooks = await WebhookServer.start();
-    api = await Harness.start({ config: { security: { ...TEST_CONFIG.security, audit } } });
+    api = await Harness.start({ flags });
     await api.namespace('shop');
   });
   after(async () => {

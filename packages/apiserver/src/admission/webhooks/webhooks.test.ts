@@ -229,7 +229,10 @@ suite('admission webhooks', () => {
         apiVersion: 'discovery.k8s.io/v1',
         kind: 'EndpointSlice',
         metadata: {
-          ...{ name: 'guard-1', namespace: 'ops', uid: 'x', resourceVersion: '' },
+          name: 'guard-1',
+          namespace: 'ops',
+          uid: 'x',
+          resourceVersion: '',
           creationTimestamp: '2026-01-01T00:00:00Z',
           labels: { 'kubernetes.io/service-name': 'guard' },
         },

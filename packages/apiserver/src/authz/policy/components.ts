@@ -1,6 +1,5 @@
-import { allow, events, READ, READ_UPDATE } from './rule.ts';
+import { allow, type BootstrapRole, events, READ, READ_UPDATE } from './rule.ts';
 import { NODE_RULES } from './node-rules.ts';
-import type { BootstrapRole } from './roles.ts';
 import { group, serviceAccount, user } from './subjects.ts';
 
 const leases = (name: string) => [

@@ -1,6 +1,5 @@
 import type { PolicyRule } from '@kubelab/api';
-import { allow, events, READ } from './rule.ts';
-import type { BootstrapRole } from './roles.ts';
+import { allow, type BootstrapRole, events, READ } from './rule.ts';
 import { serviceAccount, user } from './subjects.ts';
 
 /** Upstream's roles for these have no right to record events. */

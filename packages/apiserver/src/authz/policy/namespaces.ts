@@ -1,5 +1,4 @@
-import { allow, READ } from './rule.ts';
-import type { BootstrapNamespaceRole } from './roles.ts';
+import { allow, type BootstrapNamespaceRole, READ } from './rule.ts';
 import { serviceAccount, user } from './subjects.ts';
 
 /** Roles in the system's own namespaces. */

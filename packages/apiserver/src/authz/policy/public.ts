@@ -1,5 +1,4 @@
-import { allow } from './rule.ts';
-import type { BootstrapRole } from './roles.ts';
+import { allow, type BootstrapRole } from './rule.ts';
 import { group, user } from './subjects.ts';
 
 /** Requests that all users may make: who am I, what may I do, what is served, is the server healthy. */

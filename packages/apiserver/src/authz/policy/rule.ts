@@ -1,4 +1,23 @@
-import type { PolicyRule } from '@kubelab/api';
+import type { PolicyRule, Subject } from '@kubelab/api';
+
+/** A ClusterRole that exists in every cluster, with its subjects. */
+export interface BootstrapRole {
+  readonly name: string;
+  readonly rules?: readonly PolicyRule[];
+  /** `admin`: includes the rules of all roles with this label. */
+  readonly aggregates?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Subjects of a ClusterRoleBinding with the same name. */
+  readonly subjects?: readonly Subject[];
+}
+
+/** A Role in one namespace, with its subjects there. */
+export interface BootstrapNamespaceRole {
+  readonly namespace: string;
+  readonly name: string;
+  readonly rules: readonly PolicyRule[];
+  readonly subjects: readonly Subject[];
+}
 
 /** Writes rules in a readable form: `allow('get list').of('apps', 'deployments')`. Words are separated by spaces; the core group is ''. */
 export function allow(verbs: string) {

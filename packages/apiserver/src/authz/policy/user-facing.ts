@@ -1,6 +1,5 @@
 import type { PolicyRule } from '@kubelab/api';
-import { allow, READ, WRITE } from './rule.ts';
-import type { BootstrapRole } from './roles.ts';
+import { allow, type BootstrapRole, READ, WRITE } from './rule.ts';
 
 /** cluster-admin, admin, edit and view. The last three are aggregated from roles with their labels. */
 export const userFacingRoles: readonly BootstrapRole[] = [

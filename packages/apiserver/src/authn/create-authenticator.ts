@@ -1,0 +1,26 @@
+import { readFileSync } from 'node:fs';
+import type { Context } from '../context.ts';
+import type { ApiServerFlags } from '../flags.ts';
+import { PARTS } from '../optional/parts.ts';
+import type { Lookup } from '../registry/lookup.ts';
+import { Authenticator } from './authenticator.ts';
+import { LegacyServiceAccountTokens } from './legacy-token.ts';
+import { ServiceAccountTokens } from './service-account.ts';
+
+/** Every server knows client certificates and the tokens of service accounts. All further ways to authenticate are optional parts. */
+export async function createAuthenticator(context: Context<ApiServerFlags> & { readonly lookup: Lookup }) {
+  const { flags, clock } = context;
+  const issuer = flags['service-account-issuer'];
+  const audiences = flags['api-audiences'] ?? [issuer];
+  const signingKey = readFileSync(flags['service-account-signing-key-file']);
+  const publicKeys = flags['service-account-key-file'].map((path) => readFileSync(path));
+  const tokens = new ServiceAccountTokens({ ...context, issuer, signingKey, publicKeys });
+
+  const authenticator = new Authenticator(audiences, clock);
+  authenticator.anonymous = { enabled: flags['anonymous-auth'] ?? true };
+  authenticator.tokens.push(tokens, new LegacyServiceAccountTokens({ ...context, publicKeys, audiences }));
+  for (const part of PARTS) await part.joinAuthenticator?.(authenticator, context);
+
+  const clientCa = readFileSync(flags['client-ca-file'], 'utf8');
+  return { authenticator, tokens, authorities: { clientCa, frontProxyCa: authenticator.frontProxy?.ca } };
+}

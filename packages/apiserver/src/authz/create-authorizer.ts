@@ -1,0 +1,75 @@
+import { readFileSync } from 'node:fs';
+import { UsageError } from '@kubelab/component-base';
+import { remoteOfFile } from '../authn/json-client.ts';
+import type { Context } from '../context.ts';
+import { reviewVersionOf } from '../core/review-version.ts';
+import { followFile, ofFlag, readIfGiven, readText } from '../flag-files.ts';
+import type { ApiServerFlags } from '../flags.ts';
+import type { Storage } from '../registry/create-storage.ts';
+import { Abac } from './abac.ts';
+import { type Authorizer, UnionAuthorizer } from './authorizer.ts';
+import { type AuthorizerEntry, authorizersOf } from './configuration.ts';
+import { alwaysAllow, alwaysDeny, modesOf } from './modes.ts';
+import { NodeAuthorizer } from './node.ts';
+import { Rbac } from './rbac.ts';
+import { WebhookAuthorizer } from './webhook.ts';
+
+const WEBHOOK_TIMEOUT_MS = 30_000;
+
+/** The configured authorizers in their order. They are replaced when `--authorization-config` changes. */
+export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
+  const { flags, lookup, objects } = context;
+  const rbac = new Rbac(lookup);
+  const node = new NodeAuthorizer(lookup);
+  const entries = ofFlag('authorization-mode', () => entriesOf(flags));
+  const abacPolicy = readIfGiven(flags['authorization-policy-file'])?.toString();
+  const authorizerOf = (entry: AuthorizerEntry): Authorizer => {
+    switch (entry.type) {
+      case 'Node':
+        return node;
+      case 'RBAC':
+        return rbac;
+      case 'ABAC':
+        return new Abac(abacPolicy ?? '');
+      case 'Webhook':
+        return new WebhookAuthorizer(entry.webhook, context);
+      case 'AlwaysAllow':
+        return alwaysAllow;
+      case 'AlwaysDeny':
+        return alwaysDeny;
+    }
+  };
+  const authorizer = new UnionAuthorizer(entries.map(authorizerOf), () => objects.catchUp());
+  const path = flags['authorization-config'];
+  if (path !== undefined) {
+    const apply = () => authorizer.use(entriesOf(flags).map(authorizerOf));
+    followFile({ path, what: 'authorization configuration', apply }, context);
+  }
+  return { authorizer, rbac };
+}
+
+function entriesOf(flags: ApiServerFlags): AuthorizerEntry[] {
+  const file = flags['authorization-config'];
+  if (file !== undefined) return authorizersOf(readText(file), readFileSync);
+  return modesOf(flags['authorization-mode']).map((type): AuthorizerEntry => {
+    if (type === 'ABAC' && flags['authorization-policy-file'] === undefined)
+      throw new UsageError("authorization-mode ABAC's authorization policy file not passed");
+    if (type !== 'Webhook') return { type };
+    const path = flags['authorization-webhook-config-file'];
+    if (path === undefined)
+      throw new UsageError("authorization-mode Webhook's authorization config file not passed");
+    return {
+      type,
+      webhook: {
+        name: 'default',
+        remote: remoteOfFile(path),
+        version: reviewVersionOf(flags['authorization-webhook-version']),
+        timeoutMs: WEBHOOK_TIMEOUT_MS,
+        authorizedTtlMs: flags['authorization-webhook-cache-authorized-ttl'],
+        unauthorizedTtlMs: flags['authorization-webhook-cache-unauthorized-ttl'],
+        failurePolicy: 'NoOpinion',
+        matchConditions: [],
+      },
+    };
+  });
+}

@@ -1,0 +1,13 @@
+import type { Clock, Logger, Random } from '@kubelab/component-base';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+
+/** What every part of a server gets. `F` are the parsed flags that the part reads. */
+export interface Context<F> {
+  readonly flags: F;
+  readonly features: FeatureGates;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  /** Aborted when the server stops. */
+  readonly signal: AbortSignal;
+}

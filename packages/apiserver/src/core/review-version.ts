@@ -1,0 +1,12 @@
+/** Whether a webhook is sent reviews of the current version, or of the one before it. */
+export type ReviewVersion = 'v1' | 'v1beta1';
+
+export const reviewVersionOf = (text: string | undefined): ReviewVersion =>
+  text === 'v1beta1' ? text : 'v1';
+
+export const reviewVersionFlag = {
+  type: 'string',
+  default: 'v1',
+  check: ([word]: readonly string[]) =>
+    word === reviewVersionOf(word) ? undefined : 'must be v1 or v1beta1',
+} as const;

@@ -1,0 +1,62 @@
+/** Reads the files that flags name, and follows their changes. */
+import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { errorMessage } from '@kubelab/component-base';
+import { decodeText } from '@kubelab/component-base/text';
+import type { Context } from './context.ts';
+
+const RELOAD_EVERY_MS = 10_000;
+
+export function readIfGiven(path: string | undefined): Buffer | undefined {
+  return path === undefined ? undefined : readFileSync(path);
+}
+
+export function readText(path: string): string {
+  return decodeText(readFileSync(path), path);
+}
+
+/** Puts the name of the flag before the message of an error of `read`. */
+export function ofFlag<T>(flag: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw new Error(`--${flag}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+  }
+}
+
+export interface FollowedFile {
+  readonly path: string;
+  /** What the file holds, for the log. */
+  readonly what: string;
+  /** The content that is in use; by default what the file holds now. */
+  readonly text?: string;
+  /** Puts a new content into use. Throws if it is invalid. */
+  readonly apply: (text: string) => Promise<void> | void;
+}
+
+/**
+ * Puts changes of a configuration file into use while the server runs. An invalid file changes nothing, so that a slip locks nobody
+ * out.
+ */
+export function followFile(
+  { path, what, text, apply }: FollowedFile,
+  { clock, log, signal }: Context<unknown>,
+): void {
+  let seen = text ?? readFileSync(path, 'utf8');
+  const follow = async (): Promise<void> => {
+    for (;;) {
+      await clock.sleep(RELOAD_EVERY_MS, signal);
+      const next = await readFile(path, 'utf8').catch(() => seen);
+      if (next === seen) continue;
+      seen = next;
+      try {
+        await apply(next);
+        log.info(`${what} reloaded`, { path });
+      } catch (error) {
+        log.error(`the changed ${what} is invalid, the old one stays`, { path, err: errorMessage(error) });
+      }
+    }
+  };
+  // Ends when the server stops.
+  follow().catch(() => undefined);
+}

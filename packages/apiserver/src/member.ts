@@ -1,0 +1,60 @@
+import { readFileSync } from 'node:fs';
+import type { ComponentOptions } from '@kubelab/component-base';
+import { splitList } from '@kubelab/component-base/ip';
+import type { ClientTls } from '@kubelab/rpc';
+import { readIfGiven } from './flag-files.ts';
+import { type ApiServerFlags, FLAGS } from './flags.ts';
+import { GrpcListener } from './grpc/listener.ts';
+import { RestListener } from './http/listener.ts';
+import { upgradeHandler } from './http/upgrade.ts';
+import { OTHER_FLAGS } from './other-flags.ts';
+import { ApiServer } from './server.ts';
+import { createEtcdStore } from './store/etcd-store.ts';
+
+export const apiserver: ComponentOptions<typeof FLAGS> = {
+  name: 'apiserver',
+  summary: 'The API server serves the Kubernetes API by REST and gRPC, and keeps all objects in etcd.',
+  flags: { ...OTHER_FLAGS, ...FLAGS },
+  async start({ flags, clock, log, random, signal, onStop }) {
+    // 1. The store, and everything that does not need an open port.
+    const store = createEtcdStore({ endpoints: flags['etcd-servers'], tls: etcdTls(flags), clock, log });
+    onStop(() => store.close());
+    const server = await ApiServer.create(flags, { store, clock, random, log, signal });
+    onStop(() => server.stop());
+
+    // 2. The listeners. They answer health checks at once, and other requests when the cache is loaded.
+    const tls = {
+      cert: readFileSync(flags['tls-cert-file']),
+      key: readFileSync(flags['tls-private-key-file']),
+      ...server.authorities,
+    };
+    const serving = { pipeline: server.pipeline, upgrade: upgradeHandler(server), tls, clock, log };
+    const grpc = new GrpcListener(serving);
+    const listeners: (GrpcListener | RestListener)[] = [grpc];
+    onStop(async () => void (await Promise.all(listeners.map((listener) => listener.close()))));
+    const [firstAddress = '', ...otherAddresses] = splitList(flags['bind-address']);
+    let port = flags['secure-port'];
+    for (const address of [firstAddress, ...otherAddresses]) {
+      const rest = new RestListener(serving);
+      listeners.push(rest);
+      port = await rest.listen(address, port);
+    }
+    const grpcPort = await grpc.listen(firstAddress, flags['grpc-port']);
+    // Parts stop in reverse order: first `/readyz` fails, then watches end, then the listeners close.
+    onStop(() => server.objects.cache.closeWatchers());
+    onStop(() => server.beginStop());
+    log.info('serving', { port, grpcPort, address: server.address });
+
+    // 3. The cache, and then the objects that every cluster has.
+    await server.load();
+    await server.bootstrap();
+  },
+};
+
+function etcdTls(flags: ApiServerFlags): ClientTls | undefined {
+  const ca = readIfGiven(flags['etcd-cafile']);
+  const cert = readIfGiven(flags['etcd-certfile']);
+  const key = readIfGiven(flags['etcd-keyfile']);
+  if (ca === undefined) return undefined;
+  return { ca, ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
+}

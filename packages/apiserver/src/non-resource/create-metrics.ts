@@ -1,0 +1,53 @@
+import { metricsText } from '@kubelab/component-base';
+import type { AdmissionMetrics } from '../admission/metrics.ts';
+import type { Context } from '../context.ts';
+import type { FlowController } from '../flow-control/flow-controller.ts';
+import { RequestMetrics } from '../metrics.ts';
+import type { Storage } from '../registry/create-storage.ts';
+
+interface MetricsDeps extends Context<unknown>, Storage {
+  readonly limiter: FlowController;
+  readonly admissionMetrics: AdmissionMetrics;
+}
+
+/** Everything that `/metrics` shows. */
+export function createMetrics({
+  served,
+  objects,
+  features,
+  limiter,
+  admissionMetrics,
+}: MetricsDeps): RequestMetrics {
+  const metrics = new RequestMetrics(({ group, version, resource, subresource }) => {
+    const found = served.find(group, version, resource);
+    return (
+      found !== undefined &&
+      (subresource === '' || found.subresources.some(({ name }) => name === subresource))
+    );
+  });
+  metrics.append(admissionMetrics);
+  metrics.append({ text: () => metricsText([features.metrics]) });
+  metrics.gauge('apiserver_current_inflight_requests', 'Requests under way.', () => ({
+    'request_kind="readOnly"': limiter.readOnly,
+    'request_kind="mutating"': limiter.mutating,
+  }));
+  const flow = 'apiserver_flowcontrol';
+  metrics.gauge(`${flow}_current_executing_requests`, 'Requests under way by priority level.', () =>
+    limiter.counts('inUse'),
+  );
+  metrics.gauge(`${flow}_current_inqueue_requests`, 'Requests that wait for a seat.', () =>
+    limiter.counts('waitingCount'),
+  );
+  metrics.gauge(`${flow}_nominal_limit_seats`, 'Seats that are reserved for a priority level.', () =>
+    limiter.counts('nominal'),
+  );
+  metrics.gauge(`${flow}_rejected_requests_total`, 'Requests told to come back later.', () =>
+    limiter.rejections(),
+  );
+  metrics.gauge('apiserver_longrunning_requests', 'Open watches.', () => ({
+    'verb="WATCH"': objects.cache.watcherCount,
+  }));
+  metrics.gauge('apiserver_storage_objects', 'Stored objects by resource.', () => objects.counts());
+  metrics.gauge('process_resident_memory_bytes', 'Resident memory.', () => process.memoryUsage.rss());
+  return metrics;
+}

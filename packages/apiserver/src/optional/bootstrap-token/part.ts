@@ -1,0 +1,19 @@
+import type { Flags, FlagSpecs } from '@kubelab/component-base';
+import type { OptionalPart } from '../part.ts';
+
+const FLAGS = {
+  'enable-bootstrap-token-auth': {
+    type: 'boolean',
+    default: true,
+    description: 'accept the bootstrap tokens in kube-system, with which new nodes join',
+  },
+} as const satisfies FlagSpecs;
+
+export const bootstrapToken: OptionalPart<Flags<typeof FLAGS>> = {
+  flags: FLAGS,
+  async joinAuthenticator(authenticator, context) {
+    if (!context.flags['enable-bootstrap-token-auth']) return;
+    const { BootstrapTokens } = await import('./bootstrap-token.ts');
+    authenticator.tokens.push(new BootstrapTokens(context));
+  },
+};

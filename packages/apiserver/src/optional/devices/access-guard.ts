@@ -1,0 +1,171 @@
+/**
+ * Who may do what with devices, as far as it depends on fields (upstream: `pkg/registry/resource/utils.go`): administrators' access to
+ * devices in use, and the parts of a claim's status.
+ */
+import {
+  type AllocatedDeviceStatus,
+  type DeviceRequest,
+  errors,
+  type FieldError,
+  forbidden,
+  isStatus,
+  Namespace,
+  type ResourceClaim,
+  type ResourceClaimTemplate,
+  semanticEqual,
+} from '@kubelab/api';
+import { type Attributes, shownName } from '../../admission/plugin.ts';
+import { type AccessRequest, type Authorizer, forbiddenError } from '../../authz/authorizer.ts';
+import { serviceAccountOf, type User } from '../../core/user.ts';
+import type { Lookup } from '../../registry/lookup.ts';
+
+const ADMIN_LABEL = 'resource.kubernetes.io/admin-access';
+const NODE_NAME = 'authentication.kubernetes.io/node-name';
+
+interface Deps {
+  readonly lookup: Lookup;
+  readonly authorizer: Authorizer;
+  /** Whether a permission for the whole status is not enough (`DRAResourceClaimGranularStatusAuthorization`). */
+  readonly isGranular: boolean;
+}
+
+type Status = NonNullable<ResourceClaim['status']>;
+
+/** Throws an ApiError if the user may not make this write to an object of `resource.k8s.io`. */
+export async function checkDeviceAccess(attributes: Attributes, deps: Deps): Promise<void> {
+  const { resource, object, operation, subresource } = attributes;
+  if (object === undefined || operation === 'DELETE') return;
+  const found: FieldError[] = [];
+  if (resource.resource === 'resourceclaims' && subresource === 'status') {
+    const { status: old = {} } = attributes.old as ResourceClaim;
+    const { status = {} } = object as ResourceClaim;
+    found.push(...(await adminErrors(attributes, newAdminResult(status, old), deps)));
+    if (deps.isGranular) found.push(...(await statusErrors(attributes, status, old, deps)));
+  } else if (operation === 'CREATE') {
+    found.push(...(await adminErrors(attributes, adminRequest(requestsOf(attributes)), deps)));
+  }
+  if (found.length > 0) throw errors.invalid(resource, shownName(attributes), found);
+}
+
+/** `path`: the field that asks for access to devices which others use. */
+async function adminErrors(
+  { namespace }: Attributes,
+  path: string | undefined,
+  { lookup }: Deps,
+): Promise<readonly FieldError[]> {
+  if (path === undefined) return [];
+  const hasLabel = ({ metadata }: Namespace) => metadata.labels?.[ADMIN_LABEL] === 'true';
+  if ((await lookup.fresh(Namespace, namespace, hasLabel)) !== undefined) return [];
+  const why = `admin access to devices requires the \`${ADMIN_LABEL}: true\` label on the containing namespace`;
+  return [forbidden(path, why)];
+}
+
+async function statusErrors(
+  attributes: Attributes,
+  status: Status,
+  old: Status,
+  deps: Deps,
+): Promise<readonly FieldError[]> {
+  const { verb } = attributes;
+  const found: FieldError[] = [];
+  const isSame =
+    semanticEqual(status.allocation, old.allocation) && semanticEqual(status.reservedFor, old.reservedFor);
+  if (!isSame) {
+    const why = await refusal(attributes, { verb, subresource: 'binding', namespace: '', name: '' }, deps);
+    if (why !== undefined)
+      found.push(
+        forbidden(
+          'status.allocation',
+          'changing status.allocation or status.reservedFor requires ' +
+            `resource="resourceclaims/binding", verb="${verb}" permission: ${why}`,
+        ),
+      );
+  }
+  // When a claim is released, the reports of all drivers are removed with its devices.
+  if (status.allocation === undefined) return found;
+  const isOnNode = isSameNode(attributes.user, status);
+  const verbs = [...(isOnNode ? ['associated-node'] : []), 'arbitrary-node'].map(
+    (place) => `${place}:${verb}`,
+  );
+  for (const name of changedDrivers(status.devices ?? [], old.devices ?? [])) {
+    const whys: string[] = [];
+    for (const each of verbs) {
+      const { namespace } = attributes;
+      const why = await refusal(attributes, { verb: each, subresource: 'driver', namespace, name }, deps);
+      if (why === undefined) break;
+      whys.push(why);
+    }
+    if (whys.length === verbs.length)
+      found.push(
+        forbidden(
+          'status.devices',
+          `changing status.devices requires resource="resourceclaims/driver", verb="[${verbs.join(' ')}]" permission: ${whys[0]}`,
+        ),
+      );
+  }
+  return found;
+}
+
+/** Why the user may not do it, or undefined. */
+async function refusal(
+  { user, resource }: Attributes,
+  what: Pick<AccessRequest, 'verb' | 'subresource' | 'namespace' | 'name'>,
+  { authorizer }: Deps,
+): Promise<string | undefined> {
+  const { group, version } = resource;
+  const common = { user, isResource: true, group, version, resource: 'resourceclaims' };
+  const request: AccessRequest = { ...common, ...what, path: '', selector: undefined };
+  const { allowed, reason } = await authorizer.authorize(request);
+  if (allowed) return undefined;
+  const error = forbiddenError(request, reason);
+  return isStatus(error, 'Forbidden') ? (error.status.message ?? error.message) : error.message;
+}
+
+function requestsOf({ resource, object }: Attributes): readonly DeviceRequest[] {
+  switch (resource.resource) {
+    case 'resourceclaims':
+      return (object as ResourceClaim).spec.devices?.requests ?? [];
+    case 'resourceclaimtemplates':
+      return (object as ResourceClaimTemplate).spec.spec.devices?.requests ?? [];
+    default:
+      return [];
+  }
+}
+
+function adminRequest(requests: readonly DeviceRequest[]): string | undefined {
+  const index = requests.findIndex(({ exactly }) => exactly?.adminAccess === true);
+  return index < 0 ? undefined : `spec.devices.requests[${index}].adminAccess`;
+}
+
+function newAdminResult({ allocation }: Status, old: Status): string | undefined {
+  const indexIn = (part: Status['allocation']) =>
+    (part?.devices?.results ?? []).findIndex(({ adminAccess }) => adminAccess === true);
+  const index = indexIn(allocation);
+  if (index < 0 || indexIn(old.allocation) >= 0) return undefined;
+  return `status.allocation.devices.results[${index}].adminAccess`;
+}
+
+/** The drivers whose reports differ, in alphabetical order. */
+function changedDrivers(
+  devices: readonly AllocatedDeviceStatus[],
+  old: readonly AllocatedDeviceStatus[],
+): readonly string[] {
+  const isIn = (list: readonly AllocatedDeviceStatus[]) => (device: AllocatedDeviceStatus) =>
+    list.some((other) => semanticEqual(other, device));
+  const changed = [
+    ...devices.filter((device) => !isIn(old)(device)),
+    ...old.filter((device) => !isIn(devices)(device)),
+  ];
+  return [...new Set(changed.map(({ driver }) => driver))].toSorted();
+}
+
+/** Whether the user is a pod's service account on the one node where the claim's devices are. */
+function isSameNode(user: User, { allocation }: Status): boolean {
+  const terms = allocation?.nodeSelector?.nodeSelectorTerms ?? [];
+  const { matchFields = [], matchExpressions = [] } = terms[0] ?? {};
+  const [field] = matchFields;
+  if (terms.length !== 1 || matchFields.length !== 1 || matchExpressions.length > 0) return false;
+  if (field?.key !== 'metadata.name' || field.operator !== 'In' || field.values?.length !== 1) return false;
+  const nodes = user.extra?.[NODE_NAME] ?? [];
+  return serviceAccountOf(user) !== undefined && nodes.length === 1 && nodes[0] === field.values[0];
+}

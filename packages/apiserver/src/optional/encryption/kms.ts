@@ -1,0 +1,219 @@
+/**
+ * The provider `kms` (version 2): a plugin on a Unix socket encrypts a seed, and each value gets a key of its own that is derived from the
+ * seed. The plugin is only asked when the server starts, when its key changes, and for seeds that this server has not seen yet.
+ */
+import { createHmac, randomBytes } from 'node:crypto';
+import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/component-base';
+import { loadProto } from '@kubelab/rpc';
+import { Channel } from '@kubelab/rpc/client';
+import { StoreError } from '../../store/store.ts';
+import { type Cipher, CIPHERS } from './ciphers.ts';
+
+export interface KmsSettings {
+  readonly name: string;
+  /** `unix:///run/kms.sock`. */
+  readonly endpoint: string;
+  readonly timeoutMs: number;
+}
+
+export interface KmsDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+interface EncryptedObject {
+  readonly encryptedData: Uint8Array;
+  readonly keyId: string;
+  readonly encryptedDekSource: Uint8Array;
+  readonly annotations: Readonly<Record<string, Uint8Array>>;
+  readonly encryptedDekSourceType: number;
+}
+
+/** A seed in the form in which it is stored beside each value, and the cipher that it makes. */
+interface Source {
+  readonly keyId: string;
+  readonly encrypted: Uint8Array;
+  readonly annotations: Readonly<Record<string, Uint8Array>>;
+  readonly cipher: Cipher;
+}
+
+const SEED_BYTES = 32;
+const INFO_BYTES = 32;
+const IS_SEED = 1;
+/** Upstream's limits. */
+const KEY_ID_BYTES_MAX = 1024;
+const SOURCE_BYTES_MAX = 1024;
+const SOURCES_MAX = 1000;
+const STATUS_EVERY_MS = 60_000;
+const RETRY_EVERY_MS = 2_000;
+
+export class KmsProvider implements Cipher {
+  readonly name: string;
+  readonly #settings: KmsSettings;
+  readonly #deps: KmsDeps;
+  readonly #channel: Channel;
+  readonly #stopper = new AbortController();
+  /** Seeds that were decrypted, by their encrypted form. The oldest is forgotten. */
+  readonly #sources = new Map<string, Cipher>();
+  #current: Source | undefined;
+  #failure = 'it has not answered yet';
+
+  constructor(settings: KmsSettings, deps: KmsDeps) {
+    this.name = settings.name;
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#channel = new Channel(settings.endpoint, { keepaliveTimeMs: 0 });
+  }
+
+  /** Resolves after the first attempt. The server also starts without the plugin, but is not ready and writes nothing that needs it. */
+  async start(): Promise<void> {
+    await this.#refresh();
+    this.#follow().catch(() => undefined);
+  }
+
+  close(): void {
+    this.#stopper.abort();
+    this.#channel.close();
+  }
+
+  /** Why the plugin is of no use at present. */
+  get failure(): string | undefined {
+    return this.#failure === '' ? undefined : this.#failure;
+  }
+
+  encrypt(value: Uint8Array, context: string): Uint8Array {
+    const source = this.#current;
+    if (source === undefined) throw this.#unavailable(this.#failure);
+    const stored: EncryptedObject = {
+      encryptedData: source.cipher.encrypt(value, context),
+      keyId: source.keyId,
+      encryptedDekSource: source.encrypted,
+      annotations: source.annotations,
+      encryptedDekSourceType: IS_SEED,
+    };
+    return encryptedObject().encode(stored);
+  }
+
+  /** `prepare` must have been called for the value. */
+  decrypt(value: Uint8Array, context: string): Uint8Array {
+    const stored = encryptedObject().decode(Buffer.from(value));
+    const cipher = this.#sources.get(idOf(stored));
+    if (cipher === undefined) throw new Error('its key was not decrypted');
+    return cipher.decrypt(stored.encryptedData, context);
+  }
+
+  /** Whether the value was encrypted with a key that the plugin has replaced since. */
+  isOutdated(value: Uint8Array): boolean {
+    return encryptedObject().decode(Buffer.from(value)).keyId !== this.#current?.keyId;
+  }
+
+  /** Has the plugin decrypt the seed of a value. Returns undefined if it is known already. */
+  prepare(value: Uint8Array): Promise<void> | undefined {
+    const stored = encryptedObject().decode(Buffer.from(value));
+    return this.#sources.has(idOf(stored)) ? undefined : this.#decryptSource(stored);
+  }
+
+  async #decryptSource(stored: EncryptedObject): Promise<void> {
+    const { keyId, encryptedDekSource: ciphertext, annotations, encryptedDekSourceType } = stored;
+    let plaintext: Uint8Array;
+    try {
+      ({ plaintext } = await this.#call<{ plaintext: Uint8Array }>('Decrypt', {
+        ciphertext,
+        keyId,
+        annotations,
+      }));
+    } catch (error) {
+      throw this.#unavailable(`failed to decrypt DEK, error: ${errorMessage(error)}`);
+    }
+    this.#remember(stored, encryptedDekSourceType === IS_SEED ? seededCipher(plaintext) : gcm(plaintext));
+  }
+
+  #remember(stored: Pick<EncryptedObject, 'keyId' | 'encryptedDekSource'>, cipher: Cipher): void {
+    const oldest = this.#sources.keys().next().value;
+    if (this.#sources.size >= SOURCES_MAX && oldest !== undefined) this.#sources.delete(oldest);
+    this.#sources.set(idOf(stored), cipher);
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#stopper;
+    for (;;) {
+      await this.#deps.clock.sleep(this.#failure === '' ? STATUS_EVERY_MS : RETRY_EVERY_MS, signal);
+      await this.#refresh();
+    }
+  }
+
+  /** Asks for the plugin's state, and makes a new seed when its key has changed. A plugin that fails later leaves the old seed in use. */
+  async #refresh(): Promise<void> {
+    const { log } = this.#deps;
+    try {
+      const status = await this.#call<{ version: string; healthz: string; keyId: string }>('Status', {});
+      if (status.version !== 'v2' && status.version !== 'v2beta1')
+        throw new Error(`expected KMSv2 API version v2, got ${status.version}`);
+      if (status.healthz !== 'ok') throw new Error(`expected KMSv2 healthz status ok, got ${status.healthz}`);
+      if (status.keyId === '') throw new Error('keyID is empty');
+      if (status.keyId !== this.#current?.keyId) await this.#newSource();
+      if (this.#failure !== '') log.info('the KMS plugin is ready', { provider: this.name });
+      this.#failure = '';
+    } catch (error) {
+      const why = errorMessage(error);
+      if (why !== this.#failure) log.error('the KMS plugin fails', { provider: this.name, err: why });
+      this.#failure = why;
+    }
+  }
+
+  async #newSource(): Promise<void> {
+    const seed = randomBytes(SEED_BYTES);
+    const { ciphertext, keyId, annotations } = await this.#call<{
+      ciphertext: Uint8Array;
+      keyId: string;
+      annotations: Record<string, Uint8Array>;
+    }>('Encrypt', { plaintext: seed });
+    if (keyId === '' || Buffer.byteLength(keyId) > KEY_ID_BYTES_MAX)
+      throw new Error(`keyID has ${Buffer.byteLength(keyId)} bytes, allowed are 1 to ${KEY_ID_BYTES_MAX}`);
+    if (ciphertext.length === 0 || ciphertext.length > SOURCE_BYTES_MAX)
+      throw new Error(
+        `the encrypted DEK has ${ciphertext.length} bytes, allowed are 1 to ${SOURCE_BYTES_MAX}`,
+      );
+    const cipher = seededCipher(seed);
+    this.#remember({ keyId, encryptedDekSource: ciphertext }, cipher);
+    this.#current = { keyId, encrypted: ciphertext, annotations, cipher };
+  }
+
+  #call<T>(rpc: string, request: object): Promise<T> {
+    const service = loadProto('kms').service('v2.KeyManagementService');
+    const named = rpc === 'Status' ? request : { ...request, uid: this.#deps.random.uuid() };
+    return this.#channel.unary<T>(service, rpc, named, { timeoutMs: this.#settings.timeoutMs });
+  }
+
+  #unavailable(why: string): StoreError {
+    return new StoreError('unavailable', `kms provider ${this.name}: ${why}`);
+  }
+}
+
+const encryptedObject = () => loadProto('kms').message<EncryptedObject>('v2.EncryptedObject');
+
+function idOf({ keyId, encryptedDekSource }: Pick<EncryptedObject, 'keyId' | 'encryptedDekSource'>): string {
+  return `${keyId} ${Buffer.from(encryptedDekSource).toString('base64')}`;
+}
+
+function gcm(key: Uint8Array): Cipher {
+  const cipher = CIPHERS['aesgcm']?.create(key);
+  if (cipher === undefined) throw new Error('there is no AES-GCM');
+  return cipher;
+}
+
+/** Each value begins with random bytes, from which and the seed its own key follows (the second half of HKDF with SHA-256). */
+function seededCipher(seed: Uint8Array): Cipher {
+  const keyFor = (info: Uint8Array) => createHmac('sha256', seed).update(info).update(Buffer.of(1)).digest();
+  return {
+    encrypt(value, context) {
+      const info = randomBytes(INFO_BYTES);
+      return Buffer.concat([info, gcm(keyFor(info)).encrypt(value, context)]);
+    },
+    decrypt(value, context) {
+      const info = value.subarray(0, INFO_BYTES);
+      return gcm(keyFor(info)).decrypt(value.subarray(INFO_BYTES), context);
+    },
+  };
+}

@@ -1,0 +1,58 @@
+import { readFile } from 'node:fs/promises';
+import { resources } from '@kubelab/api/server';
+import { errorMessage } from '@kubelab/component-base';
+import type { Context } from '../../context.ts';
+import { followFile } from '../../flag-files.ts';
+import type { Store } from '../../store/store.ts';
+import { type EncryptionRule, parseEncryptionConfig } from './config.ts';
+import { EncryptedStore } from './encrypted-store.ts';
+import type { KmsProvider } from './kms.ts';
+import { ValueTransformer } from './transformer.ts';
+
+/** Adds the encryption that a file configures. Throws a TypeError for an invalid file. */
+export async function withEncryption(
+  store: Store,
+  { path, reloads }: { readonly path: string; readonly reloads: boolean },
+  context: Context<unknown>,
+): Promise<Store> {
+  let plugins: readonly KmsProvider[] = [];
+  /** The plugins of the former file are closed when those of the new one have been asked. */
+  const transformerOf = async (content: string) => {
+    const rules = parseEncryptionConfig(content);
+    const started = await startPlugins(rules, context);
+    for (const plugin of plugins) plugin.close();
+    plugins = started;
+    return new ValueTransformer(rules, resources, new Map(started.map((plugin) => [plugin.name, plugin])));
+  };
+  context.signal.addEventListener('abort', () => plugins.forEach((plugin) => plugin.close()), { once: true });
+  let text = '';
+  let encrypted: EncryptedStore;
+  try {
+    text = await readFile(path, 'utf8');
+    encrypted = new EncryptedStore(store, await transformerOf(text), () => plugins);
+  } catch (error) {
+    throw new TypeError(`--encryption-provider-config ${path}: ${errorMessage(error)}`, { cause: error });
+  }
+
+  if (reloads) {
+    const apply = async (next: string) => encrypted.useTransformer(await transformerOf(next));
+    followFile({ path, what: 'encryption configuration', text, apply }, context);
+  }
+  return encrypted;
+}
+
+/** One for each name. Resources can share a plugin. */
+async function startPlugins(
+  rules: readonly EncryptionRule[],
+  context: Context<unknown>,
+): Promise<readonly KmsProvider[]> {
+  const settings = rules.flatMap(({ providers }) =>
+    providers.flatMap((one) => ('kms' in one ? [one.kms] : [])),
+  );
+  if (settings.length === 0) return [];
+  const { KmsProvider: Plugin } = await import('./kms.ts');
+  const byName = new Map(settings.map((one) => [one.name, one]));
+  const plugins = [...byName.values()].map((one) => new Plugin(one, context));
+  await Promise.all(plugins.map((plugin) => plugin.start()));
+  return plugins;
+}

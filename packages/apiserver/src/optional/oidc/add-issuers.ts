@@ -1,0 +1,70 @@
+import { UsageError } from '@kubelab/component-base';
+import { parse } from 'yaml';
+import type { Authenticator } from '../../authn/authenticator.ts';
+import type { Context } from '../../context.ts';
+import { followFile, ofFlag, readIfGiven, readText } from '../../flag-files.ts';
+import type { OidcFlags } from './flags.ts';
+import { type Authentication, authenticationOf } from './jwt-config.ts';
+import type { JwtIssuer } from './jwt-issuer.ts';
+import { OidcIssuers } from './oidc.ts';
+
+/** Lets the authenticator accept the ID tokens of the configured issuers, and follows the changes of `--authentication-config`. */
+export function addIssuers(authenticator: Authenticator, context: Context<OidcFlags>): void {
+  const { flags } = context;
+  const issuers = new OidcIssuers(context);
+  const anonymousByFlag = authenticator.anonymous;
+  const use = ({ jwtIssuers, anonymous }: Authentication) => {
+    issuers.use(jwtIssuers);
+    authenticator.anonymous = anonymous ?? anonymousByFlag;
+  };
+  use(ofFlag('authentication-config', () => readAuthentication(flags)));
+  authenticator.tokens.push(issuers);
+  const path = flags['authentication-config'];
+  if (path === undefined) return;
+  followFile(
+    { path, what: 'authentication configuration', apply: () => use(readAuthentication(flags)) },
+    context,
+  );
+}
+
+function readAuthentication(flags: OidcFlags): Authentication {
+  const file = flags['authentication-config'];
+  const issuer = issuerOfFlags(flags);
+  if (file === undefined) return { jwtIssuers: issuer === undefined ? [] : [issuer], anonymous: undefined };
+  if (issuer !== undefined)
+    throw new UsageError('authentication-config file and oidc-* flags are mutually exclusive');
+  const config = authenticationOf(parse(readText(file)), [flags['service-account-issuer']]);
+  if (config.anonymous !== undefined && flags['anonymous-auth'] !== undefined)
+    throw new Error(
+      '--anonymous-auth flag cannot be set when anonymous field is configured in authentication configuration file',
+    );
+  return config;
+}
+
+/** The flags `--oidc-*` are a short form of one issuer. Throws an Error if a required one is missing. */
+function issuerOfFlags(flags: OidcFlags): JwtIssuer | undefined {
+  const certificateAuthority = readIfGiven(flags['oidc-ca-file'])?.toString();
+  const url = flags['oidc-issuer-url'];
+  const clientId = flags['oidc-client-id'];
+  if (url === undefined && clientId === undefined) return undefined;
+  if (url === undefined || clientId === undefined)
+    throw new Error(
+      'oidc-issuer-url and oidc-client-id must be specified together when any oidc-* flags are set',
+    );
+  const claim = flags['oidc-username-claim'];
+  // A prefix prevents collisions between the names of different issuers. Only an e-mail address identifies the same person everywhere.
+  const prefix = flags['oidc-username-prefix'] || (claim === 'email' ? '-' : `${url}#`);
+  const groups = flags['oidc-groups-claim'];
+  return {
+    issuer: { url, audiences: [clientId], certificateAuthority },
+    claimValidationRules: flags['oidc-required-claim'].map((pair) => {
+      const equals = pair.indexOf('=');
+      if (equals < 1) throw new Error(`oidc-required-claim: expected key=value, got ${JSON.stringify(pair)}`);
+      return { claim: pair.slice(0, equals), requiredValue: pair.slice(equals + 1) };
+    }),
+    claimMappings: {
+      username: { claim, prefix: prefix === '-' ? '' : prefix },
+      groups: groups === undefined ? undefined : { claim: groups, prefix: flags['oidc-groups-prefix'] },
+    },
+  };
+}

@@ -1,0 +1,36 @@
+import type { Flags, FlagSpecs } from '@kubelab/component-base';
+
+export const FLAGS = {
+  'authentication-config': {
+    type: 'string',
+    description: 'an AuthenticationConfiguration file with the issuers of ID tokens; changes are reloaded',
+  },
+  'oidc-issuer-url': {
+    type: 'string',
+    description: 'the URL of an OpenID Connect issuer whose ID tokens are accepted',
+  },
+  'oidc-client-id': { type: 'string', description: 'the audience that ID tokens must name' },
+  'oidc-ca-file': {
+    type: 'string',
+    description: "the CA that verifies the issuer's certificate; by default the system's CAs",
+  },
+  'oidc-username-claim': { type: 'string', default: 'sub', description: "the claim with the user's name" },
+  'oidc-username-prefix': {
+    type: 'string',
+    description:
+      "the prefix of user names, or '-' for none; by default the issuer's URL, except for the claim email",
+  },
+  'oidc-groups-claim': { type: 'string', description: "the claim with the user's groups" },
+  'oidc-groups-prefix': { type: 'string', default: '', description: 'the prefix of group names' },
+  'oidc-required-claim': {
+    type: 'list',
+    default: [],
+    description: 'claims that an ID token must have, as key=value',
+  },
+} as const satisfies FlagSpecs;
+
+/** The configuration file must not contradict two flags of the server. */
+export type OidcFlags = Flags<typeof FLAGS> & {
+  readonly 'anonymous-auth': boolean | undefined;
+  readonly 'service-account-issuer': string;
+};

@@ -1,0 +1,65 @@
+import { fieldErrorsMessage, invalid } from '@kubelab/api';
+import type { AnonymousRule } from '../../authn/authenticator.ts';
+import { refuseUnknownFields, type Shape } from '../../core/unknown-fields.ts';
+import type { JwtIssuer } from './jwt-issuer.ts';
+import { issuerProblems } from './jwt-problems.ts';
+
+export interface Authentication {
+  readonly jwtIssuers: readonly JwtIssuer[];
+  /** Without it, `--anonymous-auth` decides. */
+  readonly anonymous: AnonymousRule | undefined;
+}
+
+const CLAIM: Shape = { claim: true, prefix: true, expression: true };
+const SHAPE: Shape = {
+  apiVersion: true,
+  kind: true,
+  jwt: [
+    {
+      issuer: {
+        url: true,
+        discoveryURL: true,
+        certificateAuthority: true,
+        audiences: true,
+        audienceMatchPolicy: true,
+        egressSelectorType: true,
+      },
+      claimValidationRules: [{ claim: true, requiredValue: true, expression: true, message: true }],
+      claimMappings: {
+        username: CLAIM,
+        groups: CLAIM,
+        uid: { claim: true, expression: true },
+        extra: [{ key: true, valueExpression: true }],
+      },
+      userValidationRules: [{ expression: true, message: true }],
+    },
+  ],
+  anonymous: { enabled: true, conditions: [{ path: true }] },
+};
+
+/**
+ * Reads an AuthenticationConfiguration. Throws an Error that names the invalid fields. `ownIssuers` are those of the tokens of service
+ * accounts, which no other issuer may be.
+ */
+export function authenticationOf(value: unknown, ownIssuers: readonly string[] = []): Authentication {
+  const config = (value ?? {}) as {
+    apiVersion?: string;
+    kind?: string;
+    jwt?: JwtIssuer[];
+    anonymous?: AnonymousRule;
+  };
+  if (
+    config.kind !== 'AuthenticationConfiguration' ||
+    config.apiVersion?.startsWith('apiserver.config.k8s.io/') !== true
+  )
+    throw new Error('expected kind AuthenticationConfiguration of apiserver.config.k8s.io/v1');
+  refuseUnknownFields(value, SHAPE);
+  const { jwt: issuers = [], anonymous } = config;
+  const problems = [...issuerProblems(issuers, ownIssuers)];
+  if (anonymous?.enabled !== true && (anonymous?.conditions ?? []).length > 0) {
+    const why = 'enabled should be set to true when conditions are defined';
+    problems.push(invalid('anonymous.conditions', anonymous?.conditions, why));
+  }
+  if (problems.length > 0) throw new Error(fieldErrorsMessage(problems));
+  return { jwtIssuers: issuers, anonymous };
+}

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict';
+import { createServer, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { test, type TestContext } from 'node:test';
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { fileWith } from '../../testing/files.ts';
+import { Harness, whoIs } from '../../testing/harness.ts';
+import { authenticationOf } from './jwt-config.ts';
+
+/** An OpenID Connect issuer on loopback. */
+async function startIssuer(t: TestContext) {
+  const ca = await createAuthority('issuer', Date.now());
+  const pair = await issueCertificate(
+    ca,
+    { commonName: 'x', usages: ['server'], ipAddresses: ['127.0.0.1'] },
+    Date.now(),
+  );
+  const keys = await generateKeyPair('ES256');
+  const spare = await exportJWK((await generateKeyPair('ES256')).publicKey);
+  const server: Server = createServer(pair, (request, response) => {
+    void (async () => {
+      const found =
+        request.url === '/keys'
+          ? { keys: [spare, { ...(await exportJWK(keys.publicKey)), kid: 'k' }] }
+          : { issuer: url, jwks_uri: `${url}/keys` };
+      response.end(JSON.stringify(found));
+    })();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  t.after(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  const sign = (claims: object, key = keys.privateKey, audience = 'lab', life = '1h') =>
+    new SignJWT({ ...claims })
+      .setProtectedHeader({ alg: 'ES256', kid: 'k' })
+      .setIssuer(url)
+      .setAudience(audience)
+      .setIssuedAt()
+      .setExpirationTime(life)
+      .sign(key);
+  return { url, ca: ca.cert, sign, key: keys.privateKey };
+}
+
+test('S1 ID tokens of an OIDC issuer are users by its claims; foreign keys, audiences and past times are 401', async (t) => {
+  const { url, ca, sign, key } = await startIssuer(t);
+  const api = await Harness.start({
+    flags: {
+      'oidc-issuer-url': url,
+      'oidc-client-id': 'lab',
+      'oidc-groups-claim': 'groups',
+      'oidc-groups-prefix': 'oidc:',
+      'oidc-required-claim': 'hd=example.com',
+      'oidc-ca-file': fileWith(ca),
+    },
+  });
+  t.after(() => api.stop());
+  const claims = { sub: 'ann', groups: ['dev'], hd: 'example.com' };
+  assert.deepEqual(await whoIs(api, { token: await sign(claims) }), {
+    username: `${url}#ann`,
+    groups: ['oidc:dev', 'system:authenticated'],
+  });
+  const other = (await generateKeyPair('ES256')).privateKey;
+  const now = Math.floor(Date.now() / 1000);
+  const withoutKeyId = (signer: typeof key) =>
+    new SignJWT({ ...claims, iss: url, aud: 'lab', exp: now + 3600 })
+      .setProtectedHeader({ alg: 'ES256' })
+      .sign(signer);
+  // The issuer's clock may be five minutes ahead, and a token need not name one of its keys.
+  for (const token of [await sign({ ...claims, nbf: now + 240 }), await withoutKeyId(key)])
+    assert.equal((await whoIs(api, { token })).username, `${url}#ann`);
+  const wrong = [
+    await withoutKeyId(other),
+    await sign({ ...claims, nbf: now + 900 }),
+    await sign(claims, undefined, 'lab', '-2s'),
+    await sign(claims, other),
+    await sign(claims, undefined, 'elsewhere'),
+    await sign(claims, undefined, 'lab', '-1h'),
+    await sign({ ...claims, hd: 'evil.com' }),
+  ];
+  for (const token of wrong) assert.equal(await whoIs(api, { token }), 401);
+});
+
+test('an AuthenticationConfiguration maps claims by expressions, and says which field is wrong', async (t) => {
+  const { url, ca, sign } = await startIssuer(t);
+  const configOf = (jwt: object[]) => ({
+    apiVersion: 'apiserver.config.k8s.io/v1',
+    kind: 'AuthenticationConfiguration',
+    jwt,
+  });
+  const of = (jwt: object[]) => authenticationOf(configOf(jwt));
+  const issuer = { url, certificateAuthority: ca, audiences: ['lab'] };
+  const config = configOf([
+    {
+      issuer,
+      claimMappings: {
+        username: { expression: "'sso:' + claims.email" },
+        groups: { expression: "claims.roles.map(r, 'role-' + r)" },
+        extra: [{ key: 'example.com/team', valueExpression: 'claims.team' }],
+      },
+      claimValidationRules: [{ expression: 'claims.?email_verified.orValue(true) == true' }],
+      userValidationRules: [{ expression: "!user.username.startsWith('sso:root')" }],
+    },
+  ]);
+  const api = await Harness.start({ flags: { 'authentication-config': fileWith(config) } });
+  t.after(() => api.stop());
+  const token = (email: string) => sign({ email, roles: ['a'], team: 'red' });
+  assert.deepEqual(await whoIs(api, { token: await token('ann') }), {
+    username: 'sso:ann',
+    groups: ['role-a', 'system:authenticated'],
+    extra: { 'example.com/team': ['red'] },
+  });
+  assert.equal(await whoIs(api, { token: await token('root') }), 401);
+  assert.throws(
+    () => of([{ issuer: { ...issuer, url: 'http://x' } }]),
+    /jwt\[0\].issuer.url: Invalid value: "http:\/\/x": URL scheme must be https/,
+  );
+  assert.throws(() => of([{ issuer, claimMappings: {} }]), /jwt\[0\].claimMappings.username: Required value/);
+  const username = { claim: 'sub', prefix: '' };
+  const wrong = {
+    issuer: { ...issuer, audiences: ['a', 'b'], certificateAuthority: 'x' },
+    claimMappings: { username, extra: [{ key: 'K8s.io/a', valueExpression: 'claims.' }] },
+    claimValidationRules: [{ expression: '1' }, {}],
+  };
+  const told =
+    /audienceMatchPolicy must be MatchAny.*certificateAuthority: Invalid.*must evaluate to bool.*claim or expression is required.*must be lowercase.*compilation failed/s;
+  assert.throws(() => of([wrong]), told);
+  assert.throws(() => of([{ issuer: { ...issuer, uri: '' } }]), /unknown field "jwt\[0\].issuer.uri"/);
+  const unverified = { issuer, claimMappings: { username: { expression: 'claims.email' } } };
+  assert.throws(() => of([unverified]), /claims.email_verified must be used/);
+  // A token for the API server is none for others.
+  const review = await api.ask('POST /apis/authentication.k8s.io/v1/tokenreviews', {
+    body: { spec: { token: await token('ann'), audiences: ['vault'] } },
+  });
+  assert.equal(review.json.status.authenticated, false);
+});

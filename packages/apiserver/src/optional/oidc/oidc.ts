@@ -1,0 +1,246 @@
+import {
+  Environment,
+  EvaluationError,
+  fromJson,
+  mapOf,
+  type Program,
+  STRING,
+  DYN,
+  toJson,
+} from '@kubelab/cel';
+import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import type { JSONWebKeySet, JWTPayload } from 'jose';
+import type { User } from '../../core/user.ts';
+import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
+import { JsonClient } from '../../authn/json-client.ts';
+import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
+
+const TIMEOUT_MS = 10_000;
+/** The issuer's keys are not fetched more often than this, whatever key ids the tokens name. */
+const REFETCH_PAUSE_MS = 10_000;
+/** By this much the issuer's clock may be ahead, as in upstream. */
+const NOT_BEFORE_LEEWAY_SECONDS = 300;
+const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
+
+interface OidcDeps {
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** ID tokens of all configured issuers, which may change while the server runs. */
+export class OidcIssuers implements TokenAuthenticator {
+  readonly #deps: OidcDeps;
+  #issuers: readonly OidcTokens[] = [];
+
+  constructor(deps: OidcDeps) {
+    this.#deps = deps;
+  }
+
+  /** Throws an Error if an expression does not compile; then the former issuers stay. */
+  use(issuers: readonly JwtIssuer[]): void {
+    this.#issuers = issuers.map((issuer) => new OidcTokens(issuer, this.#deps));
+  }
+
+  async authenticate(token: string): Promise<FoundToken | undefined> {
+    for (const issuer of this.#issuers) {
+      const found = await issuer.authenticate(token);
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  }
+}
+
+/**
+ * ID tokens of an OpenID Connect issuer.
+ * Invariants
+ *   S1 only signatures by the issuer's published keys are accepted, and only with asymmetric algorithms
+ */
+export class OidcTokens implements TokenAuthenticator {
+  readonly #config: JwtIssuer;
+  readonly #client: JsonClient;
+  readonly #clock: Clock;
+  readonly #log: Logger;
+  readonly #mapping: Mapping;
+  #keys: Promise<JSONWebKeySet> | undefined;
+  #fetchedMs = Number.NEGATIVE_INFINITY;
+
+  /** Throws an Error if an expression does not compile. */
+  constructor(config: JwtIssuer, { clock, log }: OidcDeps) {
+    this.#config = config;
+    this.#client = new JsonClient({ url: config.issuer.url, ca: config.issuer.certificateAuthority });
+    this.#clock = clock;
+    this.#log = log;
+    this.#mapping = new Mapping(config);
+  }
+
+  async authenticate(token: string): Promise<FoundToken | undefined> {
+    const { decodeJwt, errors } = await import('jose');
+    try {
+      // Tokens of other issuers are ignored, without contacting the issuer.
+      if (decodeJwt(token).iss !== this.#config.issuer.url) return undefined;
+      const payload = await this.#verify(token);
+      return { user: this.#mapping.userOf(payload), audiences: undefined };
+    } catch (error) {
+      if (
+        !(
+          error instanceof errors.JOSEError ||
+          error instanceof EvaluationError ||
+          error instanceof ClaimError
+        )
+      )
+        throw error;
+      this.#log.debug('an ID token was refused', {
+        issuer: this.#config.issuer.url,
+        reason: errorMessage(error),
+      });
+      return undefined;
+    }
+  }
+
+  async #verify(token: string): Promise<JWTPayload> {
+    const { errors } = await import('jose');
+    try {
+      return await this.#verifyWithKeys(token);
+    } catch (error) {
+      const mayHaveRotated =
+        error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWSSignatureVerificationFailed;
+      if (!mayHaveRotated || this.#clock.monotonic() - this.#fetchedMs < REFETCH_PAUSE_MS) throw error;
+      this.#keys = undefined;
+      return this.#verifyWithKeys(token);
+    }
+  }
+
+  async #verifyWithKeys(token: string): Promise<JWTPayload> {
+    const { createLocalJWKSet, errors, jwtVerify } = await import('jose');
+    const { url, audiences } = this.#config.issuer;
+    const demands = {
+      issuer: url,
+      audience: [...audiences],
+      algorithms: ALGORITHMS,
+      requiredClaims: ['exp'],
+      currentDate: new Date(this.#clock.now()),
+      clockTolerance: NOT_BEFORE_LEEWAY_SECONDS,
+    };
+    const { payload } = await jwtVerify(token, createLocalJWKSet(await this.#currentKeys()), demands).catch(
+      async (error: unknown) => {
+        if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
+        // The token names no key, so each is tried.
+        for await (const key of error) {
+          try {
+            return await jwtVerify(token, key, demands);
+          } catch (refusal) {
+            if (!(refusal instanceof errors.JWSSignatureVerificationFailed)) throw refusal;
+          }
+        }
+        throw new errors.JWSSignatureVerificationFailed();
+      },
+    );
+    // The library applies the leeway to the end too, where upstream has none.
+    if ((payload.exp ?? 0) * 1000 <= this.#clock.now()) throw new ClaimError('the token has expired');
+    return payload;
+  }
+
+  #currentKeys(): Promise<JSONWebKeySet> {
+    if (this.#keys === undefined) {
+      this.#fetchedMs = this.#clock.monotonic();
+      this.#keys = this.#fetchKeys();
+      this.#keys.catch(() => (this.#keys = undefined));
+    }
+    return this.#keys;
+  }
+
+  async #fetchKeys(): Promise<JSONWebKeySet> {
+    const { url, discoveryURL } = this.#config.issuer;
+    try {
+      const at = discoveryURL ?? `${url.replace(/\/$/, '')}/.well-known/openid-configuration`;
+      const found = (await this.#client.ask(TIMEOUT_MS, undefined, at)) as {
+        issuer?: string;
+        jwks_uri?: string;
+      };
+      if (found.issuer !== url)
+        throw new Error(`the discovery document is of issuer ${JSON.stringify(found.issuer)}`);
+      return (await this.#client.ask(TIMEOUT_MS, undefined, found.jwks_uri)) as JSONWebKeySet;
+    } catch (error) {
+      this.#log.warn('the keys of the OIDC issuer could not be had', { issuer: url, err: error });
+      throw new ClaimError('the issuer has no keys for us now');
+    }
+  }
+}
+
+/** The token is valid, but its claims are not sufficient. */
+class ClaimError extends Error {}
+
+type Claims = Readonly<Record<string, unknown>>;
+
+/** Derives a user from claims, according to the configuration. */
+class Mapping {
+  readonly #config: JwtIssuer;
+  readonly #programs = new Map<string, Program>();
+
+  constructor(config: JwtIssuer) {
+    this.#config = config;
+    const claims = new Environment({ variables: { claims: mapOf(STRING, DYN) } });
+    const user = new Environment({ variables: { user: DYN } });
+    const { username, groups, uid, extra = [] } = config.claimMappings;
+    const ofClaims = [
+      ...[username, groups, uid, ...(config.claimValidationRules ?? [])].map((one) => one?.expression),
+      ...extra.map(({ valueExpression }) => valueExpression),
+    ];
+    for (const source of ofClaims) if (source) this.#programs.set(source, claims.compile(source));
+    for (const { expression } of config.userValidationRules ?? [])
+      this.#programs.set(`user ${expression}`, user.compile(expression));
+  }
+
+  userOf(claims: Claims): User {
+    const { claimValidationRules = [], claimMappings, userValidationRules = [] } = this.#config;
+    for (const { claim, requiredValue, expression, message } of claimValidationRules) {
+      const holds = expression
+        ? this.#value(expression, claims) === true
+        : claims[claim ?? ''] === (requiredValue ?? '');
+      if (!holds) throw new ClaimError(message ?? `claim ${claim ?? expression} does not hold`);
+    }
+    const name = this.#text(claimMappings.username, claims);
+    if (!name) throw new ClaimError('the token names no user');
+    const isVerified = claims['email_verified'] ?? true;
+    if (claimMappings.username.claim === 'email' && isVerified !== true)
+      throw new ClaimError('the e-mail address is not verified');
+    const uid = claimMappings.uid && this.#text(claimMappings.uid, claims);
+    const groups = claimMappings.groups === undefined ? [] : this.#texts(claimMappings.groups, claims);
+    const extra = Object.fromEntries(
+      (claimMappings.extra ?? []).map(({ key, valueExpression }) => [
+        key,
+        textsOf(this.#value(valueExpression, claims)),
+      ]),
+    );
+    const user: User = { name, uid, groups, ...(Object.keys(extra).length === 0 ? {} : { extra }) };
+    const seen = { username: name, uid: uid ?? '', groups, extra };
+    for (const { expression, message } of userValidationRules) {
+      const value = this.#programs.get(`user ${expression}`)?.evaluate({ user: fromJson(seen) }).value;
+      if (value !== true) throw new ClaimError(message ?? `the user does not fit ${expression}`);
+    }
+    return user;
+  }
+
+  /** Only a text can be a name, not a list of them. */
+  #text({ claim, prefix = '', expression }: ClaimOrExpression, claims: Claims): string | undefined {
+    const found = expression ? this.#value(expression, claims) : claims[claim ?? ''];
+    if (found === undefined || found === null || found === '') return undefined;
+    if (typeof found !== 'string') throw new ClaimError(`${claim ?? expression} is no text`);
+    return prefix + found;
+  }
+
+  #texts({ claim, prefix = '', expression }: ClaimOrExpression, claims: Claims): string[] {
+    if (expression) return textsOf(this.#value(expression, claims));
+    return textsOf(claims[claim ?? '']).map((text) => prefix + text);
+  }
+
+  #value(expression: string, claims: Claims): unknown {
+    const found = this.#programs.get(expression)?.evaluate({ claims: fromJson(claims) }).value;
+    return found === undefined ? undefined : toJson(found);
+  }
+}
+
+function textsOf(value: unknown): string[] {
+  if (typeof value === 'string') return value === '' ? [] : [value];
+  return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
+}

@@ -1,0 +1,29 @@
+import type { Pod, Volume } from '@kubelab/api';
+import type { FlagSpecs } from '@kubelab/component-base';
+import type { AdmissionPlugin } from '../admission/plugin.ts';
+import type { Authenticator } from '../authn/authenticator.ts';
+import type { Authorizer } from '../authz/authorizer.ts';
+import type { Context } from '../context.ts';
+import type { Lookup } from '../registry/lookup.ts';
+import type { Store } from '../store/store.ts';
+
+/**
+ * The places at which an optional part can join the server. A part's `part.ts` is small, and imports the rest of its folder when a flag
+ * or a request asks for it. `F` are the parsed flags that it reads.
+ */
+export interface OptionalPart<F = object> {
+  readonly flags?: FlagSpecs;
+  /** Returns the store that the server uses instead. */
+  wrapStore?(store: Store, context: Context<F>): Promise<Store>;
+  /** Adds a way to authenticate. */
+  joinAuthenticator?(
+    authenticator: Authenticator,
+    context: Context<F> & { readonly lookup: Lookup },
+  ): Promise<void>;
+  /** A check of writes that depends on the user, and that no flag turns off. */
+  guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
+  /** The API group that is only served with this guard. */
+  readonly guardedGroup?: string;
+  /** Whether the pod's kubelet may ask for a token with this audience, because the volume needs one. */
+  needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;
+}

@@ -1,0 +1,45 @@
+import { errors } from '@kubelab/api';
+import { headerValues } from '../../core/header-values.ts';
+import type { ApiRequest } from '../../core/messages.ts';
+import type { User } from '../../core/user.ts';
+import type { RequestHeaderFlags } from './flags.ts';
+
+/** Returns undefined if the request does not come from such a proxy or names no user. Throws 401 for a proxy that is not allowed. */
+export function userOfHeaders(
+  request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>,
+  flags: RequestHeaderFlags,
+): User | undefined {
+  const { headers } = request;
+  const proxy = request.peer.frontProxyName;
+  if (proxy === undefined) return undefined;
+  const valueOf = (names: readonly string[]) =>
+    names.map((name) => headers[name.toLowerCase()]).find((value) => value);
+  const name = valueOf(flags['requestheader-username-headers']);
+  if (name === undefined) return undefined;
+  const allowed = flags['requestheader-allowed-names'];
+  if (allowed.length > 0 && !allowed.includes(proxy)) throw errors.unauthorized();
+  const extra: Record<string, string[]> = {};
+  for (const [header, value] of Object.entries(headers)) {
+    const prefix = flags['requestheader-extra-headers-prefix'].find((one) =>
+      header.startsWith(one.toLowerCase()),
+    );
+    if (prefix !== undefined && value)
+      extra[decoded(header.slice(prefix.length))] = [...headerValues(request, header)];
+  }
+  return {
+    name,
+    uid: valueOf(flags['requestheader-uid-headers']),
+    groups: flags['requestheader-group-headers'].flatMap((header) =>
+      headerValues(request, header.toLowerCase()),
+    ),
+    ...(Object.keys(extra).length === 0 ? {} : { extra }),
+  };
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs';
+import type { Flags, FlagSpecs } from '@kubelab/component-base';
+import type { OptionalPart } from '../part.ts';
+
+const FLAGS = {
+  'token-auth-file': {
+    type: 'string',
+    description: 'a CSV file of static tokens: token,user,uid,"group1,group2"',
+  },
+} as const satisfies FlagSpecs;
+
+export const tokenFile: OptionalPart<Flags<typeof FLAGS>> = {
+  flags: FLAGS,
+  async joinAuthenticator(authenticator, { flags }) {
+    const path = flags['token-auth-file'];
+    if (path === undefined) return;
+    const { TokenFile } = await import('./token-file.ts');
+    // As in upstream, the file is asked even before the tokens of service accounts.
+    authenticator.tokens.unshift(new TokenFile(readFileSync(path, 'utf8')));
+  },
+};

@@ -1,0 +1,81 @@
+import type { TokenReview } from '@kubelab/api';
+import type { Clock, Logger } from '@kubelab/component-base';
+import { createHash } from 'node:crypto';
+import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
+import { JsonClient, remoteOfFile } from '../../authn/json-client.ts';
+import type { ReviewVersion } from '../../core/review-version.ts';
+import { ofFlag } from '../../flag-files.ts';
+
+const TIMEOUT_MS = 30_000;
+const ANSWERS_MAX = 10_000;
+
+/** `--authentication-token-webhook-config-file`: another service verifies tokens. Its answers are cached. */
+export class TokenWebhook implements TokenAuthenticator {
+  readonly #client: JsonClient;
+  readonly #ttlMs: number;
+  readonly #version: ReviewVersion;
+  readonly #clock: Clock;
+  readonly #log: Logger;
+  /** Keyed by digest, so that no token stays in memory. */
+  readonly #answers = new Map<
+    string,
+    { readonly untilMs: number; readonly answer: FoundToken | undefined }
+  >();
+
+  constructor(
+    kubeconfig: string,
+    options: {
+      readonly ttlMs: number;
+      readonly version: ReviewVersion;
+      readonly clock: Clock;
+      readonly log: Logger;
+    },
+  ) {
+    this.#client = new JsonClient(
+      ofFlag('authentication-token-webhook-config-file', () => remoteOfFile(kubeconfig)),
+    );
+    this.#ttlMs = options.ttlMs;
+    this.#version = options.version;
+    this.#clock = options.clock;
+    this.#log = options.log;
+  }
+
+  async authenticate(token: string, audiences: readonly string[]): Promise<FoundToken | undefined> {
+    const key = createHash('sha256')
+      .update(JSON.stringify([token, audiences]))
+      .digest('base64');
+    const nowMs = this.#clock.now();
+    const known = this.#answers.get(key);
+    if (known !== undefined && known.untilMs > nowMs) return known.answer;
+    const review = {
+      apiVersion: `authentication.k8s.io/${this.#version}`,
+      kind: 'TokenReview',
+      spec: { token, audiences },
+    };
+    let status: TokenReview['status'];
+    try {
+      ({ status } = (await this.#client.askPersistently(TIMEOUT_MS, review, {
+        clock: this.#clock,
+      })) as TokenReview);
+    } catch (error) {
+      // Another authenticator may accept the token. If none does, it is refused.
+      this.#log.warn('the token webhook could not be asked', { err: error });
+      return undefined;
+    }
+    const answer = userOf(status, audiences);
+    const oldest = this.#answers.keys().next().value;
+    if (this.#answers.size >= ANSWERS_MAX && oldest !== undefined) this.#answers.delete(oldest);
+    this.#answers.set(key, { untilMs: nowMs + this.#ttlMs, answer });
+    return answer;
+  }
+}
+
+function userOf(status: TokenReview['status'], asked: readonly string[]): FoundToken | undefined {
+  const { authenticated, user, audiences } = status ?? {};
+  if (authenticated !== true || !user?.username) return undefined;
+  const isForAll = audiences === undefined || audiences.length === 0;
+  const good = isForAll ? undefined : asked.filter((one) => audiences.includes(one));
+  if (good?.length === 0) return undefined;
+  const { username, uid, groups = [], extra } = user;
+  return { user: { name: username, uid, groups, extra }, audiences: good };
+}

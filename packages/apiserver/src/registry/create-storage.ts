@@ -1,0 +1,49 @@
+import { Event, Pod } from '@kubelab/api';
+import { rfc3339 } from '@kubelab/component-base';
+import type { Context } from '../context.ts';
+import { withOwnRules } from '../custom-resources/own-rules.ts';
+import { Served } from '../custom-resources/served.ts';
+import type { ApiServerFlags } from '../flags.ts';
+import { METRICS_RESOURCES } from '../metrics-api/kinds.ts';
+import { PARTS } from '../optional/parts.ts';
+import { SharedLease } from '../store/shared-lease.ts';
+import type { Store } from '../store/store.ts';
+import { withStoredVersions } from '../versions/built-in.ts';
+import { GatedRules } from '../versions/gated-rules.ts';
+import { enabledResources } from '../versions/runtime-config.ts';
+import { Lookup, served as servedBuiltIn } from './lookup.ts';
+import { Objects } from './objects.ts';
+import { BY_NODE } from './read.ts';
+
+export interface Storage {
+  readonly store: Store;
+  /** Reads objects from the cache, and writes them to the store. */
+  readonly objects: Objects;
+  /** Typed reads from the same cache. */
+  readonly lookup: Lookup;
+  /** The resources that exist now, built-in and custom ones. */
+  readonly served: Served;
+  readonly gated: GatedRules;
+}
+
+/** Writes to these API groups need the guard of an optional part, so a server without that part does not serve them. */
+const GUARDED_GROUPS = ['resource.k8s.io'];
+
+export async function createStorage(plain: Store, context: Context<ApiServerFlags>): Promise<Storage> {
+  const { flags, features, clock } = context;
+  let store = plain;
+  for (const part of PARTS) store = (await part.wrapStore?.(store, context)) ?? store;
+
+  const unguarded = GUARDED_GROUPS.filter((group) => !PARTS.some((part) => part.guardedGroup === group));
+  const enabled = enabledResources(flags['runtime-config']).filter(({ group }) => !unguarded.includes(group));
+  const gated = new GatedRules(features);
+  const published = withStoredVersions(gated.served(enabled));
+  const builtIn = [...withOwnRules(published, () => rfc3339(clock.now())), ...METRICS_RESOURCES];
+
+  const objects = new Objects({ ...context, store }, builtIn);
+  const lookup = new Lookup(objects);
+  lookup.cache(Pod).addIndex(BY_NODE, (pod) => [(pod as Pod).spec.nodeName ?? '']);
+  const eventLease = new SharedLease(store, clock, flags['event-ttl']);
+  objects.setLease(servedBuiltIn(Event), () => eventLease.get());
+  return { store, objects, lookup, gated, served: new Served(builtIn, () => objects.upToDate()) };
+}
