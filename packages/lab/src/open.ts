@@ -1,21 +1,22 @@
 import { UsageError, nearest } from '@kubelab/component-base';
 import { COMPOSE_LAB, composeCommand } from './compose/plan.ts';
 import { findMember, type LabPlan, type MemberPlan } from './core/plan.ts';
-import type { Driver, DriverLab } from './drivers/driver.ts';
+import type { DriverLab, OpenLab } from './drivers/driver.ts';
 import { driverOf } from './drivers/index.ts';
 import { LabFolder, type LabState, labNames } from './folder/folder.ts';
 
-/** A lab with its driver. Every command except the first `up` works on it. */
-export interface OpenLab extends DriverLab {
-  readonly state: LabState;
-  readonly driver: Driver;
-}
+export type { OpenLab };
 
 /** The lab of this name in the home, or else the Compose lab of the current folder. Throws a usage error that lists the existing labs. */
 export async function openLab(name: string): Promise<OpenLab> {
   const folder = new LabFolder(name);
   const state = await folder.read();
   return (state === undefined ? await openCompose(name) : undefined) ?? withDriver(folder, state);
+}
+
+/** The lab in this folder, of whichever home. */
+export async function openFolder(folder: LabFolder): Promise<OpenLab> {
+  return withDriver(folder, await folder.read());
 }
 
 /** The Compose lab of the current folder, if there is one and this is its name. */

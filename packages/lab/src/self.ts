@@ -17,7 +17,7 @@ const MAINS: Readonly<Record<string, string>> = {
   images: '@kubelab/images/main',
   supervisor: '@kubelab/supervisor/main',
   proxy: './proxy/main.ts',
-  'compose-init': './compose/init.ts',
+  'compose-init': './compose/main.ts',
 };
 
 /** Components that can be run as commands with upstream's flags. */

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runComponent, UsageError } from '@kubelab/component-base';
+import { type ComponentOptions, UsageError } from '@kubelab/component-base';
 import { type EngineRegistryInfo, registriesOfEngine } from '../core/engine-registries.ts';
 import { IP_FAMILIES } from '../core/ip-family.ts';
 import { membersOf } from '../core/plan.ts';
@@ -11,54 +11,56 @@ import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki-plan.ts';
 import { askEngine } from '../images/engine.ts';
 import { composePlan } from './plan.ts';
-import { requireEngine } from './require-engine.ts';
+import { refusalOfEngine } from './require-engine.ts';
 
-const flags = {
+const initFlags = {
   folder: {
     type: 'string',
     default: '/lab',
-    description: 'where certificates, kubeconfigs and images are kept',
+    description: 'the folder for certificates, kubeconfigs and images',
   },
-  'api-port': { type: 'number', default: 6443, description: "the balancer's port on the host" },
-  'ip-family': { type: 'string', default: 'ipv4', description: "ipv4, ipv6 or dual: the lab's addresses" },
-  'owner-of': { type: 'string', description: 'a file whose owner is to own the kubeconfig' },
+  'api-port': { type: 'number', default: 6443, description: 'the port of the API on the host' },
+  'ip-family': {
+    type: 'string',
+    default: 'ipv4',
+    description: 'the IP family of the lab: ipv4, ipv6 or dual',
+  },
+  'owner-of': { type: 'string', description: "a file whose owner becomes the owner of the lab's folder" },
 } as const;
 
 /**
  * The init service of `docker-compose.yml`. It creates the certificates and kubeconfigs of all members once, and tells the nodes how the
  * machine's engine reaches registries.
  */
-export function main(argv: readonly string[]): Promise<void> {
-  return runComponent(
-    {
-      name: 'compose-init',
-      summary: 'Makes the certificates and kubeconfigs of the compose lab, then ends.',
-      flags,
-      async start({ flags, log, clock }) {
-        await requireEngine();
-        const { ensureLabPki } = await import('@kubelab/pki');
-        const family = IP_FAMILIES.find((name) => name === flags['ip-family']);
-        if (family === undefined)
-          throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
-        const plan = composePlan(flags['api-port'], family);
-        await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now());
-        const registries = registriesOfEngine((await askEngine<EngineRegistryInfo>('/info')) ?? {});
-        for (const node of membersOf(plan, 'node')) {
-          const settings = engineSettings(plan, node, registries, `${CONTAINER_PATHS.config}/certs`);
-          await writeFile(join(flags.folder, 'members', node.name, 'node.json'), JSON.stringify(settings));
-        }
-        await mkdir(join(flags.folder, 'images'), { recursive: true });
-        if (flags['owner-of'] !== undefined) {
-          // The user who started the lab has to be able to read the kubeconfig and to remove the whole folder.
-          const refusal = await giveToOwnerOf(flags['owner-of'], flags.folder);
-          if (refusal !== undefined) log.warn('files of the lab keep their owner', { err: refusal });
-        }
-        await flushFolder(flags.folder);
-        log.info('lab folder is ready', { folder: flags.folder });
-      },
-    },
-    argv,
-  );
-}
-
-if (import.meta.main) await main(process.argv.slice(2));
+export const composeInit: ComponentOptions<typeof initFlags> = {
+  name: 'compose-init',
+  summary: 'Creates the certificates and kubeconfigs of the Compose lab, then exits.',
+  flags: initFlags,
+  async start({ flags, env, log, clock, fatal }) {
+    const refusal = await refusalOfEngine(env);
+    if (refusal !== undefined) {
+      // A line of JSON alone would be lost in the output of Compose, which starts no other service after this failure.
+      process.stderr.write(`Error: ${refusal}. Other ways are in docs/machines.md.\n`);
+      return fatal('the engine cannot run nodes');
+    }
+    const { ensureLabPki } = await import('@kubelab/pki');
+    const family = IP_FAMILIES.find((name) => name === flags['ip-family']);
+    if (family === undefined)
+      throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
+    const plan = composePlan(flags['api-port'], family);
+    await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now());
+    const registries = registriesOfEngine((await askEngine<EngineRegistryInfo>('/info')) ?? {});
+    for (const node of membersOf(plan, 'node')) {
+      const settings = engineSettings(plan, node, registries, `${CONTAINER_PATHS.config}/certs`);
+      await writeFile(join(flags.folder, 'members', node.name, 'node.json'), JSON.stringify(settings));
+    }
+    await mkdir(join(flags.folder, 'images'), { recursive: true });
+    if (flags['owner-of'] !== undefined) {
+      // The user who started the lab has to be able to read the kubeconfig and to remove the whole folder.
+      const err = await giveToOwnerOf(flags['owner-of'], flags.folder);
+      if (err !== undefined) log.warn('files of the lab keep their owner', { err });
+    }
+    await flushFolder(flags.folder);
+    log.info('lab folder is ready', { folder: flags.folder });
+  },
+};

@@ -4,8 +4,8 @@ import { IP_FAMILIES } from '../core/ip-family.ts';
 import type { LabPlan } from '../core/plan.ts';
 import { docker } from '../drivers/docker/engine.ts';
 import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
+import type { OpenLab } from '../drivers/driver.ts';
 import { LabFolder } from '../folder/folder.ts';
-import type { OpenLab } from '../open.ts';
 import { ComposeDriver } from './driver.ts';
 import { COMPOSE_LAB, composePlan } from './plan.ts';
 

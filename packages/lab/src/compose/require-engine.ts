@@ -18,15 +18,11 @@ export function refusalInside({ hasContainerEnv, uidMap }: Inside): string | und
   return `the engine is rootless or remaps users, and kubelab's nodes need the machine's own root: ${USE_ROOTFUL}`;
 }
 
-/** Ends `init`, and with it the start of all other services, in an engine that cannot run nodes. */
-export async function requireEngine(): Promise<void> {
-  if (process.env[ANY_ENGINE] === '1') return;
-  const refusal = refusalInside({
+/** The same for the container in which this process runs, unless the user wants to try any engine. */
+export async function refusalOfEngine(env: NodeJS.ProcessEnv): Promise<string | undefined> {
+  if (env[ANY_ENGINE] === '1') return undefined;
+  return refusalInside({
     hasContainerEnv: existsSync('/run/.containerenv'),
     uidMap: await readFile('/proc/self/uid_map', 'utf8').catch(() => ''),
   });
-  if (refusal === undefined) return;
-  // A line of JSON with a stack would be lost in the output of Compose.
-  process.stderr.write(`Error: ${refusal}. Other ways are in docs/machines.md.\n`);
-  process.exit(1);
 }

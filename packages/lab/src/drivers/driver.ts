@@ -86,7 +86,11 @@ export interface Driver {
   destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
 }
 
-export type { LabState };
+/** A lab with its driver. Every command except the first `up` works on it. */
+export interface OpenLab extends DriverLab {
+  readonly state: LabState;
+  readonly driver: Driver;
+}
 
 /** Whether a driver works on this machine, and if not, the reason and a hint. */
 export type Probe = { readonly ok: true } | { readonly ok: false; readonly why: string };

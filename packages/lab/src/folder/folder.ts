@@ -186,8 +186,8 @@ function parseState(text: string): LabState | undefined {
   }
 }
 
-export function labHome(): string {
-  return process.env.KUBELAB_HOME ?? join(homedir(), '.kubelab');
+export function labHome(env: NodeJS.ProcessEnv = process.env): string {
+  return env.KUBELAB_HOME ?? join(homedir(), '.kubelab');
 }
 
 /** The names of all labs in the home. */

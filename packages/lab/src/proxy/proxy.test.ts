@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { isForeign } from './main.ts';
+import { isForeign } from './member.ts';
 
 suite('loopback proxy', () => {
   const cases: readonly (readonly [string, Record<string, string>, boolean])[] = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realClock } from '@kubelab/component-base';
-import { parseStats } from './container-usage.ts';
+import { parseStats } from '../containers/container-usage.ts';
 import { MemberMeter } from './member-usage.ts';
 
 test("a member's process is measured under the name of its pod, and one that has ended is left out", async () => {

@@ -1,7 +1,7 @@
 import { docker } from '@kubelab/lab/drivers/docker/engine';
 import { podsOfMember } from '../core/member-pods.ts';
-import { type Container, kindOf, shownMember } from './container-lab.ts';
-import type { MemberUsage } from './member-usage.ts';
+import { type Container, kindOf, shownMember } from './list.ts';
+import type { MemberUsage } from '../control/member-usage.ts';
 
 const UNITS: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 };
 

@@ -1,6 +1,6 @@
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { docker } from '@kubelab/lab/drivers/docker/engine';
-import { type Container, kindOf } from './container-lab.ts';
+import { type Container, kindOf } from './list.ts';
 
 /** Other routes of the machine to the same networks come first, and so do those of `netns` labs, which start at the same number. */
 const ROUTE_METRIC = 10_000;

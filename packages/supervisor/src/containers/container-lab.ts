@@ -1,47 +1,17 @@
-import { readFile } from 'node:fs/promises';
-import { basename } from 'node:path';
-import { MEMBER_KINDS, type MemberKind } from '@kubelab/lab/core/plan';
 import { cutContainer, reconnectContainer } from '@kubelab/lab/drivers/docker/cable';
 import { CONTAINER_PATHS, HOSTED_PATHS } from '@kubelab/lab/drivers/docker/containers';
 import { CutMarks } from '@kubelab/lab/drivers/docker/cut-marks';
 import { docker } from '@kubelab/lab/drivers/docker/engine';
 import { hostedProcesses, moveManifest, signalHosted } from '@kubelab/lab/drivers/docker/hosted-processes';
-import { COMPOSE_LABELS, LABELS } from '@kubelab/lab/drivers/docker/objects';
 import type { MemberState } from '@kubelab/lab/drivers/driver';
 import { lastFault } from '@kubelab/lab/last-fault';
 import type { Operation } from '@kubelab/lab/operate';
-import { memberOfPod, type ShownMember } from '../core/member-pods.ts';
-import { logOfContainer } from './log-sources.ts';
-import type { ControlledMember, LabControl, StoreStatus } from './serve.ts';
-import { type StoreAccess, StoreReader } from './store-status.ts';
-
-/** A member's container as the engine describes it. */
-export interface Container {
-  readonly id: string;
-  readonly member: string;
-  readonly state: string;
-  readonly pid: number;
-  readonly networks: readonly string[];
-  /** The container's address in the first of its networks, and the machine's own there. Empty while the container does not run. */
-  readonly address: string;
-  readonly gateway: string;
-  /** The words of the command after `kubelab`. */
-  readonly command: readonly string[];
-  readonly restarts: number;
-  readonly exitCode: number;
-  /** Members that run as pods of this node. */
-  readonly hosted: readonly string[];
-}
-
-export interface OwnContainer {
-  readonly lab: string;
-  /** The id of the image that all members run from. */
-  readonly image: string;
-  /** Words by which the engine lists this lab's containers, and no other's. */
-  readonly filter: readonly string[];
-  /** The label that holds the member's name. */
-  readonly memberLabel: string;
-}
+import { memberOfPod } from '../core/member-pods.ts';
+import { logOfContainer } from '../control/log-sources.ts';
+import type { ControlledMember, LabControl, StoreStatus } from '../control/serve.ts';
+import { type StoreAccess, StoreReader } from '../control/store-status.ts';
+import { usageOfContainers } from './container-usage.ts';
+import { type Container, findOwnLab, kindOf, list, type OwnContainer, shownMember } from './list.ts';
 
 /**
  * Controls a lab of containers from inside the one member that has access to the engine's socket. The lab is identified by the labels of
@@ -76,7 +46,6 @@ export function containerLab(images: string): LabControl {
       return found && container && { log: logOfContainer(container.id), component: found.component };
     },
     async usage() {
-      const { usageOfContainers } = await import('./container-usage.ts');
       return usageOfContainers(await list(await ownLab()));
     },
     async operate(member, operation) {
@@ -183,10 +152,6 @@ async function actOnHosted(node: Container, member: string, operation: Operation
   }
 }
 
-export function shownMember({ member }: Container): ShownMember {
-  return { name: member, kind: kindOf(member) ?? 'lb', index: Number(/\d+$/.exec(member)?.[0] ?? 1) };
-}
-
 function describe(container: Container, isCut: boolean): ControlledMember {
   const states: Readonly<Record<string, MemberState>> = {
     running: 'running',
@@ -200,78 +165,4 @@ function describe(container: Container, isCut: boolean): ControlledMember {
     ...(container.pid === 0 ? {} : { pid: container.pid }),
     isCut,
   };
-}
-
-export function kindOf(member: string): MemberKind | undefined {
-  return MEMBER_KINDS.find((kind) => member.startsWith(`${kind}-`));
-}
-
-/** Finds this container's lab. The container's id is part of the paths of files that the engine mounts into it. */
-export async function findOwnLab(): Promise<OwnContainer> {
-  const mounts = await readFile('/proc/self/mountinfo', 'utf8');
-  const id = /[/-]containers\/([0-9a-f]{64})\//.exec(mounts)?.[1];
-  if (id === undefined) throw new Error('this process does not run in a container of the lab');
-  const format = '[{{json .Config.Labels}},{{json .Image}}]';
-  const text = await docker('inspect', '--type', 'container', '--format', format, id);
-  const [labels, image] = JSON.parse(text) as [Readonly<Record<string, string>>, string];
-  const labId = labels[LABELS.id];
-  if (labId !== undefined)
-    return {
-      lab: basename(labels[LABELS.folder] ?? ''),
-      image,
-      // A copy of a lab, made from its backup, has the same certificates, and so the same id.
-      filter: [LABELS.id, LABELS.lab].flatMap((name) => ['--filter', `label=${name}=${labels[name]}`]),
-      memberLabel: LABELS.member,
-    };
-  const project = labels[COMPOSE_LABELS.project];
-  if (project === undefined) throw new Error('this container belongs to no lab');
-  const filter = ['--filter', `label=${COMPOSE_LABELS.project}=${project}`];
-  return { lab: project, image, filter, memberLabel: COMPOSE_LABELS.service };
-}
-
-export function isOfCompose({ memberLabel }: OwnContainer): boolean {
-  return memberLabel === COMPOSE_LABELS.service;
-}
-
-export async function list({ filter, memberLabel }: OwnContainer): Promise<Container[]> {
-  const ids = (await docker('ps', '--all', '--quiet', ...filter)).split('\n').filter(Boolean);
-  const format =
-    '{{json .Id}} {{json .State}} {{json .Config.Labels}} {{json .NetworkSettings.Networks}} {{json .Config.Cmd}} {{json .RestartCount}}';
-  // Each container is one line of six JSON values without line breaks.
-  const text = await docker(
-    'inspect',
-    '--type',
-    'container',
-    '--format',
-    `[${format.replaceAll('}} {{', '}},{{')}]`,
-    ...ids,
-  );
-  return text
-    .trim()
-    .split('\n')
-    .map(
-      (line) =>
-        JSON.parse(line) as [
-          string,
-          { Status: string; Pid: number; ExitCode: number },
-          Record<string, string>,
-          Record<string, { IPAddress?: string; Gateway?: string }> | null,
-          string[] | null,
-          number,
-        ],
-    )
-    .map(([id, state, labels, networks, command, restarts]) => ({
-      id,
-      member: labels[memberLabel] ?? '',
-      state: state.Status,
-      pid: state.Pid,
-      networks: Object.keys(networks ?? {}),
-      address: Object.values(networks ?? {})[0]?.IPAddress ?? '',
-      gateway: Object.values(networks ?? {})[0]?.Gateway ?? '',
-      command: command ?? [],
-      restarts,
-      exitCode: state.ExitCode,
-      hosted: (labels[LABELS.hosted] ?? '').split(',').filter(Boolean),
-    }))
-    .filter(({ member }) => kindOf(member) !== undefined);
 }

@@ -10,11 +10,11 @@ import {
   list,
   type OwnContainer,
   shownMember,
-} from './container-lab.ts';
+} from './list.ts';
 import { HostRoutes } from './host-routes.ts';
-import { keepMarks, recordedMarks } from './keep-marks.ts';
-import { MemberApi } from './member-api.ts';
-import { MemberPods, type ShownLab } from './member-pods.ts';
+import { keepMarks, recordedMarks } from '../cluster/keep-marks.ts';
+import { MemberApi } from '../cluster/member-api.ts';
+import { MemberPods, type ShownLab } from '../cluster/member-pods.ts';
 
 const STATES: Readonly<Record<string, KeptState>> = {
   running: 'running',
@@ -64,11 +64,13 @@ export function showContainers({
     return Object.fromEntries(names.map((name) => [name, {}]));
   };
   const pods = new MemberPods({
-    ...{ clock, log, pki },
+    clock,
+    log,
+    pki,
     async read() {
       own ??= await findOwnLab();
       if (events === undefined) follow(own);
-      stopLabelling ??= keepMarks({ api: new MemberApi(pki), ...{ server, clock, log, marks } });
+      stopLabelling ??= keepMarks({ api: new MemberApi(pki), server, clock, log, marks });
       if (known === undefined || clock.monotonic() - knownMs > RELIST_MS) {
         knownMs = clock.monotonic();
         const containers = await list(own);

@@ -1,0 +1,107 @@
+import { readFile } from 'node:fs/promises';
+import { networkInterfaces } from 'node:os';
+import type { Clock, ComponentOptions, Logger } from '@kubelab/component-base';
+import { ownNodeAddresses } from '@kubelab/lab/core/ip-family';
+import {
+  engineEnvironment,
+  readEngineSettings,
+  readMachineConfig,
+  withMachineSettings,
+  writeDaemonConfig,
+} from '@kubelab/lab/folder/engine-config';
+import { Keeper } from '@kubelab/lab/processes/keeper';
+import { spawnProcess } from '@kubelab/lab/processes/spawn';
+import { kubelabCommand } from '@kubelab/lab/self';
+import {
+  type ChildCommand,
+  dnsCommand,
+  dockerdCommand,
+  ingressCommand,
+  kubeletCommand,
+  nodeFlags,
+  podCidrFile,
+  proxyCommand,
+} from './children.ts';
+import { prepareContainerd } from './containerd.ts';
+import { placeMounts, prepareNode } from './prepare.ts';
+
+const CIDR_POLL_MS = 50;
+
+/**
+ * Starts a node's processes and keeps them running: first the kubelet (it registers the Node and learns the pod CIDR), then the engine with
+ * that CIDR, kube-proxy, DNS and the ingress.
+ */
+export const node: ComponentOptions<typeof nodeFlags> = {
+  name: 'node',
+  summary: "Starts a node's kubelet, container engine, kube-proxy, DNS and ingress, and keeps them running.",
+  flags: nodeFlags,
+  async start({ flags, env, log, clock, signal, onStop }) {
+    // A hollow node shares the machine's environment, so engine, rules and settings must not be changed.
+    const isHollow = flags.runtime === 'hollow';
+    // 1. Prepare the engine's environment: writable cgroups, no stale sockets, IP forwarding.
+    if (!isHollow) await prepareNode(flags, log);
+    const settings = isHollow ? {} : await readEngineSettings(flags['config-dir']);
+    const networks = [flags['cluster-cidr'], flags['service-cluster-ip-range']];
+    const engine = { ...settings, env: engineEnvironment(settings, env, networks) };
+    if (!isHollow) {
+      await writeDaemonConfig(engine);
+      await placeMounts(engine.mounts ?? []);
+    }
+    const own =
+      flags['node-ip'] === undefined
+        ? ownNodeAddresses(networkInterfaces(), flags['cluster-cidr'])
+        : { nodeIp: flags['node-ip'], listenIps: flags['listen-ips'] };
+    const keeper = new Keeper(spawnProcess, clock, log);
+    onStop(() => keeper.stopAll());
+    const keep = (child: ChildCommand) => {
+      const { program, args } = child;
+      const words = program === undefined ? kubelabCommand(args) : { command: program, args };
+      // The processes share a group, so that a node dies as a whole.
+      keeper.start(child.name, { ...words, env: child.env, sharesGroup: true });
+    };
+    if (!isHollow && flags['registry-forward'] !== undefined)
+      onStop(await forwardRegistry(flags['registry-forward'], log));
+    // 2. Start the kubelet, which registers the Node. On a first start it provides the pod CIDR.
+    keep(kubeletCommand(flags, own));
+    if (isHollow) return;
+    const podCidr = await waitForFile(podCidrFile(flags), clock, signal);
+    // 3. Start the engine, whose bridge uses the pod CIDR, and the processes for Services, DNS and Ingresses.
+    const isContainerd = flags.runtime === 'containerd';
+    keep(
+      isContainerd
+        ? await prepareContainerd(flags, podCidr, withMachineSettings(await readMachineConfig(), engine))
+        : dockerdCommand(flags, podCidr, engine.env, await podMtu()),
+    );
+    keep(proxyCommand(flags, own));
+    keep(dnsCommand(flags, own));
+    keep(ingressCommand(flags, own));
+    log.info('node processes started', { nodeIp: own.nodeIp, podCidr });
+  },
+};
+
+/** `localhost:5000/web` has to mean the same image on the machine, where it was pushed, and on the node, whose engine pulls it. */
+async function forwardRegistry(forward: string, log: Logger): Promise<() => Promise<void>> {
+  const { Balancer, parseAddress } = await import('@kubelab/lb');
+  const [names = '', target = ''] = forward.split('=');
+  const listen = names.split(',').flatMap((text) => parseAddress(text) ?? []);
+  const backend = parseAddress(target);
+  if (listen.length === 0 || backend === undefined)
+    throw new Error(`"${forward}" is not host:port=host:port`);
+  const balancer = new Balancer({ listen, backends: [backend], connectTimeoutMs: 1000, log });
+  await balancer.start();
+  return () => balancer.stop();
+}
+
+/** Pods send no larger packets than their node does. `cni-bridge.sh` has the same rule. */
+async function podMtu(): Promise<number> {
+  const own = Number(await readFile('/sys/class/net/eth0/mtu', 'utf8').catch(() => ''));
+  return own > 0 && own < 1500 ? own : 1500;
+}
+
+async function waitForFile(path: string, clock: Clock, signal: AbortSignal): Promise<string> {
+  for (;;) {
+    const text = await readFile(path, 'utf8').catch(() => '');
+    if (text.trim() !== '') return text.trim();
+    await clock.sleep(CIDR_POLL_MS, signal);
+  }
+}

@@ -1,0 +1,78 @@
+/** What a supervisor does beside keeping members running. Each function begins one duty and resolves with a function that ends it. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { HostRoutes } from '@kubelab/lab/drivers/netns/host-routes';
+import { applyLinks } from '@kubelab/lab/drivers/netns/links';
+import { keepMarks, recordedMarks } from './cluster/keep-marks.ts';
+import { MemberApi } from './cluster/member-api.ts';
+import { MemberPods } from './cluster/member-pods.ts';
+import { NodeLinks } from './cluster/node-links.ts';
+import { listenForControl } from './control/serve.ts';
+import { supervisedLab } from './control/supervised-lab.ts';
+import { memberPods } from './core/member-pods.ts';
+import type { EndDuty } from './duty.ts';
+import type { KeptMembers } from './kept-members.ts';
+
+/** Serves the control service, if the lab has a dashboard. */
+export async function serveDashboard({ folder, clock }: KeptMembers): Promise<EndDuty | undefined> {
+  const plan = (await folder.read())?.plan;
+  const port = plan && membersOf(plan, 'dashboard')[0]?.ports.control;
+  if (port === undefined) return undefined;
+  const [ca = '', cert = '', key = ''] = await Promise.all(
+    ['pki/ca.crt', 'pki/control.crt', 'pki/control.key'].map((file) =>
+      readFile(join(folder.path, file), 'utf8'),
+    ),
+  );
+  const server = await listenForControl(supervisedLab(folder, clock), { ca, cert, key }, port);
+  return () => server.close().closeAllConnections();
+}
+
+/** Shows the members as pods, as soon as the API answers. */
+export async function showMembers({ folder, keeper, clock, log }: KeptMembers): Promise<EndDuty> {
+  const read = async () => {
+    const plan = (await folder.read())?.plan;
+    const server = apiOf(plan);
+    if (plan === undefined || server === undefined) return undefined;
+    return { server, wanted: memberPods(plan, (member) => folder.config(member)), processes: keeper.list() };
+  };
+  const pods = new MemberPods({ clock, log, pki: join(folder.path, 'pki'), read });
+  pods.start();
+  return () => pods.stop();
+}
+
+/** Gives nodes that register again their labels and taints. */
+export async function markNodes({ folder, clock, log }: KeptMembers): Promise<EndDuty | undefined> {
+  const server = apiOf((await folder.read())?.plan);
+  if (server === undefined) return undefined;
+  const api = new MemberApi(join(folder.path, 'pki'));
+  return keepMarks({ api, server, clock, log, marks: () => recordedMarks(folder.images) });
+}
+
+/** Connects nodes on other machines to the lab's network, if the lab has one. */
+export async function connectMachines({ folder, clock, log }: KeptMembers): Promise<EndDuty | undefined> {
+  const plan = (await folder.read())?.plan;
+  const server = apiOf(plan);
+  if (plan?.driver !== 'netns' || server === undefined) return undefined;
+  const pki = join(folder.path, 'pki');
+  const links = new NodeLinks({ clock, log, pki, server, apply: (found) => applyLinks(plan, found) });
+  links.start();
+  return () => links.stop();
+}
+
+/** Leads the machine's routes to pods and Services through a node that runs. */
+export async function keepRoutes({ folder, keeper, clock, log }: KeptMembers): Promise<EndDuty> {
+  const isUp = ({ name }: MemberPlan) =>
+    !existsSync(folder.cutFile(name)) &&
+    keeper.list().some((process) => process.name === name && process.state === 'running');
+  const routes = new HostRoutes({ clock, log, isUp, readPlan: async () => (await folder.read())?.plan });
+  routes.start();
+  return () => routes.stop();
+}
+
+/** The URL of the lab's API. A folder that only holds a node of another lab has none. */
+function apiOf(plan: LabPlan | undefined): string | undefined {
+  const balancer = plan && membersOf(plan, 'lb')[0];
+  return plan && balancer && `https://${fromHost(plan, balancer, 'rest')}`;
+}

@@ -1,0 +1,47 @@
+import type { Surroundings, Timer } from '@kubelab/component-base';
+
+export type EndDuty = () => void;
+
+/** Duties begin later than the lab's members, which need the CPU first. */
+const DELAY_MS = 1000;
+
+/** Something that runs beside the lab's members, and whose failure does not disturb them. Its starts and stops happen one at a time. */
+export class Duty {
+  readonly #surroundings: Pick<Surroundings, 'clock' | 'log'>;
+  readonly #failure: string;
+  readonly #begin: () => Promise<EndDuty | undefined>;
+  #running = Promise.resolve<EndDuty | undefined>(undefined);
+  #timer: Timer | undefined;
+
+  /** `failure` is logged if a late start fails. `begin` resolves with undefined if there is nothing to do in this lab yet. */
+  constructor(
+    surroundings: Pick<Surroundings, 'clock' | 'log'>,
+    failure: string,
+    begin: () => Promise<EndDuty | undefined>,
+  ) {
+    this.#surroundings = surroundings;
+    this.#failure = failure;
+    this.#begin = begin;
+  }
+
+  /** Begins the duty unless it runs. */
+  async start(): Promise<void> {
+    const started = this.#running.then((end) => end ?? this.#begin());
+    this.#running = started.catch(() => undefined);
+    await started;
+  }
+
+  startLater(): void {
+    const { clock, log } = this.#surroundings;
+    this.#timer?.cancel();
+    this.#timer = clock.setTimer(DELAY_MS, () => {
+      this.start().catch((err: unknown) => log.warn(this.#failure, { err }));
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    this.#running = this.#running.then((end) => void end?.());
+    await this.#running;
+  }
+}

@@ -1,0 +1,92 @@
+import type { Clock, Logger, Timer } from '@kubelab/component-base';
+import { findMember, type LabPlan, type MemberPlan } from '@kubelab/lab/core/plan';
+import { firstToStart, withoutStandby } from '@kubelab/lab/core/standby';
+import { processSpec } from '@kubelab/lab/drivers/process-spec';
+import type { LabFolder, LabState } from '@kubelab/lab/folder/folder';
+import { Keeper, type Spawn } from '@kubelab/lab/processes/keeper';
+import { recordPids } from '@kubelab/lab/processes/leftovers';
+import { spawnProcess } from '@kubelab/lab/processes/spawn';
+
+/**
+ * The command that brings a lab up starts the members that only stand by when the lab is ready. After this time they start without it,
+ * because it may have been interrupted.
+ */
+const STANDBY_DELAY_MS = 20_000;
+/** The same for members that wait until upstream's API server has the lab's roles. */
+const ROLES_DELAY_MS = 60_000;
+
+/** The members of one lab as processes that are kept running. */
+export class KeptMembers {
+  readonly folder: LabFolder;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly keeper: Keeper;
+  #recorded = Promise.resolve();
+  #standbyTimer: Timer | undefined;
+
+  constructor(folder: LabFolder, clock: Clock, log: Logger) {
+    this.folder = folder;
+    this.clock = clock;
+    this.log = log;
+    const spawn: Spawn = (name, spec) => {
+      this.#record();
+      return spawnProcess(name, spec);
+    };
+    this.keeper = new Keeper(spawn, clock, log);
+  }
+
+  /** Starts the members that were not stopped on request: those that the lab needs now, and the others later. */
+  async startAll(): Promise<LabPlan> {
+    const state = await this.#readState();
+    const { needed, standby } = withoutStandby(
+      state.plan.members.filter(({ name }) => !state.down.includes(name)),
+    );
+    const first = firstToStart(state.plan, needed);
+    const rest = needed.filter((member) => !first.includes(member));
+    this.#startWanted(state, first);
+    // The state is read again, because some may have been stopped on request meanwhile.
+    const startOthers = async () => this.#startWanted(await this.#readState(), [...rest, ...standby]);
+    const delayMs = rest.length === 0 ? STANDBY_DELAY_MS : ROLES_DELAY_MS;
+    this.#standbyTimer = this.clock.setTimer(delayMs, () => void startOthers());
+    return state.plan;
+  }
+
+  /** Starts a member as the plan has it now. */
+  async start(name: string): Promise<MemberPlan> {
+    const { plan } = await this.#readState();
+    const member = findMember(plan, name);
+    if (member === undefined) throw new Error(`no member "${name}"`);
+    this.keeper.start(name, processSpec({ folder: this.folder, plan }, member));
+    return member;
+  }
+
+  /** Stops the members kind by kind, in reverse order of their start. */
+  async stopAll(): Promise<void> {
+    this.#standbyTimer?.cancel();
+    await this.keeper.stopAll((name) => name.replace(/-\d+$/, ''));
+    await this.#recorded;
+  }
+
+  #startWanted({ plan, down }: LabState, members: readonly MemberPlan[]): void {
+    // The plan may have changed since the members were chosen.
+    for (const member of members.flatMap(({ name }) => findMember(plan, name) ?? [])) {
+      // Members that run as pods are started by their node.
+      if (!down.includes(member.name) && member.host === undefined)
+        this.keeper.start(member.name, processSpec({ folder: this.folder, plan }, member));
+    }
+  }
+
+  /** Writes the list of processes for the next supervisor, once the one that is being started is in it. */
+  #record(): void {
+    this.#recorded = this.#recorded
+      .then(() => recordPids(this.folder.path, this.keeper.list()))
+      // The usual reason is a full disk. Members keep running, and the next start of one writes the list again.
+      .catch((err: unknown) => this.log.warn('the list of processes was not written', { err }));
+  }
+
+  async #readState(): Promise<LabState> {
+    const state = await this.folder.read();
+    if (state === undefined) throw new Error(`no lab "${this.folder.name}"`);
+    return state;
+  }
+}

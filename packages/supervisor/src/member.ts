@@ -1,0 +1,76 @@
+import { rm } from 'node:fs/promises';
+import type { ComponentOptions } from '@kubelab/component-base';
+import { serveSupervisor, type SupervisorRequest } from '@kubelab/lab/drivers/supervisor-protocol';
+import { LabFolder, labHome } from '@kubelab/lab/folder/folder';
+import { endLeftovers } from '@kubelab/lab/processes/leftovers';
+import { Duty } from './duty.ts';
+import { KeptMembers } from './kept-members.ts';
+
+const supervisorFlags = {
+  name: { type: 'string', required: true, description: 'the name of the lab' },
+} as const;
+
+/** The time that the answer to `shutdown` has to leave, before the supervisor ends. */
+const LAST_ANSWER_MS = 50;
+
+/** The supervisor of a lab with the `netns` or `hollow` driver. The lab's members are its children. */
+export const supervisor: ComponentOptions<typeof supervisorFlags> = {
+  name: 'supervisor',
+  summary: "Keeps a lab's members running and answers the kubelab command on a socket in the lab's folder.",
+  flags: supervisorFlags,
+  async start({ flags, env, log, clock, onStop, stop }) {
+    const folder = new LabFolder(flags.name, labHome(env));
+    // 1. End the members of a supervisor that died, because they hold the ports.
+    await endLeftovers(folder.path, log);
+
+    // 2. Start the members.
+    const members = new KeptMembers(folder, clock, log);
+    onStop(() => members.stopAll());
+    const plan = await members.startAll();
+
+    // 3. Begin the other duties a moment later. Their code is not loaded before.
+    const duty = (name: keyof typeof import('./duties.ts'), failure: string) =>
+      new Duty({ clock, log }, failure, async () => (await import('./duties.ts'))[name](members));
+    const control = duty('serveDashboard', 'the dashboard cannot act on members');
+    const pods = duty('showMembers', 'the members are not shown as pods');
+    const marks = duty('markNodes', 'nodes that register again get no labels and taints');
+    const links = duty('connectMachines', 'nodes on other machines are not connected');
+    const routes = duty('keepRoutes', 'the machine has no routes to pods and Services');
+    for (const each of [control, pods, marks, links, routes]) onStop(() => each.stop());
+    for (const each of [control, pods, marks]) each.startLater();
+    if (plan.listen !== undefined) links.startLater();
+    if (plan.driver === 'netns' && plan.joined === undefined) routes.startLater();
+
+    // 4. Answer the command line.
+    await rm(folder.socket, { force: true });
+    const server = await serveSupervisor(folder.socket, async (request) => {
+      await carryOut(request);
+      return { ok: true, pid: process.pid, processes: members.keeper.list() };
+    });
+    onStop(() => void server.close());
+    log.info('supervising', { members: plan.members.length });
+
+    async function carryOut(request: SupervisorRequest): Promise<void> {
+      switch (request.op) {
+        case 'status':
+          return;
+        case 'start':
+          // A dashboard may be added to a running lab.
+          if ((await members.start(request.member)).kind === 'dashboard') control.startLater();
+          return;
+        case 'stop':
+        case 'kill':
+        case 'pause':
+        case 'resume':
+          return members.keeper[request.op](request.member);
+        case 'links':
+          await links.stop();
+          return links.start();
+        case 'shutdown':
+          await Promise.all([pods.stop(), links.stop()]);
+          await members.stopAll();
+          clock.setTimer(LAST_ANSWER_MS, stop);
+      }
+    }
+  },
+};
