@@ -17,7 +17,7 @@ const ANSWER_MS = 5000;
 export const backup = defineCommand({
   usage: 'backup <file>',
   summary:
-    'Writes a whole lab into one file, from which "kubelab restore" makes it again: objects, certificates, loaded images, data of claims.',
+    'Writes a lab\'s objects, certificates, loaded images and volume data into one file for "kubelab restore".',
   flags: {},
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {

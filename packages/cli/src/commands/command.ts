@@ -26,7 +26,7 @@ export interface CommandInput<S extends FlagSpecs> {
 }
 
 export const COMMON = {
-  name: { type: 'string', default: 'lab', description: 'name of the lab' },
+  name: { type: 'string', default: 'lab', description: 'the name of the lab' },
 } as const satisfies FlagSpecs;
 
 /** One-letter forms of flags that people expect. */

@@ -26,10 +26,13 @@ export const demo = defineCommand({
     remove: {
       type: 'boolean',
       default: false,
-      description: `delete the namespace ${DEMO_NAMESPACE} with all that is in it`,
+      description: `delete the namespace ${DEMO_NAMESPACE} and everything in it`,
     },
     print: { type: 'boolean', default: false, description: 'only print the manifests' },
-    wait: { type: 'duration', description: 'how long the demo may take to answer, or to go (default 5m)' },
+    wait: {
+      type: 'duration',
+      description: 'how long to wait for the demo to answer, or to be deleted (default 5m)',
+    },
   },
   async run({ flags }) {
     if (flags.remove && flags.print) throw new UsageError('--remove and --print exclude each other');

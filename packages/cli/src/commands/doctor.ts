@@ -10,16 +10,17 @@ import { defineCommand } from './command.ts';
 export const doctor = defineCommand({
   usage: 'doctor [flags]',
   summary:
-    'Says what this machine has, what is wrong with it for a lab, and what mends that. Ends with 1 if something is wrong.',
+    'Checks whether this machine can run a lab, and says how to fix each problem. Exits with 1 if there is one.',
   flags: {
     driver: {
       type: 'string',
-      description: "docker, netns or hollow; default: the lab's, or the first that works here",
+      description:
+        "the driver to check: docker, netns or hollow; default: the lab's, or the first that works here",
     },
     output: {
       type: 'string',
       default: 'text',
-      description: 'text, or json: {ok, rows: [{name, level, found, problem, mend}]}',
+      description: 'the output format: text, or json with {ok, rows: [{name, level, found, problem, mend}]}',
     },
     json: { type: 'boolean', default: false, description: 'the same as --output json' },
   },

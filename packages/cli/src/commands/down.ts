@@ -9,8 +9,7 @@ import { defineCommand } from './command.ts';
 
 export const down = defineCommand({
   usage: 'down [--images]',
-  summary:
-    'Ends a lab and removes everything of it: containers, networks, volumes, namespaces, processes, firewall rules, files.',
+  summary: 'Stops a lab and deletes its containers, networks, volumes, namespaces, firewall rules and files.',
   flags: {
     images: {
       type: 'boolean',

@@ -16,7 +16,7 @@ export const kubeconfig = defineCommand({
 
 export const env = defineCommand({
   usage: 'env',
-  summary: 'Prints what kubectl and etcdctl need: eval "$(kubelab env)"',
+  summary: 'Prints the environment variables for kubectl and etcdctl: eval "$(kubelab env)"',
   flags: {},
   async run({ flags }) {
     const { folder, plan } = await openLab(flags.name);

@@ -32,7 +32,7 @@ const OBJECTS: Readonly<Record<string, string>> = {
 export const exportLogs = defineCommand({
   usage: 'export-logs <folder>',
   summary:
-    "Writes the logs of all members and pods, the lab's state, nodes, pods and events into a folder: for a bug report, or from a test run.",
+    "Writes the logs of all members and pods, the lab's state, and its nodes, pods and events into a folder, as for a bug report.",
   flags: {},
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {

@@ -16,9 +16,13 @@ const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 export const exportObjects = defineCommand({
   usage: 'export <folder> [--secrets]',
   summary:
-    'Writes what users made in the lab as manifests that any Kubernetes takes: one file an object, nothing that clusters make themselves.',
+    'Writes the objects that users created as manifests for any Kubernetes, one file each. Objects that clusters create are left out.',
   flags: {
-    secrets: { type: 'boolean', default: false, description: 'also write Secrets, readable by you alone' },
+    secrets: {
+      type: 'boolean',
+      default: false,
+      description: 'also write Secrets, into files that only you can read',
+    },
   },
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {

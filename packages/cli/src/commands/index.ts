@@ -9,37 +9,40 @@ interface Entry {
 /** Every command, in the order of `kubelab help`. A command's module is loaded when it is called. */
 export const COMMANDS: Readonly<Record<string, Entry>> = {
   up: {
-    summary: 'bring a lab up, or add what is missing of it',
+    summary: 'start a lab, or add the members that it lacks',
     load: async () => (await import('./up.ts')).up,
   },
   down: {
-    summary: 'end a lab and remove every trace of it',
+    summary: 'stop a lab and delete all of it',
     load: async () => (await import('./down.ts')).down,
   },
   start: {
     summary: 'start a member, or everything that was stopped',
     load: async () => (await import('./start-stop.ts')).start,
   },
-  stop: { summary: 'stop a member, or everything', load: async () => (await import('./start-stop.ts')).stop },
+  stop: {
+    summary: 'stop a member, or the whole lab',
+    load: async () => (await import('./start-stop.ts')).stop,
+  },
   demo: {
     summary: 'start a small application to look at and to break',
     load: async () => (await import('./demo.ts')).demo,
   },
   kubectl: {
-    summary: 'run kubectl against the lab, also where none is installed',
+    summary: 'run kubectl against the lab, even if none is installed',
     load: async () => (await import('./kubectl.ts')).kubectl,
   },
   kill: {
-    summary: 'end a member at once, as a crash would',
+    summary: 'kill a member, as a crash would',
     load: async () => (await import('./member-ops.ts')).kill,
   },
   pause: { summary: 'freeze a member', load: async () => (await import('./member-ops.ts')).pause },
   resume: {
-    summary: 'let a frozen member go on',
+    summary: 'unfreeze a paused member',
     load: async () => (await import('./member-ops.ts')).resume,
   },
   cut: {
-    summary: 'cut a member off from the others: it runs and nobody reaches it',
+    summary: 'cut a member off from the others: it runs, but cannot be reached',
     load: async () => (await import('./member-ops.ts')).cut,
   },
   reconnect: {
@@ -47,19 +50,19 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./member-ops.ts')).reconnect,
   },
   why: {
-    summary: 'why a pod is where it is, or why it waits',
+    summary: 'explain why a pod is on its node, or why it is pending',
     load: async () => (await import('./why.ts')).why,
   },
   prometheus: {
-    summary: 'print the configuration by which Prometheus scrapes the lab',
+    summary: 'print a Prometheus configuration that scrapes the lab',
     load: async () => (await import('./prometheus.ts')).prometheus,
   },
   open: {
-    summary: "open the lab's page, or a Service: print its address",
+    summary: 'open the dashboard or a Service, and print its address',
     load: async () => (await import('./open.ts')).open,
   },
   token: {
-    summary: 'tokens by which nodes join the lab',
+    summary: 'manage the tokens with which nodes join the lab',
     load: async () => (await import('./token.ts')).token,
   },
   join: {
@@ -70,13 +73,13 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     summary: 'drain a node and take it out of the lab',
     load: async () => (await import('./remove.ts')).remove,
   },
-  labs: { summary: 'list the labs there are', load: async () => (await import('./labs.ts')).labs },
+  labs: { summary: 'list the labs', load: async () => (await import('./labs.ts')).labs },
   status: {
-    summary: 'members, leaders, nodes and the pods on them',
+    summary: 'show members, leaders, nodes and their pods',
     load: async () => (await import('./status.ts')).status,
   },
   load: {
-    summary: 'make an image (or a tar of one) known to all nodes',
+    summary: 'make an image or an image archive available to all nodes',
     load: async () => (await import('./load.ts')).load,
   },
   logs: { summary: "show a member's log", load: async () => (await import('./logs.ts')).logs },
@@ -85,7 +88,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./export-logs.ts')).exportLogs,
   },
   export: {
-    summary: 'write what you made in the lab as manifests for any Kubernetes',
+    summary: 'write the objects you created as manifests for any Kubernetes',
     load: async () => (await import('./export.ts')).exportObjects,
   },
   backup: {
@@ -93,7 +96,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./backup.ts')).backup,
   },
   restore: {
-    summary: 'make a lab out of a backup',
+    summary: 'create a lab from a backup',
     load: async () => (await import('./restore.ts')).restore,
   },
   shell: {
@@ -110,11 +113,11 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./env.ts')).kubeconfig,
   },
   env: {
-    summary: 'print what kubectl and etcdctl need, for eval',
+    summary: 'print the environment variables for kubectl and etcdctl',
     load: async () => (await import('./env.ts')).env,
   },
   doctor: {
-    summary: 'what this machine has, what is wrong with it, and what mends that',
+    summary: 'check whether this machine can run a lab, and how to fix it',
     load: async () => (await import('./doctor.ts')).doctor,
   },
   version: {

@@ -32,16 +32,19 @@ const POLL_MS = 250;
 export const join = defineCommand({
   usage: 'join <host:port> --token <token>',
   summary:
-    'Adds a node to a running lab, also from another folder or machine; "kubelab token create" there prints the command.',
+    'Adds a node to a running lab, also from another folder or machine. "kubelab token create" in that lab prints this command.',
   flags: {
     token: { type: 'string', required: true, description: 'a bootstrap token of the lab' },
     'discovery-token-ca-cert-hash': {
       type: 'string',
-      description: "sha256:… of the lab's CA: only a cluster with that one is joined",
+      description: "the hash of the lab's CA, sha256:…; a cluster with another CA is refused",
     },
-    'node-name': { type: 'string', description: 'name of the node; joined-1 and so on by default' },
-    driver: { type: 'string', description: "netns or hollow; the lab's own by default" },
-    timeout: { type: 'duration', default: 120_000, description: 'how long the node may take to be Ready' },
+    'node-name': {
+      type: 'string',
+      description: 'the name of the node; default: joined-1, joined-2 and so on',
+    },
+    driver: { type: 'string', description: "the driver of the node: netns or hollow; default: the lab's" },
+    timeout: { type: 'duration', default: 120_000, description: 'how long to wait for the node to be Ready' },
   },
   words: [1, 1],
   async run({ flags, words: [address = ''] }) {

@@ -14,9 +14,9 @@ const CALLED = 'KUBELAB_KUBECTL_CALLED';
 const command = defineCommand({
   usage: 'kubectl [--name <lab>] [--yes] [--] <kubectl arguments>',
   summary:
-    "Runs kubectl against the lab: this machine's, or else the one of the lab's image, or else one from Kubernetes' release site.",
+    "Runs kubectl against the lab. If none is installed, it takes one from the lab's image or from Kubernetes' release site.",
   flags: {
-    yes: { type: 'boolean', default: false, description: 'fetch kubectl without asking, if there is none' },
+    yes: { type: 'boolean', default: false, description: 'download kubectl without asking if there is none' },
   },
   async run({ flags, rest }) {
     const lab = await openLab(flags.name);

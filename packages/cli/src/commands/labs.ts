@@ -15,9 +15,13 @@ interface LabRow {
 
 export const labs = defineCommand({
   usage: 'labs [--json]',
-  summary: 'Lists the labs of this home, and that of Compose in its folder.',
+  summary: 'Lists the labs in $KUBELAB_HOME, and the Compose lab of the current folder.',
   flags: {
-    json: { type: 'boolean', default: false, description: '[{name, driver, state, nodes, server, folder}]' },
+    json: {
+      type: 'boolean',
+      default: false,
+      description: 'print JSON: [{name, driver, state, nodes, server, folder}]',
+    },
   },
   async run({ flags }) {
     const names = await labNames();

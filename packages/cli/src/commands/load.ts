@@ -20,8 +20,13 @@ const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'
 export const load = defineCommand({
   usage: 'load <image or tar>...',
   summary:
-    "Makes images known to all nodes: those of the host's engine by their names, or archives made by docker save and the like.",
-  flags: { as: { type: 'string', description: 'name for the one image of an archive, such as web:1' } },
+    "Makes images available to all nodes. Each argument is an image of the host's engine, or an archive as from docker save.",
+  flags: {
+    as: {
+      type: 'string',
+      description: 'the name to give the image of an archive that holds only one, such as web:1',
+    },
+  },
   words: [1, 100],
   async run({ flags, words }) {
     const lab = await openLab(flags.name);

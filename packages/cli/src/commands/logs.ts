@@ -7,13 +7,17 @@ import { defineCommand } from './command.ts';
 export const logs = defineCommand({
   usage: 'logs <member> [-f] | logs --all [-l app=web] [--since 10m] [-f]',
   summary:
-    "Shows a member's log, one JSON object a line; or, with --all, what pods on all nodes have written, in the order of time.",
+    "Prints a member's log, one JSON object per line. With --all it prints the logs of pods on all nodes, sorted by time.",
   flags: {
-    follow: { type: 'boolean', default: false, description: 'go on as it grows (-f)' },
-    all: { type: 'boolean', default: false, description: 'logs of all pods, those that are gone too' },
+    follow: { type: 'boolean', default: false, description: 'keep printing new lines (-f)' },
+    all: {
+      type: 'boolean',
+      default: false,
+      description: 'print the logs of all pods, including deleted ones',
+    },
     selector: { type: 'string', default: '', description: 'with --all: only pods with these labels (-l)' },
-    namespace: { type: 'string', description: 'with --all: only pods of this namespace (-n)' },
-    since: { type: 'duration', description: 'with --all: only what is newer, such as 10m' },
+    namespace: { type: 'string', description: 'with --all: only pods in this namespace (-n)' },
+    since: { type: 'duration', description: 'with --all: only lines newer than this, such as 10m' },
   },
   words: [0, 1],
   async run({ flags, words: [name] }) {

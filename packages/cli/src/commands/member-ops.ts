@@ -4,20 +4,20 @@ import { type Command, defineCommand } from './command.ts';
 
 export const kill = faultCommand(
   'kill',
-  'Ends a member at once; it stays down until "kubelab start".',
+  'Kills a member as a crash would. It stays down until "kubelab start".',
   'killed',
 );
 export const pause = faultCommand(
   'pause',
-  'Freezes a member: it holds its connections and answers nothing.',
+  'Freezes a member: its connections stay open, but it does not answer.',
   'paused',
 );
 export const cut = faultCommand(
   'cut',
-  'Cuts a member off from the others: it goes on running, and nobody reaches it.',
+  'Cuts a member off from the others: it keeps running, but cannot be reached.',
   'cut off',
 );
-export const resume = memberCommand('resume', 'Lets a frozen member go on.', 'resumed');
+export const resume = memberCommand('resume', 'Unfreezes a paused member.', 'resumed');
 export const reconnect = memberCommand(
   'reconnect',
   'Lets a member that was cut off reach the others again.',
@@ -43,7 +43,7 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
       watch: {
         type: 'boolean',
         default: false,
-        description: 'print what the cluster does about it, with the time of each stage (-w)',
+        description: 'print how the cluster reacts, with the time of each stage (-w)',
       },
     },
     words: [1, 1],

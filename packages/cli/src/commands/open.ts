@@ -7,16 +7,20 @@ import { openService } from './open-service.ts';
 export const open = defineCommand({
   usage: 'open [svc/<name>[:<port>]] [-n <namespace>]',
   summary:
-    "Prints an address of the lab's page with a new key, or how this machine reaches a Service, and opens it where there is a browser.",
+    'Prints the address of the dashboard with a new access key, or the address of a Service, and opens it if there is a browser.',
   flags: {
     'no-browser': { type: 'boolean', default: false, description: 'only print the address' },
-    namespace: { type: 'string', default: 'default', description: 'namespace of the Service (-n)' },
+    namespace: { type: 'string', default: 'default', description: 'the namespace of the Service (-n)' },
     forward: {
       type: 'boolean',
       default: false,
-      description: 'reach the Service by a port on loopback, also where it has an address',
+      description: 'forward a port on loopback to the Service, even if this machine can reach it directly',
     },
-    'local-port': { type: 'number', default: 0, description: 'that port; 0: a free one' },
+    'local-port': {
+      type: 'number',
+      default: 0,
+      description: 'the port on loopback to forward; 0 picks a free one',
+    },
   },
   words: [0, 1],
   async run({ flags, words: [service] }) {

@@ -5,12 +5,12 @@ import { defineCommand } from './command.ts';
 
 export const prometheus = defineCommand({
   usage: 'prometheus',
-  summary: 'Prints the configuration by which Prometheus scrapes every process of the lab.',
+  summary: 'Prints a Prometheus configuration that scrapes every process of the lab.',
   flags: {
     'token-file': {
       type: 'string',
       default: 'prometheus.token',
-      description: 'file with the token of a service account that may read metrics',
+      description: 'the file with the token of a service account that may read metrics',
     },
   },
   async run({ flags }) {

@@ -17,16 +17,20 @@ const DRAIN_POLL_MS = 250;
 
 export const remove = defineCommand({
   usage: 'remove <node>',
-  summary: 'Drains a node and takes it out of the lab for good; "kubelab up --nodes N" adds others.',
+  summary: 'Drains a node and removes it from the lab. "kubelab up --nodes N" adds new ones.',
   flags: {
-    timeout: { type: 'duration', default: 60_000, description: 'how long its pods may take to end' },
+    timeout: {
+      type: 'duration',
+      default: 60_000,
+      description: 'how long to wait for the pods of the node to terminate',
+    },
     'delete-data': {
       type: 'boolean',
       default: false,
       description:
-        'delete the claims and volumes whose data is only on this node; without it they are a reason to refuse',
+        'delete the claims and volumes whose data is only on this node; otherwise such a node is not removed',
     },
-    force: { type: 'boolean', default: false, description: 'remove it without moving its pods first' },
+    force: { type: 'boolean', default: false, description: 'remove the node without draining it' },
   },
   words: [1, 1],
   async run({ flags, words }) {

@@ -20,7 +20,7 @@ import { COMMON, defineCommand } from './command.ts';
 export const restore = defineCommand({
   usage: 'restore <file> [--name other]',
   summary:
-    'Makes a lab out of a file that "kubelab backup" wrote, under its old name or another one, with ports that are free here.',
+    'Creates a lab from a file that "kubelab backup" wrote, under its old name or another one. It gets ports that are free here.',
   flags: {},
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {

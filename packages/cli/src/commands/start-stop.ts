@@ -8,7 +8,7 @@ import { defineCommand } from './command.ts';
 
 export const start = defineCommand({
   usage: 'start [member]',
-  summary: 'Starts a member that is down, or, without one, the whole lab as it was.',
+  summary: 'Starts a member that is down, or the whole lab if no member is named.',
   flags: {},
   words: [0, 1],
   async run({ flags, words }) {
@@ -32,7 +32,7 @@ export const start = defineCommand({
 export const stop = defineCommand({
   usage: 'stop [member]',
   summary:
-    'Stops a member in good order, or, without one, the whole lab; "kubelab start" brings the same cluster back.',
+    'Stops a member gracefully, or the whole lab if no member is named. "kubelab start" brings the same cluster back.',
   flags: {},
   words: [0, 1],
   async run({ flags, words }) {

@@ -10,13 +10,15 @@ const HOME_AND_CLEAR = '\x1b[H\x1b[J';
 
 export const status = defineCommand({
   usage: 'status [--watch] [--json]',
-  summary: 'Shows members with role, term and index, leaders, and nodes with the pods on them.',
+  summary:
+    'Shows the state of each member, which members lead, the Raft term and index of the store, and the pods on each node.',
   flags: {
-    watch: { type: 'boolean', default: false, description: 'live, until interrupted (-w)' },
+    watch: { type: 'boolean', default: false, description: 'keep updating until interrupted (-w)' },
     json: {
       type: 'boolean',
       default: false,
-      description: '{name, driver, members: [{name, kind, state, role, term, index, pid, container}]}',
+      description:
+        'print JSON: {name, driver, members: [{name, kind, state, role, term, index, pid, container}]}',
     },
   },
   async run({ flags }) {

@@ -18,14 +18,15 @@ const DAY_MS = 86_400_000;
 
 export const token = defineCommand({
   usage: 'token <create|list|delete> [id]',
-  summary: 'Tokens by which nodes join a running lab; "create" prints the command that joins one.',
+  summary:
+    'Manages the bootstrap tokens with which nodes join a running lab. "create" prints the command that joins a node.',
   flags: {
     ttl: {
       type: 'duration',
       default: DAY_MS,
-      description: 'how long a new token is good for; 0 is for ever',
+      description: 'how long a new token is valid; 0 means that it never expires',
     },
-    description: { type: 'string', description: 'what the new token is for' },
+    description: { type: 'string', description: 'a note on what the new token is for' },
   },
   words: [1, 2],
   async run({ flags, words: [verb = '', id] }) {

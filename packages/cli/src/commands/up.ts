@@ -28,32 +28,40 @@ import { COMMON, defineCommand } from './command.ts';
 const flags = {
   config: {
     type: 'string',
-    description: "YAML file that describes the lab, or kind's (docs/configuration.md)",
+    description:
+      "a YAML file that describes the lab, in kubelab's, kind's or k3d's format (docs/configuration.md)",
   },
-  nodes: { type: 'number', description: 'nodes (default 3); more on a running lab adds them' },
-  etcd: { type: 'number', description: 'store members (default 3); only for a new lab' },
-  apiservers: { type: 'number', description: 'API servers (default 2)' },
-  driver: { type: 'string', description: 'docker, netns or hollow; default: the first that works here' },
+  nodes: {
+    type: 'number',
+    description: 'the number of nodes (default 3); a higher number adds nodes to a running lab',
+  },
+  etcd: { type: 'number', description: 'the number of etcd members (default 3); only for a new lab' },
+  apiservers: { type: 'number', description: 'the number of API servers (default 2)' },
+  driver: {
+    type: 'string',
+    description: 'what runs the members: docker, netns or hollow; default: the first that works here',
+  },
   timings: {
     type: 'string',
-    description: "lab (heals in seconds, the default) or kubernetes (upstream's clocks)",
+    description:
+      "how fast failures are acted on: lab (within seconds, the default) or kubernetes (upstream's timeouts)",
   },
   runtime: {
     type: 'string',
     description:
-      'containerd (default with the netns driver) or docker (default with docker): what runs the containers of a new lab’s nodes',
+      'the container runtime of a new lab: containerd (default with the netns driver) or docker (default with the docker driver)',
   },
   'ip-family': {
     type: 'string',
-    description: 'ipv4 (default), ipv6 or dual: addresses of the pods, Services and nodes of a new lab',
+    description: 'the IP family of the pods, Services and nodes of a new lab: ipv4 (default), ipv6 or dual',
   },
-  'node-cpu': { type: 'string', description: 'CPU of each node, as a quantity (default 4)' },
-  'node-memory': { type: 'string', description: 'memory of each node, as a quantity (default 4Gi)' },
+  'node-cpu': { type: 'string', description: 'the CPU of each node, as a quantity (default 4)' },
+  'node-memory': { type: 'string', description: 'the memory of each node, as a quantity (default 4Gi)' },
   'kubelet-arg': {
     type: 'list',
     keepsCommas: true,
     default: [],
-    description: 'flag of the kubelets of new nodes, such as max-pods=20; may be repeated',
+    description: 'a flag for the kubelets of new nodes, such as max-pods=20; may be repeated',
   },
   'insecure-port': {
     type: 'number',
@@ -61,7 +69,7 @@ const flags = {
   },
   listen: {
     type: 'string',
-    description: 'also serve the API on this address of the machine, for others; 0.0.0.0 is all of them',
+    description: 'also serve the API to other machines on this address; 0.0.0.0 means all addresses',
   },
   'merge-kubeconfig': {
     type: 'boolean',
@@ -74,29 +82,31 @@ const flags = {
   },
   'kept-logs': {
     type: 'string',
-    description: 'size of the logs that each node keeps of pods that are gone (default 100Mi)',
+    description: 'how much log data of deleted pods each node keeps (default 100Mi)',
   },
   'control-plane': {
     type: 'string',
-    description: 'processes (default), or pods: static pods on nodes of their own, as kubeadm has them',
+    description:
+      'how the control plane runs: processes (default), or pods for static pods on nodes of their own, as with kubeadm',
   },
   ...partFlags,
   ...featureGatesFlag,
   'runtime-config': {
     type: 'list',
     default: [],
-    description: 'versions of the API to serve or not: api/beta=true, group/version=true',
+    description: 'API versions to turn on or off, such as api/beta=true or group/version=true',
   },
   wait: {
     type: 'duration',
     description: 'how long the store, the nodes and DNS may each take to be ready (default 3m)',
   },
-  yes: { type: 'boolean', default: false, description: 'install what is missing without asking (-y)' },
+  yes: { type: 'boolean', default: false, description: 'install missing programs without asking (-y)' },
 } as const;
 
 export const up = defineCommand({
   usage: 'up [flags]',
-  summary: 'Brings a lab up and waits until it can be used; on a lab that runs it adds what is missing.',
+  summary:
+    'Starts a lab and waits until it can be used. If the lab exists, it adds the members that are missing.',
   flags,
   async run({ flags }) {
     const config = await readConfigFile(flags.config);

@@ -5,7 +5,9 @@ import { defineCommand } from './command.ts';
 export const version = defineCommand({
   usage: 'version [--json]',
   summary: 'Prints the versions of kubelab, of the Kubernetes that it implements, and of Node.',
-  flags: { json: { type: 'boolean', default: false, description: '{kubelab, kubernetes, node}' } },
+  flags: {
+    json: { type: 'boolean', default: false, description: 'print JSON: {kubelab, kubernetes, node}' },
+  },
   run({ flags }) {
     const versions = {
       kubelab: packageFile.version,

@@ -12,10 +12,10 @@ import { defineCommand } from './command.ts';
 export const why = defineCommand({
   usage: 'why pod/<name> [-n <namespace>]',
   summary:
-    "Shows the scheduler's table of a pod: nodes and rules, what refused or scored what, and what a waiting pod lacks.",
+    'Shows how the scheduler judged each node for a pod: which filters refused it, how it scored, and what a pending pod lacks.',
   flags: {
-    namespace: { type: 'string', default: 'default', description: 'namespace of the pod (-n)' },
-    json: { type: 'boolean', default: false, description: 'the table as JSON' },
+    namespace: { type: 'string', default: 'default', description: 'the namespace of the pod (-n)' },
+    json: { type: 'boolean', default: false, description: 'print the table as JSON' },
   },
   words: [1, 1],
   async run({ flags, words }) {

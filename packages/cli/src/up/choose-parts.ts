@@ -27,7 +27,7 @@ const argFlag = (whose: string, example: string) =>
     type: 'list',
     keepsCommas: true,
     default: [],
-    description: `flag of the ${whose}, such as ${example}; may be repeated`,
+    description: `a flag for the ${whose}, such as ${example}; may be repeated`,
   }) as const;
 
 /** The flags of `up` that choose the programs of the control plane. */
@@ -36,18 +36,21 @@ export const partFlags = {
     type: 'list',
     default: [],
     description:
-      "parts that are Kubernetes' and etcd's own programs: etcd,apiserver,scheduler,controller-manager, all or none (docs/upstream.md)",
+      "the parts to run from upstream's binaries: any of etcd,apiserver,scheduler,controller-manager, or all or none (docs/upstream.md)",
   },
-  'upstream-dir': { type: 'string', description: 'folder with those programs; default: PATH' },
+  'upstream-dir': {
+    type: 'string',
+    description: 'the folder with the binaries for --upstream; default: PATH',
+  },
   store: {
     type: 'list',
     default: [],
-    description: 'URLs of an etcd cluster that exists, as the store of a new lab',
+    description: 'the URLs of an existing etcd cluster, which a new lab uses as its store',
   },
-  'store-ca-file': { type: 'string', description: "CA of that cluster's certificates" },
-  'store-cert-file': { type: 'string', description: 'client certificate for that cluster' },
-  'store-key-file': { type: 'string', description: 'key of the client certificate' },
-  'etcd-arg': argFlag("store's members", 'snapshot-count=1000'),
+  'store-ca-file': { type: 'string', description: 'the CA that signed the certificates of --store' },
+  'store-cert-file': { type: 'string', description: 'the client certificate for --store' },
+  'store-key-file': { type: 'string', description: 'the key of the client certificate for --store' },
+  'etcd-arg': argFlag('etcd members', 'snapshot-count=1000'),
   'apiserver-arg': argFlag('API servers', 'event-ttl=10m'),
   'scheduler-arg': argFlag('schedulers', 'config=/path/to/profiles.yaml'),
   'controller-manager-arg': argFlag('controller managers', 'terminated-pod-gc-threshold=100'),
