@@ -19,12 +19,17 @@ export async function writeDebianBase(archive: string, folder: string): Promise<
   await mkdir(join(own, 'usr/sbin'));
   await writeFile(join(own, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   await run([
-    ...[await findMmdebstrap(folder), '--quiet', '--variant=minbase', `--keyring=${KEYRING}`],
+    await findMmdebstrap(folder),
+    '--quiet',
+    '--variant=minbase',
+    `--keyring=${KEYRING}`,
     // As in Debian's own slim image.
     '--dpkgopt=force-unsafe-io',
     ...['doc', 'man', 'info', 'locale'].map((name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`),
     '--dpkgopt=path-include=/usr/share/doc/*/copyright',
-    ...[SUITE, archive, ...(await sources())],
+    SUITE,
+    archive,
+    ...(await sources()),
   ]);
   const modes = ['--owner=0', '--group=0', '--mode=a+rX'];
   // The engine refuses an archive that has a folder twice.

@@ -45,7 +45,13 @@ export function buildCommand(
   ]);
   const needsMachine = [proxies.httpProxy, proxies.httpsProxy, registry].some(isLoopbackUrl);
   const words = [
-    ...['build', '--file', dockerfile, '--tag', image, '--build-arg', `NODE_BASE=${base}`],
+    'build',
+    '--file',
+    dockerfile,
+    '--tag',
+    image,
+    '--build-arg',
+    `NODE_BASE=${base}`,
     // A builder that runs in a container keeps the image to itself unless it is told to load it.
     hasBuildKit ? '--load' : '--force-rm',
     ...variables.flatMap(([name]) => ['--build-arg', name]),

@@ -20,18 +20,21 @@ const SYSCTLS = [
 ] as const;
 
 const PLUGIN_DIR = '/var/lib/kubelet';
+/** Files that a killed engine left behind, with which it would refuse to start. */
+const STALE_FILES = [
+  '/run/docker',
+  '/run/docker.pid',
+  '/run/docker.sock',
+  '/run/containerd',
+  '/run/kubelab-cni',
+];
 
 /** Prepares a node's environment for its engine. Every step can be repeated. */
 export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> {
   await mkdir(join(flags['data-dir'], 'docker'), { recursive: true });
   await mkdir(join(flags['data-dir'], 'kubelet'), { recursive: true });
   await mkdir(MANIFESTS, { recursive: true });
-  // Files that a killed engine left behind, with which it would refuse to start.
-  for (const stale of [
-    ...['/run/docker', '/run/docker.pid', '/run/docker.sock'],
-    ...['/run/containerd', '/run/kubelab-cni'],
-  ])
-    await rm(stale, { recursive: true, force: true });
+  for (const stale of STALE_FILES) await rm(stale, { recursive: true, force: true });
   await makeWritable(log);
   // Each node has its own logs, which survive a restart.
   await mkdir(join(flags['data-dir'], 'log'), { recursive: true });

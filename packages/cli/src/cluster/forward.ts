@@ -55,7 +55,9 @@ async function dialPod(lab: DriverLab, { namespace, pod, port }: PodPort): Promi
   return new Promise((resolve, reject) => {
     const asked = request(`${url}${path}`, {
       method: 'POST',
-      ...{ ...identity, agent: false, timeout: CONNECT_MS },
+      ...identity,
+      agent: false,
+      timeout: CONNECT_MS,
       headers: {
         connection: 'Upgrade',
         upgrade: 'SPDY/3.1',

@@ -76,8 +76,11 @@ async function runsOf(client: KubeClient, { selector, namespace }: AllLogsOption
           ? []
           : [
               {
-                ...{ namespace: metadata.namespace ?? '', pod: metadata.name, container: name },
-                ...{ restarts: restartCount, id: containerID },
+                namespace: metadata.namespace ?? '',
+                pod: metadata.name,
+                container: name,
+                restarts: restartCount,
+                id: containerID,
                 previousId: lastState?.terminated?.containerID,
               },
             ],

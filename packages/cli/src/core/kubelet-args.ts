@@ -3,13 +3,16 @@ import { kubeletFlags } from '@kubelab/kubelet/flags';
 import type { KubeletArgs } from '@kubelab/lab/core/settings';
 
 /** Flags by which the lab connects its nodes. Other values would only break the node. */
-const OWN: ReadonlySet<string> = new Set([
-  ...['kubeconfig', 'bootstrap-kubeconfig', 'master', 'hostname-override', 'node-ip', 'address', 'port'],
-  ...['root-dir', 'cert-dir', 'client-ca-file', 'tls-cert-file', 'tls-private-key-file'],
-  ...['container-runtime-endpoint', 'cgroup-root', 'manage-network', 'cluster-cidr', 'pod-cidr'],
-  ...['pod-cidr-file', 'shared-volumes-dir', 'plugin-dir', 'pod-logs-dir'],
-  ...['images-endpoint', 'images-ca-file', 'images-client-cert', 'images-client-key'],
-]);
+const OWN: ReadonlySet<string> = new Set(
+  [
+    ['kubeconfig', 'bootstrap-kubeconfig', 'master', 'hostname-override', 'node-ip', 'address', 'port'],
+    ['cert-dir', 'client-ca-file', 'tls-cert-file', 'tls-private-key-file'],
+    ['root-dir', 'shared-volumes-dir', 'plugin-dir', 'pod-logs-dir'],
+    ['container-runtime-endpoint', 'cgroup-root'],
+    ['manage-network', 'cluster-cidr', 'pod-cidr', 'pod-cidr-file'],
+    ['images-endpoint', 'images-ca-file', 'images-client-cert', 'images-client-key'],
+  ].flat(),
+);
 
 const OPTIONAL = Object.fromEntries(
   Object.entries(kubeletFlags).map(([name, { type, description }]) => [name, { type, description }]),

@@ -17,6 +17,7 @@ const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 
 /** Running labs, which are removed when the process ends. */
 const running = new Map<string, Readonly<Record<string, string>>>();
+/** The process needs only one listener for all its labs. */
 let watchesExit = false;
 
 /** Brings a lab up and resolves when it can be used: nodes are Ready and DNS answers. */

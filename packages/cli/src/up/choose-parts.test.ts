@@ -8,6 +8,7 @@ import { memberCommand } from '@kubelab/lab/core/member-command';
 import { extendPlan, findMember, type LabPlan, type LabRequest, planLab } from '@kubelab/lab/core/plan';
 import { relocatePlan } from '@kubelab/lab/core/relocate-plan';
 import { PROGRAM_NAMES } from '@kubelab/lab/core/upstream';
+import { SMALL_LAB } from '@kubelab/lab/testing/plans';
 import { chooseParts, partFlags } from './choose-parts.ts';
 import { readConfigFile } from './request.ts';
 
@@ -24,10 +25,6 @@ const allocate = {
   webPorts: () => ({ web: 6080, webTls: 6043 }),
   subnet: () => 7,
 };
-const REQUEST: LabRequest = {
-  ...{ name: 'lab', driver: 'netns', timings: 'lab', nodeCpu: '4', nodeMemory: '4Gi' },
-  ...{ nodes: 1, etcd: 1, apiservers: 1 },
-};
 
 interface Given extends Partial<LabRequest> {
   readonly current?: LabPlan;
@@ -38,7 +35,7 @@ async function up(argv: readonly string[], { current, file, ...given }: Given = 
   const path = join(folder, 'lab.yaml');
   if (file !== undefined) writeFileSync(path, file);
   const config = await readConfigFile(file && path);
-  const request = { ...REQUEST, ...given };
+  const request = { ...SMALL_LAB, ...given };
   const parts = await chooseParts(parseFlags(partFlags, { argv }), config, request, current);
   return current === undefined
     ? planLab({ ...request, parts }, allocate)
@@ -52,7 +49,7 @@ function command(plan: LabPlan, name: string): string[] {
 }
 
 test('a lab without these flags is stored as it always was', async () => {
-  assert.equal(JSON.stringify(await up([])), JSON.stringify(planLab(REQUEST, allocate)));
+  assert.equal(JSON.stringify(await up([])), JSON.stringify(planLab(SMALL_LAB, allocate)));
 });
 
 test("UP-1 upstream's programs listen on the member's own address, and no flag changes that", async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Allocator, extendPlan, type LabRequest, planLab } from '@kubelab/lab/core/plan';
+import { extendPlan } from '@kubelab/lab/core/plan';
+import { SMALL_LAB, testAllocator, testPlan } from '@kubelab/lab/testing/plans';
 import { chooseRuntime } from './choose-runtime.ts';
 import { requestOf } from './request.ts';
 
@@ -24,26 +25,14 @@ test('without containerd’s client the nodes run Docker, and the reason is told
 });
 
 test('a lab keeps the runtime that it was made with, and one without a record of it runs Docker', () => {
-  let port = 40_000;
-  const allocator: Allocator = {
-    ...{ port: () => port++, apiPort: () => 6443, pagePort: () => 6480, subnet: () => 7 },
-    webPorts: () => ({ web: 6080, webTls: 6043 }),
-  };
-  const request: LabRequest = {
-    ...{ name: 'old', driver: 'netns', timings: 'lab', nodes: 1, etcd: 1, apiservers: 1 },
-    ...{ nodeCpu: '4', nodeMemory: '4Gi' },
-  };
   const ask = (runtime: string | undefined, current = old) =>
     requestOf('old', { runtime }, { notices: [] }, current);
-  const old = planLab(request, allocator);
+  const old = testPlan({ name: 'old' });
   assert.equal(old.runtime, undefined);
   assert.equal(
-    extendPlan(old, { ...request, ...ask(undefined), driver: 'netns', nodes: 2 }, allocator).runtime,
+    extendPlan(old, { ...SMALL_LAB, ...ask(undefined), driver: 'netns', nodes: 2 }, testAllocator()).runtime,
     undefined,
   );
   assert.throws(() => ask('containerd'), /the nodes of lab "old" run docker/);
-  assert.equal(
-    ask(undefined, planLab({ ...request, runtime: 'containerd' }, allocator)).runtime,
-    'containerd',
-  );
+  assert.equal(ask(undefined, testPlan({ name: 'old', runtime: 'containerd' })).runtime, 'containerd');
 });

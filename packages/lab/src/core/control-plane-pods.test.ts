@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { SMALL_LAB } from '../testing/plans.ts';
 import { fixedPodCidr, hostedBy, manifestName, workerCount } from './control-plane-pods.ts';
 import { type Allocator, extendPlan, findMember, type LabRequest, planLab } from './plan.ts';
 
-const request: LabRequest = {
-  ...{ name: 'lab', driver: 'netns', timings: 'lab', nodeCpu: '4', nodeMemory: '4Gi' },
-  ...{ nodes: 2, etcd: 3, apiservers: 2, controlPlanePods: true },
-};
+const request: LabRequest = { ...SMALL_LAB, nodes: 2, etcd: 3, apiservers: 2, controlPlanePods: true };
 
 function allocator(): Allocator {
   let port = 20_000;

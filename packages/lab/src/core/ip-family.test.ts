@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SMALL_LAB } from '../testing/plans.ts';
 import { labNetworks, memberIpv6, nodeIps, ownNodeAddresses } from './ip-family.ts';
 import { memberCommand } from './member-command.ts';
 import { type LabRequest, membersOf, planLab } from './plan.ts';
@@ -13,13 +14,7 @@ const allocator = {
   subnet: () => 3,
 };
 const planOf = (ipFamily: LabRequest['ipFamily'], driver: LabRequest['driver'] = 'netns') =>
-  planLab(
-    {
-      ...{ name: 'lab', driver, timings: 'lab', nodes: 1, etcd: 1, apiservers: 1 },
-      ...{ nodeCpu: '4', nodeMemory: '4Gi', ipFamily },
-    },
-    allocator,
-  );
+  planLab({ ...SMALL_LAB, driver, ipFamily }, allocator);
 const paths = { config: '/c', data: '/d' };
 
 test('a lab of two families has both networks, and its nodes an address of each', () => {
@@ -83,7 +78,9 @@ test('a container finds its addresses itself, those of the cluster for its Node 
     /--load-balancer-range=auto,fd00:10:89:3::c9-fd00:10:89:3::fa/,
   );
   const at = (address: string, scopeid = 0, internal = false) => ({
-    ...{ address, internal, scopeid },
+    address,
+    internal,
+    scopeid,
     family: address.includes(':') ? 'IPv6' : 'IPv4',
   });
   const interfaces = {

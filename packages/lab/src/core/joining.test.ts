@@ -11,10 +11,18 @@ import {
 import { memberCommand } from './member-command.ts';
 
 const joined: JoinedLab = {
-  ...{ lab: 'school', driver: 'netns', timings: 'lab', memberCidr: '10.89.7.0/24' },
-  ...{ clusterCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16', dnsIp: '10.96.0.10' },
-  ...{ clusterDomain: 'cluster.local', nodeCpu: '2', nodeMemory: '1Gi' },
-  ...{ internalServer: 'https://10.89.7.31:6443', server: 'https://10.89.7.31:6443' },
+  lab: 'school',
+  driver: 'netns',
+  timings: 'lab',
+  memberCidr: '10.89.7.0/24',
+  clusterCidr: '10.244.0.0/16',
+  serviceCidr: '10.96.0.0/16',
+  dnsIp: '10.96.0.10',
+  clusterDomain: 'cluster.local',
+  nodeCpu: '2',
+  nodeMemory: '1Gi',
+  internalServer: 'https://10.89.7.31:6443',
+  server: 'https://10.89.7.31:6443',
   images: 'https://10.89.7.32:5443',
 };
 

@@ -3,13 +3,18 @@ import { flagName, type Part } from './upstream.ts';
 
 /** Flags of kubelab's members that upstream's programs do not have, or read otherwise. */
 const ONLY_OURS: ReadonlySet<string> = new Set([
-  ...['grpc-port', 'member-logs-endpoint', 'leader-elect-identity'],
+  'grpc-port',
+  'member-logs-endpoint',
+  'leader-elect-identity',
   // Upstream's always gets this flag, below.
   'use-service-account-credentials',
   // Upstream's takes one address, so it uses that of the kubeconfig, which is the balancer's.
   'master',
   // The member `addons-1` does this work.
-  ...['cluster-dns-ip', 'cluster-domain', 'load-balancer-range', 'gateway-api'],
+  'cluster-dns-ip',
+  'cluster-domain',
+  'load-balancer-range',
+  'gateway-api',
 ]);
 
 /**

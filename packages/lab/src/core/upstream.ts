@@ -77,8 +77,14 @@ export function requireOwnPart(
 const SERVING = ['bind-address', 'secure-port'];
 const SET_BY_LAB: Readonly<Record<Part, readonly string[]>> = {
   etcd: [
-    ...['name', 'data-dir', 'config-file', 'listen-client-urls', 'advertise-client-urls', 'listen-peer-urls'],
-    ...['initial-advertise-peer-urls', 'initial-cluster'],
+    'name',
+    'data-dir',
+    'config-file',
+    'listen-client-urls',
+    'advertise-client-urls',
+    'listen-peer-urls',
+    'initial-advertise-peer-urls',
+    'initial-cluster',
   ],
   apiserver: [...SERVING, 'grpc-port', 'advertise-address', 'etcd-servers', 'service-cluster-ip-range'],
   scheduler: [...SERVING, 'kubeconfig', 'master', 'leader-elect-identity'],

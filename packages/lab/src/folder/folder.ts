@@ -14,18 +14,21 @@ const COPY_FILE = 'lab.copy.json';
  * folder as a lab's.
  */
 const OWN_ENTRIES = [
-  ...[
-    'supervisor.sock',
-    'processes.json',
-    'proxy.json',
-    'kubeconfig',
-    'pki',
-    'members',
-    'data',
-    'logs',
-    'images',
-  ],
-  ...['processes.json.new', 'proxy.json.new', `${STATE_FILE}.new`, `${COPY_FILE}.new`, STATE_FILE, COPY_FILE],
+  'supervisor.sock',
+  'processes.json',
+  'proxy.json',
+  'kubeconfig',
+  'pki',
+  'members',
+  'data',
+  'logs',
+  'images',
+  'processes.json.new',
+  'proxy.json.new',
+  `${STATE_FILE}.new`,
+  `${COPY_FILE}.new`,
+  STATE_FILE,
+  COPY_FILE,
 ];
 /** The greatest length of a Unix socket's path, minus the characters that Node adds. */
 const SOCKET_PATH_MAX = 100;

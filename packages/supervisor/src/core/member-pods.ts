@@ -199,7 +199,9 @@ export function memberPodStatus(
     startTime: before?.startTime ?? now,
     conditions: [
       {
-        ...{ type: 'PodScheduled', status: 'True', lastTransitionTime: before?.startTime ?? now },
+        type: 'PodScheduled',
+        status: 'True',
+        lastTransitionTime: before?.startTime ?? now,
         ...(member.kind === 'node'
           ? {}
           : {

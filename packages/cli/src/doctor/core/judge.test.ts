@@ -20,15 +20,16 @@ const KERNEL: KernelFacts = {
 
 function machine(said: EngineAnswers, host: Host = UBUNTU, more: Partial<Facts> = {}): Facts {
   return {
-    ...{
-      host,
-      engine: readEngine(said, host),
-      home: '/home/me/.kubelab',
-      compose: 'v2.39.1',
-      kubectl: 'v1.35.2',
-    },
-    ...{ netns: { ok: false, why: 'network namespaces need root' }, firewall: { active: [] } },
-    ...{ takenPorts: [], proxies: {}, clockSkewMs: -200 },
+    host,
+    engine: readEngine(said, host),
+    home: '/home/me/.kubelab',
+    compose: 'v2.39.1',
+    kubectl: 'v1.35.2',
+    netns: { ok: false, why: 'network namespaces need root' },
+    firewall: { active: [] },
+    takenPorts: [],
+    proxies: {},
+    clockSkewMs: -200,
     ...more,
     kernel: { ...KERNEL, ...more.kernel },
   };

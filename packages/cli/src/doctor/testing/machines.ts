@@ -25,14 +25,14 @@ export function answers(
       Server: { Version: '28.3.3', MinAPIVersion: '1.24', Components: [{ Name: 'Engine' }], ...server },
     }),
     info: JSON.stringify({
-      ...{ OSType: 'linux', OperatingSystem: 'Ubuntu 24.04.1 LTS', KernelVersion: UBUNTU.release },
-      ...{
-        SecurityOptions: SECURITY,
-        CgroupVersion: '2',
-        IPv4Forwarding: true,
-        HttpProxy: '',
-        HttpsProxy: '',
-      },
+      OSType: 'linux',
+      OperatingSystem: 'Ubuntu 24.04.1 LTS',
+      KernelVersion: UBUNTU.release,
+      SecurityOptions: SECURITY,
+      CgroupVersion: '2',
+      IPv4Forwarding: true,
+      HttpProxy: '',
+      HttpsProxy: '',
       ...info,
     }),
   };

@@ -86,17 +86,17 @@ export function containerSpec(
 function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   const labels = [...context.labels, `${LABELS.member}=${member.name}`];
   const words = [
-    ...['--name', containerName(plan, member), '--hostname', member.name],
-    ...labels.flatMap((label) => ['--label', label]),
-    ...['--network', networkName(plan), '--network-alias', member.name],
+    ['--name', containerName(plan, member), '--hostname', member.name],
+    labels.flatMap((label) => ['--label', label]),
+    ['--network', networkName(plan), '--network-alias', member.name],
     // A container that ends by itself is restarted, but not one that was stopped or killed on request.
-    ...['--restart', 'unless-stopped', '--stop-timeout', '20'],
-    ...['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
-    ...['--volume', `${context.config(member.name)}:${CONTAINER_PATHS.config}:ro`],
-    ...['--security-opt', WITHOUT_SELINUX_LABEL],
-    ...publishedPorts(member),
-    ...apiPublish(plan, member),
-  ];
+    ['--restart', 'unless-stopped', '--stop-timeout', '20'],
+    ['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
+    ['--volume', `${context.config(member.name)}:${CONTAINER_PATHS.config}:ro`],
+    ['--security-opt', WITHOUT_SELINUX_LABEL],
+    publishedPorts(member),
+    apiPublish(plan, member),
+  ].flat();
   const command = memberCommand(plan, member, CONTAINER_PATHS);
   switch (member.kind) {
     case 'etcd':
@@ -139,15 +139,15 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
   const members = hostedBy(plan, node.name);
   if (members.length === 0) return [];
   return [
-    ...['--label', `${LABELS.hosted}=${members.map(({ name }) => name).join(',')}`],
-    ...['--volume', `${context.manifests(node.name)}:${NODE_MANIFESTS}`],
+    ['--label', `${LABELS.hosted}=${members.map(({ name }) => name).join(',')}`],
+    ['--volume', `${context.manifests(node.name)}:${NODE_MANIFESTS}`],
     ...members.flatMap((member) => [
-      ...['--network-alias', member.name],
-      ...['--volume', `${context.config(member.name)}:${HOSTED_PATHS.config(member.name)}:ro`],
-      ...publishedPorts(member),
-      ...(member.kind === 'etcd' ? volume(dataVolumeName(plan, member), HOSTED_PATHS.data, context) : []),
+      ['--network-alias', member.name],
+      ['--volume', `${context.config(member.name)}:${HOSTED_PATHS.config(member.name)}:ro`],
+      publishedPorts(member),
+      member.kind === 'etcd' ? volume(dataVolumeName(plan, member), HOSTED_PATHS.data, context) : [],
     ]),
-  ];
+  ].flat();
 }
 
 /**
@@ -207,16 +207,16 @@ function extras({ node }: MemberPlan): string[] {
 function nodeWords(plan: LabPlan, member: MemberPlan): string[] {
   const { cpuPeriodUs, cpuQuotaUs, memoryBytes } = nodeLimits(plan, member);
   return [
-    ...['--tmpfs', '/run:mode=755,exec'],
-    ...NODE_PRIVILEGES.capabilities.flatMap((name) => ['--cap-add', name]),
-    ...NODE_PRIVILEGES.securityOptions.flatMap((option) => ['--security-opt', option]),
-    ...['--device-cgroup-rule', 'a *:* rwm'],
-    ...(hasIpv6(plan)
+    ['--tmpfs', '/run:mode=755,exec'],
+    NODE_PRIVILEGES.capabilities.flatMap((name) => ['--cap-add', name]),
+    NODE_PRIVILEGES.securityOptions.flatMap((option) => ['--security-opt', option]),
+    ['--device-cgroup-rule', 'a *:* rwm'],
+    hasIpv6(plan)
       ? Object.entries(IPV6_SYSCTLS).flatMap(([name, value]) => ['--sysctl', `${name}=${value}`])
-      : []),
-    ...['--cpu-period', String(cpuPeriodUs), '--cpu-quota', String(cpuQuotaUs)],
-    ...['--memory', String(memoryBytes)],
-  ];
+      : [],
+    ['--cpu-period', String(cpuPeriodUs), '--cpu-quota', String(cpuQuotaUs)],
+    ['--memory', String(memoryBytes)],
+  ].flat();
 }
 
 /** Engines turn IPv6 off on a container's loopback, and pods' addresses need it on all interfaces. */

@@ -28,6 +28,7 @@ export const IMAGE_PROGRAM = IS_CHECKOUT
   ? { folder: '/kubelab', start: '/kubelab/images/member.sh' }
   : { folder: '/opt/kubelab', start: '/opt/kubelab/node_modules/kubelab/images/member.sh' };
 
+/** A process builds the image only once, because all its labs run from the same sources. */
 let ensured: Promise<string> | undefined;
 
 /** Builds the members' image from this checkout if the engine does not have it yet, and returns its name with the tag. */

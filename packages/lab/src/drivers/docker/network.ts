@@ -27,7 +27,8 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
     if (present <= mtu || (await tryDocker('network', 'rm', network)) === undefined) return;
   }
   await docker(
-    ...['network', 'create'],
+    'network',
+    'create',
     // The engine chooses the IPv4 network. It has none of IPv6 by itself unless it is a recent one.
     ...(hasIpv6(lab.plan) ? ['--ipv6', '--subnet', memberCidrIpv6(lab.plan)] : []),
     ...(mtu < USUAL_MTU ? ['--opt', `${MTU_OPTION}=${mtu}`] : []),

@@ -100,7 +100,14 @@ export function addressCommands(plan: LabPlan, node: MemberPlan): string[][] {
     ['ip', '-n', namespace, 'address', 'replace', `${node.address}/24`, 'dev', 'eth0'],
     // Members that run as pods of this node keep their own addresses.
     ...hostedBy(plan, node.name).map(({ address }) => [
-      ...['ip', '-n', namespace, 'address', 'replace', `${address}/24`, 'dev', 'eth0'],
+      'ip',
+      '-n',
+      namespace,
+      'address',
+      'replace',
+      `${address}/24`,
+      'dev',
+      'eth0',
     ]),
     ['ip', '-n', namespace, 'link', 'set', 'lo', 'up'],
     ['ip', '-n', namespace, 'link', 'set', 'eth0', 'up'],
@@ -162,10 +169,10 @@ export function routeCommands(
   const { uplink } = networkNames(plan);
   const metric = String(ROUTE_METRIC + Number(plan.memberCidr.split('.')[2]));
   const address = node?.address ?? '';
-  return [...splitList(plan.clusterCidr), ...splitList(plan.serviceCidr)].map((cidr) => [
-    ...['ip', 'route', verb, cidr, 'via', cidr.includes(':') ? memberIpv6(plan, address) : address],
-    ...['dev', uplink, 'metric', metric],
-  ]);
+  return [...splitList(plan.clusterCidr), ...splitList(plan.serviceCidr)].map((cidr) => {
+    const gateway = cidr.includes(':') ? memberIpv6(plan, address) : address;
+    return ['ip', 'route', verb, cidr, 'via', gateway, 'dev', uplink, 'metric', metric];
+  });
 }
 
 /** Docker or a firewall on the host drops unknown traffic. These rules accept the lab's traffic, and let nodes reach the API servers. */

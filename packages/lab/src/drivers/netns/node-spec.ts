@@ -24,14 +24,12 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const init = fileURLToPath(new URL('init.sh', import.meta.url));
   // Nodes with a part of the control plane need the files of the members that run there.
   const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
+  const namespaces = ['--pid', '--mount', '--uts', '--ipc', '--fork', '--kill-child=KILL', '--mount-proc'];
+  const enterNetwork = ['nsenter', `--net=/run/netns/${nodeNamespace(plan, node)}`];
+  const setUp = ['sh', init, node.name, cgroup, folder.data(node.name), hidden];
   return {
     command: 'unshare',
-    args: [
-      ...['--pid', '--mount', '--uts', '--ipc', '--fork', '--kill-child=KILL', '--mount-proc'],
-      ...['nsenter', `--net=/run/netns/${nodeNamespace(plan, node)}`],
-      ...['sh', init, node.name, cgroup, folder.data(node.name), hidden],
-      ...[entry.command, ...entry.args],
-    ],
+    args: [...namespaces, ...enterNetwork, ...setUp, entry.command, ...entry.args],
     env: {
       KUBELAB_MOUNTS: (node.node?.mounts ?? []).map(({ hostPath }) => hostPath).join('\n'),
       KUBELAB_BUNDLES:
