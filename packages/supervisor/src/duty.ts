@@ -41,7 +41,8 @@ export class Duty {
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
-    this.#running = this.#running.then((end) => void end?.());
-    await this.#running;
+    const stopped = this.#running.then((end) => end?.());
+    this.#running = stopped.then(() => undefined);
+    await stopped;
   }
 }

@@ -3,6 +3,7 @@ import type { ComponentOptions } from '@kubelab/component-base';
 import { serveSupervisor, type SupervisorRequest } from '@kubelab/lab/drivers/supervisor-protocol';
 import { LabFolder, labHome } from '@kubelab/lab/folder/folder';
 import { endLeftovers } from '@kubelab/lab/processes/leftovers';
+import type * as duties from './duties.ts';
 import { Duty } from './duty.ts';
 import { KeptMembers } from './kept-members.ts';
 
@@ -29,7 +30,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const plan = await members.startAll();
 
     // 3. Begin the other duties a moment later. Their code is not loaded before.
-    const duty = (name: keyof typeof import('./duties.ts'), failure: string) =>
+    const duty = (name: keyof typeof duties, failure: string) =>
       new Duty({ clock, log }, failure, async () => (await import('./duties.ts'))[name](members));
     const control = duty('serveDashboard', 'the dashboard cannot act on members');
     const pods = duty('showMembers', 'the members are not shown as pods');
