@@ -1,7 +1,8 @@
 import { EndpointSlice, isEndpointReady, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import type { Clock, Logger } from '@kubelab/component-base';
 import { announcedBy, balancerAddresses } from './core/announce.ts';
+import { TableKeeper } from './table-keeper.ts';
 
 export interface AnnouncerDeps {
   /** The informers that Services use too. */
@@ -21,60 +22,45 @@ export interface NodeAddresses {
   remove(address: string): Promise<void>;
 }
 
-const GATHER_MS = 20;
-const RETRY_MS = 1000;
-
 /** Announces the addresses of Services of type LoadBalancer in the nodes' own network, each from one node. */
 export class Announcer {
   readonly #deps: AnnouncerDeps;
   #nodes: { readonly informers: InformerFactory; readonly stop: AbortController } | undefined;
-  #timer: Timer | undefined;
-  #isSyncing = false;
+  readonly #keeper: TableKeeper<ReadonlySet<string>>;
 
   constructor(deps: AnnouncerDeps) {
     this.#deps = deps;
-    const changed = () => this.#schedule(GATHER_MS);
-    deps.informers.of(Service).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
-    deps.informers.of(EndpointSlice).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
+    const { informers, clock, log } = deps;
+    this.#keeper = new TableKeeper({
+      table: 'load balancer addresses',
+      clock,
+      log,
+      compile: () => new Set(this.#wanted()),
+      apply: (_before, wanted) => this.#announce(wanted),
+    });
+    const changed = () => informers.of(Service).hasSynced() && this.#keeper.changed();
+    informers.of(Service).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
+    informers.of(EndpointSlice).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
   }
 
   /** To be called when the caches are filled. */
   start(): Promise<void> {
-    return this.#sync();
+    return this.#keeper.sync();
   }
 
-  stop(): void {
-    this.#timer?.cancel();
-    this.#isSyncing = true;
+  async stop(): Promise<void> {
+    await this.#keeper.stop();
     this.#nodes?.stop.abort();
   }
 
-  #schedule(afterMs: number): void {
-    if (this.#timer !== undefined || !this.#deps.informers.of(Service).hasSynced()) return;
-    this.#timer = this.#deps.clock.setTimer(afterMs, () => {
-      this.#timer = undefined;
-      if (this.#isSyncing) this.#schedule(GATHER_MS);
-      else void this.#sync();
-    });
-  }
-
-  async #sync(): Promise<void> {
-    this.#isSyncing = true;
+  async #announce(wanted: ReadonlySet<string>): Promise<void> {
     const { addresses, log } = this.#deps;
-    try {
-      const wanted = new Set(this.#wanted());
-      const current = new Set(wanted.size === 0 && this.#nodes === undefined ? [] : await addresses.list());
-      for (const address of current) if (!wanted.has(address)) await addresses.remove(address);
-      for (const address of wanted) {
-        if (current.has(address)) continue;
-        await addresses.add(address);
-        log.info('answering for a balancer address', { address });
-      }
-    } catch (error) {
-      log.error('balancer addresses could not be changed', { err: errorMessage(error) });
-      this.#schedule(RETRY_MS);
-    } finally {
-      this.#isSyncing = false;
+    const current = new Set(wanted.size === 0 && this.#nodes === undefined ? [] : await addresses.list());
+    for (const address of current) if (!wanted.has(address)) await addresses.remove(address);
+    for (const address of wanted) {
+      if (current.has(address)) continue;
+      await addresses.add(address);
+      log.info('answering for a balancer address', { address });
     }
   }
 
@@ -98,7 +84,7 @@ export class Announcer {
       const nodes = this.#deps.createInformers();
       const stop = new AbortController();
       this.#nodes = { informers: nodes, stop };
-      const changed = () => this.#schedule(GATHER_MS);
+      const changed = () => this.#keeper.changed();
       nodes.of(Node).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
       nodes.start(stop.signal);
     }

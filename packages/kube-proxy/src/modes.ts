@@ -1,54 +1,58 @@
 import { type Clock, type Logger, UsageError } from '@kubelab/component-base';
-import { compileIptables, HOOKS, type IptablesRules, ownChains, restoreScript } from './core/iptables.ts';
+import {
+  compileIptables,
+  HOOKS,
+  type IptablesRules,
+  ownChains,
+  restoreScript,
+  toolPrefix,
+} from './core/iptables.ts';
+import { IPVS_SCHEDULERS, PROXY_MODES } from './core/mode-names.ts';
 import { compileRules, type ProxySettings, TABLES } from './core/nftables.ts';
 import { changeScript } from './core/port-changes.ts';
 import { compileRelays, type Relays } from './core/relays.ts';
 import { fullScript } from './core/ruleset.ts';
 import type { ServicePort } from './core/services.ts';
-import { missingExpressions, runTool } from './nft.ts';
+import type { ProxyFlags } from './flags.ts';
+import { ipvsMode, nodeNetworks } from './ipvs.ts';
+import { applyScript, missingExpressions } from './nft.ts';
+import type { ProxyMode } from './proxy.ts';
+import { runTool, succeeds } from './tools.ts';
 import { UserspaceProxy } from './userspace.ts';
 
-/** A way to implement Services on a node. */
-export interface ProxyMode<Rules = unknown> {
-  /** The mode's name for `--proxy-mode`. */
-  readonly name: string;
-  compile(ports: readonly ServicePort[]): Rules;
-  apply(before: Rules | undefined, after: Rules): Promise<void>;
-}
-
-const MODES = ['nftables', 'iptables', 'userspace'] as const;
-
-export interface ModeDeps {
-  readonly settings: ProxySettings;
+interface ModeDeps {
   readonly clock: Clock;
   readonly log: Logger;
-  /** Applies a script for `nft -f` as one transaction. */
-  applyNft(script: string): Promise<void>;
 }
 
-/** The requested mode, or else the best one that the kernel and the tools of this machine support. */
-export async function chooseMode(wish: string, deps: ModeDeps): Promise<ProxyMode> {
-  if (wish !== '' && !MODES.some((mode) => mode === wish))
-    throw new UsageError(`--proxy-mode=${wish} is not served`, `one of ${MODES.join(', ')}`);
-  if (wish === '' || wish === 'nftables') {
-    const missing = await missingExpressions(deps.settings.family);
-    if (missing.length === 0) return erased(nftablesMode(deps.settings, (script) => deps.applyNft(script)));
-    const message = `Services need nftables expressions that this machine lacks: ${missing.join('; ')}`;
-    if (wish !== '') throw new Error(message);
-    deps.log.warn(message);
-  }
-  if (wish === 'iptables' || (wish === '' && (await hasIptables(toolPrefix(deps.settings)))))
-    return erased(iptablesMode(deps.settings));
-  return erased(userspaceMode(deps));
-}
-
-/** The type of the compiled rules is hidden, because they are only passed back to the mode that compiled them. */
-function erased<Rules>(mode: ProxyMode<Rules>): ProxyMode {
-  return {
-    name: mode.name,
-    compile: (ports) => mode.compile(ports),
-    apply: (before, after) => mode.apply(before as Rules | undefined, after as Rules),
-  };
+/** The requested mode, or else the best one that the kernel and the tools of this machine support. IPVS has to be asked for. */
+export async function chooseMode(
+  flags: Pick<ProxyFlags, 'proxy-mode' | 'ipvs-scheduler' | 'node-ip'>,
+  settings: ProxySettings,
+  deps: ModeDeps,
+): Promise<ProxyMode> {
+  const { 'proxy-mode': wish, 'ipvs-scheduler': scheduler } = flags;
+  const { family = 'IPv4' } = settings;
+  if (wish !== '' && !PROXY_MODES.includes(wish))
+    throw new UsageError(`--proxy-mode=${wish} is not served`, `one of ${PROXY_MODES.join(', ')}`);
+  if (wish === 'ipvs' && !IPVS_SCHEDULERS.includes(scheduler))
+    throw new UsageError(
+      `--ipvs-scheduler=${scheduler} is not known`,
+      `one of ${IPVS_SCHEDULERS.join(', ')}`,
+    );
+  if (wish === 'iptables') return iptablesMode(settings);
+  if (wish === 'userspace') return userspaceMode({ ...deps, settings });
+  const missing = await missingExpressions(family);
+  if (missing.length === 0)
+    return wish === 'ipvs'
+      ? ipvsMode({ ...settings, scheduler, nodeNetworks: nodeNetworks(flags['node-ip'], family) })
+      : nftablesMode(settings, applyScript);
+  const message = `Services need nftables expressions that this machine lacks: ${missing.join('; ')}`;
+  if (wish !== '') throw new Error(message);
+  deps.log.warn(message);
+  return (await hasIptables(toolPrefix(settings)))
+    ? iptablesMode(settings)
+    : userspaceMode({ ...deps, settings });
 }
 
 export function nftablesMode(
@@ -92,25 +96,19 @@ export function userspaceMode({
   clock,
   log,
   settings,
-}: Pick<ModeDeps, 'clock' | 'log'> & { readonly settings?: ProxySettings }): ProxyMode<Relays> {
+}: ModeDeps & { readonly settings?: ProxySettings }): ProxyMode<Relays> {
   const family = settings?.family;
   const proxy = new UserspaceProxy({ clock, log, family });
   return {
     name: 'userspace',
     compile: (ports) => compileRelays(ports, family),
     apply: (before, after) => proxy.apply(before, after),
+    stop: () => proxy.stop(),
   };
-}
-
-function toolPrefix({ family }: ProxySettings): 'iptables' | 'ip6tables' {
-  return family === 'IPv6' ? 'ip6tables' : 'iptables';
 }
 
 function hasIptables(prefix: string): Promise<boolean> {
   const script =
     '*nat\n:KUBE-PROBE - [0:0]\n-A KUBE-PROBE -m statistic --mode random --probability 0.5 -j RETURN\nCOMMIT\n';
-  return runTool(`${prefix}-restore`, ['--test', '--noflush'], script).then(
-    () => true,
-    () => false,
-  );
+  return succeeds(`${prefix}-restore`, ['--test', '--noflush'], script);
 }

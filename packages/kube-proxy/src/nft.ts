@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
-import type { UdpFlow } from './proxy.ts';
+import type { UdpFlow } from './core/stale-flows.ts';
+import { runTool, ToolError } from './tools.ts';
 
 /** Runs a script as one transaction. If it fails, nothing has changed. */
 export async function applyScript(script: string): Promise<void> {
@@ -41,8 +41,8 @@ export async function missingExpressions(family: IpFamily = 'IPv4'): Promise<str
   return missing;
 }
 
-/** Deletes conntrack entries of UDP flows that lead to a removed endpoint. Returns false if the tool for it is not installed. */
-export async function forgetUdp(flows: readonly UdpFlow[]): Promise<boolean> {
+/** Deletes conntrack entries of UDP flows that lead to a removed endpoint. */
+export async function forgetUdp(flows: readonly UdpFlow[], log: Logger): Promise<void> {
   for (const { address, port, endpoint } of flows) {
     const isIpv6 = (address ?? endpoint ?? '').includes(':');
     const words = ['-D', '-f', isIpv6 ? 'ipv6' : 'ipv4', '-p', 'udp', '--dport', String(port)];
@@ -51,39 +51,12 @@ export async function forgetUdp(flows: readonly UdpFlow[]): Promise<boolean> {
     try {
       await runTool('conntrack', words);
     } catch (error) {
-      if (error instanceof ToolError && error.isMissing) return false;
-      // Exit code 1 means that no entry was found.
+      // The tool also fails if it finds no entry.
+      if (!(error instanceof ToolError && error.isMissing)) continue;
+      log.warn('conntrack is not installed: UDP clients may go on to endpoints that are gone', {
+        flows: flows.length,
+      });
+      return;
     }
   }
-  return true;
-}
-
-export class ToolError extends Error {
-  override readonly name = 'ToolError';
-  /** Whether the tool is not installed. */
-  readonly isMissing: boolean;
-
-  constructor(message: string, isMissing = false) {
-    super(message);
-    this.isMissing = isMissing;
-  }
-}
-
-/** Runs a program to its end and returns its output. */
-export function runTool(tool: string, args: readonly string[], input = ''): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(tool, args, { stdio: ['pipe', 'pipe', 'pipe'] });
-    let stdout = '';
-    let stderr = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-    child.once('error', (error: NodeJS.ErrnoException) =>
-      reject(new ToolError(`${tool}: ${error.message}`, error.code === 'ENOENT')),
-    );
-    child.once('close', (code) =>
-      code === 0 ? resolve(stdout) : reject(new ToolError(`${tool}: ${stderr.trim() || `exit ${code}`}`)),
-    );
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(input);
-  });
 }

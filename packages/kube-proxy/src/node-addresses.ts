@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { splitList } from '@kubelab/component-base/ip';
 import type { NodeAddresses } from './announcer.ts';
-import { runTool } from './nft.ts';
+import { runTool } from './tools.ts';
 
 /** Labels the proxy's addresses on the interface, so that other addresses are not changed and a new process finds them. */
 const LABEL = 'lb';

@@ -12,13 +12,14 @@ export interface PoliciesDeps {
   /** Creates separate informers, so that Services do not wait for objects that only policies need. */
   createInformers(): InformerFactory;
   readonly nodeName: string;
-  /** Those of the cluster; absent: IPv4. */
+  /** The cluster's IP families. Absent means IPv4. */
   readonly families?: readonly IpFamily[] | undefined;
   readonly clock: Clock;
   readonly log: Logger;
   apply(script: string): Promise<void>;
   /** Whether frames between two pods of this node pass the kernel's rules (module br_netfilter). */
   readonly seesBridge: boolean;
+  readonly hasIpvs?: boolean;
 }
 
 /**
@@ -27,7 +28,7 @@ export interface PoliciesDeps {
  */
 export class Policies {
   readonly #deps: PoliciesDeps;
-  /** One table a family. */
+  /** Each family has a table of its own. */
   readonly #keepers: readonly TableKeeper<RuleSet>[];
   readonly #policies: InformerFactory;
   #watching: { readonly informers: InformerFactory; readonly stop: AbortController } | undefined;
@@ -67,9 +68,9 @@ export class Policies {
       for (const keeper of this.#keepers) keeper.changed();
   }
 
-  stop(): void {
-    for (const keeper of this.#keepers) keeper.stop();
+  async stop(): Promise<void> {
     this.#watching?.stop.abort();
+    await Promise.all(this.#keepers.map((keeper) => keeper.stop()));
   }
 
   #policiesChanged(): void {
@@ -103,12 +104,13 @@ export class Policies {
   }
 
   #compile(family: IpFamily) {
-    const { informers, nodeName } = this.#deps;
+    const { informers, nodeName, hasIpvs } = this.#deps;
     if (this.#watching === undefined) return EMPTY;
     const pods = this.#watching.informers.of(Pod);
     const namespaces = this.#watching.informers.of(Namespace);
     return compilePolicies({
       family,
+      hasIpvs,
       policies: this.#policies.of(NetworkPolicy).list(),
       pods: pods.list(),
       namespaces: namespaces.list(),

@@ -6,8 +6,9 @@ import { FakeKubeClient } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { ServicePort } from './core/services.ts';
+import { staleUdp } from './core/stale-flows.ts';
 import { nftablesMode } from './modes.ts';
-import { Proxy, staleUdp } from './proxy.ts';
+import { Proxy } from './proxy.ts';
 
 async function setUp() {
   const clock = new FakeClock();

@@ -3,13 +3,25 @@ import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from './core/services.ts';
-import type { ProxyMode } from './modes.ts';
+import { staleUdp, type UdpFlow } from './core/stale-flows.ts';
 import { TableKeeper } from './table-keeper.ts';
+
+/** A way to implement Services on a node. */
+export interface ProxyMode<Rules = unknown> {
+  /** The mode's name for `--proxy-mode`. */
+  readonly name: string;
+  /** How often the rules are applied although nothing has changed. Absent means never. */
+  readonly syncPeriodMs?: number;
+  compile(ports: readonly ServicePort[]): Rules;
+  apply(before: Rules | undefined, after: Rules): Promise<void>;
+  /** Closes what this process holds. Rules in the kernel stay, so that Services outlive a restart. */
+  stop?(): void;
+}
 
 export interface ProxyDeps {
   readonly informers: InformerFactory;
   readonly mode: ProxyMode;
-  /** Whose addresses this proxy leads; absent: IPv4. */
+  /** The IP family that this proxy serves. Absent means IPv4. */
   readonly family?: IpFamily | undefined;
   readonly nodeName: string;
   readonly clock: Clock;
@@ -19,25 +31,18 @@ export interface ProxyDeps {
   forgetUdp(flows: readonly UdpFlow[]): Promise<void>;
 }
 
-/** A UDP flow in the kernel's connection tracking. */
-export interface UdpFlow {
-  /** The address to which the client sends. Absent for a node port, which is open on every address of the node. */
-  readonly address?: string | undefined;
-  readonly port: number;
-  /** The endpoint to which the flow was sent. Absent if there was none. */
-  readonly endpoint?: string | undefined;
-}
-
 const ZONE = 'topology.kubernetes.io/zone';
 
 /** Keeps the kernel's rules in sync with Services and their endpoints: observe (caches) → compile (pure) → apply the difference. */
 export class Proxy {
+  readonly family: IpFamily;
+  readonly modeName: string;
   readonly #deps: ProxyDeps;
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #keeper: TableKeeper<unknown>;
   readonly #node: Informer<Node>;
-  /** The ports whose rules are in the kernel or about to be written. */
+  /** The ports whose rules are in the kernel, and those whose rules are about to be written. */
   #ports: readonly ServicePort[] | undefined;
   #nextPorts: readonly ServicePort[] = [];
 
@@ -45,13 +50,16 @@ export class Proxy {
     this.#deps = deps;
     this.#services = deps.informers.of(Service);
     this.#slices = deps.informers.of(EndpointSlice);
-    const { clock, log, mode, nodeName, family } = deps;
+    const { clock, log, mode, nodeName, family = 'IPv4' } = deps;
+    this.family = family;
+    this.modeName = mode.name;
     // The node is only needed for its zone, to which hints of endpoints refer.
     this.#node = deps.informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
     this.#keeper = new TableKeeper({
       table: family === 'IPv6' ? `${mode.name} (IPv6)` : mode.name,
       clock,
       log,
+      syncPeriodMs: mode.syncPeriodMs,
       apply: (before, after) => mode.apply(before, after),
       compile: () => {
         this.#nextPorts = servicePorts(
@@ -83,8 +91,9 @@ export class Proxy {
     return this.#keeper.sync();
   }
 
-  stop(): void {
-    this.#keeper.stop();
+  async stop(): Promise<void> {
+    await this.#keeper.stop();
+    this.#deps.mode.stop?.();
   }
 
   /** Whether the rules of this node are up to date. */
@@ -111,25 +120,4 @@ export class Proxy {
     this.#ports = this.#nextPorts;
     if (stale.length > 0) await this.#deps.forgetUdp(stale);
   }
-}
-
-/**
- * Flows that the kernel would keep sending to the wrong place: to a removed endpoint, or to none although there is one now. Flows to
- * remaining endpoints are not affected.
- */
-export function staleUdp(before: readonly ServicePort[], after: readonly ServicePort[]): UdpFlow[] {
-  const isUdp = ({ protocol }: ServicePort) => protocol === 'udp';
-  const now = new Map(after.filter(isUdp).map((port) => [port.id, port]));
-  return before.filter(isUdp).flatMap((port) => {
-    const kept = new Set(now.get(port.id)?.everywhere.map(({ address }) => address));
-    const gone = [...new Set(port.everywhere.map(({ address }) => address))].filter(
-      (address) => !kept.has(address),
-    );
-    const endpoints = port.everywhere.length === 0 && kept.size > 0 ? [undefined] : gone;
-    const destinations: UdpFlow[] = [
-      ...[...port.addresses, ...port.externalAddresses].map((address) => ({ address, port: port.port })),
-      ...(port.nodePort === undefined ? [] : [{ port: port.nodePort }]),
-    ];
-    return endpoints.flatMap((endpoint) => destinations.map((flow) => ({ ...flow, endpoint })));
-  });
 }

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { Service } from '@kubelab/api';
 import type { DeepReadonly, InformerFactory } from '@kubelab/client';
 import type { Logger } from '@kubelab/component-base';
-import { runTool } from './nft.ts';
+import { runTool } from './tools.ts';
 
 /** Logs the reason why SCTP does not work on this node, once, with the first Service that has an SCTP port. */
 export function watchSctp(

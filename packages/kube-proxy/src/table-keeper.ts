@@ -1,19 +1,17 @@
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import { diffScript, fullScript, isEmpty, removalScript, type RuleSet } from './core/ruleset.ts';
 
-/** Compiles rules from the caches and applies them. */
-export interface Backend<Rules> {
+export interface TableKeeperOptions<Rules> {
   /** The rules for the current content of the caches. */
   compile(): Rules;
   /** `before` are the active rules, or undefined if they are not known. */
   apply(before: Rules | undefined, after: Rules): Promise<void>;
-}
-
-export interface TableKeeperOptions<Rules> extends Backend<Rules> {
   /** The table's name for the log, such as `ip kube-proxy`. */
   readonly table: string;
   readonly clock: Clock;
   readonly log: Logger;
+  /** How often the rules are applied although nothing has changed. Absent means never. */
+  readonly syncPeriodMs?: number | undefined;
   /** Called after the rules were applied. */
   onApplied?(): Promise<void>;
 }
@@ -30,7 +28,9 @@ export class TableKeeper<Rules> {
   readonly #options: TableKeeperOptions<Rules>;
   #applied: Rules | undefined;
   #timer: Timer | undefined;
-  #isSyncing = false;
+  #periodTimer: Timer | undefined;
+  #syncing: Promise<void> | undefined;
+  #isStopped = false;
 
   constructor(options: TableKeeperOptions<Rules>) {
     this.#options = options;
@@ -46,14 +46,26 @@ export class TableKeeper<Rules> {
     this.#schedule(GATHER_MS);
   }
 
-  stop(): void {
+  /** Resolves when the transaction that is under way has ended. No other one follows. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#syncing;
     this.#timer?.cancel();
-    this.#isSyncing = true;
+    this.#periodTimer?.cancel();
   }
 
+  /** Applies the rules now, or right after the transaction that is under way. */
   async sync(): Promise<void> {
-    this.#isSyncing = true;
-    const { table, log } = this.#options;
+    while (this.#syncing !== undefined) await this.#syncing;
+    if (this.#isStopped) return;
+    this.#syncing = this.#transact().finally(() => (this.#syncing = undefined));
+    await this.#syncing;
+  }
+
+  async #transact(): Promise<void> {
+    const { table, log, clock, syncPeriodMs } = this.#options;
+    this.#periodTimer?.cancel();
+    if (syncPeriodMs !== undefined) this.#periodTimer = clock.setTimer(syncPeriodMs, () => this.changed());
     try {
       const rules = this.#options.compile();
       await this.#options.apply(this.#applied, rules);
@@ -64,16 +76,14 @@ export class TableKeeper<Rules> {
       this.#applied = undefined;
       log.error('rules could not be applied', { table, err: errorMessage(error) });
       this.#schedule(RETRY_MS);
-    } finally {
-      this.#isSyncing = false;
     }
   }
 
   #schedule(afterMs: number): void {
-    if (this.#timer !== undefined) return;
+    if (this.#timer !== undefined || this.#isStopped) return;
     this.#timer = this.#options.clock.setTimer(afterMs, () => {
       this.#timer = undefined;
-      if (this.#isSyncing) this.#schedule(GATHER_MS);
+      if (this.#syncing !== undefined) this.#schedule(GATHER_MS);
       else void this.sync();
     });
   }

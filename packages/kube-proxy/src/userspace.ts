@@ -4,7 +4,7 @@ import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import type { Relay, Relays } from './core/relays.ts';
 import type { Target } from './core/services.ts';
-import { runTool } from './nft.ts';
+import { runTool } from './tools.ts';
 
 /** Labels the Services' addresses on the loopback interface, so that other addresses are not changed and a new process finds them. */
 const PLACES = {
@@ -60,6 +60,12 @@ export class UserspaceProxy {
     for (const address of before?.addresses ?? [])
       if (!after.addresses.has(address))
         await runTool('ip', [...words, 'delete', `${address}/${place.bits}`, 'dev', 'lo']);
+  }
+
+  /** Takes no more connections. Those that are open go on until they end. */
+  stop(): void {
+    for (const listener of this.#listeners.values()) listener.close();
+    this.#listeners.clear();
   }
 
   /** The endpoints in the order in which they are tried for this client. */

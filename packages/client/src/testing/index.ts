@@ -1,2 +1,3 @@
 export { type FakeAction, FakeKubeClient, type FakeOptions, failing } from './fake-kube-client.ts';
+export { serveObjects } from './serve-objects.ts';
 export { startInformers } from './start-informers.ts';

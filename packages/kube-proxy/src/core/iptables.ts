@@ -162,6 +162,13 @@ export function restoreScript(before: IptablesRules | undefined, after: Iptables
   return sections.join('');
 }
 
+/** The script that deletes these chains of Services, and the chains that are always there. */
+export function removeChainsScript({ nat }: IptablesRules, settings: ProxySettings): string {
+  const always = compileIptables([], settings);
+  const all = { nat: new Map([...always.nat, ...nat]), filter: always.filter };
+  return restoreScript(all, { nat: new Map(), filter: new Map() });
+}
+
 /** The proxy's chains in the output of `iptables-save`, which an earlier process left. */
 export function ownChains(saved: string): IptablesRules {
   const tables = { nat: new Map<string, string[]>(), filter: new Map<string, string[]>() };
@@ -173,6 +180,10 @@ export function ownChains(saved: string): IptablesRules {
     if (chain !== undefined && table !== undefined) tables[table].set(chain, ['unknown']);
   }
   return tables;
+}
+
+export function toolPrefix({ family }: Pick<ProxySettings, 'family'>): 'iptables' | 'ip6tables' {
+  return family === 'IPv6' ? 'ip6tables' : 'iptables';
 }
 
 function hostBits(address: string): number {

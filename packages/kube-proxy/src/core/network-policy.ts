@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import {
   isPodTerminal,
   labelSelectorMatcher,
@@ -8,6 +7,7 @@ import {
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
+import { shortHash, wordsOf } from './nftables.ts';
 import { EMPTY, type MapSpec, type RuleSet } from './ruleset.ts';
 
 export const POLICY_TABLE = 'ip kube-network-policies';
@@ -21,8 +21,10 @@ export interface PolicyInput {
   readonly nodeName: string;
   /** The addresses of cluster DNS. It runs on the nodes, and is treated as the pods that users' policies select for it. */
   readonly dnsAddresses: readonly string[];
-  /** Whose addresses the rules are for; absent: IPv4. */
+  /** The IP family of the rules. Absent means IPv4. */
   readonly family?: IpFamily | undefined;
+  /** Whether IPVS balances the Services, whose packets then take another way through the kernel. */
+  readonly hasIpvs?: boolean | undefined;
 }
 
 /** The labels of CoreDNS' pods in every cluster, which policies select. */
@@ -32,7 +34,6 @@ const INGRESS_LABELS = { 'k8s-app': 'kubelab-ingress' };
 
 type Direction = 'ingress' | 'egress';
 type Labels = Readonly<Record<string, string>>;
-type Selector = Parameters<typeof labelSelectorMatcher>[0];
 
 interface Endpoint {
   readonly namespace: string;
@@ -53,7 +54,7 @@ interface Endpoint {
 export function compilePolicies(input: PolicyInput): RuleSet {
   const compiler = new PolicyCompiler(input);
   for (const policy of input.policies) compiler.add(policy);
-  return compiler.rules();
+  return compiler.rules(input.hasIpvs === true);
 }
 
 class PolicyCompiler {
@@ -71,8 +72,7 @@ class PolicyCompiler {
 
   constructor({ pods, namespaces, nodeName, family = 'IPv4', ...input }: PolicyInput) {
     this.#family = family;
-    this.#ip = family === 'IPv4' ? 'ip' : 'ip6';
-    this.#type = family === 'IPv4' ? 'ipv4_addr' : 'ipv6_addr';
+    ({ ip: this.#ip, type: this.#type } = wordsOf({ family }));
     const dnsAddresses = input.dnsAddresses.filter((address) => ipFamilyOf(address) === family);
     const dns = dnsAddresses.map((address) => ({
       namespace: 'kube-system',
@@ -121,7 +121,7 @@ class PolicyCompiler {
     }
   }
 
-  rules(): RuleSet {
+  rules(hasIpvs: boolean): RuleSet {
     if (this.#selected.ingress.size + this.#selected.egress.size === 0) return EMPTY;
     const ingress = this.#podChains('ingress');
     const egress = this.#podChains('egress');
@@ -159,7 +159,8 @@ class PolicyCompiler {
     ]);
     // A pod may always connect to its own node. Cluster DNS on the node is an exception, because it stands for pods elsewhere.
     this.#chains.set('to-dns', [
-      'type filter hook input priority -20;',
+      // IPVS puts the endpoint's address into a packet at priority 99.
+      `type filter hook input priority ${hasIpvs ? 110 : -20};`,
       ...known,
       `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport 53 ${ip} saddr vmap @egress-pods`,
     ]);
@@ -171,6 +172,12 @@ class PolicyCompiler {
       'ct status dnat accept',
       `${ip} saddr @dns-servers ${ip} daddr vmap @ingress-pods`,
     ]);
+    // IPVS sends a packet on as if it were the node's own, so the hook "forward" never sees it.
+    if (hasIpvs) {
+      const output = ['type filter hook output priority -20;', ...known, 'fib saddr type local accept'];
+      this.#chains.set('from-pods-by-ipvs', [...output, `${ip} saddr vmap @egress-pods`]);
+      this.#chains.set('to-pods-by-ipvs', [...output, `${ip} daddr vmap @ingress-pods`]);
+    }
     return { chains: this.#chains, sets: new Map(), maps: this.#sets };
   }
 
@@ -209,7 +216,7 @@ class PolicyCompiler {
   #peerMatch(field: string, namespace: string, peer: DeepReadonly<Peer>): string[] {
     if (peer.ipBlock !== undefined) {
       const { cidr, except = [] } = peer.ipBlock;
-      // Pods only have IPv4 addresses, so an IPv6 block matches none of their connections.
+      // A block of the other family matches no connection of this table.
       if (ipFamilyOf(cidr) !== this.#family) return [];
       const but = except.length === 0 ? '' : `${this.#ip} ${field} != { ${except.join(', ')} } `;
       return [`${this.#ip} ${field} ${cidr} ${but}`];
@@ -224,10 +231,10 @@ class PolicyCompiler {
   }
 
   #peerMatcher(namespace: string, peer: DeepReadonly<Peer>): (endpoint: Endpoint) => boolean {
-    const pods = labelSelectorMatcher((peer.podSelector ?? {}) as Selector);
+    const pods = labelSelectorMatcher(peer.podSelector ?? {});
     if (peer.namespaceSelector === undefined)
       return (endpoint) => endpoint.namespace === namespace && pods.matches(endpoint.labels);
-    const namespaces = labelSelectorMatcher(peer.namespaceSelector as Selector);
+    const namespaces = labelSelectorMatcher(peer.namespaceSelector);
     const chosen = new Set(
       [...this.#namespaceLabels].flatMap(([name, labels]) => (namespaces.matches(labels) ? [name] : [])),
     );
@@ -291,8 +298,4 @@ function endpointOf(pod: DeepReadonly<Pod>, nodeName: string, family: IpFamily):
 
 function labelsOf(labels: Readonly<Record<string, string | undefined>> | undefined): Labels {
   return (labels ?? {}) as Labels;
-}
-
-function shortHash(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 10);
 }

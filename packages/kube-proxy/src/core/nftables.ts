@@ -3,7 +3,7 @@ import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
 import type { MapSpec, RuleSet } from './ruleset.ts';
 import type { ServicePort, Target } from './services.ts';
 
-/** Upstream's name of its table. No other table is changed. */
+/** Upstream's name of its table. */
 export const TABLE = 'ip kube-proxy';
 export const TABLES = { IPv4: TABLE, IPv6: 'ip6 kube-proxy' } as const;
 
@@ -21,10 +21,10 @@ export interface ProxySettings {
 
 /** The mark that upstream uses for masquerading. */
 const MARK = '0x4000';
-const MASQUERADE = `meta mark set meta mark or ${MARK}`;
+export const MASQUERADE = `meta mark set meta mark or ${MARK}`;
 
 /** The names of an address family in the rules. */
-function wordsOf({ family }: ProxySettings) {
+export function wordsOf({ family }: Pick<ProxySettings, 'family'>) {
   return family === 'IPv6' ? { ip: 'ip6', type: 'ipv6_addr' } : { ip: 'ip', type: 'ipv4_addr' };
 }
 
@@ -140,22 +140,30 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
     ],
     ['nat-prerouting', ['type nat hook prerouting priority -100;', 'jump services']],
     ['nat-output', ['type nat hook output priority -100;', 'jump services']],
-    [
-      'nat-postrouting',
-      [
-        'type nat hook postrouting priority 100;',
-        // Packets of a pod that a Service leads back to the pod itself would be dropped, because they come from its own address.
-        `${ip} saddr . ${ip} daddr @itself masquerade fully-random`,
-        `meta mark and ${MARK} == 0 return`,
-        `meta mark set meta mark and 0xffffbfff`,
-        'masquerade fully-random',
-      ],
-    ],
-    ['filter-input', ['type filter hook input priority -110;', 'ct state new jump refuse']],
-    ['filter-forward', ['type filter hook forward priority -110;', 'ct state new jump refuse']],
-    ['filter-output', ['type filter hook output priority -90;', 'ct state new jump refuse']],
+    ['nat-postrouting', postrouting(settings)],
+    ...filterChains,
   ];
 }
+
+/** Masquerades marked packets, and those of the set `itself`. */
+export function postrouting(settings: ProxySettings): string[] {
+  const { ip } = wordsOf(settings);
+  return [
+    'type nat hook postrouting priority 100;',
+    // Packets of a pod that a Service leads back to the pod itself would be dropped, because they come from its own address.
+    `${ip} saddr . ${ip} daddr @itself masquerade fully-random`,
+    `meta mark and ${MARK} == 0 return`,
+    `meta mark set meta mark and 0xffffbfff`,
+    'masquerade fully-random',
+  ];
+}
+
+/** These show every new connection to the chain `refuse`. */
+export const filterChains: readonly [string, string[]][] = [
+  ['filter-input', ['type filter hook input priority -110;', 'ct state new jump refuse']],
+  ['filter-forward', ['type filter hook forward priority -110;', 'ct state new jump refuse']],
+  ['filter-output', ['type filter hook output priority -90;', 'ct state new jump refuse']],
+];
 
 /** A connection from outside the pod network is masqueraded, so that its reply returns through this node. */
 function serviceRules(port: ServicePort, name: string, settings: ProxySettings): string[] {
@@ -264,6 +272,6 @@ function unique(targets: readonly Target[]): Target[] {
 }
 
 /** The length of chain names is limited. 40 bits are enough for the Services of one cluster. */
-function shortHash(text: string): string {
+export function shortHash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 10);
 }

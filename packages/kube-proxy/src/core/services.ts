@@ -11,7 +11,7 @@ import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 
 /** A port of a Service with its endpoints, which each proxy mode turns into rules. Pure data. */
 export interface ServicePort {
-  /** A unique id such as `default/web:http`, which is stable for the Service's lifetime. */
+  /** A unique id such as `default/web:http/tcp/80`, which is stable for the Service's lifetime. */
   readonly id: string;
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   readonly port: number;
@@ -19,6 +19,8 @@ export interface ServicePort {
   readonly addresses: readonly string[];
   /** External and load balancer addresses. They are treated like the node port. */
   readonly externalAddresses: readonly string[];
+  /** Those of the external addresses that are a load balancer's. */
+  readonly balancerAddresses?: readonly string[] | undefined;
   /** The clients that may use the load balancer's addresses. Absent means all. */
   readonly sourceRanges?: readonly string[] | undefined;
   /** The external addresses to which the source ranges apply. */
@@ -129,6 +131,7 @@ function portsOf(
       port: port.port,
       addresses: [clusterAddress(service, place.family) ?? ''],
       externalAddresses,
+      balancerAddresses: balancer,
       ...guard(spec.loadBalancerSourceRanges, balancer, place.family),
       nodePort: port.nodePort === 0 ? undefined : port.nodePort,
       affinitySeconds:

@@ -1,0 +1,37 @@
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { http } from '@kubelab/component-base/http';
+
+/**
+ * For the time of a test, serves lists of objects that never change, by the plurals of their kinds. Writes succeed and are forgotten.
+ * Returns the path of a kubeconfig, in a folder where the test may keep more files.
+ */
+export async function serveObjects(
+  t: TestContext,
+  objects: Readonly<Record<string, readonly object[]>>,
+): Promise<string> {
+  const server = http.createServer((request, response) => {
+    const { pathname, searchParams } = new URL(request.url ?? '/', 'http://api');
+    const items = objects[pathname.split('/').at(-1) ?? ''] ?? [];
+    response.writeHead(200, { 'content-type': 'application/json' });
+    if (request.method !== 'GET') request.pipe(response);
+    else if (searchParams.has('watch')) response.flushHeaders();
+    else response.end(JSON.stringify({ metadata: { resourceVersion: '1' }, items }));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-api-'));
+  // Connections are not cut, so a client that is left open keeps the test from ending.
+  t.after(() => Promise.all([once(server.close(), 'close'), rm(folder, { recursive: true })]));
+  const cluster = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  const kubeconfig = {
+    'current-context': 'test',
+    contexts: [{ name: 'test', context: { cluster: 'test' } }],
+    clusters: [{ name: 'test', cluster }],
+  };
+  await writeFile(join(folder, 'kubeconfig'), JSON.stringify(kubeconfig));
+  return join(folder, 'kubeconfig');
+}

@@ -1,0 +1,76 @@
+import { addressOf, type IpvsSettings, isWithin, type VirtualServer } from './ipvs.ts';
+import { filterChains, MASQUERADE, postrouting, wordsOf } from './nftables.ts';
+import type { MapSpec, RuleSet } from './ruleset.ts';
+
+export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
+
+/**
+ * IPVS only chooses the endpoint. These nftables rules do the rest, for which upstream has iptables and ipsets: they masquerade, keep
+ * clients out, and refuse what no virtual server takes. Their number does not grow with the Services, apart from source ranges.
+ */
+export function compileIpvsRules(
+  servers: readonly VirtualServer[],
+  bound: ReadonlySet<string>,
+  settings: IpvsSettings,
+): RuleSet {
+  const { clusterCidr, serviceCidr, nodeNetworks, bridgeBypass } = settings;
+  const { ip, type } = wordsOf(settings);
+  const destination = `${ip} daddr . meta l4proto . th dport`;
+  const keyOf = ({ address, service, port }: VirtualServer) => `${address} . ${service.protocol} . ${port}`;
+  const setOf = (some: readonly VirtualServer[]) =>
+    set(`${type} . inet_proto . inet_service`, some.map(keyOf));
+  const external = servers.filter(({ kind }) => kind !== 'cluster-ip');
+  const isElsewhere = ({ service, targets }: VirtualServer) =>
+    service.external.length === 0 && targets.length > 0;
+  const endpoints = servers.flatMap(({ targets }) => targets.map(({ address }) => `${address} . ${address}`));
+  const guarded = external.flatMap((server) => {
+    const { guardedAddresses, sourceRanges: ranges = [] } = server.service;
+    const isGuarded = server.kind === 'external' && guardedAddresses?.includes(server.address) === true;
+    return isGuarded ? [{ match: `${destination} { ${keyOf(server)} }`, ranges }] : [];
+  });
+  const prerouting = [
+    'type nat hook prerouting priority -100;',
+    ...guarded.map(({ match, ranges }) => `${match} ${ip} saddr != { ${ranges.join(', ')} } drop`),
+    // With externalTrafficPolicy Local, clients outside the cluster do not reach endpoints of other nodes.
+    `${ip} saddr != ${clusterCidr} ${destination} @no-local-endpoints drop`,
+    `${ip} saddr != ${clusterCidr} ${destination} @cluster-ips ${MASQUERADE}`,
+    `${destination} @masqueraded ${MASQUERADE}`,
+    ...(bridgeBypass ? [`${ip} saddr ${clusterCidr} ${destination} @virtual-servers ${MASQUERADE}`] : []),
+  ];
+  // The node calls a Service from the Service's own address. That tells nothing about the client, and no reply would come back to it.
+  const output = [
+    'type nat hook output priority -100;',
+    ...guarded
+      .filter(({ ranges }) => !nodeNetworks.some((network) => isWithin(ranges, addressOf(network))))
+      .map(({ match }) => `${match} drop`),
+    `${destination} @virtual-servers ${MASQUERADE}`,
+  ];
+  // Without these rules, the node's own servers would answer on the other ports of a Service's address.
+  const refuse = [
+    `${destination} @virtual-servers return`,
+    `${ip} daddr @bound-addresses reject`,
+    `${ip} daddr ${serviceCidr} reject`,
+  ];
+  return {
+    chains: new Map([
+      ['nat-prerouting', prerouting],
+      ['nat-output', output],
+      ['nat-postrouting', postrouting(settings)],
+      ['refuse', refuse],
+      ...filterChains,
+    ]),
+    sets: new Map(),
+    maps: new Map([
+      ['virtual-servers', setOf(servers)],
+      ['cluster-ips', setOf(servers.filter(({ kind }) => kind === 'cluster-ip'))],
+      ['masqueraded', setOf(external.filter(({ service }) => !service.keepsSource))],
+      ['no-local-endpoints', setOf(external.filter(isElsewhere))],
+      ['bound-addresses', set(type, [...bound])],
+      ['itself', set(`${type} . ${type}`, endpoints)],
+    ]),
+  };
+}
+
+function set(type: string, keys: readonly string[]): MapSpec {
+  return { kind: 'set', type, elements: new Map(keys.map((key) => [key, ''])) };
+}

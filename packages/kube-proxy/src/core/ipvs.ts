@@ -1,0 +1,153 @@
+import {
+  formatIp,
+  hostPort,
+  type IpFamily,
+  isInNetwork,
+  parseIp,
+  parseNetwork,
+} from '@kubelab/component-base/ip';
+import type { ProxySettings } from './nftables.ts';
+import type { ServicePort, Target } from './services.ts';
+
+export interface IpvsSettings extends ProxySettings {
+  readonly scheduler: string;
+  /** The node's addresses of this family with the lengths of their networks, such as `10.89.1.101/24`. Node ports are open on these. */
+  readonly nodeNetworks: readonly string[];
+}
+
+/** An address and a port at which the kernel balances connections over endpoints, which IPVS calls real servers. */
+export interface VirtualServer {
+  readonly kind: 'cluster-ip' | 'external' | 'node-port';
+  readonly address: string;
+  readonly port: number;
+  readonly targets: readonly Target[];
+  readonly service: ServicePort;
+}
+
+/** One virtual server for each address of each port, by its name for `ipvsadm`. Of two with the same name, the last one counts. */
+export function virtualServers(
+  ports: readonly ServicePort[],
+  { nodeNetworks }: IpvsSettings,
+): Map<string, VirtualServer> {
+  const servers = new Map<string, VirtualServer>();
+  for (const service of ports) {
+    const add = (kind: VirtualServer['kind'], address: string, port: number, targets: readonly Target[]) =>
+      servers.set(`--${service.protocol}-service ${place({ address, port })}`, {
+        kind,
+        address,
+        port,
+        targets,
+        service,
+      });
+    // A virtual server has the same real servers for all clients. On a node without an endpoint of its own, pods still reach the others.
+    const external = service.external.length > 0 ? service.external : service.everywhere;
+    for (const address of service.addresses) add('cluster-ip', address, service.port, service.internal);
+    for (const address of service.externalAddresses) add('external', address, service.port, external);
+    if (service.nodePort === undefined) continue;
+    for (const network of nodeNetworks) add('node-port', addressOf(network), service.nodePort, external);
+  }
+  return servers;
+}
+
+/**
+ * IPVS only sees packets for the node itself, so the node takes the addresses of the virtual servers.
+ * IPVS-2: it takes no `externalIPs` of its own network, because these belong to a neighbour, which it could no longer reach.
+ */
+export function boundAddresses(
+  servers: Iterable<VirtualServer>,
+  { nodeNetworks }: IpvsSettings,
+): Set<string> {
+  const isBound = ({ kind, address, service }: VirtualServer) => {
+    if (kind !== 'external') return kind === 'cluster-ip';
+    if (service.balancerAddresses?.includes(address) !== true) return !isWithin(nodeNetworks, address);
+    return !nodeNetworks.some((network) => addressOf(network) === address);
+  };
+  return new Set([...servers].filter(isBound).map(({ address }) => canonical(address)));
+}
+
+export function isWithin(networks: readonly string[], address: string): boolean {
+  const ip = parseIp(address);
+  return networks.map(parseNetwork).some((network) => network && ip && isInNetwork(network, ip));
+}
+
+export function addressOf(network: string): string {
+  return network.replace(/\/.*/, '');
+}
+
+/** A virtual server as the kernel has it. */
+export interface ListedServer {
+  /** Its scheduler and affinity, as words for `ipvsadm`. */
+  readonly options: string;
+  readonly realServers: Map<string, { readonly weight: number; readonly connections: number }>;
+}
+
+/** Reads the virtual servers of one family from the output of `ipvsadm --list --numeric`. */
+export function listedServers(listing: string, family: IpFamily): Map<string, ListedServer> {
+  const servers = new Map<string, ListedServer>();
+  let current: ListedServer | undefined;
+  for (const line of listing.split('\n')) {
+    const [first = '', name = '', ...words] = line.trim().split(/\s+/);
+    if (first === '->') {
+      const [, weight = 0, active = 0, inactive = 0] = words.map(Number);
+      current?.realServers.set(name, { weight, connections: active + inactive });
+      continue;
+    }
+    current = undefined;
+    if (!['TCP', 'UDP', 'SCTP'].includes(first) || name.startsWith('[') !== (family === 'IPv6')) continue;
+    const seconds = / persistent (\d+)/.exec(line)?.[1];
+    current = { options: optionsOf(words[0] ?? '', seconds), realServers: new Map() };
+    servers.set(`--${first.toLowerCase()}-service ${name}`, current);
+  }
+  return servers;
+}
+
+/**
+ * The script for `ipvsadm --restore` that leads from the kernel's virtual servers to the wanted ones.
+ * IPVS-1: an endpoint that is gone gets no new connections, and keeps those of TCP until they end.
+ */
+export function ipvsScript(
+  listed: ReadonlyMap<string, ListedServer>,
+  wanted: ReadonlyMap<string, VirtualServer>,
+  scheduler: string,
+): string {
+  const lines = [...listed.keys()]
+    .filter((name) => !wanted.has(name))
+    .map((name) => `--delete-service ${name}`);
+  for (const [name, { targets, service }] of wanted) {
+    const old = listed.get(name);
+    const options = optionsOf(scheduler, service.affinitySeconds);
+    if (old?.options !== options)
+      lines.push(`--${old === undefined ? 'add' : 'edit'}-service ${name} ${options}`);
+    const weigh = (verb: string, real: string, weight: number) =>
+      lines.push(`--${verb}-server ${name} --real-server ${real} --masquerading --weight ${weight}`);
+    const reals = new Set(targets.map(place));
+    for (const real of reals) {
+      const weight = old?.realServers.get(real)?.weight;
+      if (weight !== 1) weigh(weight === undefined ? 'add' : 'edit', real, 1);
+    }
+    for (const [real, { weight, connections }] of old?.realServers ?? []) {
+      if (reals.has(real)) continue;
+      // Deleting a real server cuts its connections. That is what makes a UDP client move on.
+      if (service.protocol !== 'tcp' || connections === 0)
+        lines.push(`--delete-server ${name} --real-server ${real}`);
+      else if (weight !== 0) weigh('edit', real, 0);
+    }
+  }
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+function optionsOf(scheduler: string, affinitySeconds: number | string | undefined): string {
+  // As upstream, Maglev hashing takes the client's port into account.
+  const flags = scheduler === 'mh' ? ' --sched-flags mh-port' : '';
+  return `--scheduler ${scheduler}${flags}${affinitySeconds === undefined ? '' : ` -p ${affinitySeconds}`}`;
+}
+
+function place({ address, port }: Target): string {
+  return hostPort(canonical(address), port);
+}
+
+/** An IPv6 address has many spellings, and the kernel lists it in one of them. */
+function canonical(address: string): string {
+  const ip = address.includes(':') ? parseIp(address) : undefined;
+  return ip === undefined ? address : formatIp(ip);
+}

@@ -1,0 +1,35 @@
+import { servingFlags } from '@kubelab/client';
+import type { Flags, FlagSpecs } from '@kubelab/component-base';
+import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
+
+export const flags = {
+  kubeconfig: { type: 'string', required: true, description: 'the kubeconfig file for the API server' },
+  master: { type: 'list', description: "the URLs of the API servers, in place of the kubeconfig's" },
+  'hostname-override': { type: 'string', required: true, description: 'the name of this node' },
+  'node-ip': { type: 'string', description: 'the address of this node, or one of each IP family' },
+  'proxy-mode': {
+    type: 'string',
+    default: '',
+    description:
+      'nftables, iptables, ipvs or userspace; by default the first of nftables, iptables and userspace that works',
+  },
+  'ipvs-scheduler': {
+    type: 'string',
+    default: 'rr',
+    description:
+      'how the mode ipvs chooses an endpoint, such as rr (round robin), lc (least connections) or sh (source hashing)',
+  },
+  'cluster-cidr': {
+    type: 'string',
+    default: DEFAULT_POD_CIDRS.IPv4,
+    description: 'the range of pod addresses, or one of each IP family',
+  },
+  'service-cluster-ip-range': {
+    type: 'string',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
+    description: 'the range of ClusterIPs, or one of each IP family',
+  },
+  ...servingFlags(10_249),
+} as const satisfies FlagSpecs;
+
+export type ProxyFlags = Flags<typeof flags>;

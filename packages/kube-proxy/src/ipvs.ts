@@ -1,0 +1,115 @@
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { networkInterfaces } from 'node:os';
+import { errorMessage } from '@kubelab/component-base';
+import { type IpFamily, ofFamily } from '@kubelab/component-base/ip';
+import { compileIpvsRules, IPVS_TABLES } from './core/ipvs-rules.ts';
+import {
+  boundAddresses,
+  ipvsScript,
+  type IpvsSettings,
+  listedServers,
+  type VirtualServer,
+  virtualServers,
+} from './core/ipvs.ts';
+import type { RuleSet } from './core/ruleset.ts';
+import { applyScript } from './nft.ts';
+import type { ProxyMode } from './proxy.ts';
+import { nftApplier } from './table-keeper.ts';
+import { runTool, succeeds } from './tools.ts';
+
+/** The dummy interface that holds the Services' addresses. It stays down, so that nothing takes them for addresses of the node. */
+export const DUMMY = 'kube-ipvs0';
+
+const SYSCTLS = {
+  // Masquerading needs the connections of IPVS in the kernel's connection tracking.
+  'vs/conntrack': 1,
+  // Clients leave a real server that is deleted, and lose their affinity to one that only drains.
+  'vs/expire_nodest_conn': 1,
+  'vs/expire_quiescent_template': 1,
+  // Upstream's strict ARP. Every node has a load balancer's address, and only the one that announces it may answer for it.
+  'conf/all/arp_ignore': 1,
+  'conf/all/arp_announce': 2,
+};
+
+/** Real servers that drain are deleted by the first sync after their last connection has ended. */
+const SYNC_PERIOD_MS = 30_000;
+
+interface IpvsRules {
+  readonly servers: ReadonlyMap<string, VirtualServer>;
+  readonly addresses: ReadonlySet<string>;
+  readonly table: RuleSet;
+}
+
+/** Prepares the node for IPVS. It throws if the kernel or the tool is missing. */
+export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRules>> {
+  const { family = 'IPv4', scheduler } = settings;
+  await requireIpvs();
+  for (const [name, value] of Object.entries(SYSCTLS))
+    await writeFile(`/proc/sys/net/ipv4/${name}`, String(value));
+  if (!(await succeeds('ip', ['link', 'show', DUMMY])))
+    await runTool('ip', ['link', 'add', DUMMY, 'type', 'dummy']);
+  const applyTable = nftApplier(IPVS_TABLES[family], applyScript);
+  return {
+    name: 'ipvs',
+    syncPeriodMs: SYNC_PERIOD_MS,
+    compile(ports) {
+      const servers = virtualServers(ports, settings);
+      const addresses = boundAddresses(servers.values(), settings);
+      return { servers, addresses, table: compileIpvsRules([...servers.values()], addresses, settings) };
+    },
+    // The rules that keep clients out come first, and the addresses that let them in come last.
+    async apply(before, after) {
+      await applyTable(before?.table, after.table);
+      const listed = listedServers(await runTool('ipvsadm', ['--list', '--numeric']), family);
+      const script = ipvsScript(listed, after.servers, scheduler);
+      // The exit code of ipvsadm is that of the script's last line alone.
+      if (script !== '') await runTool('ipvsadm', ['--restore'], script, { failsOnStderr: true });
+      await bind(before?.addresses ?? (await addressesOfDummy(family)), after.addresses, family);
+    },
+  };
+}
+
+/** The addresses of `--node-ip` with their networks, or without that flag all addresses of the node. */
+export function nodeNetworks(nodeIp: string | undefined, family: IpFamily): string[] {
+  return Object.values(networkInterfaces())
+    .flatMap((addresses) => addresses ?? [])
+    .filter((one) => one.family === family && !one.internal && !one.scopeid)
+    .filter(({ address }) => nodeIp === undefined || address === ofFamily(nodeIp, family))
+    .flatMap(({ cidr }) => cidr ?? []);
+}
+
+async function requireIpvs(): Promise<void> {
+  // The first question makes the kernel load its module.
+  await runTool('ipvsadm', ['--list', '--numeric']).catch((error: unknown) => {
+    const problem = existsSync('/proc/net/ip_vs')
+      ? `the mode ipvs needs the program ipvsadm (${errorMessage(error)})`
+      : 'this kernel has no IPVS, or its module ip_vs is not loaded';
+    throw new Error(`${problem}; "--proxy-mode nftables" works without it`, { cause: error });
+  });
+}
+
+async function addressesOfDummy(family: IpFamily): Promise<Set<string>> {
+  const listing = await runTool('ip', [
+    family === 'IPv4' ? '-4' : '-6',
+    '-oneline',
+    'address',
+    'show',
+    DUMMY,
+  ]);
+  return new Set(listing.match(/(?<=inet6? )[^/ ]+(?=\/(32|128) )/g));
+}
+
+async function bind(
+  before: ReadonlySet<string>,
+  after: ReadonlySet<string>,
+  family: IpFamily,
+): Promise<void> {
+  const [bits, flags] = family === 'IPv4' ? [32, ''] : [128, ' nodad'];
+  const lines: string[] = [];
+  for (const address of after)
+    if (!before.has(address)) lines.push(`address replace ${address}/${bits} dev ${DUMMY}${flags}\n`);
+  for (const address of before)
+    if (!after.has(address)) lines.push(`address delete ${address}/${bits} dev ${DUMMY}\n`);
+  if (lines.length > 0) await runTool('ip', ['-batch', '-'], lines.join(''));
+}

@@ -1,0 +1,49 @@
+import { HOOKS, ownChains, removeChainsScript, toolPrefix } from './core/iptables.ts';
+import { IPVS_TABLES } from './core/ipvs-rules.ts';
+import { type ProxySettings, TABLES } from './core/nftables.ts';
+import { removalScript } from './core/ruleset.ts';
+import { DUMMY } from './ipvs.ts';
+import { applyScript } from './nft.ts';
+import { runTool, succeeds } from './tools.ts';
+
+/** How the rules and addresses of each mode are removed. */
+const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unknown>>> = {
+  nftables: ({ family = 'IPv4' }) => applyScript(removalScript(TABLES[family])),
+
+  async iptables(settings) {
+    const prefix = toolPrefix(settings);
+    const saved = await runTool(`${prefix}-save`, []);
+    // Upstream's kube-proxy has no chain of this name, so its chains are left alone.
+    if (!saved.includes(':KUBE-REFUSE ')) return;
+    for (const [table, chain, rule] of HOOKS)
+      await succeeds(prefix, ['--wait', '5', '--table', table, '--delete', chain, ...rule.split(' ')]);
+    await runTool(
+      `${prefix}-restore`,
+      ['--wait', '5', '--noflush'],
+      removeChainsScript(ownChains(saved), settings),
+    );
+  },
+
+  async ipvs() {
+    // Without the interface, virtual servers are those of another program.
+    if (!(await succeeds('ip', ['link', 'delete', DUMMY]))) return;
+    await applyScript(Object.values(IPVS_TABLES).map(removalScript).join(''));
+    await runTool('ipvsadm', ['--clear']);
+  },
+
+  // IPv6 addresses have no labels, so only those of the Service range are known to be the proxy's.
+  userspace: ({ family, serviceCidr }) =>
+    runTool('ip', [
+      'address',
+      'flush',
+      'dev',
+      'lo',
+      ...(family === 'IPv6' ? ['to', serviceCidr] : ['label', 'lo:kube']),
+    ]),
+};
+
+/** Removes what a process in another mode has left, because its rules would still apply. A mode whose tool is missing left nothing. */
+export async function removeLeftovers(modeName: string, settings: ProxySettings): Promise<void> {
+  const others = Object.entries(REMOVALS).filter(([name]) => name !== modeName);
+  await Promise.allSettled(others.map(([, remove]) => remove(settings)));
+}

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { serveObjects } from '@kubelab/client/testing';
+import { silentLogger, startMember } from '@kubelab/component-base';
+import { kubeProxy } from './member.ts';
+
+// The members find no program but an `nft` that keeps its scripts, so the machine's rules are not touched.
+const folder = mkdtempSync(join(tmpdir(), 'kubelab-proxy-'));
+writeFileSync(join(folder, 'nft'), `#!/bin/sh\n/bin/cat > '${folder}/script-'$$\n`, { mode: 0o755 });
+process.env.PATH = folder;
+after(() => rmSync(folder, { recursive: true }));
+
+const start = (kubeconfig: string, ...more: string[]) =>
+  startMember(
+    kubeProxy,
+    [`--kubeconfig=${kubeconfig}`, '--hostname-override=n', '--secure-port=0', ...more],
+    {
+      log: silentLogger,
+    },
+  );
+
+test('two proxies in one process write the rules of their own clusters, and stop', async (t) => {
+  const members = [];
+  for (const clusterIP of ['10.96.0.71', '10.96.0.72']) {
+    const service = {
+      metadata: { name: 'web', namespace: 'default' },
+      spec: { clusterIP, ports: [{ port: 80 }] },
+    };
+    members.push(await start(await serveObjects(t, { services: [service] })));
+  }
+  await Promise.all(members.map((member) => member.stop()));
+  const addresses = readdirSync(folder).flatMap(
+    (name) =>
+      readFileSync(join(folder, name), 'utf8')
+        .match(/10\.96\.0\.7\d/g)
+        ?.join() ?? [],
+  );
+  assert.deepEqual(addresses.toSorted(), ['10.96.0.71', '10.96.0.72']);
+});
+
+test('the mode ipvs does not start without IPVS or with an unknown scheduler, and names the way out', async () => {
+  await assert.rejects(
+    start('none', '--proxy-mode=ipvs'),
+    /(no IPVS|needs the program ipvsadm).*"--proxy-mode nftables"/,
+  );
+  await assert.rejects(start('none', '--proxy-mode=ipvs', '--ipvs-scheduler=best'), /best is not known/);
+});

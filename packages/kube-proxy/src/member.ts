@@ -1,0 +1,122 @@
+import { readFile } from 'node:fs/promises';
+import {
+  configReader,
+  createClient,
+  createInformerFactory,
+  loadKubeconfig,
+  serveSecurely,
+} from '@kubelab/client';
+import { type ComponentOptions, metricsText } from '@kubelab/component-base';
+import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
+import { Announcer } from './announcer.ts';
+import { toolPrefix } from './core/iptables.ts';
+import { flags, type ProxyFlags } from './flags.ts';
+import { HealthServer } from './health-server.ts';
+import { removeLeftovers } from './leftovers.ts';
+import { chooseMode } from './modes.ts';
+import { applyScript, forgetUdp } from './nft.ts';
+import { addressesOf } from './node-addresses.ts';
+import { Policies } from './policies.ts';
+import { Proxy } from './proxy.ts';
+import { watchSctp } from './sctp.ts';
+
+export const kubeProxy: ComponentOptions<typeof flags> = {
+  name: 'kube-proxy',
+  summary: 'Turns Services and EndpointSlices into packet rules of this node.',
+  flags,
+  readConfig: configReader({
+    kind: 'KubeProxyConfiguration',
+    flags,
+    renamed: {
+      'clientConnection.kubeconfig': 'kubeconfig',
+      mode: 'proxy-mode',
+      'ipvs.scheduler': 'ipvs-scheduler',
+      // Upstream's `bindAddress` is the node's address, and not that of a port.
+      bindAddress: '',
+    },
+  }),
+  async start({ flags, log, clock, random, signal, onStop }) {
+    // 1. Choose a mode for each IP family.
+    const chosen = [];
+    for (const family of splitList(flags['service-cluster-ip-range']).map(ipFamilyOf)) {
+      const settings = await settingsOf(family, flags);
+      chosen.push({ settings, mode: await chooseMode(flags, settings, { clock, log }) });
+    }
+
+    // 2. Connect to the API server.
+    const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'kube-proxy' });
+    const client = createClient(config, { clock, log, random });
+    onStop(() => client.close());
+    const createInformers = () => createInformerFactory(client, { clock, log, random });
+    const informers = createInformers();
+    const deps = { informers, createInformers, nodeName: flags['hostname-override'], clock, log };
+
+    // 3. Make the parts that follow Services and EndpointSlices.
+    const isHealthy = (): boolean => proxies.every((proxy) => proxy.isHealthy);
+    const health = new HealthServer({ log, isHealthy });
+    onStop(() => health.close());
+    const proxies = chosen.map(
+      ({ settings: { family }, mode }) =>
+        new Proxy({
+          ...deps,
+          mode,
+          family,
+          onHealth: (checks) => health.follow(checks),
+          forgetUdp: (flows) => forgetUdp(flows, log),
+        }),
+    );
+    const policies = new Policies({
+      ...deps,
+      families: chosen.map(({ settings }) => settings.family),
+      apply: applyScript,
+      seesBridge: chosen.every(({ settings }) => !settings.bridgeBypass),
+      hasIpvs: flags['proxy-mode'] === 'ipvs',
+    });
+    const nodeIp = flags['node-ip'];
+    const announcer =
+      nodeIp === undefined ? undefined : new Announcer({ ...deps, addresses: addressesOf(nodeIp) });
+    for (const part of [...proxies, announcer, policies]) onStop(() => part?.stop());
+    watchSctp(informers, log);
+
+    // 4. Fill the caches, write the rules, and update them from now on.
+    informers.start(signal);
+    await informers.waitForSync(signal);
+    for (const proxy of proxies) await proxy.start();
+    for (const { settings, mode } of chosen) await removeLeftovers(mode.name, settings);
+    await announcer?.start();
+    void policies.start(signal).catch(() => undefined);
+
+    // 5. Serve health and metrics.
+    const metrics = () => proxyMetrics(proxies);
+    const checks = { rules: isHealthy };
+    onStop(await serveSecurely({ name: 'kube-proxy', flags, client, clock, log, checks, metrics }));
+    log.info('proxying', Object.fromEntries(proxies.map(({ family, modeName }) => [family, modeName])));
+  },
+};
+
+async function settingsOf(
+  family: IpFamily,
+  flags: Pick<ProxyFlags, 'cluster-cidr' | 'service-cluster-ip-range'>,
+) {
+  const path = `/proc/sys/net/bridge/bridge-nf-call-${toolPrefix({ family })}`;
+  return {
+    family,
+    clusterCidr: ofFamily(flags['cluster-cidr'], family) ?? '',
+    serviceCidr: ofFamily(flags['service-cluster-ip-range'], family) ?? '',
+    bridgeBypass: (await readFile(path, 'utf8').catch(() => '0')).trim() !== '1',
+  };
+}
+
+function proxyMetrics(proxies: readonly Proxy[]): string {
+  return metricsText([
+    {
+      name: 'kubeproxy_rules_in_place',
+      help: "1 while the kernel's rules are as the Services want them, else 0.",
+      type: 'gauge',
+      samples: proxies.map(({ family, modeName, isHealthy }) => ({
+        labels: { mode: modeName, ip_family: family },
+        value: isHealthy ? 1 : 0,
+      })),
+    },
+  ]);
+}
