@@ -4,6 +4,7 @@ import { composePart } from './compose-part.ts';
 import { driverPart } from './driver-part.ts';
 import { enginesPart } from './engines-part.ts';
 import { Guest } from './guest.ts';
+import { ipvsPart } from './ipvs-part.ts';
 import { steps } from './steps.ts';
 import { USER } from './system-disk.ts';
 
@@ -12,6 +13,7 @@ const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   docker: (guest) => driverPart(guest, 'docker', USER.name),
   compose: composePart,
   netns: (guest) => driverPart(guest, 'netns', 'root'),
+  ipvs: ipvsPart,
   engines: enginesPart,
 };
 

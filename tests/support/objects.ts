@@ -16,6 +16,7 @@ export interface Pod {
   readonly spec: { readonly nodeName?: string };
   readonly status: {
     readonly phase: string;
+    readonly hostIP?: string;
     readonly podIP?: string;
     readonly conditions?: readonly Condition[];
     readonly containerStatuses?: readonly { readonly ready: boolean; readonly restartCount: number }[];

@@ -51,6 +51,16 @@ export const nodeFlags = {
   },
   'cluster-dns': { type: 'string', default: DEFAULT_CLUSTER_DNS, description: 'ClusterIP of kube-dns' },
   'cluster-domain': { type: 'string', default: DEFAULT_CLUSTER_DOMAIN, description: 'domain of the cluster' },
+  'proxy-mode': {
+    type: 'string',
+    default: '',
+    description: "kube-proxy's mode; by default it chooses one itself",
+  },
+  'ipvs-scheduler': {
+    type: 'string',
+    default: 'rr',
+    description: "how kube-proxy's mode ipvs chooses an endpoint",
+  },
   'node-capacity': {
     type: 'string',
     default: 'cpu=4,memory=4Gi,pods=110',
@@ -201,6 +211,9 @@ export function proxyCommand(flags: NodeFlags, { nodeIp }: NodeAddresses): Child
     'bind-address': splitList(nodeIp)[0] ?? '',
     'cluster-cidr': flags['cluster-cidr'],
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
+    ...(flags['proxy-mode'] === ''
+      ? {}
+      : { 'proxy-mode': flags['proxy-mode'], 'ipvs-scheduler': flags['ipvs-scheduler'] }),
   };
   return { name: 'kube-proxy', args: ['kube-proxy', ...flagWords(words)] };
 }

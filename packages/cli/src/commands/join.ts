@@ -24,6 +24,7 @@ import { tryRun } from '@kubelab/lab/run';
 import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
 import { reserveLink } from '../join/reserve-link.ts';
+import { requireProxyMode } from '../up/proxy-mode.ts';
 import { COMMON, defineCommand } from './command.ts';
 
 const NODE_NAME = /^[a-z0-9]([a-z0-9-]{0,20}[a-z0-9])?$/;
@@ -68,6 +69,7 @@ export const join = defineCommand({
       const info = await readJoinInfo(client);
       const driver = usableDriver(flags.driver, info);
       if (driver === 'netns') await requireNamespaces();
+      await requireProxyMode({ ...info, driver }, { mayInstall: false, tell: () => undefined });
       const nodes = (await client.list(Node)).items;
       const name = nodeName(flags['node-name'], new Set(nodes.map(({ metadata }) => metadata.name)));
       const folderName = flags.name === COMMON.name.default ? name : flags.name;

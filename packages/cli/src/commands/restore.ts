@@ -15,6 +15,7 @@ import { restoreStore } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
 import { bringUp } from '../up/bring-up.ts';
 import { requireDriver } from '../up/choose-driver.ts';
+import { requireProxyMode } from '../up/proxy-mode.ts';
 import { COMMON, defineCommand } from './command.ts';
 
 export const restore = defineCommand({
@@ -30,6 +31,7 @@ export const restore = defineCommand({
     if (existsSync(folder.path))
       throw new UsageError(`${folder.path} is there already`, 'restore under another --name');
     await requireDriver(header.plan.driver, { mayInstall: false, tell });
+    await requireProxyMode(header.plan, { mayInstall: false, tell });
     const home = dirname(folder.path);
     await mkdir(home, { recursive: true });
     // The folder is in the same file system so that folders can be moved. No lab's name starts with a dot.

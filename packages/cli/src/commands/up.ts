@@ -21,6 +21,7 @@ import { bringUp } from '../up/bring-up.ts';
 import { chooseDriver, requireDriver } from '../up/choose-driver.ts';
 import { chooseParts, partFlags } from '../up/choose-parts.ts';
 import { chooseRuntime } from '../up/choose-runtime.ts';
+import { proxyChoice, proxyFlags, requireProxyMode } from '../up/proxy-mode.ts';
 import { stopChangedParts } from '../up/renew-parts.ts';
 import { readConfigFile, requestOf } from '../up/request.ts';
 import { COMMON, defineCommand } from './command.ts';
@@ -55,6 +56,7 @@ const flags = {
     type: 'string',
     description: 'the IP family of the pods, Services and nodes of a new lab: ipv4 (default), ipv6 or dual',
   },
+  ...proxyFlags,
   'node-cpu': { type: 'string', description: 'the CPU of each node, as a quantity (default 4)' },
   'node-memory': { type: 'string', description: 'the memory of each node, as a quantity (default 4Gi)' },
   'kubelet-arg': {
@@ -114,15 +116,17 @@ export const up = defineCommand({
     const folder = new LabFolder(name);
     const state = await folder.read();
     const wanted = requestOf(name, flags, config, state?.plan);
+    const proxy = proxyChoice(flags, state?.plan);
     if (state?.plan.joined !== undefined)
       throw new UsageError(`${name} is a node of lab "${state.plan.joined.lab}"`, 'another --name');
     for (const notice of config.notices) tell(`${flags.config}: ${notice}`);
     const driver = state?.plan.driver ?? (await usableDriver(wanted.driver, flags.yes));
     requireHosts(driver, wanted, state?.plan);
+    await requireProxyMode({ ...proxy, driver }, { mayInstall: flags.yes, tell });
     const parts = await chooseParts(flags, config, { ...wanted, driver }, state?.plan);
     const isNew = state === undefined;
     const runtime = wanted.runtime ?? (isNew ? await chooseRuntime(driver, tell) : undefined);
-    const request = { ...wanted, driver, runtime, parts, historyMs: history(flags.history) };
+    const request = { ...wanted, ...proxy, driver, runtime, parts, historyMs: history(flags.history) };
     await folder.requireOwn();
     const fallback = driver === 'hollow' && wanted.driver === undefined ? { isFallback: true } : {};
     const plan = await claimPlan(folder, state?.plan, request, (allocate) =>

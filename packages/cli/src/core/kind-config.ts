@@ -48,7 +48,7 @@ export function readKindConfig(
   };
   if (networking !== undefined) {
     ignore(networking, ['disableDefaultCNI'], 'the pod network is part of the kubelet');
-    ignore(networking, ['kubeProxyMode'], 'kube-proxy takes what the machine has');
+    ignore(networking, ['kubeProxyMode'], '"kubelab up --proxy-mode" chooses the mode');
     ignore(networking, ['dnsSearch'], 'names are looked up as on the machine');
     networking.end();
   }

@@ -58,8 +58,11 @@ export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts
 }
 
 /** Undefined if the kernel's lists are not there, as in a container. */
-export async function missingModules(folder: string): Promise<string[] | undefined> {
+export async function missingModules(
+  folder: string,
+  names: readonly string[] = MODULES,
+): Promise<string[] | undefined> {
   const read = (name: string) => readFile(`${folder}/${name}`, 'utf8');
   const lists = await Promise.all([read('modules.builtin'), read('modules.dep')]).catch(() => undefined);
-  return lists && MODULES.filter((name) => !lists.some((list) => list.includes(`/${name}.ko`)));
+  return lists && names.filter((name) => !lists.some((list) => list.includes(`/${name}.ko`)));
 }

@@ -20,9 +20,12 @@ export function packagesFor(clientPackage: string | undefined): readonly string[
   return clientPackage === undefined ? PACKAGES : [...PACKAGES, 'docker-cli'];
 }
 
-/** Installs the packages and shows one line of progress. What apt itself says is shown only if it fails. */
-export async function installPackages(out: Output = process.stdout): Promise<void> {
-  const title = `Installing ${PACKAGES.join(' ')} `;
+/** Installs the packages of nodes, or these others, and shows one line of progress. What apt itself says is shown only if it fails. */
+export async function installPackages(
+  out: Output = process.stdout,
+  others?: readonly string[],
+): Promise<void> {
+  const title = `Installing ${(others ?? PACKAGES).join(' ')} `;
   let shown = 0;
   const show = (percent: number) => {
     if (percent <= shown) return;
@@ -33,7 +36,7 @@ export async function installPackages(out: Output = process.stdout): Promise<voi
   out.write(title);
   // Old lists may be good enough, so a failed update only counts if the installation fails too.
   const update = await apt(['update'], (_, share) => show(Math.floor(10 * share)));
-  const packages = packagesFor(await tryRun(['apt-cache', 'show', 'docker-cli']));
+  const packages = others ?? packagesFor(await tryRun(['apt-cache', 'show', 'docker-cli']));
   // apt must not make room by removing another engine's packages.
   const words = ['install', '-y', '--no-install-recommends', '--no-remove', ...packages];
   const install = await apt(words, (phase, share) =>

@@ -16,7 +16,7 @@ const HELPFUL: Readonly<Record<string, string>> = {
   iptables: 'on a machine with rules of its own (Docker, ufw) nodes may not reach one another',
 };
 
-interface Choice {
+export interface Choice {
   readonly mayInstall: boolean;
   readonly tell: (line: string) => void;
 }
@@ -65,29 +65,30 @@ function noDocker({ why, mend }: Obstacle): Error {
 }
 
 /** Installs missing tools, and returns whether nodes can run in namespaces. */
-async function setUpNetns({ mayInstall, tell }: Choice): Promise<Probe> {
+async function setUpNetns(choice: Choice): Promise<Probe> {
   const before = await probeNetns();
   const helpful = await missingTools(Object.keys(HELPFUL));
   const missing = [...(before.ok ? [] : (before.missing ?? [])), ...helpful];
   // Without root or without namespaces, installing tools does not help.
   if (!before.ok && before.missing === undefined) return before;
-  if (missing.length > 0 && (await maySetUp(mayInstall, missing, tell))) await installPackages();
+  if (missing.length > 0 && (await maySetUp(choice, missing, PACKAGES))) await installPackages();
   const after = before.ok ? before : await probeNetns();
   if (!after.ok) return after;
-  for (const tool of await missingTools(helpful)) tell(`${tool} is not installed: ${HELPFUL[tool]}`);
+  for (const tool of await missingTools(helpful)) choice.tell(`${tool} is not installed: ${HELPFUL[tool]}`);
   return checkKernel();
 }
 
-async function maySetUp(
-  mayInstall: boolean,
+/** Whether apt is there and may install the packages that have the missing tools. At a terminal the user is asked. */
+export async function maySetUp(
+  { mayInstall, tell }: Choice,
   missing: readonly string[],
-  tell: (line: string) => void,
+  packages: readonly string[],
 ): Promise<boolean> {
   if ((await tryRun(['apt-get', '--version'])) === undefined) return false;
   if (mayInstall || !process.stdin.isTTY) return true;
   tell(`To run containers kubelab needs ${missing.join(', ')}.`);
   const question = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await question.question(`Install ${PACKAGES.join(' ')} with apt-get? [Y/n] `);
+  const answer = await question.question(`Install ${packages.join(' ')} with apt-get? [Y/n] `);
   question.close();
   return !/^n/i.test(answer.trim());
 }

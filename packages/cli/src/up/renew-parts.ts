@@ -2,9 +2,10 @@ import { memberCommand } from '@kubelab/lab/core/member-command';
 import { findMember, type LabPlan, type MemberPlan } from '@kubelab/lab/core/plan';
 import type { OpenLab } from '@kubelab/lab/open';
 
-/** Stops the members that get another program or other flags by a new choice of parts, or that are no longer needed. */
+/** Stops the members that get another program or other flags by a new choice of parts or proxy mode, or that are no longer needed. */
 export async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
-  const choices = ({ upstream, store, extraArgs }: LabPlan) => JSON.stringify([upstream, store, extraArgs]);
+  const choices = (plan: LabPlan) =>
+    JSON.stringify([plan.upstream, plan.store, plan.extraArgs, plan.proxyMode, plan.ipvsScheduler]);
   if (choices(before) === choices(lab.plan)) return;
   const command = (plan: LabPlan, member: MemberPlan | undefined) =>
     JSON.stringify(member && memberCommand(plan, member, { config: '', data: '' }));

@@ -16,6 +16,8 @@ export type NodeEnvironment = Pick<
   | 'nodeCpu'
   | 'nodeMemory'
   | 'featureGates'
+  | 'proxyMode'
+  | 'ipvsScheduler'
 >;
 
 export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
@@ -31,6 +33,8 @@ export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
     nodeCpu,
     nodeMemory,
     featureGates,
+    proxyMode,
+    ipvsScheduler,
   } = plan;
   return {
     runtime,
@@ -44,6 +48,7 @@ export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
     nodeCpu,
     nodeMemory,
     featureGates,
+    ...(proxyMode === undefined ? {} : { proxyMode, ipvsScheduler }),
   };
 }
 

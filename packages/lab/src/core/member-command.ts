@@ -359,6 +359,8 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks
     'kubelet-port': member.ports.kubelet,
     'cluster-cidr': plan.clusterCidr,
     'service-cluster-ip-range': plan.serviceCidr,
+    'proxy-mode': plan.proxyMode,
+    'ipvs-scheduler': plan.ipvsScheduler,
     'cluster-dns': plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
     'node-capacity': `cpu=${member.node?.cpu ?? plan.nodeCpu},memory=${member.node?.memory ?? plan.nodeMemory},pods=110`,

@@ -60,6 +60,9 @@ export interface LabPlan extends PartChoices {
   readonly nodeMemory: string;
   /** Absent means docker, as in labs that were planned before there was a choice. */
   readonly runtime?: NodeRuntime | undefined;
+  /** Absent means that each kube-proxy takes the best mode that its kernel has. */
+  readonly proxyMode?: string | undefined;
+  readonly ipvsScheduler?: string | undefined;
   /** The loopback port of the proxy that has the administrator's identity, if one was requested. */
   readonly insecurePort?: number | undefined;
   /** Where the API is reached besides loopback; absent: nowhere. */
@@ -124,6 +127,8 @@ export interface LabRequest {
   readonly nodeCpu: string;
   readonly nodeMemory: string;
   readonly runtime?: NodeRuntime | undefined;
+  readonly proxyMode?: string | undefined;
+  readonly ipvsScheduler?: string | undefined;
   readonly insecurePort?: number | undefined;
   /** The loopback port of the API. */
   readonly apiPort?: number | undefined;
@@ -259,6 +264,9 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     registries: request.registries ?? plan.registries,
     historyMs: request.historyMs ?? plan.historyMs,
     ...(request.listen === undefined ? {} : { listen: request.listen }),
+    ...(request.proxyMode === undefined
+      ? {}
+      : { proxyMode: request.proxyMode, ipvsScheduler: request.ipvsScheduler }),
     ...(request.keptLogs === undefined ? {} : { keptLogs: request.keptLogs }),
     ...(request.featureGates === undefined ? {} : { featureGates: request.featureGates }),
     ...(request.runtimeConfig === undefined ? {} : { runtimeConfig: request.runtimeConfig }),

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { memberCommand } from '@kubelab/lab/core/member-command';
+import { composePlan } from '@kubelab/lab/compose/plan';
+import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
+import { kernelHasIpvs, proxyChoice, requireProxyMode } from './proxy-mode.ts';
+
+const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" works without it/;
+
+test('a lab keeps its mode and scheduler until flags name others', () => {
+  const kept = { proxyMode: 'ipvs', ipvsScheduler: 'lc' };
+  assert.deepEqual(proxyChoice({}, kept), kept);
+  assert.deepEqual(proxyChoice({ 'ipvs-scheduler': 'sh' }, kept), { ...kept, ipvsScheduler: 'sh' });
+  assert.equal(proxyChoice({ 'proxy-mode': 'iptables' }, kept).proxyMode, 'iptables');
+  const plan = { ...composePlan(), ...kept };
+  const node = plan.members.find(({ kind }) => kind === 'node') ?? assert.fail();
+  assert.match(
+    JSON.stringify(memberCommand(plan, node, { config: '', data: '' })),
+    /--proxy-mode=ipvs","--ipvs-scheduler=lc/,
+  );
+});
+
+test('unknown modes and schedulers are refused, and so is a scheduler without IPVS', () => {
+  assert.throws(() => proxyChoice({ 'proxy-mode': 'ebpf' }, undefined), /"ebpf" for "--proxy-mode"/);
+  assert.throws(
+    () => proxyChoice({ 'proxy-mode': 'ipvs', 'ipvs-scheduler': 'rr -p' }, undefined),
+    /"--ipvs-scheduler" flag/,
+  );
+  assert.throws(
+    () => proxyChoice({ 'ipvs-scheduler': 'lc' }, undefined),
+    /only has an effect in the mode ipvs/,
+  );
+});
+
+test('only real nodes in the mode ipvs need a kernel with it', async () => {
+  const said: string[] = [];
+  const choice = { mayInstall: false, tell: (line: string) => void said.push(line) };
+  const without = () => Promise.resolve(false);
+  await assert.rejects(requireProxyMode({ driver: 'netns', proxyMode: 'ipvs' }, choice, without), NO_IPVS);
+  await requireProxyMode({ driver: 'netns', proxyMode: 'iptables' }, choice, without);
+  await requireProxyMode({ driver: 'hollow', proxyMode: 'ipvs' }, choice, without);
+  assert.deepEqual(said, ['Hollow nodes have no kube-proxy, so its mode has no effect.']);
+});
+
+const skip = (await kernelHasIpvs())
+  ? 'this kernel has IPVS'
+  : !(await probeNetns()).ok && 'needs the netns driver';
+
+test('on a kernel without IPVS, up refuses the mode before it makes anything', { skip }, async (t) => {
+  const home = await mkdtemp(join(tmpdir(), 'kubelab-proxy-mode-'));
+  t.after(() => rm(home, { recursive: true }));
+  const words = [join(import.meta.dirname, '../main.ts'), 'up', '--driver', 'netns', '--proxy-mode', 'ipvs'];
+  const env = { ...process.env, KUBELAB_HOME: home };
+  await assert.rejects(promisify(execFile)(process.execPath, words, { env }), { code: 1, stderr: NO_IPVS });
+  assert.deepEqual(await readdir(home), []);
+});

@@ -1,0 +1,70 @@
+import { existsSync } from 'node:fs';
+import { release } from 'node:os';
+import { UsageError } from '@kubelab/component-base';
+import { IPVS_SCHEDULERS, PROXY_MODES } from '@kubelab/kube-proxy/mode-names';
+import type { LabPlan } from '@kubelab/lab/core/plan';
+import { findEngine } from '@kubelab/lab/drivers/docker/probe';
+import { missingTools } from '@kubelab/lab/tools';
+import { missingModules } from '../doctor/kernel.ts';
+import { installPackages } from './apt.ts';
+import { type Choice, maySetUp } from './choose-driver.ts';
+
+export const proxyFlags = {
+  'proxy-mode': {
+    type: 'string',
+    description:
+      "kube-proxy's mode: nftables (default), iptables, ipvs or userspace; a change restarts the nodes",
+  },
+  'ipvs-scheduler': {
+    type: 'string',
+    description: 'how the mode ipvs chooses an endpoint: rr (round robin, the default), lc, sh and others',
+  },
+} as const;
+
+type ProxyChoice = Pick<LabPlan, 'proxyMode' | 'ipvsScheduler'>;
+
+/** The flags take precedence over what the lab has. Throws usage errors. */
+export function proxyChoice(
+  flags: Readonly<Partial<Record<keyof typeof proxyFlags, string | undefined>>>,
+  current: ProxyChoice | undefined,
+): ProxyChoice {
+  const oneOf = (flag: keyof typeof proxyFlags, names: readonly string[]) => {
+    const text = flags[flag];
+    if (text === undefined || names.includes(text)) return text;
+    throw new UsageError(`invalid argument "${text}" for "--${flag}" flag`, names.join(', '));
+  };
+  const proxyMode = oneOf('proxy-mode', PROXY_MODES) ?? current?.proxyMode;
+  const ipvsScheduler = oneOf('ipvs-scheduler', IPVS_SCHEDULERS);
+  if (ipvsScheduler !== undefined && proxyMode !== 'ipvs')
+    throw new UsageError('"--ipvs-scheduler" only has an effect in the mode ipvs', 'add "--proxy-mode ipvs"');
+  return { proxyMode, ipvsScheduler: ipvsScheduler ?? current?.ipvsScheduler };
+}
+
+/** Checks that nodes on this machine can run kube-proxy's mode, and installs its tool for nodes in namespaces. */
+export async function requireProxyMode(
+  { driver, proxyMode }: Pick<LabPlan, 'driver' | 'proxyMode'>,
+  choice: Choice,
+  hasIpvs = kernelHasIpvs,
+): Promise<void> {
+  if (proxyMode === undefined) return;
+  if (driver === 'hollow') return choice.tell('Hollow nodes have no kube-proxy, so its mode has no effect.');
+  if (proxyMode !== 'ipvs') return;
+  const engine = driver === 'docker' ? await findEngine() : undefined;
+  // The kernel of an engine's virtual machine cannot be asked from here. There kube-proxy itself tells what is missing.
+  if (engine?.state === 'running' && !engine.isHere) return;
+  const wayOut = '"kubelab up --proxy-mode nftables" works without it';
+  if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${wayOut}`);
+  const lacksTool = async () => driver === 'netns' && (await missingTools(['ipvsadm'])).length > 0;
+  if ((await lacksTool()) && (await maySetUp(choice, ['ipvsadm'], ['ipvsadm'])))
+    await installPackages(process.stdout, ['ipvsadm']);
+  if (await lacksTool())
+    throw new Error(`the mode ipvs needs the program ipvsadm, which is not installed; ${wayOut}`);
+}
+
+/** The kernel loads the module when a node first asks for IPVS. */
+export async function kernelHasIpvs(): Promise<boolean> {
+  return (
+    existsSync('/proc/net/ip_vs') ||
+    (await missingModules(`/lib/modules/${release()}`, ['ip_vs']))?.length === 0
+  );
+}
