@@ -1,5 +1,5 @@
 import { BlockList, isIP } from 'node:net';
-import type { Access, BasicAuthentication, Rate } from './core/access.ts';
+import type { Access, BasicAuthentication, Rate } from './core/routes.ts';
 import { credentialsOf } from './core/access.ts';
 import { BcryptChecks } from './bcrypt-checks.ts';
 import { isBcrypt, isPassword } from './core/htpasswd.ts';

@@ -1,20 +1,25 @@
 import { ConfigMap, EndpointSlice, Secret, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
+import { watch, type Watched } from './watch.ts';
 
 const BY_SERVICE = 'service';
 
 /** Caches of Services, their endpoints and Secrets. They are only watched while there is a route. */
 export class Backends {
   readonly #createInformers: () => InformerFactory;
-  readonly #onChange: () => void;
+  readonly #listeners: (() => void)[] = [];
   readonly #users = new Set<string>();
   readonly #readers = new Set<string>();
-  #configMaps: { readonly informers: InformerFactory; readonly stop: AbortController } | undefined;
-  #watched: { readonly informers: InformerFactory; readonly stop: AbortController } | undefined;
+  #configMaps: Watched | undefined;
+  #watched: Watched | undefined;
 
-  constructor(createInformers: () => InformerFactory, onChange: () => void) {
+  constructor(createInformers: () => InformerFactory) {
     this.#createInformers = createInformers;
-    this.#onChange = onChange;
+  }
+
+  /** The listener is called whenever an object in the caches has changed. */
+  addListener(listener: () => void): void {
+    this.#listeners.push(listener);
   }
 
   /** Reports whether this user of the caches has a route now. */
@@ -32,14 +37,9 @@ export class Backends {
     const isNeeded = this.#readers.size > 0;
     if (isNeeded === (this.#configMaps !== undefined)) return;
     this.#configMaps?.stop.abort();
-    this.#configMaps = undefined;
-    if (!isNeeded) return;
-    const informers = this.#createInformers();
-    const stop = new AbortController();
-    this.#configMaps = { informers, stop };
-    const changed = this.#onChange;
-    informers.of(ConfigMap).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
-    informers.start(stop.signal);
+    this.#configMaps = isNeeded
+      ? watch(this.#createInformers(), [ConfigMap], () => this.#changed())
+      : undefined;
   }
 
   stop(): void {
@@ -78,16 +78,15 @@ export class Backends {
 
   #watch(): void {
     const informers = this.#createInformers();
-    const stop = new AbortController();
-    this.#watched = { informers, stop };
-    const changed = this.#onChange;
     informers
       .of(EndpointSlice)
       .addIndex(BY_SERVICE, ({ metadata }) => [
         `${metadata.namespace}/${metadata.labels?.[SERVICE_NAME_LABEL]}`,
       ]);
-    for (const informer of [informers.of(Service), informers.of(EndpointSlice), informers.of(Secret)])
-      informer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
-    informers.start(stop.signal);
+    this.#watched = watch(informers, [Service, EndpointSlice, Secret], () => this.#changed());
+  }
+
+  #changed(): void {
+    for (const listener of this.#listeners) listener();
   }
 }

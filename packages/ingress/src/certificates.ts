@@ -3,8 +3,6 @@ import type { Ingress, Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { wildcardOf } from './core/compile.ts';
-import type { ServedListener } from './core/gateway/compile.ts';
-import { patternsFor } from './core/gateway/hostnames.ts';
 
 interface Loaded {
   readonly version: string | undefined;
@@ -12,15 +10,15 @@ interface Loaded {
   readonly context: SecureContext | undefined;
 }
 
-/**
- * Certificates by host name, from the Secrets that Ingresses and Gateways refer to. A changed Secret is used from the next connection on.
- */
+/** Chooses the Secret of a host, as `namespace/name`. It is given the one that was chosen so far. */
+type SecretChoice = (host: string, soFar: string | undefined) => string | undefined;
+
+/** Certificates by host name, from the Secrets that Ingresses refer to. A changed Secret is used from the next connection on. */
 export class Certificates {
   readonly #log: Logger;
   readonly #loaded = new Map<string, Loaded>();
   #ofIngresses: ReadonlyMap<string, string> = new Map();
-  /** Secrets by exact host name, by wildcard (`*.example.org` matches any number of labels), or '' for all hosts. */
-  #ofGateways: ReadonlyMap<string, string> = new Map();
+  readonly #choices: SecretChoice[] = [];
 
   constructor(log: Logger) {
     this.#log = log;
@@ -43,23 +41,13 @@ export class Certificates {
     this.#ofIngresses = secretOf;
   }
 
-  followGateways(listeners: readonly ServedListener[]): void {
-    const secretOf = new Map<string, string>();
-    for (const { hostname, certificates } of listeners) {
-      const [first] = certificates;
-      if (first !== undefined && !secretOf.has(hostname)) secretOf.set(hostname, first);
-    }
-    this.#ofGateways = secretOf;
+  addChoice(choice: SecretChoice): void {
+    this.#choices.push(choice);
   }
 
   #keyFor(host: string): string | undefined {
     const ofIngresses = this.#ofIngresses.get(host) ?? this.#ofIngresses.get(wildcardOf(host));
-    for (const pattern of patternsFor(host)) {
-      const found = this.#ofGateways.get(pattern);
-      // Certificates for all hosts are used last.
-      if (found !== undefined) return pattern === '' ? (ofIngresses ?? found) : found;
-    }
-    return ofIngresses;
+    return this.#choices.reduce((soFar, choose) => choose(host, soFar), ofIngresses);
   }
 
   /** Returns undefined if there is no usable certificate for the host. The context trusts `clientAuthorities` alone for clients. */

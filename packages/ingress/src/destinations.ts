@@ -1,19 +1,20 @@
 import { createHash } from 'node:crypto';
 import type { Random } from '@kubelab/component-base';
-import type { ServedListener } from './core/gateway/compile.ts';
-import { chooseGatewayRoute } from './core/gateway/match.ts';
-import { type HeaderChange, pickBackend } from './core/http-rules.ts';
+import { pickBackend } from './core/http-rules.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts } from './core/match.ts';
-import type { Route, RouteTable, Target, Upstream } from './core/routes.ts';
-import { HTTP_LISTENER, HTTPS_LISTENER, type Listener } from './listener.ts';
+import type { HeaderChange, Route, RouteTable, Target, Upstream } from './core/routes.ts';
+import { isIngressPort, type Listener } from './listener.ts';
 import type { Turns } from './turns.ts';
 
 export interface DestinationOptions {
   /** Called for each request, so that a new table applies to the next request and does not affect running ones. */
   table(): RouteTable;
-  /** The listeners of Gateways. Their routes take precedence over those of Ingresses. */
-  gateways?(): readonly ServedListener[];
   readonly random: Random;
+}
+
+/** Routes that take precedence over those of Ingresses. */
+export interface RouteSource {
+  findRoute(port: number, facts: RequestFacts): Route | undefined;
 }
 
 /** The Service of a request, and the changes that the way to it makes. */
@@ -28,16 +29,20 @@ export interface Destination {
 export class Destinations {
   readonly #options: DestinationOptions;
   readonly #turns: Turns;
+  readonly #sources: readonly RouteSource[];
 
-  constructor(options: DestinationOptions, turns: Turns) {
+  constructor(options: DestinationOptions, turns: Turns, sources: readonly RouteSource[]) {
+    this.#sources = sources;
     this.#options = options;
     this.#turns = turns;
   }
 
   findRoute({ port }: Listener, facts: RequestFacts): Route | undefined {
-    const found = chooseGatewayRoute(this.#options.gateways?.() ?? [], port, facts);
-    if (found !== undefined || (port !== HTTP_LISTENER.port && port !== HTTPS_LISTENER.port)) return found;
-    return chooseRoute(this.#options.table(), facts);
+    for (const source of this.#sources) {
+      const found = source.findRoute(port, facts);
+      if (found !== undefined) return found;
+    }
+    return isIngressPort(port) ? chooseRoute(this.#options.table(), facts) : undefined;
   }
 
   choose(route: Route, facts: RequestFacts): Destination {

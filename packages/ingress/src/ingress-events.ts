@@ -93,7 +93,12 @@ export class IngressEvents {
         uid,
         resourceVersion,
       },
-      ...{ reason, message, type: 'Warning', count: 1, firstTimestamp: now, lastTimestamp: now },
+      reason,
+      message,
+      type: 'Warning',
+      count: 1,
+      firstTimestamp: now,
+      lastTimestamp: now,
       source: { component: 'kubelab-ingress' },
     });
   }

@@ -1,4 +1,4 @@
-/** An open port, with the number by which listeners of Gateways refer to it. */
+/** An open port, with the number by which routes refer to it. */
 export interface Listener {
   readonly port: number;
   readonly isTls: boolean;
@@ -8,3 +8,7 @@ export interface Listener {
 
 export const HTTP_LISTENER: Listener = { port: 80, isTls: false };
 export const HTTPS_LISTENER: Listener = { port: 443, isTls: true };
+
+export function isIngressPort(port: number): boolean {
+  return port === HTTP_LISTENER.port || port === HTTPS_LISTENER.port;
+}

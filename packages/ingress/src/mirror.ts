@@ -31,7 +31,7 @@ export function mirrorRequest(
     });
     const signal = AbortSignal.timeout(outgoing.options.readTimeoutMs);
     forwarder
-      .send(targets, { ...{ ...outgoing, body: copy, signal }, tls: upstream.tls })
+      .send(targets, { ...outgoing, body: copy, signal, tls: upstream.tls })
       .then((answer) => (answer === undefined ? copy.destroy() : answer.response.resume()))
       .catch(() => copy.destroy());
   }

@@ -8,8 +8,11 @@ const GREETING_MS = 60_000;
 /** Accepts the connections of a port, and passes each to the server for its protocol. */
 export class PortFront {
   readonly #server: Server;
+  readonly #behind: () => readonly Server[];
 
-  constructor(meet: (socket: Socket) => void) {
+  /** `behind` are the servers to which `meet` passes connections. */
+  constructor(meet: (socket: Socket) => void, behind: () => readonly Server[] = () => []) {
+    this.#behind = behind;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
       socket.on('error', () => socket.destroy());
       meet(socket);
@@ -32,8 +35,16 @@ export class PortFront {
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
+      // These servers have no port of their own, so closing them only ends idle connections.
+      for (const server of this.#behind()) server.close(() => undefined);
     });
   }
+}
+
+/** For servers of TLS and HTTP/2, which answer nothing any more when the client has closed its side, unlike those of HTTP/1.1. */
+export function handOn(socket: Socket, server: Server): void {
+  socket.allowHalfOpen = false;
+  server.emit('connection', socket);
 }
 
 /** Waits until the first bytes show the protocol. They remain readable for the server of that protocol. */

@@ -33,7 +33,8 @@ export class Refusals {
       return { code: 421, headers: 'stream' in request ? {} : { connection: 'close' }, text: TEXTS[421] };
     if (options.access === undefined) return undefined;
     const facts = {
-      ...{ route: ingress, address: addressOf(request) },
+      route: ingress,
+      address: addressOf(request),
       authorization: request.headers.authorization,
     };
     const refusal = await this.#guard.check(options.access, facts, (work) => client.once('close', work));

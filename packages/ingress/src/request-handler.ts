@@ -4,7 +4,7 @@ import { answerWithoutBackend, type PublishedPorts } from './answer-without-back
 import { changeHeaders, corsHeaders } from './core/http-rules.ts';
 import type { RequestFacts } from './core/match.ts';
 import type { Route } from './core/routes.ts';
-import { type DestinationOptions, Destinations } from './destinations.ts';
+import type { DestinationOptions, Destinations } from './destinations.ts';
 import { Forwarder, LargeBodyError, SilentBackendError } from './forward.ts';
 import { GrpcForwarder } from './grpc-forward.ts';
 import type { Listener } from './listener.ts';
@@ -12,7 +12,6 @@ import { type Mirror, mirrorRequest } from './mirror.ts';
 import { Refusals } from './refusals.ts';
 import { bodyLengthOf, factsOf, headersFor, pathFor, type Request, type Response } from './request-facts.ts';
 import { passBack, say } from './responses.ts';
-import type { Turns } from './turns.ts';
 import { isUpgrade, type UpgradeRequest, upgradeConnection } from './upgrade.ts';
 
 export interface RequestHandlerOptions extends DestinationOptions {
@@ -22,7 +21,7 @@ export interface RequestHandlerOptions extends DestinationOptions {
   onAnswer?(code: number): void;
 }
 
-/** Answers requests by the routes of Ingresses and Gateways. */
+/** Answers requests by their routes. */
 export class RequestHandler {
   readonly #options: RequestHandlerOptions;
   readonly #destinations: Destinations;
@@ -30,9 +29,9 @@ export class RequestHandler {
   readonly #forwarder = new Forwarder();
   readonly #grpc = new GrpcForwarder();
 
-  constructor(options: RequestHandlerOptions, turns: Turns) {
+  constructor(options: RequestHandlerOptions, destinations: Destinations) {
     this.#options = options;
-    this.#destinations = new Destinations(options, turns);
+    this.#destinations = destinations;
   }
 
   /** Ends idle connections to backends. */

@@ -1,56 +1,37 @@
 import { Ingress, IngressClass } from '@kubelab/api';
-import type { DeepReadonly, InformerFactory, KubeClient } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/component-base';
-import type { Backends } from './backends.ts';
-import type { Certificates } from './certificates.ts';
+import type { InformerFactory } from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
 import { customHeadersFrom } from './core/annotations.ts';
 import { compileRoutes, isOurs, missingClassOf } from './core/compile.ts';
 import type { RouteTable } from './core/routes.ts';
-import type { Place } from './core/services.ts';
-
-export interface RoutesWatcherDeps {
-  readonly client: KubeClient;
-  createInformers(): InformerFactory;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-  readonly backends: Backends;
-  readonly certificates: Certificates;
-  /** The addresses for the status of each Ingress, at which clients reach it. */
-  readonly publishedAddresses: readonly string[];
-  readonly place: Place;
-  /** Nobody serves this one, because its class does not exist. */
-  onMissingClass(ingress: DeepReadonly<Ingress>, name: string): void;
-  /** One that is served here has come or changed. */
-  onIngress?(ingress: DeepReadonly<Ingress>): void;
-}
+import type { IngressDeps } from './deps.ts';
+import { IngressEvents, missingClassNotice, noticesOf } from './ingress-events.ts';
 
 /** The processes of all nodes notice a missing status. After this delay the first one writes it for all. */
 const STATUS_DELAY_MS = 2000;
 
 /** Maintains the table of Ingress routes. */
 export class RoutesWatcher {
-  readonly #deps: RoutesWatcherDeps;
+  readonly #deps: IngressDeps;
   readonly #ingresses: InformerFactory;
+  readonly #events: IngressEvents;
   #table: RouteTable | undefined;
 
-  constructor(deps: RoutesWatcherDeps) {
+  constructor(deps: IngressDeps) {
     this.#deps = deps;
     this.#ingresses = deps.createInformers();
+    this.#events = new IngressEvents(deps);
+    deps.backends.addListener(() => (this.#table = undefined));
     const changed = () => this.#ingressesChanged();
     this.#ingresses.of(Ingress).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
     this.#ingresses.of(IngressClass).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
   }
 
-  async start(signal: AbortSignal): Promise<void> {
+  async start(): Promise<void> {
+    const { signal } = this.#deps;
     this.#ingresses.start(signal);
     await this.#ingresses.waitForSync(signal);
     this.#ingressesChanged();
-  }
-
-  /** To be called when Services, endpoints or Secrets have changed. */
-  changed(): void {
-    this.#table = undefined;
   }
 
   /** The table is compiled on the first access after a change, not for each of many changes. */
@@ -81,11 +62,12 @@ export class RoutesWatcher {
       'ingresses',
       ours.some(({ metadata }) => customHeadersFrom(metadata.annotations ?? {}) !== undefined),
     );
-    for (const ingress of ours) this.#deps.onIngress?.(ingress);
+    for (const ingress of ours) this.#events.tell(ingress, noticesOf(ingress));
     const classes = this.#ingresses.of(IngressClass).list();
     for (const ingress of this.#ingresses.of(Ingress).list()) {
       const missing = missingClassOf(ingress, classes);
-      if (missing !== undefined && !isOurs(ingress, classes)) this.#deps.onMissingClass(ingress, missing);
+      if (missing !== undefined && !isOurs(ingress, classes))
+        this.#events.tell(ingress, [missingClassNotice(missing, this.#deps.flags['ingress-class'])]);
     }
     for (const { metadata, status } of ours) {
       if (!this.#isPublished(status)) this.#publishSoon(`${metadata.namespace}/${metadata.name}`);
@@ -110,17 +92,17 @@ export class RoutesWatcher {
   }
 
   #wantedStatus() {
-    return this.#deps.publishedAddresses.map((address) =>
+    return this.#deps.flags['publish-status-address'].map((address) =>
       /^[\d.]+$|:/.test(address) ? { ip: address } : { hostname: address },
     );
   }
 
   #publishSoon(key: string): void {
-    const { client, clock, random, log } = this.#deps;
-    if (this.#deps.publishedAddresses.length === 0) return;
+    const { client, clock, random, log, signal } = this.#deps;
+    if (this.#deps.flags['publish-status-address'].length === 0) return;
     clock.setTimer(random.int(STATUS_DELAY_MS), () => {
       const ingress = this.#ingresses.of(Ingress).get(key);
-      if (ingress === undefined || this.#isPublished(ingress.status)) return;
+      if (signal.aborted || ingress === undefined || this.#isPublished(ingress.status)) return;
       if (!isOurs(ingress, this.#ingresses.of(IngressClass).list())) return;
       const { name, namespace } = ingress.metadata;
       const patch = { status: { loadBalancer: { ingress: this.#wantedStatus() } } };

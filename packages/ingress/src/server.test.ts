@@ -12,9 +12,9 @@ import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { CLOSED } from './core/access.ts';
-import type { ServedListener } from './core/gateway/compile.ts';
-import type { HttpRules } from './core/http-rules.ts';
-import type { Route, RouteOptions, RouteTable, Target } from './core/routes.ts';
+import type { ServedListener } from './optional/gateway-api/core/compile.ts';
+import type { HttpRules, Route, RouteOptions, RouteTable, Target } from './core/routes.ts';
+import { GatewayPorts } from './optional/gateway-api/ports.ts';
 import { IngressServer } from './server.ts';
 
 const options: RouteOptions = {
@@ -131,17 +131,15 @@ suite('ingress server', () => {
     );
     const other = await issueCertificate(authority, { commonName: 'any', usages: ['server'] }, Date.now());
     ingress = new IngressServer({
-      address: '127.0.0.1',
-      httpPort: 0,
-      httpsPort: 0,
+      flags: { 'node-ip': '127.0.0.1', 'http-port': 0, 'https-port': 0 },
       table: () => table,
-      gateways: () => gateways,
       publishedPorts: { plain: 6080, tls: 6043 },
       certificate: (host, ca) => (host === 'shop.test' ? createSecureContext({ ...own, ca }) : undefined),
       defaultCertificate: other,
       random: seededRandom(1),
       log: silentLogger,
     });
+    ingress.add(new GatewayPorts(ingress, () => gateways));
     await ingress.start();
   });
   after(async () => {
@@ -434,7 +432,11 @@ suite('ingress server', () => {
     for (const host of ['shop.test', 'default.test']) {
       serveRoute(host, { backends: [backendOf('web', [await backend('web')])] });
       gateways = gateways.map((each) => ({
-        ...{ ...each, port: 443, isTls: true, hostname: host, clientAuthorities },
+        ...each,
+        port: 443,
+        isTls: true,
+        hostname: host,
+        clientAuthorities,
         routes: new Map([
           [
             host,
@@ -510,10 +512,10 @@ suite('ingress server', () => {
 
   test('routes and endpoints change under load without a lost request', async () => {
     const pods = [await backend('one'), await backend('two'), await backend('three')];
-    let isDone = false;
+    const done = new AbortController();
     let count = 0;
     const client = async () => {
-      while (!isDone) {
+      while (!done.signal.aborted) {
         const { code } = await ask('load.test');
         assert.equal(code, 200);
         count++;
@@ -527,7 +529,7 @@ suite('ingress server', () => {
       publish();
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
-    isDone = true;
+    done.abort();
     await clients;
     assert.ok(count > 50, `${count} requests`);
   });

@@ -2,36 +2,8 @@ import type { Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { type Annotations, value, wholeNumber } from './annotations.ts';
 import { readHtpasswd } from './htpasswd.ts';
+import type { Access, BasicAuthentication, Rate } from './routes.ts';
 import { unsupportedIn } from './unsupported.ts';
-
-/** The clients that may use a route, and their limits. */
-export interface Access {
-  /** Everybody is refused, because a setting for access cannot be followed. */
-  readonly isClosed?: boolean;
-  /** Ranges as `10.0.0.0/8`; undefined: everybody. */
-  readonly allowed?: readonly string[] | undefined;
-  readonly denied?: readonly string[] | undefined;
-  readonly basic?: BasicAuthentication | undefined;
-  readonly rates: readonly Rate[];
-  /** At the same time from one address. */
-  readonly connectionsMax?: number | undefined;
-  /** Address ranges without limits. */
-  readonly unlimited: readonly string[];
-}
-
-export interface BasicAuthentication {
-  readonly realm: string;
-  /** Password hashes by user name. Undefined if the Secret is missing, in which case all requests are refused. */
-  readonly users: ReadonlyMap<string, string> | undefined;
-}
-
-/** Requests of one address. */
-export interface Rate {
-  readonly count: number;
-  readonly periodMs: number;
-  /** The number of additional requests that are allowed at once. */
-  readonly burst: number;
-}
 
 const BURST = 5;
 

@@ -1,5 +1,4 @@
-import type { Cors } from './http-rules.ts';
-import type { BackendProtocol, Canary, RouteOptions } from './routes.ts';
+import type { BackendProtocol, Canary, Cors, RouteOptions } from './routes.ts';
 
 /** Annotations of ingress-nginx, which most existing manifests use. */
 export const PREFIX = 'nginx.ingress.kubernetes.io/';

@@ -1,72 +1,14 @@
 import type { RequestFacts } from './match.ts';
-import type { PathMatch, Upstream } from './routes.ts';
-
-/** Features of Gateway API routes beyond host and path. */
-export interface HttpRules {
-  readonly method?: string | undefined;
-  readonly headers: readonly ValueMatch[];
-  readonly query: readonly ValueMatch[];
-  /** Requests are distributed to the backends by weight. */
-  readonly backends: readonly WeightedBackend[];
-  readonly requestHeaders: readonly HeaderChange[];
-  readonly responseHeaders: readonly HeaderChange[];
-  readonly redirect?: Redirect | undefined;
-  readonly rewrite?:
-    | { readonly hostname?: string | undefined; readonly path?: PathChange | undefined }
-    | undefined;
-  readonly mirrors: readonly Mirror[];
-  readonly cors?: Cors | undefined;
-  /** The timeout of the whole request, including the end of its answer. */
-  readonly requestTimeoutMs?: number | undefined;
-}
-
-export interface ValueMatch {
-  /** The name of a header is in lower case. */
-  readonly name: string;
-  readonly value: string | RegExp;
-}
-
-export interface WeightedBackend {
-  /** Undefined if the reference is invalid. Its share of the requests is answered with an error. */
-  readonly upstream: Upstream | undefined;
-  readonly weight: number;
-  readonly requestHeaders: readonly HeaderChange[];
-  readonly responseHeaders: readonly HeaderChange[];
-}
-
-export interface HeaderChange {
-  readonly action: 'set' | 'add' | 'remove';
-  /** The name in lower case. */
-  readonly name: string;
-  readonly value: string;
-}
-
-export type PathChange =
-  | { readonly type: 'full'; readonly path: string }
-  | { readonly type: 'prefix'; readonly path: string };
-
-export interface Redirect {
-  readonly scheme?: string | undefined;
-  readonly hostname?: string | undefined;
-  readonly port?: number | undefined;
-  readonly path?: PathChange | undefined;
-  readonly code: number;
-}
-
-export interface Mirror {
-  readonly upstream: Upstream;
-  /** A share from 0 to 1. */
-  readonly share: number;
-}
-
-export interface Cors {
-  readonly origins: readonly string[];
-  readonly allowsCredentials: boolean;
-  readonly methods: readonly string[];
-  readonly headers: readonly string[];
-  readonly exposed: readonly string[];
-  readonly maxAgeSeconds: number;
-}
+import type {
+  Cors,
+  HeaderChange,
+  HttpRules,
+  PathChange,
+  PathMatch,
+  Redirect,
+  ValueMatch,
+  WeightedBackend,
+} from './routes.ts';
 
 export function matchesRules(rules: HttpRules, facts: RequestFacts): boolean {
   if (rules.method !== undefined && rules.method !== facts.method) return false;

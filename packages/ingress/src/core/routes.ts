@@ -1,6 +1,3 @@
-import type { Access } from './access.ts';
-import type { Cors, HttpRules } from './http-rules.ts';
-
 /** The routing table for requests. It is compiled from the API's objects and replaced as a whole when one of them changes. */
 export interface RouteTable {
   /** Routes by exact host name, or by `*.example.org` for one additional label. */
@@ -88,4 +85,100 @@ export interface RouteOptions {
   readonly responseHeaders?: Readonly<Record<string, string>> | undefined;
   /** Why nothing can be served here: it is answered as such. */
   readonly unservable?: string | undefined;
+}
+
+/** The clients that may use a route, and their limits. */
+export interface Access {
+  /** Everybody is refused, because a setting for access cannot be followed. */
+  readonly isClosed?: boolean;
+  /** Ranges as `10.0.0.0/8`; undefined: everybody. */
+  readonly allowed?: readonly string[] | undefined;
+  readonly denied?: readonly string[] | undefined;
+  readonly basic?: BasicAuthentication | undefined;
+  readonly rates: readonly Rate[];
+  /** At the same time from one address. */
+  readonly connectionsMax?: number | undefined;
+  /** Address ranges without limits. */
+  readonly unlimited: readonly string[];
+}
+
+export interface BasicAuthentication {
+  readonly realm: string;
+  /** Password hashes by user name. Undefined if the Secret is missing, in which case all requests are refused. */
+  readonly users: ReadonlyMap<string, string> | undefined;
+}
+
+/** Requests of one address. */
+export interface Rate {
+  readonly count: number;
+  readonly periodMs: number;
+  /** The number of additional requests that are allowed at once. */
+  readonly burst: number;
+}
+
+/** What a route can match and change beyond host and path. Annotations of Ingresses have no words for these. */
+export interface HttpRules {
+  readonly method?: string | undefined;
+  readonly headers: readonly ValueMatch[];
+  readonly query: readonly ValueMatch[];
+  /** Requests are distributed to the backends by weight. */
+  readonly backends: readonly WeightedBackend[];
+  readonly requestHeaders: readonly HeaderChange[];
+  readonly responseHeaders: readonly HeaderChange[];
+  readonly redirect?: Redirect | undefined;
+  readonly rewrite?:
+    | { readonly hostname?: string | undefined; readonly path?: PathChange | undefined }
+    | undefined;
+  readonly mirrors: readonly Mirror[];
+  readonly cors?: Cors | undefined;
+  /** The timeout of the whole request, including the end of its answer. */
+  readonly requestTimeoutMs?: number | undefined;
+}
+
+export interface ValueMatch {
+  /** The name of a header is in lower case. */
+  readonly name: string;
+  readonly value: string | RegExp;
+}
+
+export interface WeightedBackend {
+  /** Undefined if the reference is invalid. Its share of the requests is answered with an error. */
+  readonly upstream: Upstream | undefined;
+  readonly weight: number;
+  readonly requestHeaders: readonly HeaderChange[];
+  readonly responseHeaders: readonly HeaderChange[];
+}
+
+export interface HeaderChange {
+  readonly action: 'set' | 'add' | 'remove';
+  /** The name in lower case. */
+  readonly name: string;
+  readonly value: string;
+}
+
+export type PathChange =
+  | { readonly type: 'full'; readonly path: string }
+  | { readonly type: 'prefix'; readonly path: string };
+
+export interface Redirect {
+  readonly scheme?: string | undefined;
+  readonly hostname?: string | undefined;
+  readonly port?: number | undefined;
+  readonly path?: PathChange | undefined;
+  readonly code: number;
+}
+
+export interface Mirror {
+  readonly upstream: Upstream;
+  /** A share from 0 to 1. */
+  readonly share: number;
+}
+
+export interface Cors {
+  readonly origins: readonly string[];
+  readonly allowsCredentials: boolean;
+  readonly methods: readonly string[];
+  readonly headers: readonly string[];
+  readonly exposed: readonly string[];
+  readonly maxAgeSeconds: number;
 }

@@ -1,9 +1,19 @@
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { HeaderChange, HttpRules, PathChange, ValueMatch, WeightedBackend } from '../http-rules.ts';
-import type { PathMatch, Route, RouteOptions, Upstream } from '../routes.ts';
-import { targetsOf } from '../services.ts';
-import { type GatewaySources, isGranted, keyOf } from './sources.ts';
+import type {
+  HeaderChange,
+  HttpRules,
+  PathChange,
+  PathMatch,
+  Route,
+  RouteOptions,
+  Upstream,
+  ValueMatch,
+  WeightedBackend,
+} from '../../../core/routes.ts';
+import { targetsOf } from '../../../core/services.ts';
+import type { BackendSources } from './backend-tls.ts';
+import { isGranted, keyOf } from './sources.ts';
 import {
   condition,
   type BackendReference,
@@ -40,7 +50,7 @@ const FILTERS = new Set([
 export function compileRoute(
   kind: RouteKind,
   route: DeepReadonly<HttpRoute>,
-  sources: GatewaySources,
+  sources: BackendSources,
 ): CompiledRoute {
   const failures: Condition[] = [];
   const upstream = (reference: DeepReadonly<BackendReference>) => {
@@ -217,7 +227,7 @@ export function findUpstream(
   from: RouteKind,
   route: DeepReadonly<KubeObject & { spec: { parentRefs?: ParentReference[] } }>,
   { group = '', kind = 'Service', name, namespace, port }: DeepReadonly<BackendReference>,
-  sources: GatewaySources,
+  sources: BackendSources,
 ): { readonly upstream: Upstream } | { readonly failure: Condition } {
   const own = route.metadata.namespace ?? '';
   const place = { group, kind, name, namespace: namespace ?? own };
@@ -237,7 +247,7 @@ export function findUpstream(
   if (found === undefined) return fail('BackendNotFound', `Service ${key} has no port ${port}`);
   const id = `${key}:${port}`;
   const { appProtocol } = found;
-  const tls = sources.policies?.of(key, found.name ?? '', route);
+  const tls = sources.policies.of(key, found.name ?? '', route);
   // Nothing is sent if it is unknown which certificates to trust.
   if (tls === 'broken') return { upstream: { id, targets: [] } };
   const shared = { id, tls, ...(appProtocol === 'kubernetes.io/h2c' ? { speaksHttp2: true } : {}) };

@@ -1,8 +1,8 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, isIPv6, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { Target } from './core/routes.ts';
-import { CONNECT_TIMEOUT_MS } from './limits.ts';
+import type { Target } from '../../core/routes.ts';
+import { CONNECT_TIMEOUT_MS } from '../../limits.ts';
 
 /** A client of UDP that sends nothing for so long is forgotten with its backend. */
 const UDP_IDLE_MS = 60_000;
@@ -91,7 +91,8 @@ export class UdpForwarder {
     if (target === undefined || this.#clients.size >= UDP_CLIENTS_MAX) return undefined;
     const client = {
       socket: createSocket(isIPv6(target.host) ? 'udp6' : 'udp4'),
-      ...{ target, usedAtMs: performance.now() },
+      target,
+      usedAtMs: performance.now(),
     };
     if (target.localAddress !== undefined) client.socket.bind(0, target.localAddress);
     client.socket.on('message', (answer) => {

@@ -1,6 +1,7 @@
 import { CustomResourceDefinition, type KubeObject, type ResourceType, resourceType } from '@kubelab/api';
 import type { DeepReadonly, InformerFactory } from '@kubelab/client';
-import { GROUP } from './core/gateway/types.ts';
+import { watch, type Watched } from '../../watch.ts';
+import { GROUP } from './core/types.ts';
 
 /** Of several versions the first of these is read. Fields that are used here are the same in all. */
 const VERSIONS = ['v1', 'v1beta1', 'v1alpha3', 'v1alpha2'];
@@ -17,9 +18,7 @@ export class OptionalKind<T extends KubeObject> {
   readonly #options: OptionalKindOptions;
   readonly #definition: { readonly fieldSelector: string };
   #definitions: InformerFactory | undefined;
-  #watched:
-    | { readonly type: ResourceType<T>; readonly informers: InformerFactory; readonly stop: AbortController }
-    | undefined;
+  #watched: (Watched & { readonly type: ResourceType<T> }) | undefined;
 
   constructor(options: OptionalKindOptions) {
     this.#options = options;
@@ -69,11 +68,7 @@ export class OptionalKind<T extends KubeObject> {
   #watch(version: string): void {
     const { plural, kind, createInformers, onChange } = this.#options;
     const type = resourceType<T>(GROUP, version, plural, kind, true);
-    const informers = createInformers();
-    const stop = new AbortController();
-    this.#watched = { type, informers, stop };
-    informers.of(type).addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
-    informers.start(stop.signal);
+    this.#watched = { type, ...watch(createInformers(), [type], onChange) };
   }
 
   #stop(): void {

@@ -5,21 +5,14 @@ import {
   Namespace,
   type ResourceType,
 } from '@kubelab/api';
-import type { DeepReadonly, InformerFactory, KubeClient } from '@kubelab/client';
-import {
-  type Clock,
-  errorMessage,
-  type Logger,
-  type Random,
-  rfc3339,
-  type Timer,
-} from '@kubelab/component-base';
-import type { Backends } from './backends.ts';
-import { compileGateways, type GatewayPlan, type ServedListener } from './core/gateway/compile.ts';
-import { GATEWAY_CONTROLLER, isOurClass, keyOf } from './core/gateway/sources.ts';
-import type { Place } from './core/services.ts';
+import type { DeepReadonly, InformerFactory } from '@kubelab/client';
+import { errorMessage, rfc3339, type Timer } from '@kubelab/component-base';
+import type { IngressDeps } from '../../deps.ts';
+import { watch, type Watched } from '../../watch.ts';
+import { compileGateways, type GatewayPlan, type ServedListener } from './core/compile.ts';
+import { GATEWAY_CONTROLLER, isOurClass, keyOf } from './core/sources.ts';
 import { OptionalKind } from './optional-kind.ts';
-import { classStatus, isSame, keepTimes } from './core/gateway/status.ts';
+import { classStatus, isSame, keepTimes } from './core/status.ts';
 import {
   type BackendTlsPolicy,
   Gateway,
@@ -31,23 +24,10 @@ import {
   type RouteKind,
   type RouteParentStatus,
   type StreamRoute,
-} from './core/gateway/types.ts';
+} from './core/types.ts';
 
-export interface GatewayWatcherDeps {
-  readonly client: KubeClient;
-  createInformers(): InformerFactory;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-  readonly backends: Backends;
-  readonly publishedAddresses: readonly string[];
-  /** Ports of the node that listeners cannot use. */
-  readonly place: Place;
-  readonly takenPorts: ReadonlySet<number>;
-  /** Called when the listeners have changed. */
-  onListeners(listeners: readonly ServedListener[]): void;
-}
-
+/** Listeners cannot use the ports of the node's own processes: DNS, the kubelet, kube-proxy and this one. */
+const NODE_PORTS: ReadonlySet<number> = new Set([53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256]);
 const CLASS_DEFINITION = 'gatewayclasses.gateway.networking.k8s.io';
 /** The processes of all nodes notice a missing status. After this delay the first one writes it for all. */
 const STATUS_DELAY_MS = 500;
@@ -64,11 +44,12 @@ const EMPTY: GatewayPlan = {
  * are installed.
  */
 export class GatewayWatcher {
-  readonly #deps: GatewayWatcherDeps;
+  readonly #deps: IngressDeps;
+  readonly #onListeners: () => void;
   readonly #definitions: InformerFactory;
   /** Informers for classes and Gateways. Other kinds are only watched while there is a Gateway of this controller. */
-  #gateways: { readonly informers: InformerFactory; readonly stop: AbortController } | undefined;
-  #routes: { readonly informers: InformerFactory; readonly stop: AbortController } | undefined;
+  #gateways: Watched | undefined;
+  #routes: Watched | undefined;
   readonly #kinds: {
     readonly grpc: OptionalKind<GrpcRoute>;
     readonly streams: readonly { readonly kind: RouteKind; readonly routes: OptionalKind<StreamRoute> }[];
@@ -78,13 +59,16 @@ export class GatewayWatcher {
   #plan: GatewayPlan | undefined;
   #timer: Timer | undefined;
 
-  constructor(deps: GatewayWatcherDeps) {
+  /** `onListeners` is called when the listeners may have changed. */
+  constructor(deps: IngressDeps, onListeners: () => void) {
     this.#deps = deps;
+    this.#onListeners = onListeners;
     this.#definitions = deps.createInformers();
     const watched = <T extends KubeObject>(kind: string, plural: string) =>
       new OptionalKind<T>({
-        ...{ kind, plural },
-        createInformers: () => deps.createInformers(),
+        kind,
+        plural,
+        createInformers: deps.createInformers,
         onChange: () => this.changed(),
       });
     this.#kinds = {
@@ -102,14 +86,14 @@ export class GatewayWatcher {
       .addHandler({ onAdd: seen, onUpdate: seen, onDelete: seen });
   }
 
-  start(signal: AbortSignal): void {
+  start(): void {
+    const { signal } = this.#deps;
     this.#definitions.start(signal);
-  }
-
-  stop(): void {
-    this.#gateways?.stop.abort();
-    this.#routes?.stop.abort();
-    this.#timer?.cancel();
+    signal.addEventListener('abort', () => {
+      this.#gateways?.stop.abort();
+      this.#routes?.stop.abort();
+      this.#timer?.cancel();
+    });
   }
 
   /** The table is compiled on the first access after a change. */
@@ -120,7 +104,7 @@ export class GatewayWatcher {
   /** To be called also when Services, endpoints or Secrets change, which are part of the table too. */
   changed(): void {
     this.#plan = undefined;
-    if (this.#gateways !== undefined) this.#lookSoon();
+    if (this.#gateways !== undefined && !this.#deps.signal.aborted) this.#lookSoon();
   }
 
   #definitionChanged(): void {
@@ -139,14 +123,8 @@ export class GatewayWatcher {
     }
   }
 
-  #watch(types: readonly ResourceType[]) {
-    const informers = this.#deps.createInformers();
-    const stop = new AbortController();
-    const changed = () => this.changed();
-    for (const type of types)
-      informers.of(type).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
-    informers.start(stop.signal);
-    return { informers, stop };
+  #watch(types: readonly ResourceType[]): Watched {
+    return watch(this.#deps.createInformers(), types, () => this.changed());
   }
 
   #hasGateway(): boolean {
@@ -173,7 +151,7 @@ export class GatewayWatcher {
   #compile(): GatewayPlan {
     const [gateways, routes] = [this.#gateways?.informers, this.#routes?.informers];
     if (gateways === undefined || routes === undefined) return EMPTY;
-    const { backends, publishedAddresses, takenPorts } = this.#deps;
+    const { backends, flags } = this.#deps;
     return compileGateways({
       place: this.#deps.place,
       classes: gateways.of(GatewayClass).list(),
@@ -194,12 +172,12 @@ export class GatewayWatcher {
       slices: (key) => backends.slices(key),
       secret: (key) => backends.secret(key),
       configMap: (key) => backends.configMap(key),
-      isTaken: (port) => takenPorts.has(port),
-      addresses: publishedAddresses,
+      isTaken: (port) => NODE_PORTS.has(port),
+      addresses: flags['publish-status-address'],
     });
   }
 
-  /** Updates the listeners at once, and the status after a delay in which another node may write it. */
+  /** Updates what is watched at once. Ports and the status follow after a delay, in which another node may write the status. */
   #lookSoon(): void {
     const hasGateway = this.#hasGateway();
     this.#deps.backends.need('gateways', hasGateway);
@@ -220,7 +198,7 @@ export class GatewayWatcher {
     const { clock, random } = this.#deps;
     this.#timer ??= clock.setTimer(random.int(STATUS_DELAY_MS), () => {
       this.#timer = undefined;
-      this.#deps.onListeners(this.listeners);
+      this.#onListeners();
       void this.#writeStatus();
     });
   }

@@ -1,7 +1,6 @@
-import { matchesRules } from '../http-rules.ts';
-import { matchesPath, type RequestFacts } from '../match.ts';
-import type { Route } from '../routes.ts';
-import type { WeightedBackend } from '../http-rules.ts';
+import { matchesRules } from '../../../core/http-rules.ts';
+import { matchesPath, type RequestFacts } from '../../../core/match.ts';
+import type { Route, WeightedBackend } from '../../../core/routes.ts';
 import type { ServedListener, StreamListener } from './compile.ts';
 import { compareHosts, hostMatches, patternsFor } from './hostnames.ts';
 
@@ -57,4 +56,19 @@ export function chooseGatewayRoute(
     }
   }
   return undefined;
+}
+
+/** The Secret with the certificate of a host. That of a listener for all hosts comes after the one that Ingresses have. */
+export function chooseSecret(
+  listeners: readonly ServedListener[],
+  host: string,
+  ofIngresses: string | undefined,
+): string | undefined {
+  for (const pattern of patternsFor(host)) {
+    const listener = listeners.find(
+      ({ hostname, certificates }) => hostname === pattern && certificates.length > 0,
+    );
+    if (listener !== undefined) return (pattern === '' ? ofIngresses : undefined) ?? listener.certificates[0];
+  }
+  return ofIngresses;
 }

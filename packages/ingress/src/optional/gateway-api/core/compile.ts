@@ -1,8 +1,7 @@
 import { type KubeObject, labelSelectorMatcher } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { WeightedBackend } from '../http-rules.ts';
-import type { Route } from '../routes.ts';
-import { BackendTlsPolicies } from './backend-tls.ts';
+import type { Route, WeightedBackend } from '../../../core/routes.ts';
+import { type BackendSources, BackendTlsPolicies } from './backend-tls.ts';
 import { tlsConditions } from './frontend-tls.ts';
 import { compareHosts, intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
@@ -78,16 +77,18 @@ interface Compiled extends Pick<CompiledRoute, 'routes' | 'resolved' | 'unsuppor
   readonly backends: readonly WeightedBackend[];
 }
 
-function allRoutes(sources: GatewaySources): AnyRoute[] {
+function allRoutes(sources: BackendSources): AnyRoute[] {
   const http = (kind: RouteKind, route: DeepReadonly<HttpRoute>): AnyRoute => ({
-    ...{ kind, route },
+    kind,
+    route,
     compile: () => ({ ...compileRoute(kind, route, sources), backends: [] }),
   });
   return [
     ...sources.routes.map((route) => http('HTTPRoute', route)),
     ...(sources.grpcRoutes ?? []).map((route) => http('GRPCRoute', asHttpRoute(route))),
     ...(sources.streamRoutes ?? []).map(({ kind, route }) => ({
-      ...{ kind, route },
+      kind,
+      route,
       compile: () => ({ ...compileStream(kind, route, sources), routes: [], unsupported: undefined }),
     })),
   ].toSorted((a, b) => byAge(a.route, b.route));
@@ -253,7 +254,12 @@ function serve(
         .map((route) => ({ ...route, options: { ...route.options, clientAuthorities } })),
     );
   return {
-    ...{ gateway: keyOf(gateway), port: listener.port, isTls, hostname, certificates, routes },
+    gateway: keyOf(gateway),
+    port: listener.port,
+    isTls,
+    hostname,
+    certificates,
+    routes,
     clientAuthorities,
     stream: streamOf(listener, attachments),
   };

@@ -1,8 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { ConfigMap, KubeObject, Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { ServiceSources } from '../services.ts';
-import type { BackendTlsPolicies } from './backend-tls.ts';
+import type { ServiceSources } from '../../../core/services.ts';
 import {
   type BackendTlsPolicy,
   type Gateway,
@@ -33,8 +32,6 @@ export interface GatewaySources extends ServiceSources {
   namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
   secret(key: string): DeepReadonly<Secret> | undefined;
   configMap?(key: string): DeepReadonly<ConfigMap> | undefined;
-  /** Asked for each Service that a route leads to. */
-  readonly policies?: BackendTlsPolicies;
   /** Whether the port is reserved on this node, so that no listener can use it. */
   isTaken(port: number): boolean;
   /** The addresses at which clients reach the listeners. */

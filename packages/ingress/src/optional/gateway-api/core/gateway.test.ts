@@ -3,8 +3,14 @@ import { suite, test } from 'node:test';
 import type { ConfigMap, EndpointSlice, Secret, Service } from '@kubelab/api';
 import { createAuthority } from '@kubelab/pki';
 import fc from 'fast-check';
-import { changeHeaders, changePath, corsHeaders, pickBackend, redirectLocation } from '../http-rules.ts';
-import type { RequestFacts } from '../match.ts';
+import {
+  changeHeaders,
+  changePath,
+  corsHeaders,
+  pickBackend,
+  redirectLocation,
+} from '../../../core/http-rules.ts';
+import type { RequestFacts } from '../../../core/match.ts';
 import { compileGateways, type GatewayPlan } from './compile.ts';
 import { intersect } from './hostnames.ts';
 import { chooseGatewayRoute } from './match.ts';
@@ -395,7 +401,7 @@ test('GATEWAY-3 a listener demands the certificates that its Gateway names, or s
     ]);
     const plan = compileGateways(
       sources({
-        gateways: [{ metadata, spec: { ...spec, tls: { frontend } } } as Gateway],
+        gateways: [{ metadata, spec: { ...spec, tls: { frontend } } }],
         routes: [route('r', [to('web')])],
         secret: () => ({ data }) as unknown as Secret,
         configMap: (name) =>

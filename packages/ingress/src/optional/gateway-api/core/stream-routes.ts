@@ -1,7 +1,7 @@
 import type { DeepReadonly } from '@kubelab/client';
-import type { WeightedBackend } from '../http-rules.ts';
+import type { WeightedBackend } from '../../../core/routes.ts';
+import type { BackendSources } from './backend-tls.ts';
 import { findUpstream, resolvedCondition } from './routes.ts';
-import type { GatewaySources } from './sources.ts';
 import type { Condition, RouteKind, StreamRoute } from './types.ts';
 
 /** The backends of a TLSRoute, TCPRoute or UDPRoute, which see connections instead of requests. */
@@ -14,7 +14,7 @@ export interface CompiledStream {
 export function compileStream(
   kind: RouteKind,
   route: DeepReadonly<StreamRoute>,
-  sources: GatewaySources,
+  sources: BackendSources,
 ): CompiledStream {
   const failures: Condition[] = [];
   const backends = (route.spec.rules[0]?.backendRefs ?? []).map((reference): WeightedBackend => {

@@ -74,7 +74,9 @@ suite('the other routes of Gateways', () => {
     const plan = compile({ grpcRoutes: [route] });
     const ask = (path: string, header?: string) => {
       const found = chooseGatewayRoute(plan.listeners, 80, {
-        ...{ host: 'any.org', path, method: 'POST' },
+        host: 'any.org',
+        path,
+        method: 'POST',
         query: () => undefined,
         header: (name) => (name === 'x-new' ? header : undefined),
         cookie: () => undefined,

@@ -1,6 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import type { BackendTls } from '../routes.ts';
+import type { BackendTls } from '../../../core/routes.ts';
 import { authoritiesIn, byAge, GATEWAY_CONTROLLER, type GatewaySources, keyOf } from './sources.ts';
 import {
   condition,
@@ -17,6 +17,11 @@ interface JudgedPolicy {
   /** Undefined while it cannot be followed: nothing is then sent to its backends. */
   readonly tls: BackendTls | undefined;
   readonly conditions: readonly Condition[];
+}
+
+/** The objects of the API, with the policies that are asked for each Service that a route leads to. */
+export interface BackendSources extends GatewaySources {
+  readonly policies: BackendTlsPolicies;
 }
 
 /** How the connections to Services are secured, by the BackendTLSPolicies that name them. */

@@ -10,13 +10,15 @@ import { connect as connectTls, createServer as createTlsServer } from 'node:tls
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
-import type { ServedListener } from './core/gateway/compile.ts';
-import type { BackendTls, Upstream } from './core/routes.ts';
-import { IngressServer } from './server.ts';
+import type { ServedListener } from './core/compile.ts';
+import type { BackendTls, Upstream } from '../../core/routes.ts';
+import { IngressServer } from '../../server.ts';
+import { GatewayPorts } from './ports.ts';
 
 suite('connections through Gateways', () => {
   let gateways: ServedListener[] = [];
   let ingress: IngressServer;
+  let ports: GatewayPorts;
   let authority: KeyPair;
   let own: KeyPair;
   const closers: (() => void)[] = [];
@@ -45,12 +47,17 @@ suite('connections through Gateways', () => {
     },
   ];
   const listener = (port: number, more: Partial<ServedListener>): ServedListener => ({
-    ...{ gateway: 'default/gw', port, isTls: false, hostname: '', certificates: [], routes: new Map() },
+    gateway: 'default/gw',
+    port,
+    isTls: false,
+    hostname: '',
+    certificates: [],
+    routes: new Map(),
     ...more,
   });
   const serve = (...listeners: ServedListener[]) => {
     gateways = listeners;
-    ingress.followPorts(gateways);
+    ports.follow();
   };
 
   before(async () => {
@@ -63,14 +70,15 @@ suite('connections through Gateways', () => {
       Date.now(),
     );
     ingress = new IngressServer({
-      ...{ address: '127.0.0.1', httpPort: 0, httpsPort: 0 },
+      flags: { 'node-ip': '127.0.0.1', 'http-port': 0, 'https-port': 0 },
       table: () => ({ hosts: new Map(), anyHost: [], fallback: undefined }),
-      gateways: () => gateways,
       certificate: () => undefined,
       defaultCertificate: ingressOwn,
       random: seededRandom(1),
       log: silentLogger,
     });
+    ports = new GatewayPorts(ingress, () => gateways);
+    ingress.add(ports);
     await ingress.start();
   });
   after(async () => {
@@ -119,7 +127,8 @@ suite('connections through Gateways', () => {
     const routes = [{ hostname: 'backend.test', backends: to(portOf(backend)) }];
     serve(
       listener(443, {
-        ...{ isTls: true, hostname: 'backend.test' },
+        isTls: true,
+        hostname: 'backend.test',
         stream: { protocol: 'tls', isTerminated: false, routes },
       }),
     );
@@ -142,11 +151,16 @@ suite('connections through Gateways', () => {
           '',
           [
             {
-              ...{ ingress: 'default/r', path: { type: 'prefix', path: '/' } },
+              ingress: 'default/r',
+              path: { type: 'prefix', path: '/' },
               upstream: { id: '', targets: [] },
               options: { protocol, redirectsToTls: false, readTimeoutMs: 5000, bodyBytesMax: 1e6 },
               http: {
-                ...{ headers: [], query: [], mirrors: [], requestHeaders: [], responseHeaders: [] },
+                headers: [],
+                query: [],
+                mirrors: [],
+                requestHeaders: [],
+                responseHeaders: [],
                 backends: upstream,
               },
             },

@@ -1,0 +1,21 @@
+import type { InformerFactory, KubeClient } from '@kubelab/client';
+import type { Clock, Logger, Random } from '@kubelab/component-base';
+import type { Backends } from './backends.ts';
+import type { Certificates } from './certificates.ts';
+import type { Place } from './core/services.ts';
+import type { IngressFlags } from './flags.ts';
+
+/** What the sources of routes share. */
+export interface IngressDeps {
+  readonly flags: Pick<IngressFlags, 'publish-status-address' | 'ingress-class'>;
+  readonly client: KubeClient;
+  readonly createInformers: () => InformerFactory;
+  readonly backends: Backends;
+  readonly certificates: Certificates;
+  readonly place: Place;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  /** Aborted when the member stops. */
+  readonly signal: AbortSignal;
+}

@@ -1,0 +1,100 @@
+import { readFile } from 'node:fs/promises';
+import { IngressClass, isStatus } from '@kubelab/api';
+import {
+  createClient,
+  createInformerFactory,
+  type KubeClient,
+  loadKubeconfig,
+  serveSecurely,
+} from '@kubelab/client';
+import { type ComponentOptions, metricsText, Tally, UsageError } from '@kubelab/component-base';
+import { splitList } from '@kubelab/component-base/ip';
+import { Backends } from './backends.ts';
+import { Certificates } from './certificates.ts';
+import { CONTROLLER } from './core/compile.ts';
+import { flags } from './flags.ts';
+import { PARTS } from './optional/parts.ts';
+import { RoutesWatcher } from './routes-watcher.ts';
+import { IngressServer, type IngressServerOptions } from './server.ts';
+
+export const ingress: ComponentOptions<typeof flags> = {
+  name: 'ingress',
+  summary: 'Serves HTTP to clients outside the cluster, by the rules of its Ingresses and Gateways.',
+  flags,
+  async start({ flags, log, clock, random, signal, onStop }) {
+    // 1. Connect to the API server, and create the default IngressClass.
+    const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'ingress' });
+    const client = createClient(config, { clock, log, random });
+    onStop(() => client.close());
+    await ensureClass(client, flags['ingress-class']);
+
+    // 2. Compile routes from Ingresses, with Services and their endpoints.
+    const createInformers = () => createInformerFactory(client, { clock, log, random });
+    const backends = new Backends(createInformers);
+    onStop(() => backends.stop());
+    const certificates = new Certificates(log);
+    const place = {
+      clusterDomain: flags['cluster-domain'],
+      nodeIps: splitList(flags['node-ip']).filter((ip) => !/^[0.:]+$/.test(ip)),
+    };
+    const deps = {
+      flags,
+      client,
+      createInformers,
+      backends,
+      certificates,
+      place,
+      clock,
+      random,
+      log,
+      signal,
+    };
+    const routes = new RoutesWatcher(deps);
+
+    // 3. Serve requests.
+    const requests = new Tally(
+      'ingress_requests_total',
+      'Requests from outside, by the status of the answer.',
+    );
+    const server = new IngressServer({
+      flags,
+      table: () => routes.table,
+      publishedPorts: parsePorts(flags['published-ports']),
+      certificate: (host, clientAuthorities) =>
+        certificates.find(host, (key) => backends.secret(key), clientAuthorities),
+      defaultCertificate: {
+        cert: await readFile(flags['tls-cert-file'], 'utf8'),
+        key: await readFile(flags['tls-private-key-file'], 'utf8'),
+      },
+      random,
+      log,
+      onAnswer: (code) => requests.add({ code: String(code) }),
+    });
+    onStop(() => server.stop());
+    await routes.start();
+    for (const startPart of PARTS) startPart(deps, server);
+    await server.start();
+
+    // 4. Serve health and metrics.
+    const metrics = () => metricsText([requests.family]);
+    onStop(await serveSecurely({ name: 'ingress', flags, client, clock, log, metrics }));
+    log.info('serving', { node: flags['node-name'], address: flags['node-ip'], ...server.ports });
+  },
+};
+
+function parsePorts(text: string | undefined): IngressServerOptions['publishedPorts'] {
+  if (text === undefined) return undefined;
+  const [, plain, tls] = /^(\d{1,5}):(\d{1,5})$/.exec(text) ?? [];
+  if (plain === undefined || tls === undefined)
+    throw new UsageError(`--published-ports=${text} is not two ports`, 'such as 6080:6043');
+  return { plain: Number(plain), tls: Number(tls) };
+}
+
+async function ensureClass(client: KubeClient, name: string): Promise<void> {
+  const annotations = { 'ingressclass.kubernetes.io/is-default-class': 'true' };
+  try {
+    await client.create(IngressClass, { metadata: { name, annotations }, spec: { controller: CONTROLLER } });
+  } catch (error) {
+    if (!isStatus(error, 'AlreadyExists')) throw error;
+  }
+}

@@ -1,0 +1,87 @@
+import type { Server, Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import type { Target } from '../../core/routes.ts';
+import { greet, handOn } from '../../port-front.ts';
+import type { IngressServer } from '../../server.ts';
+import { serverNameOf } from './client-hello.ts';
+import type { ServedListener } from './core/compile.ts';
+import { compareHosts, hostMatches } from './core/hostnames.ts';
+import { type ChosenStream, chooseStream } from './core/match.ts';
+import { forwardStream } from './stream-forward.ts';
+
+interface TlsPortOptions {
+  readonly server: IngressServer;
+  readonly port: number;
+  /** The current listeners of this port. */
+  readonly listeners: () => readonly ServedListener[];
+  readonly targets: (stream: ChosenStream | undefined) => Target[];
+}
+
+/** The name that a client asks for decides whether its connection goes to a TLSRoute, and whether it has to show a certificate. */
+export class TlsPort {
+  readonly #options: TlsPortOptions;
+  /** Servers for requests, by the authorities whose certificates they demand of clients. The key undefined demands none. */
+  readonly #https = new Map<string | undefined, Server>();
+  #streams: Server | undefined;
+
+  constructor(options: TlsPortOptions) {
+    this.#options = options;
+  }
+
+  get servers(): Server[] {
+    return [...this.#https.values(), this.#streams ?? []].flat();
+  }
+
+  take(socket: Socket): void {
+    if (!this.takeByName(socket)) handOn(socket, this.#httpsServer(undefined));
+  }
+
+  /** Returns false, and leaves the connection alone, if all names of this port are served alike. */
+  takeByName(socket: Socket): boolean {
+    const listeners = this.#options.listeners();
+    for (const [authorities, server] of this.#https) {
+      if (authorities === undefined || listeners.some((each) => each.clientAuthorities === authorities))
+        continue;
+      this.#https.delete(authorities);
+      server.close(() => undefined);
+    }
+    if (!listeners.some((each) => each.stream?.protocol === 'tls' || each.clientAuthorities !== undefined))
+      return false;
+    greet(socket, serverNameOf, (host) => {
+      const stream = chooseStream(listeners, this.#options.port, 'tls', host);
+      const other = listeners.find(
+        (each) => each.stream === undefined && each.isTls && hostMatches(each.hostname, host),
+      );
+      // The more specific name counts, whether the listener decrypts or not.
+      const isStream =
+        stream !== undefined && (other === undefined || compareHosts(stream.hostname, other.hostname) < 0);
+      if (!isStream) handOn(socket, this.#httpsServer(other?.clientAuthorities));
+      else if (stream.isTerminated) handOn(socket, (this.#streams ??= this.#createStreams()));
+      else forwardStream(socket, this.#options.targets(stream));
+    });
+    return true;
+  }
+
+  #httpsServer(clientAuthorities: string | undefined): Server {
+    const { server, port } = this.#options;
+    const found =
+      this.#https.get(clientAuthorities) ?? server.createTls({ port, isTls: true, clientAuthorities });
+    this.#https.set(clientAuthorities, found);
+    return found;
+  }
+
+  /** Decrypts connections for TLSRoutes, whose backends speak other protocols than HTTP. */
+  #createStreams(): Server {
+    const { server, port, listeners, targets } = this.#options;
+    return createTlsServer(
+      {
+        ...server.options.defaultCertificate,
+        SNICallback: (host, give) => give(null, server.options.certificate(host.toLowerCase())),
+      },
+      (socket) => {
+        const host = (typeof socket.servername === 'string' ? socket.servername : '').toLowerCase();
+        forwardStream(socket, targets(chooseStream(listeners(), port, 'tls', host)));
+      },
+    );
+  }
+}

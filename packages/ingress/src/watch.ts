@@ -1,0 +1,20 @@
+import type { ResourceType } from '@kubelab/api';
+import type { InformerFactory } from '@kubelab/client';
+
+/** Caches that are only kept while they are needed. */
+export interface Watched {
+  readonly informers: InformerFactory;
+  readonly stop: AbortController;
+}
+
+export function watch(
+  informers: InformerFactory,
+  types: readonly ResourceType[],
+  onChange: () => void,
+): Watched {
+  const stop = new AbortController();
+  for (const type of types)
+    informers.of(type).addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
+  informers.start(stop.signal);
+  return { informers, stop };
+}
