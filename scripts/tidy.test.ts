@@ -80,7 +80,7 @@ suite('tidy', () => {
 
   test('no files import each other in a circle, by types either', () => {
     const notYet =
-      'apiserver cli controller-manager dashboard etcd-lite ingress kube-proxy kubelet raft-consensus rpc sim node images supervisor';
+      'apiserver cli controller-manager dashboard etcd-lite kubelet raft-consensus rpc sim node images supervisor';
     assert.deepEqual(except(notYet, circles(everything)), []);
   });
 
@@ -90,7 +90,7 @@ suite('tidy', () => {
 
   test("a member's main file only calls runComponent(member, argv), or says what concerns the process", () => {
     const notYet =
-      'apiserver cli controller-manager dashboard dns etcd-lite ingress kube-proxy kubelet lb scheduler node images supervisor';
+      'apiserver cli controller-manager dashboard etcd-lite kubelet scheduler node images supervisor';
     assert.deepEqual(except(notYet, mainsThatDoMore(everything)), []);
   });
 
@@ -101,7 +101,7 @@ suite('tidy', () => {
 
   test('no literal is spread', () => {
     const notYet =
-      'api apiserver bench cli controller-manager dns etcd-lite images ingress kube-proxy kubelet scheduler scripts sim tests node images supervisor';
+      'api apiserver bench cli controller-manager etcd-lite images kubelet scheduler scripts sim tests node images supervisor';
     assert.deepEqual(except(notYet, spreadsOfLiterals(everything)), []);
   });
 

@@ -128,7 +128,9 @@ suite('cluster zone', () => {
       'dual-db.default.svc.cluster.local',
       'SRV',
       ['db-0', '10-244-0-3', 'fd00--3'].map((host) => ({
-        ...{ priority: 0, weight: 33, port: 8080 },
+        priority: 0,
+        weight: 33,
+        port: 8080,
         target: `${host}.dual-db.default.svc.cluster.local`,
       })),
     ],

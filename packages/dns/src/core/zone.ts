@@ -258,7 +258,7 @@ function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
   });
 }
 
-/** The address in a PTR question, for which the caller's indexes have the name of a ClusterIP or of an endpoint of a headless Service. */
+/** An address as one label of a name: `10.244.0.5` → `10-244-0-5`. */
 export function dashedAddress(address: string): string {
   return address.replaceAll(/[.:]/g, '-');
 }

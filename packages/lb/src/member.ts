@@ -1,0 +1,69 @@
+import { type ComponentOptions, errorMessage, type FlagSpecs, UsageError } from '@kubelab/component-base';
+import { metricsPortFlags, serveMetricsPort } from '@kubelab/component-base/metrics-port';
+import { type Address, Balancer, parseAddress } from './balancer.ts';
+
+const flags = {
+  listen: {
+    type: 'list',
+    default: ['0.0.0.0:6443'],
+    description: 'the addresses to listen on, as host:port',
+  },
+  backends: { type: 'list', required: true, description: 'the API servers, as host:port' },
+  forward: {
+    type: 'list',
+    default: [],
+    description:
+      'further addresses to listen on, each with backends of its own, as host:port=host:port|host:port',
+  },
+  'connect-timeout': {
+    type: 'duration',
+    default: 1000,
+    description: 'how long a backend may take to accept a connection before the next one is tried',
+  },
+  'pki-dir': {
+    type: 'string',
+    default: '',
+    description: 'the folder with ca.crt, server.crt and server.key for the metrics port',
+  },
+  ...metricsPortFlags,
+} as const satisfies FlagSpecs;
+
+export const lb: ComponentOptions<typeof flags> = {
+  name: 'lb',
+  summary:
+    'Balances TCP connections over the API servers, and over the nodes for Ingresses. It skips those that do not answer.',
+  flags,
+  async start({ flags, log, onStop }) {
+    const balance = async (listen: readonly string[], backends: readonly string[]) => {
+      const balancer = new Balancer({
+        listen: listen.map(address),
+        backends: backends.map(address),
+        connectTimeoutMs: flags['connect-timeout'],
+        log,
+      });
+      await balancer.start();
+      onStop(() => balancer.stop());
+    };
+    await balance(flags.listen, flags.backends);
+    for (const forward of flags.forward) {
+      const [listener = '', backends = ''] = forward.split('=');
+      // The API is served even if another program uses this port.
+      await balance([listener], backends.split('|')).catch((error: unknown) =>
+        log.error('a port is not served', { listen: listener, err: errorMessage(error) }),
+      );
+    }
+    const pki = flags['pki-dir'];
+    const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
+    // The balancer goes on without metrics.
+    await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
+      log.error('metrics are not served', { err }),
+    );
+    log.info('balancing', { listen: flags.listen, backends: flags.backends });
+  },
+};
+
+function address(text: string): Address {
+  const parsed = parseAddress(text);
+  if (parsed === undefined) throw new UsageError(`"${text}" is not host:port`);
+  return parsed;
+}
