@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CustomResourceDefinition, Namespace, Node } from '@kubelab/api';
+import { CustomResourceDefinition, hashOf, Namespace, Node } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import { startHarness } from '../testing/harness.ts';
-import { gatewayApiInstaller } from './controller.ts';
-import { BUNDLE_VERSION, definitions } from './definitions.ts';
+import { EDITION, gatewayApiInstaller } from './controller.ts';
+import { definitions } from './definitions.ts';
 
 const SYSTEM = { metadata: { name: 'kube-system' } };
 const node = (status: string) => ({
@@ -63,23 +63,34 @@ test('GWAPI-1 a cluster with the kinds of an earlier edition gets only those tha
   ]);
 });
 
-test("the lab's definitions name their release, also those of an earlier edition, and upstream's stay as they are", async (t) => {
+test("GWAPI-2 the lab's earlier definitions are replaced before a node is ready, and those of others stay", async (t) => {
+  const project = 'https://github.com/kubernetes-sigs/gateway-api';
+  const release = 'gateway.networking.k8s.io/bundle-version';
   const stored = (at: number, annotations: Record<string, string>) => {
-    const { definition } = must(definitions[at]);
-    return { ...definition, metadata: { name: definition.metadata.name, annotations } };
+    const { metadata, spec } = must(definitions[at]).definition;
+    const versions = [{ name: 'v1', served: true, storage: true }];
+    return { metadata: { name: metadata.name, annotations }, spec: { ...spec, versions } };
   };
+  const upstreams = stored(0, { 'api-approved.kubernetes.io': `${project}/pull/1`, [release]: 'v1.4.0' });
+  const earlier = stored(1, { 'api-approved.kubernetes.io': project });
+  const users = stored(3, { 'api-approved.kubernetes.io': 'unapproved' });
   const { client, stop } = await startHarness((deps) => [gatewayApiInstaller(deps)], {
     prepare: (fake) => {
       const annotations = { 'gateway.kubelab.dev/definitions-installed': '2' };
       fake.seed(Namespace, { metadata: { ...SYSTEM.metadata, annotations }, spec: {} });
-      fake.seed(Node, node('True'));
-      fake.seed(CustomResourceDefinition, stored(0, {}), stored(1, { [BUNDLE_VERSION]: 'v1.4.0' }));
+      fake.seed(CustomResourceDefinition, upstreams, earlier, users);
     },
   });
   t.after(stop);
-  const releases = client
-    .objects(CustomResourceDefinition)
-    .map(({ metadata }) => metadata.annotations?.[BUNDLE_VERSION]);
-  // The last one is that of ListenerSets, which the second edition lacked.
-  assert.deepEqual(releases, ['v1.6.0', 'v1.4.0', 'v1.6.0']);
+  const found = (name = '') => must(client.find(CustomResourceDefinition, name));
+  for (const { metadata, spec } of [upstreams, users]) assert.deepEqual(found(metadata.name).spec, spec);
+  const gateways = found(earlier.metadata.name);
+  assert.equal(gateways.metadata.annotations?.[release], 'v1.6.0');
+  assert.ok(gateways.spec.versions[0]?.schema?.openAPIV3Schema?.properties?.spec?.properties?.tls);
+  // The second edition lacked ListenerSets.
+  assert.equal(found('listenersets.gateway.networking.k8s.io').metadata.annotations?.[release], 'v1.6.0');
+});
+
+test('GWAPI-2 a change of the definitions comes with a new edition', () => {
+  assert.deepEqual([EDITION, hashOf(definitions)], [3, '7f5b988ddb']);
 });

@@ -1,9 +1,10 @@
 /**
  * Gateway API installer — installs the definitions of Gateways and routes and the class `kubelab` in a new cluster. This is done once, so
- * that they are not restored after a user has deleted or replaced them.
+ * that they are not restored after a user has deleted or replaced them. Those that an earlier version installed are brought up to date.
  * Reads: namespaces, nodes (cache). Writes: customresourcedefinitions, gatewayclasses, an annotation of kube-system that records it.
  * Invariants
  *   GWAPI-1  the definitions are installed only once in each cluster
+ *   GWAPI-2  a new edition replaces the definitions that kubelab installed, and no others
  */
 import {
   CustomResourceDefinition,
@@ -17,13 +18,13 @@ import {
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
 import { refOf } from '../shared/objects.ts';
 import { ifFree, ifThere } from '../shared/writes.ts';
-import { BUNDLE_VERSION, definitions } from './definitions.ts';
+import { definitions, isOwn } from './definitions.ts';
 import { GROUP } from './schema.ts';
 
 const SYSTEM = 'kube-system';
 const INSTALLED = 'gateway.kubelab.dev/definitions-installed';
-/** A cluster with an earlier edition gets only the kinds that were added since, and BUNDLE_VERSION, which came with the third. */
-const EDITION = 3;
+/** Goes up with every change of a definition. A field that an old one lacks would be dropped silently, even a setting for access. */
+export const EDITION = 3;
 /**
  * The field manager is kubectl's, so that a later `kubectl apply --server-side` of upstream's definitions replaces these without a
  * conflict.
@@ -55,7 +56,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
       const installed = editionOf(system?.metadata.annotations?.[INSTALLED]);
       if (system === undefined || installed >= EDITION) return done;
       // They are not needed before there is a Ready node, and the API server is busy while a lab starts.
-      if (!nodes.list().some(isReady)) return done;
+      if (installed === 0 && !nodes.list().some(isReady)) return done;
       for (const { edition, definition } of definitions) await install(definition, edition > installed);
       // Fails until the API serves the new kind; the key is then retried.
       if (installed === 0) await ifFree(() => client.create(GatewayClass, CLASS));
@@ -71,9 +72,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
   ): Promise<void> {
     const { name = '' } = definition.metadata;
     const found = await ifThere(() => client.get(CustomResourceDefinition, { name }));
-    // Upstream's definitions name their release, so one that does not is from an earlier edition.
-    const isWanted = found === undefined ? isNew : found.metadata.annotations?.[BUNDLE_VERSION] === undefined;
-    if (!isWanted) return;
+    if (found === undefined ? !isNew : !isOwn(found)) return; // GWAPI-2
     const { apiVersion, kind } = CustomResourceDefinition;
     const options = { type: 'apply', fieldManager: FIELD_MANAGER } as const;
     try {

@@ -286,7 +286,14 @@ const backendTlsPolicy: Kind = {
 };
 
 /** Names the release of the Gateway API whose standard channel has these kinds and versions. Other controllers insist on it. */
-export const BUNDLE_VERSION = 'gateway.networking.k8s.io/bundle-version';
+const BUNDLE_VERSION = 'gateway.networking.k8s.io/bundle-version';
+const APPROVED = 'api-approved.kubernetes.io';
+const APPROVED_AT = 'https://github.com/kubernetes-sigs/gateway-api';
+
+/** Every edition has named the project as its approval, where upstream's definitions name one of its pull requests. */
+export function isOwn({ metadata }: CustomResourceDefinition): boolean {
+  return metadata.annotations?.[APPROVED] === APPROVED_AT;
+}
 
 /** The kinds of the Gateway API that a lab serves. Upstream's definitions, with more kinds and all fields, can replace them. */
 export const definitions = [
@@ -305,7 +312,7 @@ function define(each: Kind): NewObject<CustomResourceDefinition> {
     metadata: {
       name: `${plural}.${GROUP}`,
       annotations: {
-        'api-approved.kubernetes.io': 'https://github.com/kubernetes-sigs/gateway-api',
+        [APPROVED]: APPROVED_AT,
         [BUNDLE_VERSION]: 'v1.6.0',
         'gateway.networking.k8s.io/channel': 'standard',
       },
