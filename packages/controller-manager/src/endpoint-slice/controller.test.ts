@@ -182,6 +182,23 @@ test('a Service without pods has one empty slice, one without selector none', as
   assert.equal(client.objects(EndpointSlice).length + client.objects(Endpoints).length, 0);
 });
 
+test('a slice is updated, and not replaced, when its ports change and when its last pod goes', async (t) => {
+  const { client, quiet, stop } = await start({}, [{ name: 'a', ip: '10.244.0.1' }]);
+  t.after(stop);
+  const slices = () =>
+    client
+      .objects(EndpointSlice)
+      .map(({ metadata, ports = [] }) => [metadata.uid, ports.map(({ port }) => port)]);
+  const uid = slices()[0]?.[0];
+  const spec = { ports: [{ name: 'http', port: 80, targetPort: 9090 }] };
+  await client.patch(Service, { namespace: 'default', name: 'web' }, { spec }, { type: 'merge' });
+  await quiet();
+  assert.deepEqual(slices(), [[uid, [9090]]]);
+  client.removeNow(Pod, 'default/a');
+  await quiet();
+  assert.deepEqual(slices(), [[uid, []]]);
+});
+
 test('the pods of a deleted node get no more traffic, unless unready ones are wanted', async (t) => {
   for (const publishNotReadyAddresses of [false, true]) {
     const { client, quiet, stop } = await start({ publishNotReadyAddresses }, [
@@ -216,13 +233,14 @@ test('EPS-1 EPS-2 slices follow any churn of pods, hold at most 100 each, and re
       let slices: EndpointSlice[] = [];
       const apply = (pods: Pod[]): number => {
         const plan = planSlices(svc, pods, () => node, slices);
-        const updates = new Map(plan.update.map(({ slice, endpoints }) => [slice.metadata.name, endpoints]));
+        const updates = new Map(plan.update.map((update) => [update.slice.metadata.name, update]));
         const removed = new Set(plan.remove.map((slice: CachedSlice) => slice.metadata.name));
         slices = slices
           .filter(({ metadata }) => !removed.has(metadata.name))
           .map((slice) => ({
             ...slice,
-            endpoints: [...(updates.get(slice.metadata.name) ?? slice.endpoints ?? [])],
+            ports: [...((updates.get(slice.metadata.name) ?? slice).ports ?? [])],
+            endpoints: [...((updates.get(slice.metadata.name) ?? slice).endpoints ?? [])],
           }));
         for (const { name, addressType, ports, endpoints } of plan.create) {
           assert(!slices.some(({ metadata }) => metadata.name === name), 'EPS-2');

@@ -141,16 +141,17 @@ export function endpointSliceController({ client, informers, events }: Controlle
       (slice) =>
         !updated.has(slice) && !plan.remove.includes(slice) && !semanticEqual(slice.metadata.labels, labels),
     );
-    const write = (slice: CachedSlice, endpoints: CachedSlice['endpoints']) =>
+    const write = (slice: CachedSlice, { ports, endpoints }: Pick<CachedSlice, 'ports' | 'endpoints'>) =>
       client.update(EndpointSlice, {
         ...slice,
         metadata: { ...slice.metadata, labels, annotations: withTriggerTime(slice, triggerTime) },
+        ports,
         endpoints,
       });
     try {
       await allOrThrow([
-        ...plan.update.map(({ slice, endpoints }) => write(slice, endpoints)),
-        ...relabel.map((slice) => write(slice, slice.endpoints)),
+        ...plan.update.map(({ slice, ...content }) => write(slice, content)),
+        ...relabel.map((slice) => write(slice, slice)),
         ...plan.create.map((slice) => create(service, { labels, annotations }, slice)),
       ]);
     } catch (error) {

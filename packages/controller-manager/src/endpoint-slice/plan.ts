@@ -39,7 +39,7 @@ export interface SliceContent {
 
 export interface SlicePlan {
   readonly create: readonly (SliceContent & { readonly name: string })[];
-  readonly update: readonly { readonly slice: CachedSlice; readonly endpoints: readonly Endpoint[] }[];
+  readonly update: readonly (SliceContent & { readonly slice: CachedSlice })[];
   readonly remove: readonly CachedSlice[];
   /** Why the endpoints have no hints although the Service asks for some. */
   readonly hintProblem?: string | undefined;
@@ -56,50 +56,37 @@ export function planSlices(
   slices: readonly CachedSlice[],
   shares?: ZoneShares,
 ): SlicePlan {
-  const plan = { create: [] as SlicePlan['create'][number][], update: [] as SlicePlan['update'][number][] };
   const { groups: wanted, hintProblem } = wantedGroups(service, pods, nodes, shares);
-  const remove: CachedSlice[] = [];
-  const groups = new Map<string, CachedSlice[]>();
-  for (const slice of slices) {
-    const key = groupKey(slice.addressType, slice.ports ?? []);
-    if (wanted.has(key)) groups.set(key, [...(groups.get(key) ?? []), slice]);
-    else remove.push(slice);
-  }
-  const taken = new Set(slices.map((slice) => slice.metadata.name));
+  const keyOf = (slice: CachedSlice) => groupKey(slice.addressType, slice.ports ?? []);
+  const groups = Map.groupBy(slices, keyOf);
+  const remove = new Set(slices.filter((slice) => !wanted.has(keyOf(slice))));
+  const update: SlicePlan['update'][number][] = [];
+  const homeless: SliceContent[] = [];
   for (const [key, group] of wanted) {
     const outcome = planGroup(group, groups.get(key) ?? []);
-    plan.update.push(...outcome.update);
-    remove.push(...outcome.remove);
-    for (const endpoints of outcome.create) {
-      const name = freeName(service, taken);
-      plan.create.push({ ...group, endpoints, name });
-    }
+    update.push(...outcome.update.map(({ slice, endpoints }) => ({ ...group, endpoints, slice })));
+    homeless.push(...outcome.create.map((endpoints) => ({ ...group, endpoints })));
+    for (const slice of outcome.remove) remove.add(slice);
   }
-  return { ...keepOneSlice(service, slices, { ...plan, remove }, taken), hintProblem };
-}
-
-/** A Service without pods has one empty slice for each family, which shows that it was processed. */
-function keepOneSlice(
-  service: CachedService,
-  slices: readonly CachedSlice[],
-  plan: SlicePlan,
-  taken: Set<string>,
-): SlicePlan {
-  const create = [...plan.create];
-  const update = [...plan.update];
-  const remove = new Set(plan.remove);
+  // A Service without pods has one empty slice for each family, which shows that it was processed.
   for (const addressType of familiesOf(service)) {
-    const isOfType = (slice: { readonly addressType: string }) => slice.addressType === addressType;
-    if (create.some(isOfType) || slices.some((slice) => isOfType(slice) && !remove.has(slice))) continue;
-    const kept = slices.find(isOfType);
-    if (kept === undefined) {
-      create.push({ addressType, ports: [], endpoints: [], name: freeName(service, taken) });
+    if (![...wanted.values()].some((group) => group.addressType === addressType))
+      homeless.push({ addressType, ports: [], endpoints: [] });
+  }
+  const taken = new Set(slices.map((slice) => slice.metadata.name));
+  const create: SlicePlan['create'][number][] = [];
+  for (const content of homeless) {
+    // One update takes the place of a deletion and a creation.
+    const slice = [...remove].find(({ addressType }) => addressType === content.addressType);
+    if (slice === undefined) {
+      create.push({ ...content, name: freeName(service, taken) });
       continue;
     }
-    remove.delete(kept);
-    if ((kept.endpoints ?? []).length > 0) update.push({ slice: kept, endpoints: [] });
+    remove.delete(slice);
+    if (!semanticEqual([slice.ports ?? [], slice.endpoints ?? []], [content.ports, content.endpoints]))
+      update.push({ ...content, slice });
   }
-  return { create, update, remove: [...remove] };
+  return { create, update, remove: [...remove], hintProblem };
 }
 
 function planGroup(
