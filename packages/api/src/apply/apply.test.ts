@@ -110,6 +110,15 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(twice), web({ replicas: 2 }));
   });
 
+  test('a zero that is applied is owned, and replaces the value of another manager', () => {
+    const live = apply(undefined, web({ paused: true, ...containers({ name: 'a', args: ['x'] }) }), 'one');
+    const zeros = web({ paused: false, ...containers({ name: 'a', args: [] }) }, {});
+    assert.match(refusal(() => apply(live, zeros, 'two')).message, /2 conflicts/);
+    const forced = apply(live, zeros, 'two', true);
+    assert.deepEqual(withoutOwners(forced), web(containers({ name: 'a' })));
+    assert.partialDeepStrictEqual(ownedBy(forced, 'two'), ['.metadata.labels', '.spec.paused']);
+  });
+
   test('two managers share a list, each its own elements', () => {
     const one = apply(undefined, web(containers({ name: 'a', image: '1' })), 'one');
     const both = apply(one, web(containers({ name: 'b', image: '2' })), 'two');
@@ -152,7 +161,7 @@ describe('server-side apply', () => {
       { reason: 'FieldManagerConflict', message: 'conflict with "one"', field: '.spec.replicas' },
     ]);
     const two = refusal(() =>
-      apply(live, web({ replicas: 3, minReadySeconds: 5, paused: false, progressDeadlineSeconds: 1 }), 'two'),
+      apply(live, web({ replicas: 3, minReadySeconds: 5, paused: true, progressDeadlineSeconds: 1 }), 'two'),
     );
     assert.equal(two.message, 'Apply failed with 1 conflict: conflict with "one": .spec.replicas');
   });

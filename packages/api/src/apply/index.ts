@@ -15,7 +15,7 @@ import { errors } from '../errors.ts';
 import { required } from '../field-errors.ts';
 import type { ManagedFieldsEntry, ObjectMeta } from '../generated/types.ts';
 import type { KubeObject } from '../meta.ts';
-import { complete, conform, DecodeError, isObject } from '../schema/index.ts';
+import { complete, conform, DecodeError, definitionOf, isObject } from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
 import { conflictError } from './conflicts.ts';
 import {
@@ -90,9 +90,7 @@ export function applyServerSide(
   const isSame = mine !== undefined && isEqual(mine.fields, fields) && isEmpty(contested) && isEmpty(gone);
   const now: Owner = { ...me, time: isSame ? mine.time : options.nowText, fields };
   const left = others.map((owner) => ({ ...owner, fields: difference(owner.fields, contested) }));
-  const completed = structuredClone(object);
-  // A KubeObject has no index signature.
-  complete(resource.schema, completed as unknown as Record<string, unknown>);
+  const completed = canonical(resource, object);
   updateLastApplied(completed, patch as KubeObject, manager);
   return { object: withEntries(completed, writeOwners([now, ...left])), unknown };
 }
@@ -154,7 +152,8 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
     throw errors.badRequest('metadata.managedFields must be nil');
   }
   try {
-    const { object, unknown } = conform(resource.schema, patch);
+    // Who applies `paused: false` or `args: []` sets that field and owns it.
+    const { object, unknown } = conform(resource.schema, patch, { keepsZeros: true });
     const twice = duplicateElement({ type: 'object', ref: resource.schema }, object);
     if (twice !== undefined) {
       const { name = '', namespace = '' } = isObject(metadata) ? (metadata as Partial<ObjectMeta>) : {};
@@ -169,6 +168,14 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
     if (error instanceof DecodeError) throw errors.badRequest(`error decoding patch: ${error.message}`);
     throw error;
   }
+}
+
+/** A copy without the zeros that were applied, and with the required fields. */
+function canonical({ schema }: ServedResource, object: KubeObject): KubeObject {
+  const isCustom = definitionOf(schema).conform !== undefined;
+  const copy = isCustom ? { ...structuredClone(object) } : conform(schema, object).object;
+  complete(schema, copy);
+  return copy as unknown as KubeObject;
 }
 
 function ownersOf(resource: ServedResource, live: KubeObject): Owner[] {

@@ -22,9 +22,9 @@ export interface Conformed {
 /** Upstream's limit too. */
 const STRICT_ERRORS_MAX = 100;
 
-/** Throws DecodeError if a value has the wrong type. */
-export function conform(definitionName: string, value: unknown): Conformed {
-  const walk: Walk = { path: [], unknown: [] };
+/** Throws DecodeError if a value has the wrong type. With `keepsZeros` values such as `false` and `[]` stay, though Go would omit them. */
+export function conform(definitionName: string, value: unknown, { keepsZeros = false } = {}): Conformed {
+  const walk: Walk = { path: [], unknown: [], keepsZeros };
   const definition = definitionOf(definitionName);
   if (!isObject(value)) {
     throw new DecodeError(
@@ -41,6 +41,7 @@ interface Walk {
   /** Field names, list indexes and map keys from the root to the present position. */
   readonly path: (string | number)[];
   readonly unknown: string[];
+  readonly keepsZeros: boolean;
 }
 
 function conformObject(
@@ -56,7 +57,7 @@ function conformObject(
       if (walk.unknown.length < STRICT_ERRORS_MAX) walk.unknown.push(`unknown field "${dotted(walk.path)}"`);
     } else if (given !== null && given !== undefined) {
       const conformed = conformField(field, given, definition, walk);
-      const mayDrop = !definition.required.has(key) && !field.zeroIsValue;
+      const mayDrop = !walk.keepsZeros && !definition.required.has(key) && !field.zeroIsValue;
       if (conformed !== undefined && !(mayDrop && isZero(field, conformed))) result[key] = conformed;
     }
     walk.path.pop();
