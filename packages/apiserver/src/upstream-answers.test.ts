@@ -51,7 +51,11 @@ test('resourceVersion 0 is none in a new object, and an apply that creates ignor
     metadata: { name: 'v', resourceVersion },
   });
   assert.equal((await tried(`${CORE}/configmaps`, body('0'))).code, 201);
-  assert.match((await tried(`${CORE}/configmaps`, body('5'))).json.message, /should not be set/);
+  assert.equal((await tried(`${CORE}/configmaps`, body('5'))).code, 201);
+  assert.match(
+    (await api.ask(`POST ${CORE}/configmaps`, { body: body('5') })).json.message,
+    /should not be set/,
+  );
   assert.equal(
     (await api.ask(`PATCH ${CORE}/configmaps/v?fieldManager=m`, { body: body('5'), type: APPLY })).code,
     201,
@@ -270,4 +274,28 @@ test('the resources of a pod as a whole can be resized, but not removed', async 
     (await resize(null)).json.message,
     /spec.resources.requests: Forbidden: resource requests cannot be removed/,
   );
+});
+
+test('fields that Go writes as null are in the answers, and writing them back changes nothing', async () => {
+  const slices = at('discovery.k8s.io/v1', 'endpointslices');
+  await api.make(slices, { metadata: { name: 'empty' }, addressType: 'IPv4', ports: [] });
+  await api.make(`${CORE}/pods`, pod('probed'));
+  await api.make(`${CORE}/pods/probed/binding`, { target: { name: 'node-1' } });
+  const slice = (await api.ask(`GET ${slices}/empty`)).json;
+  const bound = (await api.ask(`GET ${CORE}/pods/probed`)).json;
+  assert.deepEqual(
+    [slice.endpoints, slice.ports, bound.status.conditions[0].lastProbeTime],
+    [null, null, null],
+  );
+  assert.deepEqual((await api.ask(`PUT ${slices}/empty`, { body: slice })).json, slice);
+  assert.deepEqual((await api.ask(`PUT ${CORE}/pods/probed/status`, { body: bound })).json, bound);
+});
+
+test('a scale of 0 names no replicas, and a review has no name', async () => {
+  const path = at('apps/v1', 'deployments');
+  await api.make(path, { metadata: { name: 'off' }, spec: { ...specOf('deployments.apps'), replicas: 0 } });
+  assert.deepEqual((await api.ask(`GET ${path}/off/scale`)).json.spec, {});
+  const body = { spec: { nonResourceAttributes: { verb: 'get', path: '/' } } };
+  const review = await api.ask('POST /apis/authorization.k8s.io/v1/selfsubjectaccessreviews', { body });
+  assert.deepEqual(review.json.metadata, {});
 });

@@ -271,3 +271,9 @@ test('only an image without a version, or latest, is always pulled', () => {
   ];
   for (const [image, want] of cases) assert.equal(pullPolicyOf(image), want, image);
 });
+
+test('a StatefulSet that names only the type of its update gets no partition', () => {
+  const updateStrategy = { type: 'RollingUpdate' };
+  const { spec } = defaulted('statefulsets', { spec: { template: { spec: podSpec }, updateStrategy } });
+  assert.deepEqual((spec as { updateStrategy: unknown }).updateStrategy, updateStrategy);
+});

@@ -15,7 +15,7 @@ export function admissionRequest(attributes: Attributes): Record<string, unknown
     requestKind: kindOf(requested),
     requestResource: nameOf(requested.resource),
     ...(subresource === '' ? {} : { requestSubResource: subresource }),
-    ...(name === '' ? {} : { name }),
+    ...(name === '' || attributes.verb === 'deletecollection' ? {} : { name }),
     ...(namespace === '' ? {} : { namespace }),
     operation,
     userInfo: {

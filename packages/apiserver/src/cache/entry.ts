@@ -1,5 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import { findManagedFields } from './managed-fields-text.ts';
+import { parseWithoutNulls, withNulls } from './nulls.ts';
 
 export type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED';
 
@@ -58,7 +59,7 @@ export class CacheEntry {
   }
 
   get object(): KubeObject {
-    this.#object ??= JSON.parse(this.bytes.toString()) as KubeObject;
+    this.#object ??= parseWithoutNulls(this.bytes.toString());
     return this.#object;
   }
 
@@ -104,7 +105,7 @@ export class CacheEntry {
 
   /** A copy that the caller may change, without managed fields. Writing it keeps the existing ones. */
   copy(): KubeObject {
-    return JSON.parse(this.bytes.toString()) as KubeObject;
+    return parseWithoutNulls(this.bytes.toString());
   }
 
   get namespace(): string {
@@ -258,7 +259,7 @@ function replaceRevision(bytes: Buffer, revision: number): Uint8Array[] {
  * An object without the field `managedFields` keeps those of `before`; an empty list removes them.
  */
 export function encodeForStore(object: KubeObject, before?: CacheEntry): Buffer {
-  const { kind, apiVersion, metadata, ...rest } = object;
+  const { kind, apiVersion, metadata, ...rest } = withNulls(object);
   const { resourceVersion: _, managedFields, ...stored } = metadata;
   const kept = managedFields === undefined ? before?.managedFields : undefined;
   if (kept === undefined) {

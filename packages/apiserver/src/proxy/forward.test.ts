@@ -20,6 +20,8 @@ before(async () => {
     const { method = '', url = '', headers } = request;
     seen.push({ method, url, headers, body: await text(request) });
     if (url === '/moved') response.writeHead(302, { location: '/here' });
+    else if (url.startsWith('/header/'))
+      response.writeHead(200, { 'x-long': 'a'.repeat(Number(url.slice(8))) });
     else if (url === '/zipped')
       response.writeHead(200, { 'content-type': 'text/html', 'content-encoding': 'gzip' });
     else response.writeHead(200, { 'set-cookie': ['a=1', 'b=2'], 'x-own': 'yes', connection: 'close' });
@@ -135,6 +137,11 @@ test('nobody there is 503', async () => {
       isStatus(error, 'ServiceUnavailable') &&
       /error trying to reach service: connection refused/.test(error.message),
   );
+});
+
+test('an answer may have 1 MiB of headers, and more is 503', async () => {
+  assert.equal((await forwarded(request(`${PREFIX}/header/1000000`))).code, 200);
+  await assert.rejects(forwarded(request(`${PREFIX}/header/${2 ** 20}`)), { code: 503 });
 });
 
 test('a body is framed with every method, so that the backend does not take it for another request', async () => {

@@ -1,4 +1,4 @@
-import { type ApiError, errors, isStatus, type KubeObject } from '@kubelab/api';
+import { ApiError, errors, isStatus, type KubeObject } from '@kubelab/api';
 import {
   applyDefaults,
   prepareForCreate,
@@ -25,9 +25,18 @@ const CHARGE_ATTEMPTS_MAX = 50;
 export async function createObject(call: Call, registry: Registry): Promise<Outcome> {
   const object = await objectOfBody(call, call.resource);
   checkPlace(call, object);
-  // Version 0 means none. kubeadm sends it.
-  if (Number(object.metadata.resourceVersion) > 0) {
-    throw errors.badRequest('resourceVersion should not be set on objects to be created');
+  const dryRun = isDryRun(call.query.getAll('dryRun'));
+  // Version 0 means none, and kubeadm sends it. Upstream's store refuses others, so there is no reason, and a dry run passes.
+  if (!dryRun && Number(object.metadata.resourceVersion) > 0) {
+    const message = 'resourceVersion should not be set on objects to be created';
+    throw new ApiError({
+      kind: 'Status',
+      apiVersion: 'v1',
+      metadata: {},
+      status: 'Failure',
+      message,
+      code: 500,
+    });
   }
   const isGenerated = !object.metadata.name && Boolean(object.metadata.generateName);
   for (let attempt = 1; ; attempt++) {
@@ -36,7 +45,7 @@ export async function createObject(call: Call, registry: Registry): Promise<Outc
       const metadata: Partial<KubeObject['metadata']> = fresh.metadata;
       if (isGenerated) delete metadata.name;
       delete metadata.resourceVersion;
-      const entry = await storeNew(call, registry, fresh, { dryRun: isDryRun(call.query.getAll('dryRun')) });
+      const entry = await storeNew(call, registry, fresh, { dryRun });
       return { kind: 'entry', code: 201, entry };
     } catch (error) {
       if (!isGenerated || !isStatus(error, 'AlreadyExists')) throw error;
@@ -174,7 +183,10 @@ export function attributesOf(
     resource: call.resource,
     subresource: call.subresource?.name ?? '',
     namespace: call.info.namespace,
-    name: object?.metadata.name || call.info.name,
+    // A name is generated between mutating and validating admission.
+    get name() {
+      return object?.metadata.name || call.info.name;
+    },
     verb: call.info.verb,
     object,
     old,

@@ -25,7 +25,7 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
     throw errors.invalid({ group: '', kind: 'Binding' }, name, [field]);
   }
   const dryRun = isDryRun(call.query.getAll('dryRun'));
-  binding.metadata = { ...binding.metadata, name };
+  binding.metadata = { ...binding.metadata, name, namespace: call.info.namespace };
   const attributes = {
     ...attributesOf(call, 'CREATE', binding, undefined),
     name,

@@ -30,7 +30,7 @@ const RETRY_SECONDS = 10;
 export async function evictPod(call: Call, registry: Registry, lookup: Lookup): Promise<Outcome> {
   const eviction = await bodyAs<Eviction & KubeObject>(call, 'Eviction');
   const { namespace, name } = call.info;
-  eviction.metadata = { ...eviction.metadata };
+  eviction.metadata = { ...eviction.metadata, namespace };
   if (eviction.metadata.name && eviction.metadata.name !== name) {
     throw errors.badRequest('name in URL does not match name in Eviction object');
   }

@@ -37,7 +37,10 @@ export function subresourceHandlers(deps: SubresourceDeps): Handlers {
     return forwardRequest(call.request, await backendOf(call, deps));
   };
   const proxy = Object.fromEntries(PROXY_VERBS.map((verb) => [verb, forward]));
-  const notUpgraded = () => Promise.reject(errors.badRequest('Upgrade request required'));
+  const notUpgraded: Handler = async (call) => {
+    await admitConnection(call, registry.admission);
+    throw errors.badRequest('Upgrade request required');
+  };
   return {
     ...Object.fromEntries(SCALABLE.map((resource) => [`${resource}/scale`, scale])),
     [CUSTOM_SCALE]: scale,

@@ -167,12 +167,14 @@ function scaleOfObject(object: Scalable, resource: ServedResource): Scale {
   const { metadata, spec, status } = object;
   const custom = resource.rules?.scale?.read(object);
   const { name, namespace, uid, resourceVersion, creationTimestamp } = metadata;
+  const replicas = custom?.wanted ?? spec.replicas ?? 0;
   const selector = custom?.selector ?? selectorText(spec.selector, resource);
   return {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
-    spec: { replicas: custom?.wanted ?? spec.replicas ?? 0 },
+    // Upstream leaves out a 0, which scripts and policies have to expect.
+    spec: replicas === 0 ? {} : { replicas },
     status: {
       replicas: custom?.found ?? status?.replicas ?? 0,
       ...(selector === '' ? {} : { selector }),

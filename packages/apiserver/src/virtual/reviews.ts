@@ -1,6 +1,5 @@
 import {
   errors,
-  type KubeObject,
   type SelfSubjectReview,
   type SelfSubjectRulesReview,
   type SubjectAccessReview,
@@ -136,6 +135,14 @@ function userInfo({ name, uid, groups, extra }: User): object {
   };
 }
 
-function created(object: KubeObject | object): Outcome {
-  return { kind: 'object', code: 201, object };
+/** A review has no name, not even the empty one that decoding gives it. */
+function created(review: {
+  readonly metadata?: { readonly name?: string | undefined } | undefined;
+  readonly status: object;
+}): Outcome {
+  return {
+    kind: 'object',
+    code: 201,
+    object: { ...review, metadata: { ...review.metadata, name: review.metadata?.name || undefined } },
+  };
 }

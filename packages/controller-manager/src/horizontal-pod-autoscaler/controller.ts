@@ -249,7 +249,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, options: Autoscale
     conditions: Condition[],
   ): Promise<void> {
     const old = copyOf<HorizontalPodAutoscalerStatus>(hpa.status ?? { desiredReplicas: 0 });
-    const observedGeneration = hpa.metadata.generation ?? 0;
+    const observedGeneration = hpa.metadata.generation;
     const status = { ...old, ...outcome, observedGeneration, conditions };
     if (semanticEqual(hpa.status, status)) return;
     await client.updateStatus(HorizontalPodAutoscaler, { ...hpa, status });

@@ -9,7 +9,7 @@ export function msUntilAvailable(pod: CachedPod, minReadySeconds: number, nowMs:
   const ready = getCondition(pod.status?.conditions, 'Ready');
   if (ready?.status !== 'True') return undefined;
   if (minReadySeconds === 0) return 0;
-  if (ready.lastTransitionTime === undefined) return undefined;
+  if (!ready.lastTransitionTime) return undefined;
   return Math.max(0, timeMs(ready.lastTransitionTime) + minReadySeconds * 1000 - nowMs);
 }
 

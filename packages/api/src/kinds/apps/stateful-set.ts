@@ -25,11 +25,11 @@ export function defaultStatefulSet(set: StatefulSet): void {
   defaultPodTemplate(spec.template);
   spec.podManagementPolicy ||= 'OrderedReady';
   spec.updateStrategy ??= {};
+  // Who names only the type gets no `rollingUpdate`.
+  if (!spec.updateStrategy.type) spec.updateStrategy.rollingUpdate ??= {};
   spec.updateStrategy.type ||= 'RollingUpdate';
-  if (spec.updateStrategy.type === 'RollingUpdate') {
-    spec.updateStrategy.rollingUpdate ??= {};
-    spec.updateStrategy.rollingUpdate.partition ??= 0;
-  }
+  const { type, rollingUpdate } = spec.updateStrategy;
+  if (type === 'RollingUpdate' && rollingUpdate !== undefined) rollingUpdate.partition ??= 0;
   spec.persistentVolumeClaimRetentionPolicy ??= {};
   spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= 'Retain';
   spec.persistentVolumeClaimRetentionPolicy.whenScaled ||= 'Retain';

@@ -81,7 +81,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     await having('validating', [webhook('v')], allow, async () => {
       const { json } = await create({ generateName: 'web-' });
       const { name, object } = hooks.seen[0]?.request ?? {};
-      assert.deepEqual([name, object?.metadata.name], [undefined, json.metadata.name]);
+      assert.deepEqual([name, object?.metadata.name], [json.metadata.name, json.metadata.name]);
     });
   });
 
@@ -123,9 +123,18 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     await having('validating', [webhook('v')], allow, async () => {
       assert.equal((await evict()).code, 201);
       assert.deepEqual(
-        hooks.seen.map(({ request }) => request.operation),
-        ['CREATE'],
+        hooks.seen.map(({ request }) => [request.operation, request.object?.metadata.namespace]),
+        [['CREATE', 'shop']],
       );
+    });
+  });
+
+  test('the deletion of a collection names no object in its reviews', async () => {
+    await create({ name: 'one-of-many', labels: { many: 'true' } });
+    await having('validating', [webhook('v')], allow, async () => {
+      await api.ask(`DELETE ${CONFIG_MAPS}?labelSelector=many`);
+      const { name, oldObject } = hooks.seen[0]?.request ?? {};
+      assert.deepEqual([name, oldObject?.metadata.name], [undefined, 'one-of-many']);
     });
   });
 
@@ -146,6 +155,8 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
           [operation, object?.kind, oldObject, options],
           ['CONNECT', 'PodProxyOptions', null, null],
         );
+        const plain = await api.ask('GET /api/v1/namespaces/shop/pods/connected/exec?command=ls');
+        assert.match(plain.json.message, /denied the request/);
       },
     );
   });

@@ -12,7 +12,7 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
   const context = spec.securityContext;
   if (spec.shareProcessNamespace === true && spec.hostPID === true) {
     yield invalid(
-      path.replace(/securityContext$/, 'shareProcessNamespace'),
+      `${path}.shareProcessNamespace`,
       true,
       'ShareProcessNamespace and HostPID cannot both be enabled',
     );

@@ -1,0 +1,61 @@
+/**
+ * Go writes some fields that have no value as `null`, and scripts and generated clients expect them. They are in the stored text, which is
+ * the answer, and in no parsed object.
+ */
+import type { KubeObject } from '@kubelab/api';
+
+type Fields = Record<string, unknown>;
+
+/** `true` marks such a field. Other entries lead to some, through objects and through every element of a list. */
+interface Places {
+  readonly [field: string]: true | Places;
+}
+
+const PROBED = { status: { conditions: { lastProbeTime: true, lastTransitionTime: true } } } as const;
+const PLACES: Readonly<Record<string, Places>> = {
+  'v1 Pod': PROBED,
+  'v1 PersistentVolumeClaim': PROBED,
+  'v1 Event': { eventTime: true, firstTimestamp: true, lastTimestamp: true },
+  'events.k8s.io/v1 Event': {
+    eventTime: true,
+    deprecatedFirstTimestamp: true,
+    deprecatedLastTimestamp: true,
+  },
+  'discovery.k8s.io/v1 EndpointSlice': { endpoints: true, ports: true },
+};
+
+/** The object is not changed. */
+export function withNulls(object: KubeObject): KubeObject {
+  const places = PLACES[`${object.apiVersion} ${object.kind}`];
+  return places === undefined ? object : (filled(object, places) as KubeObject);
+}
+
+export function parseWithoutNulls(text: string): KubeObject {
+  const object = JSON.parse(text) as KubeObject;
+  const places = PLACES[`${object.apiVersion} ${object.kind}`];
+  if (places !== undefined) dropNulls(object, places);
+  return object;
+}
+
+function filled(value: unknown, places: Places): unknown {
+  if (Array.isArray(value)) return value.map((item) => filled(item, places));
+  if (typeof value !== 'object' || value === null) return value;
+  const copy: Fields = { ...value };
+  for (const [field, below] of Object.entries(places)) {
+    const inner = copy[field];
+    if (below !== true) copy[field] = filled(inner, below);
+    else if (inner === undefined || (Array.isArray(inner) && inner.length === 0)) copy[field] = null;
+  }
+  return copy;
+}
+
+function dropNulls(value: unknown, places: Places): void {
+  if (Array.isArray(value)) for (const item of value) dropNulls(item, places);
+  else if (typeof value === 'object' && value !== null) {
+    const fields = value as Fields;
+    for (const [field, below] of Object.entries(places)) {
+      if (below !== true) dropNulls(fields[field], below);
+      else if (fields[field] === null) delete fields[field];
+    }
+  }
+}
