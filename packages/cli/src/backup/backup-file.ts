@@ -98,13 +98,16 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   const feeding = pipeline(source, createGunzip(), entries).catch(() => undefined);
   try {
     for await (const entry of entries) {
-      if (entry.header.name !== HEADER || (entry.header.size ?? 0) > HEADER_BYTES_MAX) return undefined;
+      if (entry.header.name !== HEADER) return undefined;
+      if ((entry.header.size ?? 0) > HEADER_BYTES_MAX)
+        throw new TarRefusal(`${path} is refused: its plan is larger than 4 MiB`);
       const parts: Buffer[] = [];
       for await (const part of entry) parts.push(part as Buffer);
       return Buffer.concat(parts).toString('utf8');
     }
-  } catch {
-    // The file is not packed with gzip, is no tar, or is cut off.
+  } catch (error) {
+    // Otherwise the file is not packed with gzip, is no tar, or is cut off.
+    if (error instanceof TarRefusal) throw error;
   } finally {
     source.destroy();
     await feeding;

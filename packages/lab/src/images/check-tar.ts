@@ -91,7 +91,7 @@ class EntryCheck {
     const { type, linkname } = header;
     if (type === 'file' || type === 'directory') return name;
     const isFree = isOfPods?.(name) === true;
-    const target = linkname ?? '';
+    const target = this.#short(linkname ?? '');
     const link = `the link ${JSON.stringify(name)} to ${JSON.stringify(target)}`;
     if (type === 'link') {
       // A further name of a symbolic link is one too.
@@ -110,10 +110,14 @@ class EntryCheck {
     return name;
   }
 
-  #inside(path: string): string {
+  #short(path: string): string {
     if (path.length > NAME_BYTES_MAX)
       this.#refuse(`a name in it is longer than ${NAME_BYTES_MAX} characters`);
-    if (leadsOut(path)) this.#refuse(`${JSON.stringify(path)} leads out of its folder`);
+    return path;
+  }
+
+  #inside(path: string): string {
+    if (leadsOut(this.#short(path))) this.#refuse(`${JSON.stringify(path)} leads out of its folder`);
     const name = shortest(path);
     for (let above = name; above !== '.'; above = posix.dirname(above))
       if (this.#links.has(above))
