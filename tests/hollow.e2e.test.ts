@@ -77,6 +77,18 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.equal(page.status, 403);
   });
 
+  test("export-logs writes over an earlier export, and over no file of the user's", async () => {
+    const folder = join(lab.home, 'logs');
+    const own = join(folder, 'pods.json');
+    await mkdir(folder);
+    await writeFile(own, 'mine');
+    const { code, stderr } = await lab.kubelab(['export-logs', folder]);
+    assert.match(stderr, /already has pods\.json/);
+    assert.deepEqual([code, await readFile(own, 'utf8')], [2, 'mine']);
+    await rm(own);
+    for (let i = 0; i < 2; i++) await lab.ok(['export-logs', folder]);
+  });
+
   test('the JavaScript client writes and reads', async () => {
     const config = new KubeConfig();
     config.loadFromFile(lab.kubeconfig);

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
-import { createWriteStream } from 'node:fs';
+import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { finished } from 'node:stream/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import { readApiText } from '@kubelab/lab/api';
 import type { MemberPlan } from '@kubelab/lab/core/plan';
 import { type OpenLab, openLab } from '@kubelab/lab/open';
@@ -37,6 +37,7 @@ export const exportLogs = defineCommand({
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {
     const lab = await openLab(flags.name);
+    requireNothingLost(folder);
     await mkdir(folder, { recursive: true });
     const problems: string[] = [];
     // Logs are most needed of a lab that is half dead, so a failed part is reported and the others are still written.
@@ -56,6 +57,18 @@ export const exportLogs = defineCommand({
     return 0;
   },
 });
+
+/** An earlier export is written over, and is known by the log of its API server. Other files of these names are the user's. */
+function requireNothingLost(folder: string): void {
+  const isThere = (name: string) => existsSync(join(folder, name));
+  if (isThere('members/apiserver-1.log')) return;
+  const taken = ['status.json', ...Object.keys(OBJECTS), 'members', 'pods'].filter(isThere);
+  if (taken.length > 0)
+    throw new UsageError(
+      `${folder} already has ${taken.join(', ')}, which the logs would overwrite`,
+      'name a new folder',
+    );
+}
 
 async function writeLog(lab: OpenLab, member: MemberPlan, path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });

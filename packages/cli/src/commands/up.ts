@@ -14,7 +14,7 @@ import {
 import { driverOf } from '@kubelab/lab/drivers/index';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
 import { LabFolder } from '@kubelab/lab/folder/folder';
-import type { OpenLab } from '@kubelab/lab/open';
+import { type OpenLab, openCompose } from '@kubelab/lab/open';
 import { asCalled } from '../as-called.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { bringUp } from '../up/bring-up.ts';
@@ -128,6 +128,10 @@ export const up = defineCommand({
     const runtime = wanted.runtime ?? (isNew ? await chooseRuntime(driver, tell) : undefined);
     const request = { ...wanted, ...proxy, driver, runtime, parts, historyMs: history(flags.history) };
     await folder.requireOwn();
+    if (isNew && (await openCompose(name).catch(() => undefined)) !== undefined)
+      tell(
+        `Compose has a lab in this folder. This makes a second one, which kubelab's commands mean until "kubelab down".`,
+      );
     const fallback = driver === 'hollow' && wanted.driver === undefined ? { isFallback: true } : {};
     const plan = await claimPlan(folder, state?.plan, request, (allocate) =>
       state === undefined
