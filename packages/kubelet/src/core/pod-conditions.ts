@@ -58,6 +58,30 @@ const EVICTED: Verdict = {
   message: 'The pod was evicted by the node it ran on',
 };
 
+const OWN_TYPES: ReadonlySet<string> = new Set([
+  'PodReadyToStartContainers',
+  'Initialized',
+  'Ready',
+  'ContainersReady',
+  'PodScheduled',
+  ...RESIZE_TYPES,
+]);
+
+/** Whether the kubelet sets this condition. `DisruptionTarget` is also set by the API server, the scheduler and controllers. */
+export function isOwnCondition({ type, reason }: DeepReadonly<PodCondition>): boolean {
+  return OWN_TYPES.has(type) || (type === EVICTED.type && reason === EVICTED.reason);
+}
+
+/** The kubelet's own conditions from `ours`, followed by those of others as the API has them. */
+export function mergeConditions(
+  ours: readonly DeepReadonly<PodCondition>[] = [],
+  inApi: readonly DeepReadonly<PodCondition>[] = [],
+): PodCondition[] {
+  const own = ours.filter(isOwnCondition);
+  const types = new Set([...OWN_TYPES, ...own.map(({ type }) => type)]);
+  return [...own, ...inApi.filter(({ type }) => !types.has(type))];
+}
+
 function resizeConditions({ resizeProblem, resizing }: ConditionsInput): Verdict[] {
   return [
     ...(resizeProblem === undefined ? [] : [{ type: 'PodResizePending', status: 'True', ...resizeProblem }]),

@@ -2,6 +2,7 @@ import { podQosClass } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { Refusal } from '../core/admission.ts';
 import type { WaitingReason } from '../core/container-status.ts';
+import { mergeConditions } from '../core/pod-conditions.ts';
 import { podStatus } from '../core/pod-status.ts';
 import {
   type Allocation,
@@ -135,11 +136,7 @@ export class PodView {
   previous(): DeepReadonly<PodStatus> | undefined {
     const told = this.pod.status;
     if (this.#status === undefined || isPodTerminal(told)) return told;
-    const gates = new Set((this.pod.spec.readinessGates ?? []).map(({ conditionType }) => conditionType));
-    const ours = (this.#status.conditions ?? []).filter(({ type }) => !gates.has(type));
-    const types = new Set(ours.map(({ type }) => type));
-    const theirs = (told?.conditions ?? []).filter(({ type }) => !types.has(type));
-    return { ...this.#status, conditions: [...ours, ...theirs] };
+    return { ...this.#status, conditions: mergeConditions(this.#status.conditions, told?.conditions) };
   }
 
   /** Determines the status and passes it on to be written. */

@@ -77,3 +77,53 @@ test('STATUS-4 what others changed of our conditions is written again, an old vi
   await writer.flush(pod.metadata.uid);
   assert.deepEqual(client.writes(), []);
 });
+
+const DISRUPTION = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
+const READY = { type: 'Ready', status: 'True' };
+
+test('STATUS-5 a condition that others have just set stays, although the kubelet has not seen it yet', async () => {
+  const { client, pod, writer, status } = setUp();
+  client.mutate(Pod, 'default/p', (object) => {
+    object.status = { conditions: [DISRUPTION] };
+  });
+  writer.set(pod, { phase: 'Running', conditions: [READY] });
+  await writer.flush(pod.metadata.uid);
+  assert.deepEqual(status(), { phase: 'Running', conditions: [READY, DISRUPTION] });
+});
+
+test('STATUS-5 a condition that others have changed or removed does not get its old value back', async () => {
+  const { client, pod, writer, status } = setUp();
+  const withdrawn = { type: 'DisruptionTarget', status: 'False' };
+  client.mutate(Pod, 'default/p', (object) => {
+    object.status = { conditions: [withdrawn] };
+  });
+  const gate = { type: 'example.com/gate', status: 'True' };
+  writer.set(pod, { phase: 'Running', conditions: [READY, DISRUPTION, gate] });
+  await writer.flush(pod.metadata.uid);
+  assert.deepEqual(status()?.conditions, [READY, withdrawn]);
+});
+
+test('the kubelet’s own eviction replaces the reason that others gave, and costs one request', async () => {
+  const { client, writer, status } = setUp();
+  client.mutate(Pod, 'default/p', (object) => {
+    object.status = { conditions: [DISRUPTION] };
+  });
+  const pod = client.find(Pod, 'default/p') ?? assert.fail('the pod exists');
+  const evicted = { ...DISRUPTION, reason: 'TerminationByKubelet' };
+  let requests = 0;
+  client.intercept(() => void requests++);
+  for (const phase of ['Running', 'Failed']) {
+    writer.set(pod, { phase, conditions: [evicted] });
+    await writer.flush(pod.metadata.uid);
+  }
+  assert.deepEqual([status()?.conditions, requests], [[evicted], 2]);
+});
+
+test('STATUS-3 another pod with the same name does not get the status', async () => {
+  const { client, pod, writer, status } = setUp();
+  client.removeNow(Pod, 'default/p');
+  client.seed(Pod, { metadata: { name: 'p', namespace: 'default' }, spec: { containers: [] } });
+  writer.set(pod, { phase: 'Failed' });
+  await writer.flush(pod.metadata.uid);
+  assert.notEqual(status()?.phase, 'Failed');
+});

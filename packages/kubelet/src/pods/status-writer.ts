@@ -1,6 +1,7 @@
 import { getCondition, isStatus, Pod, semanticEqual } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock, Logger } from '@kubelab/component-base';
+import { isOwnCondition, mergeConditions } from '../core/pod-conditions.ts';
 import type { PodObject, PodStatus } from '../core/types.ts';
 
 interface Pending {
@@ -8,8 +9,8 @@ interface Pending {
   status: PodStatus;
   /** The last status that the API has accepted, as text. */
   written: string | undefined;
-  /** The object's version after that write. */
-  writtenVersion: number;
+  /** The object after that write. */
+  accepted: PodObject | undefined;
   isWriting: boolean;
   running: Promise<void>;
 }
@@ -30,6 +31,7 @@ const CLEARABLE = [
  * Invariants
  *   STATUS-3  a status is only written to the right pod: the request has its uid as a precondition
  *   STATUS-4  if others have changed the status since, it is written again, for example after the node was considered dead
+ *   STATUS-5  conditions of others stay as they are in the API, also those that the kubelet has not seen yet
  */
 export class StatusWriter {
   readonly #client: KubeClient;
@@ -58,14 +60,14 @@ export class StatusWriter {
       status,
       // After a restart, the API usually has this status already.
       written: semanticEqual(pod.status, status) ? JSON.stringify(status) : undefined,
-      writtenVersion: 0,
+      accepted: undefined,
       isWriting: false,
       running: Promise.resolve(),
     };
     entry.pod = pod;
     entry.status = status;
     this.#pending.set(uid, entry);
-    if (!entry.isWriting && isOverruled(pod, status, entry.writtenVersion)) entry.written = undefined; // STATUS-4
+    if (!entry.isWriting && isOverruled(pod, status, entry.accepted)) entry.written = undefined; // STATUS-4
     if (entry.isWriting) return; // the write in progress checks again before it ends
     entry.isWriting = true;
     entry.running = this.#write(uid, entry).finally(() => {
@@ -98,9 +100,8 @@ export class StatusWriter {
       const target = this.#target(entry.pod);
       if (target === undefined) return; // a static pod without a mirror pod; its status is written when there is one
       try {
-        const accepted = await this.#patch(target, entry.status);
+        entry.accepted = await this.#replace(newer(target, entry.accepted), entry.status);
         entry.written = text;
-        entry.writtenVersion = Number(accepted.metadata.resourceVersion);
       } catch (error) {
         if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod is gone, or another one has its name
         this.#log.warn('pod status not written', { pod: entry.pod.metadata.name, err: error });
@@ -109,23 +110,50 @@ export class StatusWriter {
     }
   }
 
+  /** Writes the status onto the pod as it is known, and reads the pod again whenever somebody has changed it since. */
+  async #replace(known: PodObject, status: PodStatus): Promise<Pod> {
+    try {
+      return await this.#patch(known, status);
+    } catch (error) {
+      if (!isStatus(error, 'Conflict')) throw error;
+      const { name, namespace, uid, resourceVersion } = known.metadata;
+      const current = await this.#client.get(Pod, { name, namespace }).catch((refusal: unknown) => {
+        // A kubelet may only read the pods of its node, so the name now belongs to another pod.
+        throw isStatus(refusal, 'Forbidden') ? error : refusal;
+      });
+      if (current.metadata.uid !== uid || current.metadata.resourceVersion === resourceVersion) throw error;
+      return this.#replace(current, status);
+    }
+  }
+
   async #patch(pod: PodObject, status: PodStatus): Promise<Pod> {
-    const { name, namespace, uid } = pod.metadata;
+    const { name, namespace, uid, resourceVersion } = pod.metadata;
+    // A merge patch replaces the whole list, so it is only valid for the version from which the conditions of others were taken.
+    const conditions = mergeConditions(status.conditions, pod.status?.conditions);
     const cleared = Object.fromEntries(CLEARABLE.map((field) => [field, status[field] ?? null]));
     return this.#client.patch(
       Pod,
       { name, namespace },
-      { metadata: { uid }, status: { ...status, ...cleared } }, // STATUS-3
+      { metadata: { uid, resourceVersion }, status: { ...status, ...cleared, conditions } }, // STATUS-3, STATUS-5
       { subresource: 'status', type: 'merge' },
     );
   }
 }
 
-/** Whether another client has changed the phase or one of the kubelet's conditions after the last write. */
-function isOverruled(pod: PodObject, status: PodStatus, writtenVersion: number): boolean {
-  if (Number(pod.metadata.resourceVersion) <= writtenVersion) return false;
+/** The informer may not have seen the kubelet's last write yet. */
+function newer(pod: PodObject, accepted: PodObject | undefined): PodObject {
+  return accepted?.metadata.uid === pod.metadata.uid && versionOf(accepted) > versionOf(pod) ? accepted : pod;
+}
+
+function versionOf(pod: PodObject | undefined): number {
+  return Number(pod?.metadata.resourceVersion ?? 0);
+}
+
+/** Whether another client has changed one of the kubelet's conditions after the last write. */
+function isOverruled(pod: PodObject, status: PodStatus, accepted: PodObject | undefined): boolean {
+  if (versionOf(pod) <= versionOf(accepted)) return false;
   const theirs = pod.status?.conditions;
-  return (status.conditions ?? []).some((ours) => {
+  return (status.conditions ?? []).filter(isOwnCondition).some((ours) => {
     const told = getCondition(theirs, ours.type);
     return told !== undefined && told.status !== ours.status;
   });
