@@ -19,7 +19,7 @@ function unavailable(): string | false {
 }
 
 const START_DRIVER = `
-import { startFolderDriver } from ${JSON.stringify(join(ROOT, 'packages/kubelet/src/csi/testing/folder-driver.ts'))};
+import { startFolderDriver } from ${JSON.stringify(join(ROOT, 'packages/kubelet/src/optional/csi/testing/folder-driver.ts'))};
 const kubeletDir = '/var/lib/kubelet';
 const place = { name: '${DRIVER}', kubeletDir, dataDir: kubeletDir + '/folders' };
 await startFolderDriver({ ...place, nodeId: 'node-1', mounts: true });`;

@@ -168,7 +168,7 @@ ${deployment({
 })}`;
 
 const DRIVER = `
-import { startFolderDriver } from ${JSON.stringify(join(ROOT, 'packages/kubelet/src/csi/testing/folder-driver.ts'))};
+import { startFolderDriver } from ${JSON.stringify(join(ROOT, 'packages/kubelet/src/optional/csi/testing/folder-driver.ts'))};
 const kubeletDir = '/var/lib/kubelet';
 const place = { name: 'folders.example.org', kubeletDir, dataDir: kubeletDir + '/folders' };
 await startFolderDriver({ ...place, nodeId: 'node-1', mounts: true });`;

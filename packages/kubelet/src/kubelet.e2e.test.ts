@@ -8,7 +8,7 @@ import { ConfigMap, type ContainerStatus, Event, getCondition, Node, Pod, Secret
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { createLogger, realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { startDonglePlugin } from './devices/testing/dongle-plugin.ts';
+import { startDonglePlugin } from './optional/devices/testing/dongle-plugin.ts';
 import { dockerRuntime } from './runtime/docker/docker-runtime.ts';
 import type { Runtime } from './runtime/types.ts';
 import { engineSkipReason, importBusybox, type OwnEngine, startOwnEngine } from './testing/own-engine.ts';

@@ -9,7 +9,7 @@ import {
 } from './core/eviction-thresholds.ts';
 import type { ManifestOptions } from './manifests/manifest-source.ts';
 import type { NodeMaintenanceSettings } from './node/node-maintenance.ts';
-import { topologyFlags } from './topology/settings.ts';
+import { topologyFlags } from './optional/cpu-manager/settings.ts';
 
 export const nodeFlags = {
   ...topologyFlags,

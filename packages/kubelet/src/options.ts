@@ -7,7 +7,7 @@ import type { ManifestOptions } from './manifests/manifest-source.ts';
 import type { NodeMaintenanceSettings } from './node/node-maintenance.ts';
 import type { PodCidrFile } from './node/pod-cidr.ts';
 import type { DnsConfig, Runtime } from './runtime/types.ts';
-import type { TopologyManager } from './topology/topology-manager.ts';
+import type { TopologyManager } from './optional/topology-manager/topology-manager.ts';
 
 /** What a kubelet is made of, and its settings. */
 export interface KubeletOptions {

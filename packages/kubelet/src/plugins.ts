@@ -1,14 +1,14 @@
 import { join } from 'node:path';
-import { ensureCsiNode, writeCsiNode } from './csi/csi-node.ts';
-import { CsiVolumes } from './csi/csi-volumes.ts';
-import { connectDriver, type CsiDriver } from './csi/driver.ts';
-import { PluginRegistry } from './csi/plugin-registry.ts';
-import { PluginSet, type RegisteredPlugin } from './csi/plugin-set.ts';
+import { ensureCsiNode, writeCsiNode } from './optional/csi/csi-node.ts';
+import { CsiVolumes } from './optional/csi/csi-volumes.ts';
+import { connectDriver, type CsiDriver } from './optional/csi/driver.ts';
+import { PluginRegistry } from './plugins/plugin-registry.ts';
+import { PluginSet, type RegisteredPlugin } from './plugins/plugin-set.ts';
 import type { NodeObject, PodObject } from './core/types.ts';
-import { ClaimManager } from './devices/claim-manager.ts';
-import { DeviceManager } from './devices/device-manager.ts';
-import { connectDraDriver, type DraDriver } from './devices/dra-driver.ts';
-import { servePodResources } from './devices/pod-resources.ts';
+import { ClaimManager } from './optional/devices/claim-manager.ts';
+import { DeviceManager } from './optional/devices/device-manager.ts';
+import { connectDraDriver, type DraDriver } from './optional/devices/dra-driver.ts';
+import { servePodResources } from './optional/devices/pod-resources.ts';
 import type { KubeletOptions } from './options.ts';
 import type { TokenManager } from './volumes/token-manager.ts';
 

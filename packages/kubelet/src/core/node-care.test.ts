@@ -11,7 +11,7 @@ import {
 } from './eviction.ts';
 import { parseThresholds, reservedByThresholds, softThresholds } from './eviction-thresholds.ts';
 import { deadContainersToRemove, type ImageUse, imagesToRemove } from './garbage.ts';
-import { storageProblem } from './local-storage.ts';
+import { storageProblem } from './eviction-for-storage.ts';
 import { allocatableOf, parseReserved } from './node-status.ts';
 import type { PodObject } from './types.ts';
 

@@ -13,7 +13,7 @@ import {
   resourceOf,
 } from '../core/eviction.ts';
 import type { Measurements, Threshold } from '../core/eviction-thresholds.ts';
-import { hasStorageLimit, type LocalUsage, storageProblem } from '../core/local-storage.ts';
+import { hasStorageLimit, type LocalUsage, storageProblem } from '../core/eviction-for-storage.ts';
 import type { PodObject } from '../core/types.ts';
 
 export interface EvictionManagerOptions {

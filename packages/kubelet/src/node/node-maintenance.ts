@@ -5,7 +5,7 @@ import type { Clock, Logger } from '@kubelab/component-base';
 import type { PodUsage } from '../core/eviction.ts';
 import type { Measurement, Threshold } from '../core/eviction-thresholds.ts';
 import type { ImageGcPolicy } from '../core/garbage.ts';
-import type { LocalUsage } from '../core/local-storage.ts';
+import type { LocalUsage } from '../core/eviction-for-storage.ts';
 import type { NodeObject, PodObject } from '../core/types.ts';
 import type { Runtime } from '../runtime/types.ts';
 import type { VolumeManager } from '../volumes/volume-manager.ts';

@@ -21,7 +21,7 @@ import {
   type PodRuntime,
   type PodStatus,
 } from '../core/types.ts';
-import { withDeviceHealth } from '../devices/device-health.ts';
+import { withDeviceHealth } from '../optional/devices/device-health.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 import { readTerminationMessages } from './termination-messages.ts';

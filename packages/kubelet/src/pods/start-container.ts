@@ -19,7 +19,7 @@ import {
   secretTexts,
 } from '../core/env.ts';
 import { expandAll } from '../core/expand.ts';
-import { hollowRun } from '../core/hollow-run.ts';
+import { hollowRun } from '../runtime/hollow/hollow-run.ts';
 import { containerHash } from '../core/names.ts';
 import type { StartAction } from '../core/plan-pod.ts';
 import {
@@ -35,7 +35,7 @@ import {
   podIdentity,
   type PodRuntime,
 } from '../core/types.ts';
-import { grantedOptions } from '../devices/granted-options.ts';
+import { grantedOptions } from '../optional/devices/granted-options.ts';
 import { ImageError } from '../images/image-manager.ts';
 import type { ContainerConfig, ContainerRecord, ImageInfo, PodSandbox } from '../runtime/types.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';

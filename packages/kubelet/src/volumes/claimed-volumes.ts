@@ -1,8 +1,8 @@
 import { bytesOf, type PersistentVolume, storageCapacity } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { requestOf } from '../csi/csi-request.ts';
-import type { CsiVolumes } from '../csi/csi-volumes.ts';
-import { growVolume } from '../csi/grow-volume.ts';
+import { requestOf } from '../optional/csi/csi-request.ts';
+import type { CsiVolumes } from '../optional/csi/csi-volumes.ts';
+import { growVolume } from '../optional/csi/grow-volume.ts';
 import { podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { PodDeps } from '../pods/deps.ts';
 import type { BlockDevices } from './block-devices.ts';

@@ -1,5 +1,5 @@
 import { stat, statfs } from 'node:fs/promises';
-import type { DriverStats } from '../csi/csi-volumes.ts';
+import type { DriverStats } from '../optional/csi/csi-volumes.ts';
 
 /** The usage of a volume. A driver may only know some of the values. */
 export interface VolumeUsage {

@@ -1,0 +1,230 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import {
+  CpuAssignments,
+  type CpuPolicyOptions,
+  type CpuRequest,
+  SmtAlignmentError,
+} from './cpu-assignments.ts';
+import { formatCpuSet, parseCpuSet } from '../../../core/cpu-set.ts';
+import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';
+import { distributeCpus } from './distribute-cpus.ts';
+import { cpuHints, type TopologyHint } from '../../topology-manager/core/hints.ts';
+import { MemoryAssignments } from '../../memory-manager/core/memory-assignments.ts';
+import { mergeHints, type TopologyPolicy } from '../../topology-manager/core/merge-hints.ts';
+import { takeCpus } from './take-cpus.ts';
+
+/** Cores have two threads: the second ones are numbered after all first ones. Sockets alternate, each with one NUMA node. */
+function machine(cores: number, sockets: number): CpuTopology {
+  return Array.from({ length: 2 * cores }, (_, id) => {
+    const core = id % cores;
+    return { id, core, socket: core % sockets, numaNode: core % sockets };
+  });
+}
+
+test('lists of CPUs are read and written as the kernel has them', () => {
+  for (const text of ['', '0', '0-3', '0-1,4,6-8']) assert.equal(formatCpuSet(parseCpuSet(text)), text);
+  for (const text of ['a', '3-1', '1-', '-1'])
+    assert.throws(() => parseCpuSet(text), /not a list of CPUs/, text);
+});
+
+test('CPUs are taken near each other, and whole places are left whole', () => {
+  const one = machine(4, 1);
+  const two = machine(6, 2);
+  const cases: [title: string, topology: CpuTopology, free: string, count: number, taken: string][] = [
+    ['a core has both threads', one, '0-7', 2, '0,4'],
+    ['a core that is in use is filled first', one, '1-3,5-7,4', 1, '4'],
+    ['the only whole core is taken for two', one, '0-3,6', 2, '2,6'],
+    ['one more than a core', one, '0-7', 3, '0-1,4'],
+    ['a socket is taken whole', two, '0-11', 6, '0,2,4,6,8,10'],
+    ['the fuller socket comes first', two, '1-5,7-11', 2, '2,8'],
+  ];
+  for (const [title, topology, free, count, taken] of cases)
+    assert.equal(formatCpuSet(takeCpus(topology, parseCpuSet(free), count)), taken, title);
+  assert.equal(formatCpuSet(takeCpus(one, parseCpuSet('0-7'), 4, 'spread')), '0-3', 'a thread of each core');
+  assert.throws(
+    () => takeCpus(one, parseCpuSet('0-1'), 3),
+    /not enough cpus available to satisfy request: requested=3, available=2/,
+  );
+});
+
+test('CPUs are distributed evenly if one NUMA node does not have enough', () => {
+  const two = machine(8, 2);
+  const distribute = (free: string, count: number, groupSize = 1) => {
+    const taken = distributeCpus(two, parseCpuSet(free), count, { groupSize, order: 'packed' });
+    return [0, 1].map((node) => two.filter(({ id, numaNode }) => numaNode === node && taken.has(id)).length);
+  };
+  assert.deepEqual(distribute('0-15', 4), [4, 0], 'one node is enough');
+  assert.deepEqual(distribute('0-15', 10), [5, 5]);
+  assert.deepEqual(distribute('0-15', 10, 2), [6, 4], 'whole cores only');
+  assert.deepEqual(distribute('0-1,3,5,7,9,11,13,15', 9), [1, 8], 'an even share is not possible');
+});
+
+describe('containers with CPUs of their own', () => {
+  const none: CpuPolicyOptions = {
+    ...{ fullCoresOnly: false, acrossNumaNodes: false, acrossCores: false, strictReservation: false },
+  };
+  const request = (
+    podUid: string,
+    count: number,
+    container = 'app',
+    runsOnce: string[] = [],
+  ): CpuRequest => ({
+    ...{ podUid, container, count, runsOnce: new Set(runsOnce) },
+  });
+  const create = (options: Partial<CpuPolicyOptions> = {}) =>
+    new CpuAssignments(machine(4, 1), parseCpuSet('0,4'), { ...none, ...options });
+  const text = (cpus: CpuAssignments, podUid: string, container = 'app') =>
+    formatCpuSet(cpus.cpusOf(podUid, container) ?? new Set());
+
+  test('CPU-1 CPU-2 others share the rest, which grows again when the pod has ended', () => {
+    const cpus = create();
+    cpus.assign(request('a', 2));
+    cpus.assign(request('b', 1));
+    cpus.assign(request('c', 0));
+    assert.deepEqual([text(cpus, 'a'), text(cpus, 'b'), text(cpus, 'c')], ['1,5', '2', '']);
+    assert.equal(formatCpuSet(cpus.shared), '0,3-4,6-7');
+    assert.throws(() => cpus.assign(request('d', 4)), /requested=4, available=3/);
+    assert.ok(cpus.release('a') && !cpus.release('a'));
+    assert.equal(formatCpuSet(cpus.shared), '0-1,3-7');
+  });
+
+  test('a container takes over the CPUs of the init containers before it', () => {
+    const cpus = create();
+    cpus.assign(request('a', 4, 'init', ['init']));
+    cpus.assign(request('a', 2, 'app', ['init']));
+    cpus.assign(request('a', 2, 'second', ['init']));
+    assert.deepEqual(
+      [text(cpus, 'a', 'init'), text(cpus, 'a'), text(cpus, 'a', 'second')],
+      ['1-2,5-6', '1,5', '2,6'],
+    );
+    assert.equal(formatCpuSet(cpus.shared), '0,3-4,7');
+  });
+
+  test('options: whole cores only, and reserved CPUs that no pod uses', () => {
+    const whole = create({ fullCoresOnly: true });
+    assert.throws(
+      () => whole.assign(request('a', 3)),
+      (error) =>
+        error instanceof SmtAlignmentError &&
+        /requested 3 cpus not multiple cpus per core = 2/.test(error.message),
+    );
+    assert.equal(formatCpuSet(create({ strictReservation: true }).shared), '1-3,5-7');
+  });
+
+  test('a restarted kubelet takes over what was assigned, if it fits the node', () => {
+    const before = create();
+    before.assign(request('a', 2));
+    const state = JSON.parse(JSON.stringify(before.state));
+    assert.deepEqual(state, {
+      policyName: 'static',
+      defaultCpuSet: '0,2-4,6-7',
+      entries: { a: { app: '1,5' } },
+    });
+    const after = create();
+    after.restore(state);
+    assert.equal(text(after, 'a'), '1,5');
+    const broken: [RegExp, object][] = [
+      [/not all reserved cpus: "0,4" are present/, { defaultCpuSet: '2-4,6-7' }],
+      [/overlap/, { defaultCpuSet: '0-7' }],
+      [
+        /current set of available CPUs "0-7" doesn't match with CPUs in state "0-8"/,
+        { defaultCpuSet: '0,2-4,6-8' },
+      ],
+    ];
+    for (const [problem, change] of broken)
+      assert.throws(() => create().restore({ ...state, ...change }), problem);
+  });
+});
+
+test('the NUMA nodes that have enough CPUs, the fewest of them preferred', () => {
+  const two = machine(4, 2);
+  const hints = (free: string, count: number, reusable = '') =>
+    cpuHints(two, { free: parseCpuSet(free), reusable: parseCpuSet(reusable), count }).map(
+      ({ nodes, isPreferred }) => `${nodes}${isPreferred ? '!' : ''}`,
+    );
+  assert.deepEqual(hints('0-7', 2), ['1!', '2!', '3']);
+  assert.deepEqual(hints('0-7', 5), ['3!']);
+  assert.deepEqual(hints('0-1', 2), ['3'], 'one node would do, but has not enough free ones');
+  assert.deepEqual(hints('1-7', 2, '0'), ['1!', '3'], 'CPUs that are passed on have to be among them');
+  assert.deepEqual(hints('0', 2), []);
+});
+
+test('policies decide whether all resources are near each other', () => {
+  const at = (nodes: number | undefined, isPreferred = true): TopologyHint => ({ nodes, isPreferred });
+  type Result = TopologyHint | 'refused';
+  const cases: [title: string, hints: TopologyHint[][], results: Partial<Record<TopologyPolicy, Result>>][] =
+    [
+      [
+        'no wishes',
+        [],
+        { none: at(undefined), 'best-effort': at(3), restricted: at(3), 'single-numa-node': at(undefined) },
+      ],
+      [
+        'one node has all',
+        [[at(1), at(2), at(3, false)], [at(2)]],
+        { 'best-effort': at(2), 'single-numa-node': at(2) },
+      ],
+      [
+        'no node has all',
+        [[at(1)], [at(2)]],
+        {
+          none: at(undefined),
+          'best-effort': at(3, false),
+          restricted: 'refused',
+          'single-numa-node': 'refused',
+        },
+      ],
+      ['both nodes are needed', [[at(3)], [at(3)]], { restricted: at(3), 'single-numa-node': 'refused' }],
+      [
+        'nothing is possible',
+        [[]],
+        { 'best-effort': at(3, false), restricted: 'refused', 'single-numa-node': 'refused' },
+      ],
+      [
+        'a wider place is no match',
+        [[at(1)], [at(3)]],
+        { 'best-effort': at(1, false), restricted: 'refused' },
+      ],
+      ['some do not mind', [[at(undefined)], [at(1)]], { restricted: at(1), 'single-numa-node': at(1) }],
+    ];
+  for (const [title, hints, results] of cases)
+    for (const [policy, result] of Object.entries(results))
+      assert.deepEqual(
+        mergeHints(policy as TopologyPolicy, 3, hints) ?? 'refused',
+        result,
+        `${title}: ${policy}`,
+      );
+});
+
+test('MEM-1 memory comes from as few NUMA nodes as possible, which are not shared with other groups of nodes', () => {
+  const memory = () =>
+    new MemoryAssignments(
+      [0, 1].map((node) => ({ node, total: { memory: 100 }, reserved: { memory: node === 0 ? 10 : 0 } })),
+    );
+  const request = (podUid: string, bytes: number) => ({
+    podUid,
+    container: 'app',
+    amounts: { memory: bytes },
+  });
+  const nodes = (from: MemoryAssignments, podUid: string) => [...(from.nodesOf(podUid, 'app') ?? [])];
+  const first = memory();
+  assert.deepEqual(first.hints(request('a', 95)), [
+    [
+      { nodes: 2, isPreferred: true },
+      { nodes: 3, isPreferred: false },
+    ],
+  ]);
+  first.assign(request('a', 60));
+  first.assign(request('b', 60));
+  assert.deepEqual([nodes(first, 'a'), nodes(first, 'b')], [[0], [1]]);
+  assert.deepEqual(first.hints(request('c', 50)), [[]], 'both nodes are used on their own');
+  assert.throws(() => first.assign(request('c', 50)), /NUMA nodes with enough memory/);
+  const again = memory();
+  again.restore(JSON.parse(JSON.stringify(first.state)));
+  assert.deepEqual(again.state, first.state);
+  const wide = memory();
+  wide.assign(request('a', 150));
+  assert.deepEqual(nodes(wide, 'a'), [0, 1]);
+  assert.deepEqual(wide.hints(request('b', 20)), [[{ nodes: 3, isPreferred: false }]]);
+});

@@ -1,0 +1,178 @@
+import { type CpuSet, formatCpuSet, isWithin, parseCpuSet, union, without } from '../../../core/cpu-set.ts';
+import { type CpuTopology, threadsPerCore } from '../../topology-manager/core/cpu-topology.ts';
+import { distributeCpus } from './distribute-cpus.ts';
+import { ANYWHERE, cpuHints, hasNode, type NodeMask, type TopologyHint } from '../../topology-manager/core/hints.ts';
+import { takeCpus } from './take-cpus.ts';
+
+/** Upstream's options of the policy `static`. */
+export interface CpuPolicyOptions {
+  readonly fullCoresOnly: boolean;
+  readonly acrossNumaNodes: boolean;
+  readonly acrossCores: boolean;
+  /** Pods without CPUs of their own do not use the reserved ones either. */
+  readonly strictReservation: boolean;
+}
+
+export interface CpuRequest {
+  readonly podUid: string;
+  readonly container: string;
+  readonly count: number;
+  /** Containers of the pod that end before this one starts, and leave it their CPUs. */
+  readonly runsOnce: ReadonlySet<string>;
+}
+
+export interface CpuManagerState {
+  readonly policyName: string;
+  readonly defaultCpuSet: string;
+  /** By pod uid and container. */
+  readonly entries?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+}
+
+/** The number of CPUs cannot be given as whole cores. */
+export class SmtAlignmentError extends Error {
+  constructor(message: string) {
+    super(`SMT Alignment Error: ${message}`);
+    this.name = 'SMTAlignmentError';
+  }
+}
+
+/**
+ * Which containers have CPUs for themselves; all others share the rest.
+ * Invariants
+ *   CPU-1  a CPU belongs to one pod at a time
+ *   CPU-2  reserved CPUs are never given to one container alone
+ */
+export class CpuAssignments {
+  readonly #topology: CpuTopology;
+  readonly #reserved: CpuSet;
+  readonly #options: CpuPolicyOptions;
+  readonly #byPod = new Map<string, Map<string, CpuSet>>();
+
+  constructor(topology: CpuTopology, reserved: CpuSet, options: CpuPolicyOptions) {
+    this.#topology = topology;
+    this.#reserved = reserved;
+    this.#options = options;
+  }
+
+  /** The CPUs of all containers that have none for themselves. */
+  get shared(): CpuSet {
+    return this.#options.strictReservation ? this.#free : union(this.#free, this.#reserved);
+  }
+
+  get assignable(): CpuSet {
+    return without(this.#all, this.#reserved);
+  }
+
+  cpusOf(podUid: string, container: string): CpuSet | undefined {
+    return this.#byPod.get(podUid)?.get(container);
+  }
+
+  hints({ podUid, container, count, runsOnce }: CpuRequest): readonly TopologyHint[] {
+    if (count === 0) return ANYWHERE;
+    const own = this.cpusOf(podUid, container);
+    if (own !== undefined)
+      return own.size === count ? cpuHints(this.#topology, { free: own, reusable: new Set(), count }) : [];
+    const reusable = this.#leftBy(podUid, runsOnce);
+    return cpuHints(this.#topology, { free: this.#free, reusable, count });
+  }
+
+  /** Throws if there are not enough CPUs. Those of the NUMA nodes `nodes` are taken first. */
+  assign({ podUid, container, count, runsOnce }: CpuRequest, nodes?: NodeMask): void {
+    if (count === 0) return;
+    if (this.#options.fullCoresOnly) this.#checkCores(count);
+    if (this.cpusOf(podUid, container) !== undefined) return;
+    const free = union(this.#free, this.#leftBy(podUid, runsOnce)); // CPU-1, CPU-2
+    const near = new Set(
+      this.#topology.flatMap(({ id, numaNode }) =>
+        free.has(id) && nodes !== undefined && hasNode(nodes, numaNode) ? [id] : [],
+      ),
+    );
+    const first = this.#take(near, Math.min(count, near.size));
+    const rest = this.#take(without(free, first), count - first.size);
+    const ofPod = this.#byPod.get(podUid) ?? new Map<string, CpuSet>();
+    this.#byPod.set(podUid, ofPod.set(container, union(first, rest)));
+  }
+
+  /** Returns whether the pod had any. */
+  release(podUid: string): boolean {
+    return this.#byPod.delete(podUid);
+  }
+
+  podUids(): readonly string[] {
+    return [...this.#byPod.keys()];
+  }
+
+  get state(): CpuManagerState {
+    const entries = [...this.#byPod].map(([podUid, containers]) => [
+      podUid,
+      Object.fromEntries([...containers].map(([name, cpus]) => [name, formatCpuSet(cpus)])),
+    ]);
+    return {
+      policyName: 'static',
+      defaultCpuSet: formatCpuSet(this.shared),
+      ...(entries.length === 0 ? {} : { entries: Object.fromEntries(entries) as CpuManagerState['entries'] }),
+    } as CpuManagerState;
+  }
+
+  /** Takes over what an earlier kubelet has assigned. Throws if it does not fit the node. */
+  restore({ defaultCpuSet, entries = {} }: CpuManagerState): void {
+    const shared = parseCpuSet(defaultCpuSet);
+    const assigned = Object.values(entries).flatMap((containers) =>
+      Object.values(containers).map(parseCpuSet),
+    );
+    const known = union(shared, ...assigned);
+    const expected = this.#options.strictReservation ? this.assignable : this.#all;
+    if (!this.#options.strictReservation && !isWithin(this.#reserved, shared))
+      throw new Error(
+        `not all reserved cpus: "${formatCpuSet(this.#reserved)}" are present in defaultCpuSet: "${defaultCpuSet}"`,
+      );
+    if (assigned.some((cpus) => [...cpus].some((id) => shared.has(id))))
+      throw new Error(`the CPUs of a container overlap with default cpuset "${defaultCpuSet}"`);
+    if (!isWithin(known, expected) || !isWithin(expected, known))
+      throw new Error(
+        `current set of available CPUs "${formatCpuSet(expected)}" doesn't match with CPUs in state "${formatCpuSet(known)}"`,
+      );
+    for (const [podUid, containers] of Object.entries(entries))
+      this.#byPod.set(
+        podUid,
+        new Map(Object.entries(containers).map(([name, cpus]) => [name, parseCpuSet(cpus)])),
+      );
+  }
+
+  get #all(): CpuSet {
+    return new Set(this.#topology.map(({ id }) => id));
+  }
+
+  get #free(): CpuSet {
+    const taken = [...this.#byPod.values()].flatMap((containers) => [...containers.values()]);
+    return without(this.assignable, union(...taken));
+  }
+
+  #leftBy(podUid: string, runsOnce: ReadonlySet<string>): CpuSet {
+    const containers = [...(this.#byPod.get(podUid) ?? [])];
+    const cpusOf = (isRunOnce: boolean) =>
+      union(...containers.flatMap(([name, cpus]) => (runsOnce.has(name) === isRunOnce ? [cpus] : [])));
+    return without(cpusOf(true), cpusOf(false));
+  }
+
+  #take(free: CpuSet, count: number): CpuSet {
+    const { fullCoresOnly, acrossNumaNodes, acrossCores } = this.#options;
+    const order = acrossCores ? 'spread' : 'packed';
+    if (!acrossNumaNodes) return takeCpus(this.#topology, free, count, order);
+    const groupSize = fullCoresOnly ? threadsPerCore(this.#topology) : 1;
+    return distributeCpus(this.#topology, free, count, { groupSize, order });
+  }
+
+  #checkCores(count: number): void {
+    const threads = threadsPerCore(this.#topology);
+    if (count % threads !== 0)
+      throw new SmtAlignmentError(`requested ${count} cpus not multiple cpus per core = ${threads}`);
+    const free = this.#free;
+    const cut = new Set(this.#topology.filter(({ id }) => this.#reserved.has(id)).map(({ core }) => core));
+    const whole = this.#topology.filter(({ id, core }) => free.has(id) && !cut.has(core)).length;
+    if (count > whole && whole > 0)
+      throw new SmtAlignmentError(
+        `not enough free physical CPUs: available physical CPUs = ${whole}, requested CPUs = ${count}, CPUs per core = ${threads}`,
+      );
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Chooses CPUs that are near each other: whole sockets and NUMA nodes if that many are needed, then whole cores, then single threads. Where
+ * there is a choice, the fullest place is taken first, so that empty ones stay whole. Upstream: `cpumanager/cpu_assignment.go`.
+ */
+import type { CpuSet } from '../../../core/cpu-set.ts';
+import { countOf, type Cpu, type CpuTopology, type Level } from '../../topology-manager/core/cpu-topology.ts';
+
+/** `packed` fills one core after the other, `spread` uses a thread of each core first. */
+export type CpuOrder = 'packed' | 'spread';
+
+export class NotEnoughCpusError extends Error {
+  constructor(requested: number, available: number) {
+    super(`not enough cpus available to satisfy request: requested=${requested}, available=${available}`);
+    this.name = 'NotEnoughCpusError';
+  }
+}
+
+/** Takes `count` of the free CPUs. Throws `NotEnoughCpusError`. */
+export function takeCpus(
+  topology: CpuTopology,
+  freeIds: CpuSet,
+  count: number,
+  order: CpuOrder = 'packed',
+): CpuSet {
+  let free = topology.filter(({ id }) => freeIds.has(id));
+  if (count > free.length) throw new NotEnoughCpusError(count, free.length);
+  const taken = new Set<number>();
+  const take = (cpus: readonly Cpu[]) => {
+    for (const { id } of cpus) taken.add(id);
+    free = free.filter(({ id }) => !taken.has(id));
+  };
+  const levels = levelsOf(topology);
+  const sizes = new Map(levels.map((level) => [level, Map.groupBy(topology, (cpu) => cpu[level])]));
+  for (const [depth, level] of levels.entries()) {
+    if (level === 'core' && order === 'spread') continue;
+    for (const cpus of placesOf(free, levels.slice(0, depth + 1))) {
+      const isWhole = cpus.length === sizes.get(level)?.get(cpus[0]?.[level] ?? -1)?.length;
+      if (isWhole && count - taken.size >= cpus.length) take(cpus);
+    }
+  }
+  const rest = order === 'packed' ? placesOf(free, levels).flat() : spreadOverCores(free, levels);
+  take(rest.slice(0, count - taken.size));
+  return taken;
+}
+
+/** From the largest to the smallest: a socket may have several NUMA nodes, or a NUMA node several sockets. */
+function levelsOf(topology: CpuTopology): readonly Level[] {
+  return countOf(topology, 'socket') >= countOf(topology, 'numaNode')
+    ? ['numaNode', 'socket', 'core']
+    : ['socket', 'numaNode', 'core'];
+}
+
+/** The CPUs by their places at the last level. Places are in the order of those above them, and those with the fewest CPUs come first. */
+function placesOf(cpus: readonly Cpu[], [level, ...below]: readonly Level[]): Cpu[][] {
+  if (level === undefined) return [cpus.toSorted((a, b) => a.id - b.id)];
+  const places = [...Map.groupBy(cpus, (cpu) => cpu[level])];
+  places.sort(([idA, a], [idB, b]) => a.length - b.length || idA - idB);
+  return places.flatMap(([, inside]) => placesOf(inside, below));
+}
+
+/** Of each socket the first thread of every core, then the second ones. */
+function spreadOverCores(cpus: readonly Cpu[], levels: readonly Level[]): Cpu[] {
+  const sockets = placesOf(cpus, levels.slice(0, levels.indexOf('socket') + 1));
+  return sockets.flatMap((socket) => {
+    const cores = placesOf(socket, ['core']);
+    const threads = Math.max(0, ...cores.map(({ length }) => length));
+    return Array.from({ length: threads }, (_, i) => cores.flatMap((core) => core[i] ?? [])).flat();
+  });
+}

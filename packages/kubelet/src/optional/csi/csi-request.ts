@@ -1,0 +1,115 @@
+import { createHash } from 'node:crypto';
+import type { PersistentVolume } from '@kubelab/api';
+import type { PodObject, VolumeSpec } from '../../core/types.ts';
+import type { CsiDriver } from './driver.ts';
+
+/** A request for a driver's volume by a pod. */
+export interface CsiRequest {
+  /** The name of the pod's volume or of the PersistentVolume. */
+  readonly name: string;
+  readonly driver: string;
+  readonly handle: string;
+  /** Whether the volume only exists as long as the pod. */
+  readonly isEphemeral: boolean;
+  readonly isReadOnly: boolean;
+  readonly fsType: string;
+  readonly mountFlags: readonly string[];
+  readonly accessModes: readonly string[];
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly stageSecret?: SecretRef | undefined;
+  readonly publishSecret?: SecretRef | undefined;
+  readonly expandSecret?: SecretRef | undefined;
+  /** The pod sees a device instead of a file system. */
+  readonly isBlock?: boolean;
+  /** The name of the volume in the pod, and its claim. */
+  readonly podVolume?: string;
+  readonly claim?: string;
+}
+
+export interface SecretRef {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The request for a PersistentVolume. */
+export function requestOf({ metadata, spec }: PersistentVolume, isReadOnly: boolean): CsiRequest | undefined {
+  const { csi, mountOptions, accessModes } = spec;
+  if (csi === undefined) return undefined;
+  const secret = (ref: { name?: string | undefined; namespace?: string | undefined } | undefined) =>
+    ref?.name === undefined ? undefined : { name: ref.name, namespace: ref.namespace ?? '' };
+  return {
+    name: metadata.name,
+    driver: csi.driver,
+    handle: csi.volumeHandle,
+    isEphemeral: false,
+    isReadOnly: isReadOnly || csi.readOnly === true,
+    fsType: csi.fsType ?? '',
+    mountFlags: mountOptions ?? [],
+    accessModes: accessModes ?? [],
+    attributes: csi.volumeAttributes ?? {},
+    stageSecret: secret(csi.nodeStageSecretRef),
+    publishSecret: secret(csi.nodePublishSecretRef),
+    expandSecret: secret(csi.nodeExpandSecretRef),
+    isBlock: spec.volumeMode === 'Block',
+  };
+}
+
+/** The request for a volume that a pod defines itself: it is created and deleted with the pod. */
+export function ephemeralRequest(pod: PodObject, { name, csi }: VolumeSpec): CsiRequest | undefined {
+  if (csi === undefined) return undefined;
+  const secret = csi.nodePublishSecretRef?.name;
+  const handle = createHash('sha256')
+    .update(`${name}${pod.metadata.namespace}${pod.metadata.uid}`)
+    .digest('hex');
+  return {
+    name,
+    driver: csi.driver,
+    handle: `csi-${handle}`,
+    isEphemeral: true,
+    isReadOnly: csi.readOnly === true,
+    fsType: csi.fsType ?? '',
+    mountFlags: [],
+    accessModes: ['ReadWriteOnce'],
+    attributes: csi.volumeAttributes ?? {},
+    publishSecret:
+      secret === undefined ? undefined : { name: secret, namespace: pod.metadata.namespace ?? '' },
+  };
+}
+
+/** CSI's numbers for access modes. */
+const ACCESS: Readonly<Record<string, number>> = { ReadWriteMany: 5, ReadOnlyMany: 3, ReadWriteOnce: 1 };
+const SINGLE_WRITER = 6;
+const SEVERAL_WRITERS_OF_ONE_NODE = 7;
+
+/** How the volume is used, in CSI's form. */
+export function capabilityOf(request: CsiRequest, { knowsSingleWriter }: CsiDriver): object {
+  const { accessModes, fsType, mountFlags } = request;
+  const [widest = 'ReadWriteOnce'] = Object.keys(ACCESS).filter((mode) => accessModes.includes(mode));
+  const isSingle = accessModes.includes('ReadWriteOncePod');
+  const ofOneNode = knowsSingleWriter ? (isSingle ? SINGLE_WRITER : SEVERAL_WRITERS_OF_ONE_NODE) : 1;
+  const mode = widest === 'ReadWriteOnce' ? ofOneNode : ACCESS[widest];
+  return request.isBlock === true
+    ? { block: {}, accessMode: { mode } }
+    : { mount: { fsType, mountFlags }, accessMode: { mode } };
+}
+
+/** The attributes by which a driver learns whose volume it mounts. */
+export function podInfo(pod: PodObject, { isEphemeral }: CsiRequest): Record<string, string> {
+  const { name, namespace = '', uid } = pod.metadata;
+  return {
+    'csi.storage.k8s.io/pod.name': name,
+    'csi.storage.k8s.io/pod.namespace': namespace,
+    'csi.storage.k8s.io/pod.uid': uid,
+    'csi.storage.k8s.io/serviceAccount.name': pod.spec.serviceAccountName ?? 'default',
+    'csi.storage.k8s.io/ephemeral': String(isEphemeral),
+  };
+}
+
+/** Whether the kubelet gives the volume's files to the pod's group. */
+export function takesGroup(
+  policy: string | undefined,
+  { isReadOnly, fsType, accessModes }: CsiRequest,
+): boolean {
+  if (isReadOnly || policy === 'None') return false;
+  return policy === 'File' || (fsType !== '' && accessModes.some((mode) => mode.startsWith('ReadWriteOnce')));
+}

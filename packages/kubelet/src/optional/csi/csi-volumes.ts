@@ -1,0 +1,335 @@
+import { createHash } from 'node:crypto';
+import { mkdir, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import {
+  attachedVolumeName,
+  attachmentName,
+  CSIDriver,
+  isStatus,
+  Secret,
+  VolumeAttachment,
+} from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import type { Clock } from '@kubelab/component-base';
+import type { PodObject } from '../../core/types.ts';
+import { takeOwnership } from '../../volumes/ownership.ts';
+import type { TokenManager } from '../../volumes/token-manager.ts';
+import { VolumeError } from '../../volumes/volume-error.ts';
+import { capabilityOf, type CsiRequest, podInfo, type SecretRef, takesGroup } from './csi-request.ts';
+import type { CsiDriver } from './driver.ts';
+
+export interface CsiVolumesOptions {
+  /** `/var/lib/kubelet`, the path that drivers use. */
+  readonly rootDir: string;
+  readonly nodeName: string;
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  readonly tokens: Pick<TokenManager, 'status'>;
+  driver(name: string): CsiDriver | undefined;
+  /** Called when the result of `inUse` has changed. */
+  onChange?(): void;
+}
+
+/** Stored beside a mount, so that a kubelet that no longer knows the pod can unmount it. */
+interface MountRecord {
+  readonly driver: string;
+  readonly handle: string;
+  /** Empty if the driver does not stage volumes. */
+  readonly stagingPath: string;
+  /** Absent: the folder `mount` beside the record. */
+  readonly targetPath?: string;
+  /** The driver's controller attached it to this node. */
+  readonly isAttached?: boolean;
+  readonly podVolume?: string;
+}
+
+/** The usage of a volume as its driver reports it. */
+export interface DriverUsage {
+  readonly available: number | bigint;
+  readonly total: number | bigint;
+  readonly used: number | bigint;
+  /** Bytes or inodes. */
+  readonly unit: number;
+}
+
+export interface DriverStats {
+  readonly usage: readonly DriverUsage[];
+  readonly volumeCondition: { readonly abnormal: boolean; readonly message: string } | null;
+}
+
+const PLUGIN = 'kubernetes.io~csi';
+const RECORD = 'vol_data.json';
+/** Drivers know devices by these folders. */
+const DEVICES = 'plugins/kubernetes.io/csi/volumeDevices';
+const TOKENS_KEY = 'csi.storage.k8s.io/serviceAccount.tokens';
+const TOKEN_SECONDS = 3600;
+const ATTACH_MS = 15_000;
+const ATTACH_POLL_MS = 200;
+
+/**
+ * Volumes of CSI drivers. They are attached by the driver's controller, staged once for the node, and published to each pod.
+ * Invariants
+ *   CSI-1  a record is written before a volume is published, so that no mount is left without one
+ *   CSI-2  a volume is unstaged only when no pod of the node uses it any more
+ */
+export class CsiVolumes {
+  readonly #options: CsiVolumesOptions;
+  /** Mount points that this process has published, each with the call to repeat if its driver asks for that. */
+  readonly #published = new Map<string, (() => Promise<void>) | undefined>();
+  /** Driver and handle → the operation in progress, because staging and unstaging must not overlap. */
+  readonly #busy = new Map<string, Promise<unknown>>();
+
+  constructor(options: CsiVolumesOptions) {
+    this.#options = options;
+  }
+
+  /** The path of the mounted volume: a folder, or a device. It is called again every minute while the pod runs. */
+  async setUp(pod: PodObject, request: CsiRequest): Promise<string> {
+    const driver = this.#driver(request.driver);
+    const folder = join(this.#podFolder(pod.metadata.uid), request.name);
+    const path = this.#targetPath(pod.metadata.uid, request);
+    if (this.#published.has(path)) {
+      const republish = this.#published.get(path);
+      if (republish !== undefined) await this.#inTurn(request, republish);
+      return path;
+    }
+    const rules = await this.#rules(request.driver);
+    const isAttached = !request.isEphemeral && rules.attachRequired !== false;
+    await this.#inTurn(request, async () => {
+      const publishContext = isAttached ? await this.#attachment(request) : {};
+      const volumeCapability = capabilityOf(request, driver);
+      const stagingPath = driver.stages && !request.isEphemeral ? this.#stagingPath(request) : '';
+      const shared = { volumeId: request.handle, publishContext, volumeCapability };
+      const { driver: name, handle, podVolume = request.name } = request;
+      const record: MountRecord = {
+        ...{ driver: name, handle, stagingPath, isAttached, podVolume },
+        ...(request.isBlock === true ? { targetPath: path } : {}),
+      };
+      await mkdir(folder, { recursive: true, mode: 0o750 });
+      await mkdir(dirname(path), { recursive: true, mode: 0o750 });
+      await writeFile(join(folder, RECORD), JSON.stringify(record)); // CSI-1
+      if (stagingPath !== '') {
+        await mkdir(stagingPath, { recursive: true, mode: 0o750 });
+        await driver.call('NodeStageVolume', {
+          ...shared,
+          stagingTargetPath: stagingPath,
+          secrets: await this.#secrets(request.stageSecret),
+          volumeContext: request.attributes,
+        });
+      }
+      const publish = () =>
+        this.#publish(pod, request, rules, { ...shared, stagingTargetPath: stagingPath, targetPath: path });
+      await publish();
+      this.#published.set(path, rules.requiresRepublish === true ? publish : undefined);
+    });
+    if (isAttached) this.#options.onChange?.();
+    return path;
+  }
+
+  async #publish(
+    pod: PodObject,
+    request: CsiRequest,
+    rules: CSIDriver['spec'],
+    place: { readonly targetPath: string; readonly stagingTargetPath: string },
+  ): Promise<void> {
+    const tokens = await this.#tokens(pod, rules);
+    const isSecret = rules.serviceAccountTokenInSecrets === true;
+    await this.#driver(request.driver).call('NodePublishVolume', {
+      ...place,
+      readonly: request.isReadOnly,
+      secrets: { ...(await this.#secrets(request.publishSecret)), ...(isSecret ? tokens : {}) },
+      volumeContext: {
+        ...request.attributes,
+        ...(rules.podInfoOnMount === true ? podInfo(pod, request) : {}),
+        ...(isSecret ? {} : tokens),
+      },
+    });
+    const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
+    if (fsGroup !== undefined && request.isBlock !== true && takesGroup(rules.fsGroupPolicy, request))
+      await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy);
+  }
+
+  /** The tokens by which a driver logs in as the pod, as JSON by their audiences. */
+  async #tokens(pod: PodObject, { tokenRequests = [] }: CSIDriver['spec']): Promise<Record<string, string>> {
+    const entries = await Promise.all(
+      tokenRequests.map(async ({ audience, expirationSeconds = TOKEN_SECONDS }) => {
+        const { token, expirationTimestamp } = await this.#options.tokens.status(pod, {
+          audience,
+          expirationSeconds,
+        });
+        return [audience || '', { token, expirationTimestamp }] as const;
+      }),
+    );
+    return entries.length === 0 ? {} : { [TOKENS_KEY]: JSON.stringify(Object.fromEntries(entries)) };
+  }
+
+  /** Has the driver grow a mounted volume. Undefined: it leaves that to its controller. */
+  async expand(pod: PodObject, request: CsiRequest, bytes: number): Promise<number | undefined> {
+    const driver = this.#driver(request.driver);
+    if (!driver.expands) return undefined;
+    return this.#inTurn(request, async () => {
+      const { capacityBytes } = await driver.call<{ readonly capacityBytes: number | bigint }>(
+        'NodeExpandVolume',
+        {
+          volumeId: request.handle,
+          volumePath: this.#targetPath(pod.metadata.uid, request),
+          capacityRange: { requiredBytes: bytes },
+          stagingTargetPath: driver.stages ? this.#stagingPath(request) : '',
+          volumeCapability: capabilityOf(request, driver),
+          secrets: await this.#secrets(request.expandSecret),
+        },
+      );
+      return Number(capacityBytes) || bytes;
+    });
+  }
+
+  /** The usage of a pod's volume. Undefined if its driver does not report it. */
+  async stats(uid: string, podVolume: string): Promise<DriverStats | undefined> {
+    for (const [place, record] of await this.#records(uid)) {
+      if (record.podVolume !== podVolume) continue;
+      const driver = this.#options.driver(record.driver);
+      if (driver?.hasStats !== true) return undefined;
+      return driver.call<DriverStats>('NodeGetVolumeStats', {
+        volumeId: record.handle,
+        volumePath: record.targetPath ?? join(place, 'mount'),
+        stagingTargetPath: record.stagingPath,
+      });
+    }
+    return undefined;
+  }
+
+  /** Attached volumes that a pod of this node has, by the names that a Node's status has for them. */
+  async inUse(): Promise<string[]> {
+    const records = await Promise.all((await this.podUids()).map((uid) => this.#records(uid)));
+    const names = records
+      .flat()
+      .filter(([, { isAttached }]) => isAttached === true)
+      .map(([, { driver, handle }]) => attachedVolumeName(driver, handle));
+    return [...new Set(names)].toSorted();
+  }
+
+  /** Unpublishes all volumes of the pod. Throws if a driver does not answer; the pod then stays until it does. */
+  async tearDown(uid: string): Promise<void> {
+    const folder = this.#podFolder(uid);
+    for (const name of await readdir(folder).catch(() => [])) {
+      const place = join(folder, name);
+      const record = await readRecord(place);
+      if (record !== undefined) await this.#inTurn(record, () => this.#release(place, record));
+      await rm(place, { recursive: true, force: true });
+    }
+    // Only removes empty folders, because the content of a remaining mount must not be deleted.
+    for (const path of [folder, join(folder, '..'), join(folder, '../..')])
+      await rmdir(path).catch(() => undefined);
+  }
+
+  /** Uids of pods that use volumes of drivers. */
+  async podUids(): Promise<string[]> {
+    return readdir(join(this.#options.rootDir, 'pods')).catch(() => []);
+  }
+
+  async #release(place: string, record: MountRecord): Promise<void> {
+    const { handle: volumeId, stagingPath } = record;
+    const driver = this.#driver(record.driver);
+    const targetPath = record.targetPath ?? join(place, 'mount');
+    await driver.call('NodeUnpublishVolume', { volumeId, targetPath });
+    this.#published.delete(targetPath);
+    await rm(join(place, RECORD), { force: true });
+    if (record.isAttached === true) this.#options.onChange?.();
+    if (stagingPath === '' || (await this.#isUsed(record))) return; // CSI-2
+    await driver.call('NodeUnstageVolume', { volumeId, stagingTargetPath: stagingPath });
+  }
+
+  async #isUsed({ driver, handle }: MountRecord): Promise<boolean> {
+    for (const uid of await this.podUids())
+      for (const [, other] of await this.#records(uid))
+        if (other.driver === driver && other.handle === handle) return true;
+    return false;
+  }
+
+  /** The volumes of a pod, each with its folder. */
+  async #records(uid: string): Promise<(readonly [string, MountRecord])[]> {
+    const folder = this.#podFolder(uid);
+    const found: (readonly [string, MountRecord])[] = [];
+    for (const name of await readdir(folder).catch(() => [])) {
+      const record = await readRecord(join(folder, name));
+      if (record !== undefined) found.push([join(folder, name), record]);
+    }
+    return found;
+  }
+
+  #inTurn<T>(
+    { driver, handle }: { readonly driver: string; readonly handle: string },
+    work: () => Promise<T>,
+  ) {
+    const key = `${driver}^${handle}`;
+    const turn = (this.#busy.get(key) ?? Promise.resolve()).catch(() => undefined).then(work);
+    this.#busy.set(key, turn);
+    return turn.finally(() => {
+      if (this.#busy.get(key) === turn) this.#busy.delete(key);
+    });
+  }
+
+  #driver(name: string): CsiDriver {
+    const driver = this.#options.driver(name);
+    if (driver === undefined)
+      throw new VolumeError(`driver name ${name} not found in the list of registered CSI drivers`);
+    return driver;
+  }
+
+  async #rules(name: string): Promise<CSIDriver['spec']> {
+    try {
+      return (await this.#options.client.get(CSIDriver, { name })).spec;
+    } catch (error) {
+      if (isStatus(error, 'NotFound')) return {};
+      throw error;
+    }
+  }
+
+  /** Waits until the driver's controller has attached the volume to this node. Returns the attachment's metadata. */
+  async #attachment({ driver, handle, name: volume }: CsiRequest): Promise<Readonly<Record<string, string>>> {
+    const { client, clock, nodeName } = this.#options;
+    const name = attachmentName(driver, handle, nodeName);
+    const endMs = clock.monotonic() + ATTACH_MS;
+    let problem = 'its driver has not attached it yet';
+    while (clock.monotonic() < endMs) {
+      try {
+        const { status } = await client.get(VolumeAttachment, { name });
+        if (status?.attached === true) return status.attachmentMetadata ?? {};
+        problem = status?.attachError?.message ?? problem;
+      } catch (error) {
+        if (!isStatus(error, 'NotFound')) throw error;
+      }
+      await clock.sleep(ATTACH_POLL_MS);
+    }
+    throw new VolumeError(`volume ${volume} is not attached to this node: ${problem}`);
+  }
+
+  async #secrets(ref: SecretRef | undefined): Promise<Record<string, string>> {
+    if (ref === undefined) return {};
+    const { data = {} } = await this.#options.client.get(Secret, ref);
+    return Object.fromEntries(
+      Object.entries(data).map(([key, value]) => [key, Buffer.from(value.toString(), 'base64').toString()]),
+    );
+  }
+
+  #podFolder(uid: string): string {
+    return join(this.#options.rootDir, 'pods', uid, 'volumes', PLUGIN);
+  }
+
+  #targetPath(uid: string, { name, isBlock }: CsiRequest): string {
+    return isBlock === true
+      ? join(this.#options.rootDir, DEVICES, 'publish', name, uid)
+      : join(this.#podFolder(uid), name, 'mount');
+  }
+
+  #stagingPath({ driver, handle, name, isBlock }: CsiRequest): string {
+    if (isBlock === true) return join(this.#options.rootDir, DEVICES, 'staging', name);
+    const hash = createHash('sha256').update(handle).digest('hex');
+    return join(this.#options.rootDir, 'plugins/kubernetes.io/csi', driver, hash, 'globalmount');
+  }
+}
+
+async function readRecord(place: string): Promise<MountRecord | undefined> {
+  const text = await readFile(join(place, RECORD), 'utf8').catch(() => undefined);
+  return text === undefined ? undefined : (JSON.parse(text) as MountRecord);
+}

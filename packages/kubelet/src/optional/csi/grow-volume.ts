@@ -1,0 +1,62 @@
+import { PersistentVolumeClaim, storageCapacity } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
+import { isRpcError } from '@kubelab/rpc';
+import type { PodObject } from '../../core/types.ts';
+import type { PodDeps } from '../../pods/deps.ts';
+import type { BoundClaim } from '../../volumes/claims.ts';
+import type { CsiRequest } from './csi-request.ts';
+import type { CsiVolumes } from './csi-volumes.ts';
+
+export interface GrowDeps {
+  readonly client: KubeClient;
+  readonly csi: Pick<CsiVolumes, 'expand'>;
+  readonly event: PodDeps['event'];
+}
+
+/** Conditions of a claim that are removed when its volume has the new size. */
+const RESIZE_CONDITIONS = new Set([
+  'Resizing',
+  'FileSystemResizePending',
+  'ControllerResizeError',
+  'NodeResizeError',
+]);
+
+/**
+ * The node's part of growing a volume: the driver's resizer has enlarged the disk, its node service enlarges the file system, and then the
+ * claim shows the new size. If this fails, the volume stays usable.
+ */
+export async function growVolume(
+  { client, csi, event }: GrowDeps,
+  pod: PodObject,
+  { claim, volume }: BoundClaim,
+  request: CsiRequest,
+): Promise<void> {
+  const { name, namespace, uid } = claim.metadata;
+  const write = (status: object) =>
+    client.patch(
+      PersistentVolumeClaim,
+      { name, namespace },
+      { metadata: { uid }, status },
+      { subresource: 'status', type: 'merge' },
+    );
+  const states = claim.status?.allocatedResourceStatuses;
+  try {
+    if ((await csi.expand(pod, request, storageCapacity(volume))) === undefined) return;
+  } catch (error) {
+    const problem = `NodeExpandVolume failed for volume "${volume.metadata.name}" : ${errorMessage(error)}`;
+    event(pod, 'Warning', 'VolumeResizeFailed', problem);
+    const isFinal = isRpcError(error, 'INVALID_ARGUMENT', 'OUT_OF_RANGE', 'NOT_FOUND');
+    const storage = isFinal ? 'NodeResizeInfeasible' : 'NodeResizeInProgress';
+    if (states !== undefined && states['storage'] !== storage)
+      await write({ allocatedResourceStatuses: { storage } });
+    return;
+  }
+  await write({
+    capacity: { storage: volume.spec.capacity?.['storage'] },
+    conditions: (claim.status?.conditions ?? []).filter(({ type }) => !RESIZE_CONDITIONS.has(type)),
+    ...(states === undefined ? {} : { allocatedResourceStatuses: { storage: null } }),
+  });
+  const message = `MountVolume.NodeExpandVolume succeeded for volume "${volume.metadata.name}"`;
+  event(pod, 'Normal', 'FileSystemResizeSuccessful', message);
+}

@@ -1,0 +1,236 @@
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { ResourceClaim, type ResourceStatus } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import type { Clock } from '@kubelab/component-base';
+import { Semaphore } from '../../core/semaphore.ts';
+import type { ContainerSpec, PodObject } from '../../core/types.ts';
+import { retryForbidden } from '../../volumes/retry-forbidden.ts';
+import type { ClaimName, DraDriver, PreparedDevice } from './dra-driver.ts';
+import { cdiGrant, type DeviceGrant } from './messages.ts';
+
+export interface ClaimManagerOptions {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  /** Which claims are prepared, for the next kubelet. */
+  readonly stateFile: string;
+  driver(name: string): DraDriver | undefined;
+}
+
+/** A claim whose devices are being prepared, or are prepared, on this node. */
+interface PreparedClaim extends ClaimName {
+  readonly podUids: readonly string[];
+  /** undefined: the driver has been asked, and has not answered yet. */
+  readonly drivers: Readonly<Record<string, readonly PreparedDevice[] | null>>;
+}
+
+/**
+ * Has the drivers make ready the devices that the scheduler has allocated to pods' claims.
+ * Invariants
+ *   DRA-1  what a driver is asked to prepare is recorded first: nothing stays prepared without a record
+ *   DRA-2  a claim is unprepared only when no pod of the node has it any more
+ */
+export class ClaimManager {
+  readonly #options: ClaimManagerOptions;
+  readonly #turns = new Semaphore(1);
+  #state: Map<string, PreparedClaim> | undefined;
+
+  constructor(options: ClaimManagerOptions) {
+    this.#options = options;
+  }
+
+  /** Throws while a driver is missing or refuses. */
+  async prepare(pod: PodObject): Promise<void> {
+    const names = claimsOf(pod);
+    if (names.size === 0) return;
+    const state = await this.#load();
+    const { uid } = pod.metadata;
+    const isPrepared = (name: string) =>
+      [...state.values()].some(
+        (claim) => claim.name === name && claim.podUids.includes(uid) && isReady(claim),
+      );
+    await this.#turns.run(async () => {
+      for (const name of names) if (!isPrepared(name)) await this.#prepareOne(pod, name);
+    });
+  }
+
+  /** The devices that the container gets for the claims that it names. */
+  async grants(pod: PodObject, container: ContainerSpec): Promise<readonly DeviceGrant[]> {
+    const wanted = [...wishesOf(pod, container), ...extendedWishesOf(pod, container)];
+    if (wanted.length === 0) return [];
+    await this.#load();
+    const ids = wanted.flatMap((wish) =>
+      this.#devicesFor(pod, wish).flatMap(({ device }) => device.cdiDeviceIds),
+    );
+    return ids.length === 0 ? [] : [cdiGrant([...new Set(ids)])];
+  }
+
+  /** The claims of a container and their devices, as the pod resources API shows them. */
+  async resourcesOf(pod: PodObject, container: ContainerSpec): Promise<readonly object[]> {
+    await this.#load();
+    return [...wishesOf(pod, container), ...extendedWishesOf(pod, container)].map((wish) => ({
+      claimName: wish.claim,
+      claimNamespace: pod.metadata.namespace,
+      claimResources: this.#devicesFor(pod, wish).map(({ driver, device }) => ({
+        ...{ driverName: driver, poolName: device.poolName, deviceName: device.deviceName },
+        cdiDevices: device.cdiDeviceIds.map((id) => ({ name: id })),
+      })),
+    }));
+  }
+
+  /** Only what was prepared since this kubelet has started, or loaded since then. */
+  healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[] {
+    return wishesOf(pod, container).flatMap((wish) => {
+      const resources = this.#devicesFor(pod, wish).map(({ driver, device }) => {
+        const { cdiDeviceIds, poolName = '', deviceName = '' } = device;
+        const health = this.#options.driver(driver)?.health(poolName, deviceName) ?? 'Unknown';
+        return { resourceID: cdiDeviceIds[0] ?? `${driver}/${poolName}/${deviceName}`, health };
+      });
+      return resources.length === 0 ? [] : [{ name: wish.label, resources }];
+    });
+  }
+
+  #devicesFor(pod: PodObject, { claim: name, request }: Wish) {
+    return [...(this.#state?.values() ?? [])]
+      .filter((claim) => claim.name === name && claim.podUids.includes(pod.metadata.uid))
+      .flatMap(({ drivers }) => Object.entries(drivers))
+      .flatMap(([driver, devices]) => (devices ?? []).map((device) => ({ driver, device })))
+      .filter(({ device }) => request === '' || isFor(device.requestNames, request));
+  }
+
+  async podUids(): Promise<ReadonlySet<string>> {
+    return new Set([...(await this.#load()).values()].flatMap(({ podUids }) => podUids));
+  }
+
+  /** To be called when the pod has ended. Throws while a driver does not release devices that only this pod had. */
+  async release(podUid: string): Promise<void> {
+    const state = await this.#load();
+    const own = () => [...state.values()].filter(({ podUids }) => podUids.includes(podUid));
+    if (own().length === 0) return;
+    await this.#turns.run(async () => {
+      for (const claim of own()) {
+        const others = claim.podUids.filter((uid) => uid !== podUid);
+        if (others.length > 0) state.set(claim.uid, { ...claim, podUids: others });
+        else {
+          for (const name of Object.keys(claim.drivers)) await this.#driver(name).unprepare(nameOf(claim)); // DRA-2
+          state.delete(claim.uid);
+        }
+        await this.#save(state);
+      }
+    });
+  }
+
+  async #prepareOne(pod: PodObject, name: string): Promise<void> {
+    const { client, clock } = this.#options;
+    const { namespace = '', uid: podUid } = pod.metadata;
+    const claim = await retryForbidden(clock, () => client.get(ResourceClaim, { namespace, name }));
+    const { allocation, reservedFor = [] } = claim.status ?? {};
+    if (!reservedFor.some(({ uid }) => uid === podUid))
+      throw new Error(
+        `pod ${pod.metadata.name} is not allowed to use resource claim ${name}: it is not reserved for it`,
+      );
+    const state = await this.#load();
+    const { uid } = claim.metadata;
+    const before = state.get(uid);
+    const drivers = [...new Set((allocation?.devices?.results ?? []).map(({ driver }) => driver))];
+    const podUids = [...new Set([...(before?.podUids ?? []), podUid])];
+    const answers = new Map(drivers.map((driver) => [driver, before?.drivers[driver] ?? null]));
+    const record = () =>
+      state.set(uid, { namespace, name, uid, podUids, drivers: Object.fromEntries(answers) });
+    record();
+    await this.#save(state); // DRA-1
+    for (const [driver, devices] of answers) {
+      if (devices !== null) continue;
+      const prepared = await this.#driver(driver).prepare({ namespace, name, uid });
+      answers.set(
+        driver,
+        prepared.map(({ requestNames, cdiDeviceIds, poolName, deviceName }) => ({
+          ...{ requestNames, cdiDeviceIds },
+          ...(poolName === undefined ? {} : { poolName }),
+          ...(deviceName === undefined ? {} : { deviceName }),
+        })),
+      );
+      record();
+    }
+    await this.#save(state);
+  }
+
+  #driver(name: string): DraDriver {
+    const driver = this.#options.driver(name);
+    if (driver === undefined) throw new Error(`DRA driver ${name} is not registered`);
+    return driver;
+  }
+
+  async #load(): Promise<Map<string, PreparedClaim>> {
+    if (this.#state !== undefined) return this.#state;
+    const text = await readFile(this.#options.stateFile, 'utf8').catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return '[]';
+      throw error;
+    });
+    this.#state ??= new Map((JSON.parse(text) as PreparedClaim[]).map((claim) => [claim.uid, claim]));
+    return this.#state;
+  }
+
+  async #save(state: ReadonlyMap<string, PreparedClaim>): Promise<void> {
+    const { stateFile } = this.#options;
+    await writeFile(`${stateFile}.new`, JSON.stringify([...state.values()]), { mode: 0o600, flush: true });
+    await rename(`${stateFile}.new`, stateFile);
+  }
+}
+
+function nameOf({ namespace, name, uid }: PreparedClaim): ClaimName {
+  return { namespace, name, uid };
+}
+
+function isReady({ drivers }: PreparedClaim): boolean {
+  return Object.values(drivers).every((devices) => devices !== null);
+}
+
+/** `gpu` also matches a request whose first alternative is called `gpu/big`. */
+function isFor(requestNames: readonly string[], request: string): boolean {
+  return requestNames.length === 0 || requestNames.some((name) => name.split('/')[0] === request);
+}
+
+/** A part of a claim object that a container gets. */
+interface Wish {
+  readonly label: string;
+  readonly claim: string;
+  /** Empty: all of them. */
+  readonly request: string;
+}
+
+function wishesOf(pod: PodObject, { resources }: ContainerSpec): readonly Wish[] {
+  const names = claimNames(pod);
+  return (resources?.claims ?? []).flatMap(({ name, request = '' }) => {
+    const claim = names.get(name);
+    const label = `claim:${name}${request === '' ? '' : `/${request}`}`;
+    return claim === undefined ? [] : [{ label, claim, request }];
+  });
+}
+
+/** For resources such as `example.com/gpu`, of which the scheduler has made a claim. */
+function extendedWishesOf({ status }: PodObject, { name }: ContainerSpec): readonly Wish[] {
+  const { requestMappings = [], resourceClaimName = '' } = status?.extendedResourceClaimStatus ?? {};
+  return requestMappings
+    .filter(({ containerName }) => containerName === name)
+    .map(({ resourceName, requestName }) => ({
+      ...{ label: resourceName, claim: resourceClaimName, request: requestName },
+    }));
+}
+
+/** The names of all claim objects of the pod. */
+function claimsOf(pod: PodObject): ReadonlySet<string> {
+  const extended = pod.status?.extendedResourceClaimStatus?.resourceClaimName;
+  return new Set([...claimNames(pod).values(), ...(extended === undefined ? [] : [extended])]);
+}
+
+/** The pod's names for its claims, and the names of the claim objects. A claim that was not needed has no object. */
+function claimNames({ spec, status }: PodObject): ReadonlyMap<string, string> {
+  const made = new Map(
+    (status?.resourceClaimStatuses ?? []).map(({ name, resourceClaimName }) => [name, resourceClaimName]),
+  );
+  return new Map(
+    (spec.resourceClaims ?? []).flatMap(({ name, resourceClaimName = made.get(name) }) =>
+      resourceClaimName === undefined ? [] : [[name, resourceClaimName] as const],
+    ),
+  );
+}

@@ -1,0 +1,196 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { ResourceClaim } from '@kubelab/api';
+import { FakeKubeClient } from '@kubelab/client/testing';
+import { realClock, silentLogger } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
+import { GrpcServer, loadProto, type ServerStream } from '@kubelab/rpc';
+import type { ContainerSpec, PodObject } from '../../core/types.ts';
+import { PluginRegistry } from '../../plugins/plugin-registry.ts';
+import { PluginSet } from '../../plugins/plugin-set.ts';
+import { cdiEdits } from './cdi.ts';
+import { ClaimManager } from './claim-manager.ts';
+import { type ClaimName, connectDraDriver, type DraDriver } from './dra-driver.ts';
+import { serveSocket } from '../../plugins/serve-socket.ts';
+
+const DRIVER = 'gpu.example.org';
+const UNHEALTHY = 2;
+const podOf = (uid: string) =>
+  ({
+    metadata: { name: uid, namespace: 'default', uid },
+    spec: { containers: [], resourceClaims: [{ name: 'gpu', resourceClaimName: 'card' }] },
+  }) as unknown as PodObject;
+const asks = (request?: string) =>
+  ({ name: 'c', resources: { claims: [{ name: 'gpu', ...(request && { request }) }] } }) as ContainerSpec;
+
+suite('claims for devices', () => {
+  const client = new FakeKubeClient({ clock: realClock });
+  const stop = new AbortController();
+  const health = { calls: 0, ...{ clock: realClock, onHealth: () => void health.calls++ } };
+  const drivers = new PluginSet<DraDriver>({
+    connect: (name, socket, versions) => connectDraDriver(name, socket, versions, health),
+  });
+  const calls: string[] = [];
+  const server = new GrpcServer();
+  let folder: string;
+  const newManager = () =>
+    new ClaimManager({
+      ...{ client, clock: realClock, stateFile: join(folder, 'state') },
+      driver: (name) => drivers.get(name),
+    });
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'claims-'));
+    const results = ['one', 'two'].map((request) => ({
+      ...{ driver: DRIVER, pool: 'p', device: request, request },
+    }));
+    client.seed(ResourceClaim, {
+      metadata: { name: 'card', namespace: 'default', uid: 'claim' },
+      spec: {},
+      status: {
+        allocation: { devices: { results } },
+        reservedFor: ['a', 'b'].map((name) => ({ resource: 'pods', name, uid: name })),
+      },
+    });
+    const answer = (rpc: string, devices: readonly object[]) => (request: { claims: ClaimName[] }) => {
+      calls.push(rpc);
+      return { claims: Object.fromEntries(request.claims.map(({ uid }) => [uid, { devices }])) };
+    };
+    server.addService(loadProto('plugin-registration').service('pluginregistration.Registration'), {
+      unary: {
+        GetInfo: () => ({
+          type: 'DRAPlugin',
+          name: DRIVER,
+          supportedVersions: ['v1beta1.DRAPlugin', 'v1alpha1.DRAResourceHealth'],
+        }),
+        NotifyRegistrationStatus: () => ({}),
+      },
+    });
+    server.addService(loadProto('dra-v1beta1').service('k8s.io.kubelet.pkg.apis.dra.v1beta1.DRAPlugin'), {
+      unary: {
+        NodePrepareResources: answer('prepare', [
+          { requestNames: ['one'], cdiDeviceIds: ['example.org/gpu=one'], poolName: 'p', deviceName: 'one' },
+          { requestNames: ['two'], cdiDeviceIds: ['example.org/gpu=two'], poolName: 'p', deviceName: 'two' },
+        ]),
+        NodeUnprepareResources: answer('unprepare', []),
+      },
+    });
+    server.addService(loadProto('dra-health').service('v1alpha1.DRAResourceHealth'), {
+      serverStream: {
+        // The stream stays open, as a driver's does.
+        NodeWatchResources: async (_request: object, stream: ServerStream<unknown, object>) => {
+          stream.write({
+            devices: [{ device: { poolName: 'p', deviceName: 'two' }, health: UNHEALTHY }],
+          });
+          await once(stop.signal, 'abort');
+        },
+      },
+    });
+    const registry = join(folder, 'plugins_registry');
+    const types = new Map([['DRAPlugin', drivers]]);
+    await new PluginRegistry({ folder: registry, clock: realClock, log: silentLogger, types }).start(
+      stop.signal,
+    );
+    const listener = await serveSocket(server, join(registry, 'gpu.sock'));
+    stop.signal.addEventListener('abort', () => listener.close());
+    await eventually('the driver is registered', () => drivers.get(DRIVER) !== undefined);
+  });
+  after(async () => {
+    stop.abort();
+    await server.stop(0);
+    await rm(folder, { recursive: true, force: true });
+  });
+
+  test('a container gets the devices of the requests that it names', async () => {
+    const manager = newManager();
+    await manager.prepare(podOf('a'));
+    await manager.prepare(podOf('a'));
+    assert.deepEqual(calls, ['prepare']);
+    const given = async (request?: string) =>
+      (await manager.grants(podOf('a'), asks(request))).flatMap(({ cdiDevices }) => cdiDevices);
+    assert.deepEqual(await given('two'), [{ name: 'example.org/gpu=two' }]);
+    assert.deepEqual(await given(), [{ name: 'example.org/gpu=one' }, { name: 'example.org/gpu=two' }]);
+  });
+
+  test('the pod shows how healthy its devices are, as far as the driver has said', async () => {
+    const manager = newManager();
+    await manager.prepare(podOf('a'));
+    await eventually('the driver has told', () => health.calls > 0);
+    assert.deepEqual(manager.healthOf(podOf('a'), asks()), [
+      {
+        name: 'claim:gpu',
+        resources: [
+          { resourceID: 'example.org/gpu=one', health: 'Unknown' },
+          { resourceID: 'example.org/gpu=two', health: 'Unhealthy' },
+        ],
+      },
+    ]);
+  });
+
+  test('a container gets the devices of a claim that was made for its extended resources', async () => {
+    const { metadata } = podOf('a');
+    const pod = {
+      metadata,
+      spec: { containers: [] },
+      status: {
+        extendedResourceClaimStatus: {
+          resourceClaimName: 'card',
+          requestMappings: [{ containerName: 'c', resourceName: 'example.org/gpu', requestName: 'two' }],
+        },
+      },
+    } as unknown as PodObject;
+    const manager = newManager();
+    await manager.prepare(pod);
+    const given = await manager.grants(pod, { name: 'c' });
+    assert.deepEqual(
+      given.flatMap(({ cdiDevices }) => cdiDevices),
+      [{ name: 'example.org/gpu=two' }],
+    );
+    assert.deepEqual(await manager.grants(pod, { name: 'other' }), []);
+  });
+
+  test('DRA-1 DRA-2 the next kubelet unprepares them with the last pod that has the claim', async () => {
+    const manager = newManager();
+    await manager.prepare(podOf('b'));
+    await manager.release('a');
+    assert.deepEqual(calls, ['prepare']);
+    assert.deepEqual([...(await newManager().podUids())], ['b']);
+    await newManager().release('b');
+    assert.deepEqual(calls, ['prepare', 'unprepare']);
+  });
+
+  test('a pod for which the claim is not reserved gets nothing', async () => {
+    await assert.rejects(newManager().prepare(podOf('stranger')), /it is not reserved for it/);
+  });
+
+  test('a device is what its driver has described, in JSON or YAML', async () => {
+    const cdi = join(folder, 'cdi');
+    await mkdir(cdi);
+    await writeFile(
+      join(cdi, 'gpu.yaml'),
+      `kind: example.org/gpu
+containerEdits: {env: [DRIVER=1]}
+devices:
+- name: one
+  containerEdits:
+    env: [GPU=a=b]
+    deviceNodes: [{path: /dev/gpu, hostPath: /dev/gpu0}]
+    mounts: [{hostPath: /lib/gpu, containerPath: /gpu, options: [ro, bind]}]
+- name: hooked
+  containerEdits: {hooks: [{hookName: createContainer, path: /bin/x}]}
+`,
+    );
+    const [shared, own] = await cdiEdits(['example.org/gpu=one'], [cdi]);
+    assert.deepEqual([shared?.envs, own?.envs], [{ DRIVER: '1' }, { GPU: 'a=b' }]);
+    assert.deepEqual(own?.devices, [
+      { containerPath: '/dev/gpu', hostPath: '/dev/gpu0', permissions: 'rwm' },
+    ]);
+    assert.deepEqual(own?.mounts, [{ hostPath: '/lib/gpu', containerPath: '/gpu', readOnly: true }]);
+    await assert.rejects(cdiEdits(['example.org/gpu=three'], [cdi]), /unresolvable CDI device/);
+    await assert.rejects(cdiEdits(['example.org/gpu=hooked'], [cdi]), /asks for hooks/);
+  });
+});

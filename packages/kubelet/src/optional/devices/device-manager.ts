@@ -1,0 +1,277 @@
+import { mkdir, readdir, rm } from 'node:fs/promises';
+import type { Server } from 'node:net';
+import { basename, join } from 'node:path';
+import type { ResourceStatus } from '@kubelab/api';
+import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import { GrpcServer, RpcError, StatusCode } from '@kubelab/rpc';
+import { chooseDevices, type DeviceWish, deviceWishes, freeDevices } from './core/choose-devices.ts';
+import { isExtendedResource } from '../../core/node-status.ts';
+import { Semaphore } from '../../core/semaphore.ts';
+import type { ContainerSpec, PodObject } from '../../core/types.ts';
+import { type Allocation, readCheckpoint, writeCheckpoint } from './checkpoint.ts';
+import { DevicePlugin } from './device-plugin.ts';
+import { serveSocket } from '../../plugins/serve-socket.ts';
+import {
+  API_VERSION,
+  type DeviceGrant,
+  type RegisterRequest,
+  registrationService,
+  type ShownDevice,
+} from './messages.ts';
+
+export interface DeviceManagerOptions {
+  /** `/var/lib/kubelet/device-plugins`, where plugins find the kubelet's socket and create their own. */
+  readonly folder: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** There are more or fewer devices, or others. */
+  onDevices(): void;
+  /** False once the pod with this uid has ended: others may have its devices. */
+  isActive(podUid: string): boolean;
+}
+
+const SOCKET = 'kubelet.sock';
+const CHECKPOINT = 'kubelet_internal_checkpoint';
+/** So long a plugin may be away before its devices no longer count as the node's. */
+const ABSENCE_MS = 5 * 60_000;
+const NO_OPTIONS = { preStartRequired: false, getPreferredAllocationAvailable: false };
+
+/** The number of devices of a resource, and of the healthy ones. */
+export interface DeviceCount {
+  readonly capacity: number;
+  readonly allocatable: number;
+}
+
+/**
+ * Serves device plugins, and knows which container has which device.
+ * Invariants
+ *   DEV-1  a device is given to one container at a time, also over a restart of the kubelet
+ */
+export class DeviceManager {
+  readonly #options: DeviceManagerOptions;
+  /** By resource; undefined while the plugin of an earlier kubelet has not registered again. */
+  readonly #plugins = new Map<string, DevicePlugin | undefined>();
+  readonly #absences = new Map<string, Timer>();
+  /** Free devices are assigned to one pod at a time. */
+  readonly #choosing = new Semaphore(1);
+  #allocations: readonly Allocation[] = [];
+  /** One write after the other. */
+  #saved: Promise<void> = Promise.resolve();
+
+  constructor(options: DeviceManagerOptions) {
+    this.#options = options;
+  }
+
+  /** Loads the allocations of an earlier kubelet process, and lets plugins register. */
+  async start(signal: AbortSignal): Promise<void> {
+    const { folder, log } = this.#options;
+    await mkdir(folder, { recursive: true, mode: 0o750 });
+    try {
+      const { allocations, registered } = await readCheckpoint(this.#checkpoint);
+      this.#allocations = allocations;
+      for (const resource of Object.keys(registered)) this.#plugins.set(resource, undefined);
+    } catch (error) {
+      log.warn('it is not known which pods have which devices', { err: errorMessage(error) });
+    }
+    // Plugins watch the folder, and register again when the kubelet creates a new socket.
+    for (const entry of await readdir(folder, { withFileTypes: true }))
+      if (entry.isSocket()) await rm(join(folder, entry.name), { force: true });
+    const server = new GrpcServer();
+    server.addService(registrationService(), {
+      unary: { Register: (request: RegisterRequest) => this.#register(request) },
+    });
+    const listener = await serveSocket(server, join(folder, SOCKET));
+    signal.addEventListener('abort', () => this.#stop(server, listener), { once: true });
+  }
+
+  #stop(server: GrpcServer, listener: Server): void {
+    listener.close();
+    for (const timer of this.#absences.values()) timer.cancel();
+    for (const plugin of this.#plugins.values()) plugin?.close();
+    void server.stop(0);
+  }
+
+  /** Of each resource that a plugin serves or has served. */
+  counts(): ReadonlyMap<string, DeviceCount> {
+    return new Map(
+      [...this.#plugins].map(([resource, plugin]) => [
+        resource,
+        { capacity: plugin?.devices.size ?? 0, allocatable: plugin?.healthy.size ?? 0 },
+      ]),
+    );
+  }
+
+  /** The devices that a container has. */
+  devicesOf(podUid: string, container: string): readonly ShownDevice[] {
+    return this.#allocations
+      .filter((entry) => entry.podUid === podUid && entry.container === container)
+      .flatMap(({ resource, deviceIds }) =>
+        deviceIds.flatMap(
+          (id) => this.#plugins.get(resource)?.show(id) ?? [{ resourceName: resource, deviceIds: [id] }],
+        ),
+      );
+  }
+
+  healthOf({ metadata }: PodObject, { name }: ContainerSpec): readonly ResourceStatus[] {
+    return this.#allocations
+      .filter(({ podUid, container }) => podUid === metadata.uid && container === name)
+      .map(({ resource, deviceIds }) => ({
+        name: resource,
+        resources: deviceIds.map((id) => ({
+          resourceID: id,
+          health: this.#plugins.get(resource)?.healthOf(id) ?? 'Healthy',
+        })),
+      }));
+  }
+
+  /** Those that pods have, or could have. */
+  healthyDevices(): readonly ShownDevice[] {
+    return [...this.#plugins.values()].flatMap((plugin) =>
+      plugin === undefined ? [] : [...plugin.healthy].flatMap((id) => plugin.show(id)),
+    );
+  }
+
+  /** Gives each container of the pod the devices that it asks for. Throws when they cannot be had: the pod then has none. */
+  async allocate(pod: PodObject): Promise<void> {
+    const wishes = deviceWishes(pod, (resource) => this.#plugins.has(resource));
+    const isMissing = (wish: DeviceWish) => this.#find(pod.metadata.uid, wish) === undefined;
+    if (!wishes.some(isMissing)) return;
+    await this.#choosing.run(async () => {
+      const before = this.#allocations.filter(
+        ({ podUid }) => podUid === pod.metadata.uid || this.#options.isActive(podUid),
+      );
+      this.#allocations = before;
+      try {
+        for (const wish of wishes.filter(isMissing)) await this.#allocateOne(pod.metadata.uid, wish, wishes);
+      } catch (error) {
+        this.#allocations = before;
+        throw error;
+      }
+      await this.#save();
+    });
+  }
+
+  /** The options that the container gets with its devices. Its plugins are informed that it starts. */
+  async prepare(pod: PodObject, container: string): Promise<readonly DeviceGrant[]> {
+    await this.allocate(pod); // a pod that was let in before the plugin had registered has none yet
+    const own = this.#allocations.filter(
+      (entry) => entry.podUid === pod.metadata.uid && entry.container === container,
+    );
+    for (const { resource, deviceIds } of own) await this.#plugins.get(resource)?.preStart(deviceIds);
+    return own.map(({ grant }) => grant);
+  }
+
+  #find(podUid: string, { container, resource }: Pick<DeviceWish, 'container' | 'resource'>) {
+    return this.#allocations.find(
+      (entry) => entry.podUid === podUid && entry.container === container && entry.resource === resource,
+    );
+  }
+
+  async #allocateOne(podUid: string, wish: DeviceWish, wishes: readonly DeviceWish[]): Promise<void> {
+    const { resource, container, count } = wish;
+    const plugin = this.#plugins.get(resource);
+    const devicesOf = (isPassedOn: boolean) =>
+      wishes
+        .filter((other) => other.resource === resource && other.isPassedOn === isPassedOn)
+        .flatMap((other) => this.#find(podUid, other)?.deviceIds ?? []);
+    const kept = new Set(devicesOf(false));
+    const passedOn = new Set(devicesOf(true).filter((id) => !kept.has(id)));
+    const taken = new Set(
+      this.#allocations.flatMap((entry) => (entry.resource === resource ? entry.deviceIds : [])),
+    );
+    const choice = { count, healthy: plugin?.healthy ?? new Set<string>(), taken, passedOn };
+    const first = chooseDevices(resource, choice); // DEV-1
+    if (plugin === undefined) return;
+    const reused = first.filter((id) => passedOn.has(id));
+    const preferred = await this.#preferred(plugin, freeDevices(choice), reused, count);
+    const deviceIds = preferred ?? first;
+    const grant = await plugin.allocate(deviceIds);
+    this.#allocations = [...this.#allocations, { podUid, container, resource, deviceIds, grant }];
+  }
+
+  /** The plugin's preferred devices, if it has a preference that can be satisfied. */
+  async #preferred(
+    plugin: DevicePlugin,
+    free: readonly string[],
+    reused: readonly string[],
+    count: number,
+  ): Promise<readonly string[] | undefined> {
+    try {
+      const preferred = new Set(await plugin.preferred(free, reused, count));
+      const isPossible =
+        preferred.size === count &&
+        reused.every((id) => preferred.has(id)) &&
+        [...preferred].every((id) => free.includes(id) || reused.includes(id));
+      return isPossible ? [...preferred] : undefined;
+    } catch (error) {
+      this.#options.log.warn('a device plugin has no preference', { err: errorMessage(error) });
+      return undefined;
+    }
+  }
+
+  #register({ version, endpoint, resourceName, options }: RegisterRequest): object {
+    const { log, folder } = this.#options;
+    const refuse = (message: string) => {
+      log.warn('a device plugin was not registered', { resource: resourceName, err: message });
+      return new RpcError(StatusCode.INVALID_ARGUMENT, message);
+    };
+    if (version !== API_VERSION)
+      throw refuse(
+        `requested API version ${JSON.stringify(version)} is not supported by kubelet. Supported version is ["${API_VERSION}"]`,
+      );
+    if (!isExtendedResource(resourceName))
+      throw refuse(`the ResourceName ${JSON.stringify(resourceName)} is invalid`);
+    if (endpoint === '' || basename(endpoint) !== endpoint)
+      throw refuse(`the endpoint ${JSON.stringify(endpoint)} is not the name of a socket in ${folder}`);
+    const previous = this.#plugins.get(resourceName);
+    const plugin: DevicePlugin = new DevicePlugin({
+      resource: resourceName,
+      socket: join(folder, endpoint),
+      options: options ?? NO_OPTIONS,
+      onDevices: () => this.#changed(),
+      onEnd: () => this.#left(resourceName, plugin),
+    });
+    this.#plugins.set(resourceName, plugin);
+    this.#absences.get(resourceName)?.cancel();
+    previous?.close();
+    log.info('a device plugin is registered', { resource: resourceName });
+    return {};
+  }
+
+  #left(resource: string, plugin: DevicePlugin): void {
+    if (this.#plugins.get(resource) !== plugin) return; // it has registered anew
+    const { clock, log } = this.#options;
+    log.info('a device plugin has left', { resource });
+    const forget = () => {
+      if (this.#plugins.get(resource) !== plugin) return;
+      this.#plugins.set(resource, undefined);
+      this.#changed();
+    };
+    this.#absences.set(resource, clock.setTimer(ABSENCE_MS, forget));
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.#options.onDevices();
+    this.#save().catch((error: unknown) => {
+      this.#options.log.warn('devices not written down', { err: errorMessage(error) });
+    });
+  }
+
+  get #checkpoint(): string {
+    return join(this.#options.folder, CHECKPOINT);
+  }
+
+  #save(): Promise<void> {
+    const registered = [...this.#plugins].map(
+      ([name, plugin]) => [name, [...(plugin?.devices ?? [])]] as const,
+    );
+    const write = () =>
+      writeCheckpoint(this.#checkpoint, {
+        allocations: this.#allocations,
+        registered: Object.fromEntries(registered),
+      });
+    this.#saved = this.#saved.then(write, write);
+    return this.#saved;
+  }
+}

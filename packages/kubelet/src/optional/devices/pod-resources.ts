@@ -1,0 +1,68 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { GrpcServer, loadProto, RpcError, StatusCode } from '@kubelab/rpc';
+import { type ContainerSpec, isSidecar, type PodObject } from '../../core/types.ts';
+import type { ClaimManager } from './claim-manager.ts';
+import type { DeviceManager } from './device-manager.ts';
+import type { TopologyManager } from '../topology-manager/topology-manager.ts';
+import { serveSocket } from '../../plugins/serve-socket.ts';
+
+export interface PodResourcesOptions {
+  /** `/var/lib/kubelet/pod-resources`, which monitoring agents mount. */
+  readonly folder: string;
+  readonly devices: DeviceManager;
+  readonly claims: ClaimManager | undefined;
+  readonly topology?: TopologyManager | undefined;
+  /** Pods that were admitted and have not ended. */
+  pods(): readonly PodObject[];
+}
+
+export const podResourcesService = () => loadProto('pod-resources').service('v1.PodResourcesLister');
+const SOCKET = 'kubelet.sock';
+
+/** Serves the pod resources API: which devices the containers of this node have. It is open to everybody who can mount the folder. */
+export async function servePodResources(options: PodResourcesOptions, signal: AbortSignal): Promise<void> {
+  const { folder, devices, claims, topology } = options;
+  const containerOf = async (pod: PodObject, spec: ContainerSpec) => ({
+    name: spec.name,
+    devices: devices.devicesOf(pod.metadata.uid, spec.name),
+    cpuIds: topology?.cpusOf(pod.metadata.uid, spec.name) ?? [],
+    dynamicResources: (await claims?.resourcesOf(pod, spec)) ?? [],
+  });
+  const resourcesOf = async (pod: PodObject) => ({
+    name: pod.metadata.name,
+    namespace: pod.metadata.namespace,
+    containers: await Promise.all(
+      [...(pod.spec.initContainers ?? []).filter(isSidecar), ...pod.spec.containers].map((spec) =>
+        containerOf(pod, spec),
+      ),
+    ),
+  });
+  const server = new GrpcServer();
+  server.addService(podResourcesService(), {
+    unary: {
+      List: async () => ({ podResources: await Promise.all(options.pods().map(resourcesOf)) }),
+      GetAllocatableResources: () => ({
+        devices: devices.healthyDevices(),
+        cpuIds: topology?.assignableCpus ?? [],
+      }),
+      Get: async ({ podName, podNamespace }: { readonly podName: string; readonly podNamespace: string }) => {
+        const pod = options
+          .pods()
+          .find(({ metadata }) => metadata.name === podName && metadata.namespace === podNamespace);
+        if (pod === undefined)
+          throw new RpcError(StatusCode.NOT_FOUND, `pod ${podName} in namespace ${podNamespace} not found`);
+        return { podResources: await resourcesOf(pod) };
+      },
+    },
+  });
+  await mkdir(folder, { recursive: true, mode: 0o750 });
+  const socket = join(folder, SOCKET);
+  await rm(socket, { force: true });
+  const listener = await serveSocket(server, socket);
+  const stop = () => {
+    listener.close();
+    void server.stop(0);
+  };
+  signal.addEventListener('abort', stop, { once: true });
+}

@@ -1,0 +1,141 @@
+/** Files of containers, for `docker cp` and `docker export`. */
+import { execFile, spawn } from 'node:child_process';
+import { lstat, mkdtemp, readlink, rmdir } from 'node:fs/promises';
+import { basename, dirname, join, posix } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
+import { HttpError } from '../../http-error.ts';
+import type { NodeEngine } from './node-engine.ts';
+import type { Exchange, Route } from './server.ts';
+
+const run = promisify(execFile);
+const LINKS_MAX = 40;
+const TAR = 'application/x-tar';
+
+export const archiveRoutes: readonly Route[] = [
+  {
+    on: 'HEAD /containers/{id}/archive',
+    handle: (exchange) =>
+      withFiles(exchange, async (root, path) => {
+        const { response } = exchange;
+        response.setHeader('X-Docker-Container-Path-Stat', await statHeader(root, path));
+        exchange.reply(200);
+      }),
+  },
+  {
+    on: 'GET /containers/{id}/archive',
+    handle: (exchange) =>
+      withFiles(exchange, async (root, path) => {
+        exchange.response.setHeader('X-Docker-Container-Path-Stat', await statHeader(root, path));
+        const place = join(await resolveWithin(root, dirname(path)), basename(path));
+        const isFolder = /\/\.?$/.test(exchange.query.get('path') ?? '') && path !== '/';
+        // What a link with a slash behind it leads to is named like the link.
+        const source = isFolder ? await resolveWithin(root, path) : place;
+        const rename = `s|^${escaped(basename(source))}|${basename(path) || '.'}|`;
+        const words =
+          path === '/'
+            ? ['-C', root, '.']
+            : [`--transform=${rename};`, '-C', dirname(source), basename(source)];
+        await send(exchange, ['--create', '--one-file-system', ...words]);
+      }),
+  },
+  {
+    on: 'PUT /containers/{id}/archive',
+    handle: (exchange) =>
+      withFiles(exchange, async (root, path) => {
+        const folder = await resolveWithin(root, path);
+        if (!(await lstat(folder)).isDirectory())
+          throw new HttpError(400, `extraction point is not a directory: ${path}`);
+        const tar = spawn('tar', ['--extract', '--no-same-owner', '-C', folder], {
+          stdio: ['pipe', 'ignore', 'pipe'],
+        });
+        let problem = '';
+        tar.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
+        const ended = new Promise<number | null>((resolve) => tar.once('close', resolve));
+        // If tar ends early, its own message says why.
+        await pipeline(exchange.request, tar.stdin).catch(() => undefined);
+        if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'the files were not written');
+        exchange.reply(200);
+      }),
+  },
+  {
+    on: 'GET /containers/{id}/export',
+    handle: (exchange) =>
+      withFiles(exchange, (root) => send(exchange, ['--create', '--one-file-system', '-C', root, '.'])),
+  },
+];
+
+async function send({ stream, signal }: Exchange, words: readonly string[]): Promise<void> {
+  const tar = spawn('tar', words, { stdio: ['ignore', 'pipe', 'ignore'], signal });
+  tar.on('error', () => undefined); // the client has gone away
+  await pipeline(tar.stdout, stream(TAR));
+}
+
+/** Gives `use` the folder that is the container's root, and the path as the container knows it. */
+async function withFiles(
+  { engine, parts, query }: Exchange,
+  use: (root: string, path: string) => Promise<void>,
+): Promise<void> {
+  const container = await engine.find(parts['id'] ?? '');
+  const path = posix.resolve('/', query.get('path') ?? '/');
+  if (container.pid !== 0) return use(`/proc/${container.pid}/root`, path);
+  const folder = await mkdtemp(join(engine.folder, 'files-'));
+  await mount(engine, container.snapshot, folder);
+  try {
+    await use(folder, path);
+  } finally {
+    await run('umount', [folder]);
+    await rmdir(folder);
+  }
+}
+
+async function mount(engine: NodeEngine, snapshot: string, folder: string): Promise<void> {
+  const [command = 'mount', ...words] = await engine.ctr.mountCommand(snapshot, folder);
+  await run(command, words);
+}
+
+/**
+ * Follows links as the container sees them: an absolute one begins at its root, and none leads out of it.
+ */
+export async function resolveWithin(root: string, path: string): Promise<string> {
+  let links = 0;
+  let place = '/';
+  const rest = path.split('/');
+  for (let part = rest.shift(); part !== undefined; part = rest.shift()) {
+    const next = posix.resolve('/', place, part);
+    const info = await lstat(join(root, next)).catch(() => undefined);
+    if (info === undefined) throw new HttpError(404, `Could not find the file ${path} in container`);
+    if (!info.isSymbolicLink()) {
+      place = next;
+      continue;
+    }
+    if (++links > LINKS_MAX) throw new HttpError(400, `${path} has too many links`);
+    const target = await readlink(join(root, next));
+    rest.unshift(...target.split('/'));
+    if (target.startsWith('/')) place = '/';
+  }
+  return join(root, place);
+}
+
+/** Go's bits for the kind of a file, which clients expect. */
+const GO_MODE = { folder: 2 ** 31, link: 2 ** 27 } as const;
+
+async function statHeader(root: string, path: string): Promise<string> {
+  const place = join(await resolveWithin(root, dirname(path)), basename(path));
+  const info = await lstat(place).catch(() => undefined);
+  if (info === undefined) throw new HttpError(404, `Could not find the file ${path} in container`);
+  const isLink = info.isSymbolicLink();
+  const kind = info.isDirectory() ? GO_MODE.folder : isLink ? GO_MODE.link : 0;
+  const stat = {
+    name: basename(path) || '/',
+    size: info.size,
+    mode: kind + (info.mode & 0o777),
+    mtime: info.mtime.toISOString(),
+    linkTarget: isLink ? posix.resolve(dirname(path), await readlink(place)) : '',
+  };
+  return Buffer.from(JSON.stringify(stat)).toString('base64');
+}
+
+function escaped(text: string): string {
+  return text.replaceAll(/[.*[\]^$\\|]/g, '\\$&');
+}

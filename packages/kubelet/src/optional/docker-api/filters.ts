@@ -1,0 +1,36 @@
+import { HttpError } from '../../http-error.ts';
+
+/** The filters of a request: name → accepted values. */
+export type Filters = Readonly<Record<string, readonly string[]>>;
+
+/** Parses `{"name":{"web":true}}`, or older clients' `{"name":["web"]}`. Pure. */
+export function parseFilters(text: string | null, known: readonly string[]): Filters {
+  let given: unknown;
+  try {
+    given = JSON.parse(text === null || text === '' ? '{}' : text);
+  } catch {
+    throw new HttpError(400, 'invalid filters: this is no JSON');
+  }
+  const filters = Object.entries(given as Record<string, object>).map(([name, values]) => {
+    if (!known.includes(name))
+      throw new HttpError(400, `invalid filter '${name}': known here are ${known.join(', ')}`);
+    return [name, Array.isArray(values) ? values.map(String) : Object.keys(values)] as const;
+  });
+  return Object.fromEntries(filters);
+}
+
+/** Whether no values are wanted, or one of them fits. */
+export function anyOf(values: readonly string[] | undefined, fits: (value: string) => boolean): boolean {
+  return values === undefined || values.length === 0 || values.some(fits);
+}
+
+/** Whether the labels have all of the wanted ones, each `name` or `name=value`. */
+export function hasLabels(
+  labels: Readonly<Record<string, string>>,
+  wanted: readonly string[] | undefined = [],
+): boolean {
+  return wanted.every((label) => {
+    const [name = '', value] = label.split(/=(.*)/s, 2);
+    return value === undefined ? Object.hasOwn(labels, name) : labels[name] === value;
+  });
+}

@@ -1,0 +1,16 @@
+/** Names of images: containerd knows them in full, and people see Docker's short forms. Pure. */
+import { registryOf, withTag } from '../../core/image-names.ts';
+
+/** `busybox` → `docker.io/library/busybox:latest`. Ids stay as they are. */
+export function fullName(name: string): string {
+  if (/^sha256:[0-9a-f]{64}$/.test(name)) return name;
+  const registry = registryOf(name);
+  const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
+  const isOfficial = registry === 'docker.io' && !path.includes('/');
+  return withTag(`${registry}/${isOfficial ? 'library/' : ''}${path}`);
+}
+
+/** `docker.io/library/busybox:latest` → `busybox:latest`. */
+export function shortName(name: string): string {
+  return name.replace(/^docker\.io\/(?:library\/)?/, '');
+}

@@ -1,0 +1,147 @@
+import type { Clock } from '@kubelab/component-base';
+import { CriClient } from '../../runtime/cri/client.ts';
+import { criRuntime } from '../../runtime/cri/cri-runtime.ts';
+import { Ctr } from '../../runtime/cri/ctr.ts';
+import {
+  CONTAINER_STATE,
+  type ContainerStatus,
+  type Image,
+  type ListedContainer,
+  type PodSandboxStatus,
+} from '../../runtime/cri/messages.ts';
+import { Tasks } from '../../runtime/cri/tasks.ts';
+import type { Runtime } from '../../runtime/types.ts';
+import { HttpError } from '../../http-error.ts';
+import { type Container, containerOf, type ContainerInfo, sandboxOf, type SandboxInfo } from './container.ts';
+import { type ImageConfig, type NodeImage, nodeImage } from './image.ts';
+import { fullName } from './names.ts';
+
+type Info = { readonly info: Readonly<Record<string, string>> };
+
+export interface EngineOptions {
+  readonly endpoint: string;
+  readonly clock: Clock;
+  /** For pipes of commands. */
+  readonly folder: string;
+}
+
+interface Created {
+  readonly createdAtMs: number;
+  readonly id: string;
+}
+
+/** Those of the same moment are in the order of their ids, so that it stays the same. */
+function newestFirst(a: Created, b: Created): number {
+  return b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1);
+}
+
+/** The node's containerd as the routes of the Docker Engine API see it. */
+export class NodeEngine {
+  readonly cri: CriClient;
+  readonly tasks: Tasks;
+  readonly ctr: Ctr;
+  readonly runtime: Runtime;
+  readonly clock: Clock;
+  readonly folder: string;
+
+  constructor({ endpoint, clock, folder }: EngineOptions) {
+    this.cri = new CriClient(endpoint);
+    this.tasks = new Tasks(this.cri.channel);
+    this.ctr = new Ctr(endpoint.replace(/^unix:\/\//, ''), folder);
+    this.runtime = criRuntime({
+      ...{
+        endpoint,
+        clock,
+        nodeName: '',
+        logRoot: '/var/log/pods',
+        stateDir: folder,
+        cgroupParent: undefined,
+      },
+    });
+    this.clock = clock;
+    this.folder = folder;
+  }
+
+  close(): void {
+    this.runtime.close();
+    this.cri.close();
+  }
+
+  /** All containers, and the sandbox of each pod as one more, newest first. */
+  async containers(): Promise<Container[]> {
+    const [{ containers }, { items }] = await Promise.all([
+      this.cri.call<{ containers: ListedContainer[] }>('ListContainers', {}),
+      this.cri.call<{ items: { id: string }[] }>('ListPodSandbox', {}),
+    ]);
+    const found = await Promise.all([
+      ...containers.map(({ id }) => this.#container(id).catch(() => undefined)), // removed meanwhile
+      ...items.map(({ id }) => this.#sandbox(id).catch(() => undefined)),
+    ]);
+    return found.flatMap((one) => one ?? []).toSorted(newestFirst);
+  }
+
+  /** Finds a container by its name, its id or the beginning of its id. */
+  async find(wanted: string): Promise<Container> {
+    const all = await this.containers();
+    const name = wanted.replace(/^\//, '');
+    const exact = all.find((one) => one.id === name || one.name === name);
+    if (exact !== undefined) return exact;
+    const near = all.filter(({ id }) => name !== '' && id.startsWith(name));
+    if (near.length > 1) throw new HttpError(400, `Multiple IDs found with provided prefix: ${wanted}`);
+    const [one] = near;
+    if (one === undefined) throw new HttpError(404, `No such container: ${wanted}`);
+    return one;
+  }
+
+  async findRunning(wanted: string): Promise<Container> {
+    const found = await this.find(wanted);
+    if (found.state !== 'running') throw new HttpError(409, `container ${found.id} is not running`);
+    return found;
+  }
+
+  async #container(containerId: string): Promise<Container> {
+    const { status, info } = await this.cri.call<{ status: ContainerStatus } & Info>('ContainerStatus', {
+      ...{ containerId, verbose: true },
+    });
+    return containerOf(status, JSON.parse(info['info'] ?? '{}') as ContainerInfo);
+  }
+
+  async #sandbox(podSandboxId: string): Promise<Container> {
+    const { status, info } = await this.cri.call<{ status: PodSandboxStatus } & Info>('PodSandboxStatus', {
+      ...{ podSandboxId, verbose: true },
+    });
+    const told = JSON.parse(info['info'] ?? '{}') as SandboxInfo;
+    return sandboxOf(status, told, (await this.#image(told.image ?? ''))?.id ?? '');
+  }
+
+  async isRunning(containerId: string): Promise<boolean> {
+    const { status } = await this.cri.call<{ status: ContainerStatus }>('ContainerStatus', { containerId });
+    return status.state === CONTAINER_STATE.running;
+  }
+
+  async images(): Promise<NodeImage[]> {
+    const { images } = await this.cri.callImages<{ images: Image[] }>('ListImages', {});
+    const found = await Promise.all(images.map(({ id }) => this.#image(id)));
+    return found.flatMap((one) => one ?? []).toSorted(newestFirst);
+  }
+
+  /** Finds an image by a name, or by its id or the beginning of it. */
+  async findImage(wanted: string): Promise<NodeImage> {
+    const byName = await this.#image(fullName(wanted));
+    if (byName !== undefined) return byName;
+    const start = wanted.replace(/^sha256:/, '');
+    const all = /^[0-9a-f]{4,64}$/.test(start) ? await this.images() : [];
+    const near = all.find(({ id }) => id.startsWith(`sha256:${start}`));
+    if (near === undefined) throw new HttpError(404, `No such image: ${wanted}`);
+    return near;
+  }
+
+  async #image(name: string): Promise<NodeImage | undefined> {
+    const { image, info } = await this.cri.callImages<{ image: Image | null } & Info>('ImageStatus', {
+      ...{ image: { image: name }, verbose: true },
+    });
+    if (image === null) return undefined;
+    const { imageSpec } = JSON.parse(info['info'] ?? '{}') as { imageSpec?: ImageConfig };
+    return nodeImage(image, imageSpec ?? {});
+  }
+}

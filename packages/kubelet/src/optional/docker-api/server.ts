@@ -1,0 +1,161 @@
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { errorMessage } from '@kubelab/component-base';
+import { http } from '@kubelab/component-base/http';
+import { RuntimeError } from '../../runtime/types.ts';
+import { HttpError } from '../../http-error.ts';
+import type { NodeEngine } from './node-engine.ts';
+
+/** One request with its route's parts. */
+export interface Exchange {
+  readonly engine: NodeEngine;
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly query: URLSearchParams;
+  /** The parts of the path that the route names, such as `id`. */
+  readonly parts: Readonly<Record<string, string>>;
+  /** Aborted when the client goes away. */
+  readonly signal: AbortSignal;
+  /** The request's body as JSON; an empty object if there is none. */
+  readonly json: <T>() => Promise<Partial<T>>;
+  /** Answers with JSON, or without content. */
+  readonly reply: (status: number, value?: unknown) => void;
+  /** Begins an answer that is sent in pieces. */
+  readonly stream: (type: string) => ServerResponse;
+  /** Answers by turning the connection into a plain stream in both directions. */
+  readonly hijack: (type: string) => Socket;
+}
+
+export interface Route {
+  /** `POST /containers/{id}/stop`. A part may contain slashes, as images' names do. */
+  readonly on: string;
+  readonly handle: (exchange: Exchange) => Promise<void> | void;
+}
+
+const BODY_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Serves the routes to `docker` clients; the first one that fits answers. */
+export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Server {
+  const table = routes.map(({ on, handle }) => ({ expression: expressionOf(on), handle }));
+  // An archive for "docker load" or "docker cp" may take any time.
+  const server = http.createServer(
+    { requestTimeout: 0 },
+    (request, response) => void answer(request, response),
+  );
+  // Clients ask for a plain stream by this header.
+  server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    const response = new http.ServerResponse(request);
+    response.shouldKeepAlive = false;
+    response.assignSocket(socket);
+    socket.on('error', () => undefined); // the client has gone away
+    void answer(request, response, { socket, head });
+  });
+  return server;
+
+  async function answer(
+    request: IncomingMessage,
+    response: ServerResponse,
+    upgrade?: Upgrade,
+  ): Promise<void> {
+    const url = new URL(request.url ?? '/', 'http://docker');
+    const path = decodeURIComponent(url.pathname).replace(/^\/v\d+\.\d+(?=\/)/, '');
+    const gone = new AbortController();
+    (upgrade?.socket ?? response).once('close', () => gone.abort());
+    try {
+      for (const { expression, handle } of table) {
+        const match = expression.exec(`${request.method} ${path}`);
+        if (match === null) continue;
+        const parts = { ...match.groups };
+        const { signal } = gone;
+        const exchange = { engine, request, response, query: url.searchParams, parts, signal };
+        await handle({ ...exchange, ...bodies(request, response, upgrade) });
+        return;
+      }
+      throw new HttpError(404, `page not found: ${request.method} ${path}`);
+    } catch (error) {
+      if (response.headersSent || gone.signal.aborted) response.destroy();
+      else sendJson(response, statusOf(error), { message: errorMessage(error) });
+      upgrade?.socket.end();
+    }
+  }
+}
+
+interface Upgrade {
+  readonly socket: Socket;
+  readonly head: Buffer;
+}
+
+function expressionOf(route: string): RegExp {
+  return new RegExp(`^${route.replaceAll('/', '\\/').replaceAll(/\{(\w+)\}/g, '(?<$1>.+)')}$`);
+}
+
+function bodies(request: IncomingMessage, response: ServerResponse, upgrade: Upgrade | undefined) {
+  return {
+    json: async <T>(): Promise<Partial<T>> => {
+      const body = upgrade === undefined ? await bodyOf(request) : await bodyBefore(request, upgrade);
+      return body.length === 0 ? {} : (JSON.parse(body.toString('utf8')) as Partial<T>);
+    },
+    reply: (status: number, value?: unknown) => sendJson(response, status, value),
+    stream: (type: string) => {
+      response.writeHead(200, { 'Content-Type': type });
+      response.flushHeaders();
+      return response;
+    },
+    hijack: (type: string) => {
+      if (upgrade === undefined)
+        throw new HttpError(400, 'the client has to ask for an upgrade of the connection');
+      const { socket } = upgrade;
+      response.detachSocket(socket);
+      socket.write(
+        `HTTP/1.1 101 UPGRADED\r\nContent-Type: ${type}\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n`,
+      );
+      return socket;
+    },
+  };
+}
+
+async function bodyOf(request: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > BODY_BYTES_MAX) throw new HttpError(413, `the request has more than ${BODY_BYTES_MAX} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Reads the body of a request for an upgrade, which is followed by the stream on the same connection. */
+async function bodyBefore(request: IncomingMessage, { socket, head }: Upgrade): Promise<Buffer> {
+  const length = Number(request.headers['content-length'] ?? 0);
+  if (length > BODY_BYTES_MAX) throw new HttpError(413, `the request has more than ${BODY_BYTES_MAX} bytes`);
+  let received = head;
+  while (received.length < length) {
+    const chunk = await new Promise<Buffer>((resolve, reject) => {
+      socket.once('data', resolve);
+      socket.once('close', () => reject(new HttpError(400, 'the request ended early')));
+    });
+    socket.pause();
+    received = Buffer.concat([received, chunk]);
+  }
+  if (received.length > length) socket.unshift(received.subarray(length));
+  return received.subarray(0, length);
+}
+
+function sendJson(response: ServerResponse, status: number, value: unknown): void {
+  if (value === undefined) {
+    response.writeHead(status).end();
+    return;
+  }
+  const text = `${JSON.stringify(value)}\n`;
+  response.writeHead(status, {
+    'Content-Type': 'application/json',
+    'Content-Length': Buffer.byteLength(text),
+  });
+  response.end(text);
+}
+
+function statusOf(error: unknown): number {
+  if (error instanceof HttpError) return error.status;
+  return error instanceof RuntimeError && error.reason === 'not-found' ? 404 : 500;
+}

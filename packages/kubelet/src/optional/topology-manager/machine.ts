@@ -1,0 +1,60 @@
+/** The CPUs and NUMA nodes of a lab's node: a part of the machine, or more than it has. */
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type CpuSet, formatCpuSet, parseCpuSet, sorted } from '../../core/cpu-set.ts';
+import { type Cpu, type CpuTopology, flatTopology } from './core/cpu-topology.ts';
+
+export interface NodeCpus {
+  readonly topology: CpuTopology;
+  /** The machine's CPUs behind those of the node, as the kernel wants them. */
+  toMachine(cpus: CpuSet): string;
+}
+
+/**
+ * A node declares its number of CPUs. Nodes of one lab take different CPUs of the machine as long as there are enough. If the node has more
+ * than the machine, several of its CPUs are the same one of the machine.
+ */
+export function nodeCpus(machine: CpuTopology, count: number, nodeName: string): NodeCpus {
+  if (count > machine.length) {
+    const ids = machine.map(({ id }) => id);
+    return {
+      topology: flatTopology(count),
+      toMachine: (cpus) => formatCpuSet(new Set([...cpus].flatMap((cpu) => ids[cpu % ids.length] ?? []))),
+    };
+  }
+  // `node-2` is the second one.
+  const index = Math.max(0, Number(/(\d{1,4})$/.exec(nodeName)?.[1] ?? 1) - 1);
+  const first = (index * count) % machine.length;
+  const topology = [...machine, ...machine].slice(first, first + count);
+  return { topology, toMachine: formatCpuSet };
+}
+
+/** The CPUs that this process may use. */
+export async function machineTopology(sys = '/sys/devices/system'): Promise<CpuTopology> {
+  const status = await readFile('/proc/self/status', 'utf8');
+  const allowed = parseCpuSet(/^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1] ?? '0');
+  const numaNodes = await numaNodeCpus(sys);
+  return Promise.all(
+    sorted(allowed).map(async (id): Promise<Cpu> => {
+      const read = (name: string) =>
+        readFile(join(sys, `cpu/cpu${id}/topology`, name), 'utf8').catch(() => '');
+      const threads = parseCpuSet(await read('thread_siblings_list'));
+      return {
+        id,
+        core: Math.min(id, ...threads),
+        socket: Math.max(0, Number(await read('physical_package_id'))),
+        numaNode: numaNodes.find(([, cpus]) => cpus.has(id))?.[0] ?? 0,
+      };
+    }),
+  );
+}
+
+async function numaNodeCpus(sys: string): Promise<readonly (readonly [number, CpuSet])[]> {
+  const names = await readdir(join(sys, 'node')).catch((): string[] => []); // kernels without NUMA
+  const ids = names.flatMap((name) => /^node(\d+)$/.exec(name)?.[1] ?? []).map(Number);
+  return Promise.all(
+    ids.map(
+      async (id) => [id, parseCpuSet(await readFile(join(sys, `node/node${id}/cpulist`), 'utf8'))] as const,
+    ),
+  );
+}
