@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseFlags } from '@kubelab/component-base';
-import { readKubeletConfig } from './config-file.ts';
+import { kubeletConfiguration, readKubeletConfig } from './config-file.ts';
 import { kubeletFlags } from './flags.ts';
-import { maintenanceSettings, parseTaints } from './node-flags.ts';
+import { evictionThresholds } from './node/node-facts.ts';
+import { parseTaints } from './node/node-reporter.ts';
 
 test('a KubeletConfiguration gives the flags of its fields, and names the others', () => {
   const { values, ignored } = readKubeletConfig(`
@@ -37,7 +38,7 @@ staticPodPath: /manifests
     'pod-manifest-path': '/manifests',
     'resolv-conf': '',
   });
-  assert.equal(maintenanceSettings(flags).thresholds.length, 1);
+  assert.equal(evictionThresholds(flags).length, 1);
   assert.deepEqual(parseTaints(flags['register-with-taints']), [{ key: 'db', effect: 'NoSchedule' }]);
   assert.deepEqual(ignored, ['cgroupDriver']);
 });
@@ -49,4 +50,23 @@ test('a file without a kind has flags as keys; another kind, and turning tokens 
     () => readKubeletConfig('kind: KubeletConfiguration\nauthentication: {webhook: {enabled: false}}'),
     /cannot be false/,
   );
+});
+
+test('/configz shows the flags as fields, with durations as texts and pairs as maps', () => {
+  const argv = ['--kubeconfig=k', '--node-ip=10.0.0.1', '--client-ca-file=ca', '--cluster-dns=10.96.0.10'];
+  argv.push(
+    '--eviction-hard=memory.available<1Gi',
+    '--kube-reserved=cpu=1',
+    '--manifest-url-header=key:secret',
+  );
+  const shown = kubeletConfiguration(parseFlags(kubeletFlags, { argv }), { pods: '20' });
+  assert.partialDeepStrictEqual(shown, {
+    clusterDNS: ['10.96.0.10'],
+    evictionHard: { 'memory.available': '1Gi' },
+    kubeReserved: { cpu: '1' },
+    imageMinimumGCAge: '2m0s',
+    serializeImagePulls: true,
+    maxPods: 20,
+  });
+  assert.doesNotMatch(JSON.stringify(shown), /secret/);
 });

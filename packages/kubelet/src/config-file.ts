@@ -1,25 +1,27 @@
+/** Translates between the flags and a `KubeletConfiguration` of `kubelet.config.k8s.io/v1beta1`. */
 import type { Taint } from '@kubelab/api';
 import { configReader } from '@kubelab/client';
-import { kubeletFlags } from './flags.ts';
+import type { FlagValue } from '@kubelab/component-base';
+import { goDuration } from './core/backoff.ts';
+import { type KubeletFlags, kubeletFlags, type KubeletFlagSpec } from './flags.ts';
 
 type Amounts = Readonly<Record<string, string>>;
 
 const joined = (amounts: Amounts, sign: string): string[] =>
   Object.entries(amounts).map(([name, amount]) => `${name}${sign}${amount}`);
 
-/** Reads a KubeletConfiguration. */
+/** The flags that have a field of their own. */
+const FIELDS = Object.entries<KubeletFlagSpec>(kubeletFlags).flatMap(([flag, { field, type }]) =>
+  field === undefined ? [] : [{ flag: flag as keyof KubeletFlags, field, type }],
+);
+
+/** Reads the file of `--config`. */
 export const readKubeletConfig = configReader({
   kind: 'KubeletConfiguration',
   flags: kubeletFlags,
   renamed: {
     'authentication.x509.clientCAFile': 'client-ca-file',
-    imageGCHighThresholdPercent: 'image-gc-high-threshold',
-    imageGCLowThresholdPercent: 'image-gc-low-threshold',
-    imageMaximumGCAge: 'image-maximum-gc-age',
-    imageMinimumGCAge: 'minimum-image-ttl-duration',
-    reservedSystemCPUs: 'reserved-cpus',
-    staticPodPath: 'pod-manifest-path',
-    staticPodURL: 'manifest-url',
+    ...Object.fromEntries(FIELDS.map(({ field, flag }) => [field, flag])),
     staticPodURLHeader: 'manifest-url-header',
   },
   converted: {
@@ -40,3 +42,45 @@ export const readKubeletConfig = configReader({
       throw new Error('authentication.webhook.enabled cannot be false: this kubelet always accepts tokens');
   },
 });
+
+/** The settings as `/configz` shows them. Fields of upstream that have no meaning here are absent. */
+export function kubeletConfiguration(
+  flags: KubeletFlags,
+  capacity: Amounts,
+): Readonly<Record<string, unknown>> {
+  const gates = Object.entries(pairs(flags['feature-gates'], '='));
+  return {
+    ...Object.fromEntries(FIELDS.map(({ field, flag, type }) => [field, shown(field, type, flags[flag])])),
+    enableServer: true,
+    serverTLSBootstrap: flags['tls-cert-file'] === undefined,
+    authentication: {
+      x509: { clientCAFile: flags['client-ca-file'] },
+      webhook: { enabled: true },
+      anonymous: { enabled: false },
+    },
+    authorization: { mode: 'Webhook' },
+    cgroupsPerQOS: flags['cgroup-root'] !== undefined,
+    cgroupDriver: 'cgroupfs',
+    maxPods: Number(capacity['pods']),
+    cpuCFSQuota: true,
+    featureGates: Object.fromEntries(
+      gates.map(([name, value]) => [name, value.toLowerCase().startsWith('t')]),
+    ),
+    failSwapOn: false,
+    enforceNodeAllocatable: ['pods'],
+    kind: 'KubeletConfiguration',
+    apiVersion: 'kubelet.config.k8s.io/v1beta1',
+  };
+}
+
+/** Durations are texts there, and all lists but one are maps. */
+function shown(field: string, type: string, value: FlagValue | undefined): unknown {
+  if (type === 'duration') return goDuration(Number(value));
+  if (typeof value !== 'object' || field === 'clusterDNS') return value;
+  return pairs(value, field === 'evictionHard' || field === 'evictionSoft' ? '<' : '=');
+}
+
+function pairs(texts: readonly string[], sign: string): Amounts {
+  const split = texts.filter((text) => text.includes(sign)).map((text) => text.split(sign, 2));
+  return Object.fromEntries(split) as Amounts;
+}

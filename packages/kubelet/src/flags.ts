@@ -1,124 +1,397 @@
-import type { FlagSpecs } from '@kubelab/component-base';
+/** All flags of the kubelet. A search for a flag's name finds this file and the part that uses it. */
+import type { Flags, FlagSpec } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { EVICTION_HARD_DEFAULT } from './core/eviction-thresholds.ts';
 
-import { nodeFlags } from './node-flags.ts';
+export interface KubeletFlagSpec extends FlagSpec {
+  /** The field of a `KubeletConfiguration` that `--config` sets it by and `/configz` shows it as. */
+  readonly field?: string;
+}
 
 export const kubeletFlags = {
-  ...nodeFlags,
-  ...featureGatesFlag,
-  kubeconfig: { type: 'string', required: true, description: 'kubeconfig with the node’s identity' },
+  // The node and its Node object
+  'hostname-override': { type: 'string', description: 'the name of the Node; by default the host name' },
+  'node-ip': {
+    type: 'string',
+    required: true,
+    description: 'the InternalIP of the Node; with a comma, one address of each family',
+  },
+  'register-node': {
+    type: 'boolean',
+    default: true,
+    field: 'registerNode',
+    description: 'create the Node object; if false, wait until it exists',
+  },
+  'register-with-taints': {
+    type: 'list',
+    default: [],
+    description: 'taints with which the Node is created, as key=value:effect',
+  },
+  'node-labels': { type: 'list', default: [], description: 'labels of the Node, as name=value' },
+  'node-capacity': {
+    type: 'list',
+    default: [],
+    description:
+      'the capacity of the Node, such as cpu=4,memory=4Gi,pods=110; by default that of the machine',
+  },
+  'max-pods': {
+    type: 'number',
+    description: 'the largest number of pods on the node; it overrides pods in --node-capacity',
+  },
+  'kube-reserved': {
+    type: 'list',
+    default: [],
+    field: 'kubeReserved',
+    description: 'resources reserved for Kubernetes itself, such as cpu=100m,memory=200Mi',
+  },
+  'system-reserved': {
+    type: 'list',
+    default: [],
+    field: 'systemReserved',
+    description: 'resources reserved for the operating system, such as cpu=100m,memory=200Mi',
+  },
+  'node-lease-duration-seconds': {
+    type: 'number',
+    default: 40,
+    field: 'nodeLeaseDurationSeconds',
+    description: 'the duration of the node’s Lease, which is renewed after a quarter of it',
+  },
+  'node-status-update-frequency': {
+    type: 'duration',
+    default: 10_000,
+    field: 'nodeStatusUpdateFrequency',
+    description: 'how often the node’s status is checked for changes',
+  },
+
+  // The API server and certificates
+  kubeconfig: { type: 'string', required: true, description: 'the kubeconfig with the node’s credentials' },
   master: {
     type: 'list',
-    description: 'URLs of API servers (https:// or grpcs://), instead of the kubeconfig’s server',
+    description: 'URLs of API servers (https:// or grpcs://) to use instead of the kubeconfig’s',
   },
-  'hostname-override': { type: 'string', description: 'name of the Node; the host name by default' },
-  'node-ip': { type: 'string', required: true, description: 'the InternalIP of the Node' },
-  address: { type: 'string', default: '0.0.0.0', description: 'address that the kubelet’s port listens on' },
-  port: { type: 'number', default: 10250, description: 'port for logs, exec and stats, over TLS' },
-  'root-dir': { type: 'string', default: '/var/lib/kubelet', description: 'folder for the pods’ volumes' },
-  'shared-volumes-dir': {
+  'bootstrap-kubeconfig': {
     type: 'string',
-    description: 'folder that all nodes of the lab see, for volumes of the class "shared"',
+    description: 'a kubeconfig with a bootstrap token, with which a new node requests its certificate',
   },
-  'plugin-dir': {
+  'cert-dir': {
     type: 'string',
-    default: '/var/lib/kubelet',
-    description: 'folder in which CSI drivers look for plugins_registry and pods',
+    description: 'the folder for certificates that the cluster issues; by default pki in --root-dir',
   },
+  'rotate-certificates': {
+    type: 'boolean',
+    default: true,
+    field: 'rotateCertificates',
+    description: 'renew the kubelet’s client certificate before it expires',
+  },
+
+  // The kubelet's port
+  address: {
+    type: 'string',
+    default: '0.0.0.0',
+    field: 'address',
+    description: 'the address on which the kubelet listens',
+  },
+  port: {
+    type: 'number',
+    default: 10250,
+    field: 'port',
+    description: 'the TLS port for logs, exec and metrics',
+  },
+  'client-ca-file': {
+    type: 'string',
+    required: true,
+    description: 'the CA that verifies the certificates of clients of the port',
+  },
+  'tls-cert-file': {
+    type: 'string',
+    field: 'tlsCertFile',
+    description:
+      'the serving certificate, reloaded when it changes; by default one is requested from the cluster',
+  },
+  'tls-private-key-file': {
+    type: 'string',
+    field: 'tlsPrivateKeyFile',
+    description: 'the private key of the serving certificate',
+  },
+
+  // Containers
   'container-runtime-endpoint': {
     type: 'string',
     default: 'unix:///run/docker.sock',
+    field: 'containerRuntimeEndpoint',
     description:
-      'socket of a Docker engine, of containerd or another CRI runtime; or "hollow" for pods without processes',
+      'the socket of a Docker engine, of containerd or of another CRI runtime; "hollow" only simulates pods',
+  },
+  'cgroup-root': {
+    type: 'string',
+    field: 'cgroupRoot',
+    description:
+      'the parent cgroup of all pods, for a runtime with the cgroupfs driver; without it pod-level limits are not enforced',
+  },
+  'seccomp-default': {
+    type: 'boolean',
+    default: false,
+    field: 'seccompDefault',
+    description: 'give containers without a seccomp profile the runtime’s default profile',
+  },
+  'max-parallel-starts': {
+    type: 'number',
+    default: 3,
+    description: 'the number of pods whose containers are started at the same time',
   },
   'pod-logs-dir': {
     type: 'string',
     default: '/var/log/pods',
-    description: 'folder of the containers’ logs, where the runtime leaves them to the kubelet',
+    field: 'podLogsDir',
+    description: 'the folder for the log files of containers',
   },
-  'cgroup-root': {
+  'removed-pod-logs-max': {
     type: 'string',
-    description:
-      'cgroup above those of pods, for an engine with the cgroupfs driver; without it limits of pods as a whole are not enforced',
+    default: '100Mi',
+    description: 'the total size up to which logs of deleted pods are kept on the node; 0 keeps none',
   },
-  'cluster-dns': { type: 'list', default: [], description: 'DNS servers of pods' },
+
+  // Images
+  'serialize-image-pulls': {
+    type: 'boolean',
+    default: true,
+    field: 'serializeImagePulls',
+    description: 'pull one image at a time',
+  },
+  'images-endpoint': { type: 'string', description: 'the URL of the lab’s image server' },
+  'images-ca-file': { type: 'string', description: 'the CA that verifies the image server' },
+  'images-client-cert': { type: 'string', description: 'the client certificate for the image server' },
+  'images-client-key': { type: 'string', description: 'the private key of --images-client-cert' },
+  'images-dir': {
+    type: 'string',
+    description: 'a folder of image archives, each named <image with _ for / and :>.tar',
+  },
+
+  // Volumes and plugins
+  'root-dir': {
+    type: 'string',
+    default: '/var/lib/kubelet',
+    description: 'the folder for the volumes of pods and the kubelet’s own files',
+  },
+  'shared-volumes-dir': {
+    type: 'string',
+    description: 'a folder that all nodes of the lab share, for volumes of the class "shared"',
+  },
+  'plugin-dir': {
+    type: 'string',
+    default: '/var/lib/kubelet',
+    description: 'the folder in which device plugins, DRA drivers and CSI drivers find the kubelet',
+  },
+
+  // The network of pods
+  'manage-network': {
+    type: 'boolean',
+    default: true,
+    description: 'set up routes to the pods of other nodes, masquerading and host ports',
+  },
+  'cluster-cidr': {
+    type: 'string',
+    default: DEFAULT_POD_CIDRS.IPv4,
+    description: 'the address range of all pods; traffic to other addresses is masqueraded',
+  },
+  'pod-cidr': {
+    type: 'string',
+    field: 'podCIDR',
+    description: 'the address range of this node’s pods; by default the cluster assigns one',
+  },
+  'pod-cidr-file': { type: 'string', description: 'a file to which the node’s pod CIDR is written' },
+  'cluster-dns': {
+    type: 'list',
+    default: [],
+    field: 'clusterDNS',
+    description: 'the addresses of the DNS servers that pods use',
+  },
   'cluster-domain': {
     type: 'string',
     default: DEFAULT_CLUSTER_DOMAIN,
+    field: 'clusterDomain',
     description: 'the cluster’s DNS domain',
   },
   'resolv-conf': {
     type: 'string',
     default: '/etc/resolv.conf',
-    description:
-      "the node's resolv.conf: pods get its search domains, and add their dnsConfig to it; empty: none",
+    field: 'resolvConf',
+    description: 'the resolv.conf on which the DNS settings of pods are based; empty for none',
   },
-  'client-ca-file': { type: 'string', required: true, description: 'CA of those who may use the port' },
-  'tls-cert-file': {
+
+  // Static pods
+  'pod-manifest-path': {
     type: 'string',
-    description: 'serving certificate, reloaded when it changes; without one the cluster is asked for it',
+    field: 'staticPodPath',
+    description: 'a file or folder with manifests of static pods, which run without an API server',
   },
-  'tls-private-key-file': { type: 'string', description: 'key of the serving certificate' },
-  'bootstrap-kubeconfig': {
+  'file-check-frequency': {
+    type: 'duration',
+    default: 20_000,
+    field: 'fileCheckFrequency',
+    description: 'how often --pod-manifest-path is read again, in case a change went unnoticed',
+  },
+  'manifest-url': {
     type: 'string',
-    description: 'kubeconfig with a bootstrap token, by which a new node gets its certificate',
+    field: 'staticPodURL',
+    description: 'the URL of a manifest of static pods',
   },
-  'cert-dir': {
-    type: 'string',
-    description: 'folder of the certificates that the cluster issues; pki in the root-dir by default',
-  },
-  'rotate-certificates': {
-    type: 'boolean',
-    default: true,
-    description: 'renew the certificate by which the kubelet shows who it is, before it ends',
-  },
-  'pod-cidr-file': { type: 'string', description: 'file that the node’s pod CIDR is written to' },
-  'pod-cidr': {
-    type: 'string',
-    description: 'range of the pods that the Node is registered with; by default it is given one',
-  },
-  'cluster-cidr': {
-    type: 'string',
-    default: DEFAULT_POD_CIDRS.IPv4,
-    description: 'range of all pods: not masqueraded',
-  },
-  'images-endpoint': { type: 'string', description: 'URL of the lab’s image server' },
-  'images-ca-file': { type: 'string', description: 'CA of the image server' },
-  'images-client-cert': { type: 'string', description: 'certificate towards the image server' },
-  'images-client-key': { type: 'string', description: 'its key' },
-  'images-dir': { type: 'string', description: 'folder of image archives, <image with _ for / and :>.tar' },
-  'node-capacity': {
+  'manifest-url-header': {
     type: 'list',
     default: [],
-    description: 'cpu=4,memory=4Gi,pods=110; the machine’s own by default',
+    description: 'HTTP headers for --manifest-url, as name:value',
   },
-  'node-labels': { type: 'list', default: [], description: 'labels that the Node gets, name=value' },
-  'node-lease-duration-seconds': {
+  'http-check-frequency': {
+    type: 'duration',
+    default: 20_000,
+    field: 'httpCheckFrequency',
+    description: 'how often --manifest-url is fetched',
+  },
+
+  // Eviction and shutdown
+  'eviction-hard': {
+    type: 'list',
+    default: EVICTION_HARD_DEFAULT,
+    field: 'evictionHard',
+    description:
+      'thresholds at which pods are evicted at once, such as memory.available<100Mi; 0 turns one off',
+  },
+  'eviction-soft': {
+    type: 'list',
+    default: [],
+    field: 'evictionSoft',
+    description: 'thresholds at which pods are evicted after --eviction-soft-grace-period',
+  },
+  'eviction-soft-grace-period': {
+    type: 'list',
+    default: [],
+    field: 'evictionSoftGracePeriod',
+    description:
+      'how long a soft threshold must be met before pods are evicted, such as memory.available=1m30s',
+  },
+  'eviction-max-pod-grace-period': {
     type: 'number',
-    default: 40,
-    description: 'the Lease is renewed every quarter of it',
+    default: 0,
+    field: 'evictionMaxPodGracePeriod',
+    description: 'the longest grace period, in seconds, of a pod that a soft threshold evicts',
   },
-  'node-status-update-frequency': {
+  'eviction-pressure-transition-period': {
+    type: 'duration',
+    default: 300_000,
+    field: 'evictionPressureTransitionPeriod',
+    description: 'how long the Node keeps a pressure condition after the pressure has ended',
+  },
+  'shutdown-grace-period': {
+    type: 'duration',
+    default: 0,
+    field: 'shutdownGracePeriod',
+    description: 'the time that pods get to terminate when the kubelet is stopped; 0 leaves them running',
+  },
+  'shutdown-grace-period-critical-pods': {
+    type: 'duration',
+    default: 0,
+    field: 'shutdownGracePeriodCriticalPods',
+    description:
+      'the part of --shutdown-grace-period that is reserved for critical pods, which terminate last',
+  },
+
+  // Garbage collection
+  'image-gc-high-threshold': {
+    type: 'number',
+    default: 85,
+    field: 'imageGCHighThresholdPercent',
+    description: 'the disk usage in percent at which unused images are removed; 100 turns this off',
+  },
+  'image-gc-low-threshold': {
+    type: 'number',
+    default: 80,
+    field: 'imageGCLowThresholdPercent',
+    description: 'the disk usage in percent at which the removal of unused images stops',
+  },
+  'minimum-image-ttl-duration': {
+    type: 'duration',
+    default: 120_000,
+    field: 'imageMinimumGCAge',
+    description: 'how long an unused image is kept at least',
+  },
+  'image-maximum-gc-age': {
+    type: 'duration',
+    default: 0,
+    field: 'imageMaximumGCAge',
+    description: 'how long an image may be unused before it is removed; 0 for no limit',
+  },
+  'maximum-dead-containers': {
+    type: 'number',
+    default: -1,
+    description: 'the largest number of terminated containers that the node keeps; -1 for no limit',
+  },
+
+  // The optional CPU, memory and topology managers
+  'cpu-manager-policy': {
+    type: 'string',
+    default: 'none',
+    field: 'cpuManagerPolicy',
+    description:
+      'none, or static: containers of Guaranteed pods that request whole CPUs get them exclusively',
+  },
+  'cpu-manager-policy-options': {
+    type: 'list',
+    default: [],
+    field: 'cpuManagerPolicyOptions',
+    description: 'options of the static policy, such as full-pcpus-only=true,strict-cpu-reservation=true',
+  },
+  'cpu-manager-reconcile-period': {
     type: 'duration',
     default: 10_000,
-    description: 'how often the status is looked at',
+    field: 'cpuManagerReconcilePeriod',
+    description: 'how often the CPU assignments of running containers are checked',
   },
-  'max-pods': { type: 'number', description: 'most pods on the node; overrides node-capacity' },
-  'manage-network': {
-    type: 'boolean',
-    default: true,
-    description: 'keep routes to other nodes’ pods and the masquerade',
+  'reserved-cpus': {
+    type: 'string',
+    field: 'reservedSystemCPUs',
+    description:
+      'CPUs that no container gets exclusively, such as 0-1; they replace cpu in --kube-reserved and --system-reserved',
   },
-  'seccomp-default': {
-    type: 'boolean',
-    default: false,
-    description: 'containers without a seccomp profile get the engine’s own instead of none',
+  'memory-manager-policy': {
+    type: 'string',
+    default: 'None',
+    field: 'memoryManagerPolicy',
+    description:
+      'None, or Static: containers of Guaranteed pods get their memory from as few NUMA nodes as possible',
   },
-  'serialize-image-pulls': { type: 'boolean', default: true, description: 'one image at a time' },
-  'max-parallel-starts': {
-    type: 'number',
-    default: 3,
-    description: 'pods whose containers are started at once',
+  'reserved-memory': {
+    type: 'string',
+    default: '',
+    description: 'the memory reserved on each NUMA node, such as 0:memory=1Gi;1:memory=512Mi',
   },
-} as const satisfies FlagSpecs;
+  'topology-manager-policy': {
+    type: 'string',
+    default: 'none',
+    field: 'topologyManagerPolicy',
+    description:
+      'how strictly CPUs and memory must share NUMA nodes: none, best-effort, restricted or single-numa-node',
+  },
+  'topology-manager-scope': {
+    type: 'string',
+    default: 'container',
+    field: 'topologyManagerScope',
+    description: 'whether the topology policy applies to each container or to a whole pod: container or pod',
+  },
+
+  ...featureGatesFlag,
+} as const satisfies Readonly<Record<string, KubeletFlagSpec>>;
+
+export type KubeletFlags = Flags<typeof kubeletFlags>;
+
+/** The flag's value if it is one of the known ones. Throws otherwise. */
+export function choiceOf<T extends string>(
+  flags: KubeletFlags,
+  name: keyof KubeletFlags,
+  known: readonly T[],
+): T {
+  const value = known.find((each) => each === flags[name]);
+  if (value === undefined)
+    throw new Error(`--${name}: "${String(flags[name])}" is none of ${known.join(', ')}`);
+  return value;
+}

@@ -1,67 +1,70 @@
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { type ClientConfig, createClient, loadKubeconfig } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/component-base';
+import { dirname, join } from 'node:path';
+import { type ClientConfig, createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
+import { type ComponentContext, errorMessage } from '@kubelab/component-base';
 import { kubeconfigText } from '@kubelab/pki/kubeconfig';
+import type { kubeletFlags } from '../flags.ts';
+import type { NodeFacts } from '../node/node-facts.ts';
 import { type CertificateFile, describe, readCertificateFile } from './certificate-file.ts';
+import { renewingClient } from './renewing-client.ts';
 import { requestCertificate, type WantedCertificate } from './request-certificate.ts';
+import { rotate } from './rotation.ts';
 
 const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client-kubelet';
 const RETRY_MS = 2000;
 const USER_AGENT = 'kubelet';
 
-export interface IdentityOptions {
-  readonly nodeName: string;
-  readonly kubeconfig: string;
-  readonly bootstrapKubeconfig: string | undefined;
-  readonly servers: readonly string[] | undefined;
-  /** The file with the certificate that the cluster has issued: upstream's `kubelet-client-current.pem`. */
-  readonly certificatePath: string;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly random: Random;
-  readonly signal: AbortSignal;
-}
+type Context = ComponentContext<typeof kubeletFlags>;
 
-export interface Identity {
+interface Identity {
   readonly config: ClientConfig;
   readonly certificate: CertificateFile | undefined;
+}
+
+/** A client with the node's credentials. It goes on with each new certificate that the cluster issues. */
+export async function connectAsNode(context: Context, { certDir, nodeName }: NodeFacts): Promise<KubeClient> {
+  const { flags, clock, log, random, signal } = context;
+  const path = join(certDir, 'kubelet-client-current.pem');
+  const wanted: WantedCertificate = { path, signerName: CLIENT_SIGNER, usage: 'client auth', nodeName };
+  const { config, certificate } = await clientIdentity(context, wanted);
+  const client = renewingClient(createClient(config, { clock, log, random }));
+  if (flags['rotate-certificates'] && certificate !== undefined) {
+    const request = () => requestCertificate(client, wanted, { clock, signal });
+    const onRenewed = (renewed: CertificateFile) =>
+      client.replace(createClient(withCertificate(config, renewed), { clock, log, random }));
+    void rotate({ what: 'client', clock, log, random, request, onRenewed }, certificate, signal);
+  }
+  return client;
 }
 
 /**
  * Determines the credentials of this kubelet. A node that joins only has a token, with which it requests its first certificate (TLS
  * bootstrap). A certificate that was renewed since is preferred to the one in the kubeconfig.
  */
-export async function clientIdentity(options: IdentityOptions): Promise<Identity> {
-  const { kubeconfig, bootstrapKubeconfig, certificatePath, clock } = options;
-  const issued = await readCertificateFile(certificatePath);
-  const isOver = issued !== undefined && issued.notAfterMs <= clock.now();
+async function clientIdentity(context: Context, wanted: WantedCertificate): Promise<Identity> {
+  const { kubeconfig, 'bootstrap-kubeconfig': bootstrapKubeconfig, master: servers } = context.flags;
+  const issued = await readCertificateFile(wanted.path);
+  const isOver = issued !== undefined && issued.notAfterMs <= context.clock.now();
   if (bootstrapKubeconfig !== undefined && (issued === undefined || isOver || !existsSync(kubeconfig)))
-    await bootstrap(options, bootstrapKubeconfig);
-  const config = await loadKubeconfig(kubeconfig, { servers: options.servers, userAgent: USER_AGENT });
+    await bootstrap(context, wanted, bootstrapKubeconfig);
+  const config = await loadKubeconfig(kubeconfig, { servers, userAgent: USER_AGENT });
   const given = config.cert === undefined ? undefined : describe(kubeconfig, text(config.cert));
-  const current = await readCertificateFile(certificatePath);
+  const current = await readCertificateFile(wanted.path);
   if (current === undefined || (given !== undefined && given.notAfterMs >= current.notAfterMs))
     return { config, certificate: given };
   return { config: withCertificate(config, current), certificate: current };
 }
 
-export function withCertificate(config: ClientConfig, { pem }: CertificateFile): ClientConfig {
+function withCertificate(config: ClientConfig, { pem }: CertificateFile): ClientConfig {
   return { ...config, cert: pem, key: pem, token: undefined };
 }
 
-/** The client certificate that identifies the kubelet to the API. */
-export function wantedIdentity(path: string, nodeName: string): WantedCertificate {
-  return { path, signerName: CLIENT_SIGNER, usage: 'client auth', nodeName };
-}
-
-async function bootstrap(options: IdentityOptions, file: string): Promise<void> {
-  const { nodeName, certificatePath, clock, log, random, signal } = options;
-  const config = await loadKubeconfig(file, { servers: options.servers, userAgent: USER_AGENT });
+async function bootstrap(context: Context, wanted: WantedCertificate, file: string): Promise<void> {
+  const { flags, clock, log, random, signal } = context;
+  const config = await loadKubeconfig(file, { servers: flags.master, userAgent: USER_AGENT });
   const client = createClient(config, { clock, log, random });
-  const wanted = wantedIdentity(certificatePath, nodeName);
-  log.info('asking for a certificate with the bootstrap token', { node: nodeName });
+  log.info('asking for a certificate with the bootstrap token', { node: wanted.nodeName });
   try {
     for (;;) {
       try {
@@ -76,8 +79,8 @@ async function bootstrap(options: IdentityOptions, file: string): Promise<void> 
   } finally {
     client.close();
   }
-  await mkdir(dirname(options.kubeconfig), { recursive: true });
-  await writeFile(options.kubeconfig, joinedKubeconfig(config, certificatePath), { mode: 0o600 });
+  await mkdir(dirname(flags.kubeconfig), { recursive: true });
+  await writeFile(flags.kubeconfig, joinedKubeconfig(config, wanted.path), { mode: 0o600 });
 }
 
 /** The kubeconfig of a node after its bootstrap. It refers to the certificate's file, which is renewed. */

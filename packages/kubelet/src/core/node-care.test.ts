@@ -145,7 +145,13 @@ describe('what pods may use', () => {
 
 describe('garbage', () => {
   const image = (id: string, lastUsedMs: number, more: Partial<ImageUse> = {}): ImageUse => ({
-    ...{ id, names: [id], digests: [], sizeBytes: 10, isUsed: false, firstSeenMs: 0, lastUsedMs },
+    id,
+    names: [id],
+    digests: [],
+    sizeBytes: 10,
+    isUsed: false,
+    firstSeenMs: 0,
+    lastUsedMs,
     ...more,
   });
   const policy = { highShare: 0.85, lowShare: 0.8, minAgeMs: 1_000, maxAgeMs: 0 };
@@ -171,14 +177,18 @@ describe('garbage', () => {
 
   test('dead containers beyond the number go, the last run of each stays longest', () => {
     const run = (name: string, attempt: number, finishedAtMs: number): ContainerRecord => ({
-      ...{
-        id: `${name}${attempt}`,
-        pod: { name: 'p', namespace: 'd', uid: 'u' },
-        name,
-        attempt,
-        sandboxId: 's',
-      },
-      ...{ hash: '', state: 'exited', image: '', imageId: '', tty: false, createdAtMs: 0, finishedAtMs },
+      id: `${name}${attempt}`,
+      pod: { name: 'p', namespace: 'd', uid: 'u' },
+      name,
+      attempt,
+      sandboxId: 's',
+      hash: '',
+      state: 'exited',
+      image: '',
+      imageId: '',
+      tty: false,
+      createdAtMs: 0,
+      finishedAtMs,
     });
     const runs = [run('a', 0, 5), run('a', 1, 6), run('b', 0, 1)];
     assert.deepEqual(

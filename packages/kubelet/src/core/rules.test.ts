@@ -163,7 +163,9 @@ describe('environment', () => {
     const pods = pod({ containers: [{ name: 'web', resources }, { name: 'other' }] });
     const found = containerEnv({
       container: { name: 'other', env: [{ name: 'SIZE', valueFrom }] },
-      ...{ services: new Map(), objects, fields: { ...fields, pod: pods } },
+      services: new Map(),
+      objects,
+      fields: { ...fields, pod: pods },
     });
     assert.equal(found.get('SIZE'), '7');
     const allocatable = { ...fields.allocatable, ephemeralStorageBytes: 9 };
@@ -221,7 +223,9 @@ test('names and hashes of containers', () => {
 test('a pod’s dnsConfig is added to the node’s file where its policy names that', () => {
   const dns = (spec: Partial<PodObject['spec']>, server: string) =>
     podDns({
-      ...{ pod: pod(spec), clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local' },
+      pod: pod(spec),
+      clusterDns: ['10.96.0.10'],
+      clusterDomain: 'cluster.local',
       nodeDns: parseResolvConf(
         `# nameserver 10.9.9.9\r\nnameserver ${server} # ours\r\nsearch corp.example\noptions edns0 ndots:0\n`,
       ),

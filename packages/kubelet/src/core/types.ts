@@ -99,3 +99,12 @@ export function newestByName(containers: readonly ContainerRecord[]): Map<string
 export function isPodTerminal(status: DeepReadonly<PodStatus> | undefined): boolean {
   return status?.phase === 'Failed' || status?.phase === 'Succeeded';
 }
+
+/** Records an event about a pod. `container` names the one that it is about, if it is not about the whole pod. */
+export type PodEvent = (
+  pod: PodObject,
+  type: 'Normal' | 'Warning',
+  reason: string,
+  message: string,
+  container?: string,
+) => void;

@@ -3,8 +3,8 @@ import { Backoff } from '../core/backoff.ts';
 import { credentialsFor, parseDockerConfig } from '../core/credentials.ts';
 import { imageNameProblem, pullPolicyOf } from '../core/image-names.ts';
 import { Semaphore } from '../core/semaphore.ts';
-import type { PodDeps } from '../pods/deps.ts';
-import type { ContainerSpec, PodObject } from '../core/types.ts';
+import type { ContainerSpec, PodEvent, PodObject } from '../core/types.ts';
+import type { KubeletFlags } from '../flags.ts';
 import type { ImageInfo, Runtime } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
 import { ANY_ID, type ImageScope, type ImageSource } from './image-sources.ts';
@@ -27,8 +27,8 @@ export interface ImageManagerOptions {
   readonly objects: ObjectStore;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly serializePulls: boolean;
-  readonly event: PodDeps['event'];
+  readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'>;
+  readonly event: PodEvent;
 }
 
 const PARALLEL_PULLS = 3;
@@ -54,7 +54,7 @@ export class ImageManager {
 
   constructor(options: ImageManagerOptions) {
     this.#options = options;
-    this.#slots = new Semaphore(options.serializePulls ? 1 : PARALLEL_PULLS);
+    this.#slots = new Semaphore(options.flags['serialize-image-pulls'] ? 1 : PARALLEL_PULLS);
   }
 
   /** Makes sure that the engine has the image and returns it. Throws `ImageError`. */

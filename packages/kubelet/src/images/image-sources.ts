@@ -1,10 +1,11 @@
 import { createReadStream } from 'node:fs';
-import { access } from 'node:fs/promises';
+import { access, readFile } from 'node:fs/promises';
 import type Https from 'node:https';
 import type { Agent } from 'node:https';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { archiveNames, withTag } from '../core/image-names.ts';
+import type { KubeletFlags } from '../flags.ts';
 
 /** `loaded`: only images that were loaded into the lab, which count as present on every node. */
 export type ImageScope = 'all' | 'loaded';
@@ -18,6 +19,20 @@ export interface ImageSource {
 }
 
 export const ANY_ID = 'any';
+
+/** The sources that the flags name, in the order in which they are asked. */
+export async function findImageSources(flags: KubeletFlags): Promise<ImageSource[]> {
+  const { 'images-endpoint': endpoint, 'images-dir': folder } = flags;
+  const sources = folder === undefined ? [] : [folderSource(folder)];
+  if (endpoint === undefined) return sources;
+  const read = (path = '') => readFile(path, 'utf8');
+  const [ca, cert, key] = await Promise.all([
+    read(flags['images-ca-file']),
+    read(flags['images-client-cert']),
+    read(flags['images-client-key']),
+  ]);
+  return [await serverSource({ endpoint, ca, cert, key }), ...sources];
+}
 
 /** A folder with archives named `<image with _ for / and :>.tar`. */
 export function folderSource(folder: string): ImageSource {

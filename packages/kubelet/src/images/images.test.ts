@@ -61,7 +61,7 @@ function setUp(sources: ImageSource[] = []) {
     objects: new ObjectStore(new FakeKubeClient({ clock }), clock),
     clock,
     log: silentLogger,
-    serializePulls: true,
+    flags: { 'serialize-image-pulls': true },
     event: (_pod, type, reason) => void events.push(`${type} ${reason}`),
   });
   const ensure = (image: string, imagePullPolicy: string) =>

@@ -34,7 +34,10 @@ export class LogCopy {
     const last = await lastTime(path);
     this.#size = await sizeOf(path);
     const options = {
-      ...{ follow: record.state === 'running', timestamps: true, tailLines: undefined, tty: record.tty },
+      follow: record.state === 'running',
+      timestamps: true,
+      tailLines: undefined,
+      tty: record.tty,
       sinceMs: last === undefined ? undefined : Date.parse(last),
     };
     const out = { stdout: this.#sink('stdout', last), stderr: this.#sink('stderr', last) };

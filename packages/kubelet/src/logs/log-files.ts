@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import type { PodObject } from '../core/types.ts';
+import type { KubeletFlags } from '../flags.ts';
+import type { PodWorkers } from '../pods/pod-workers.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
 import { rotate } from './rotate.ts';
@@ -11,19 +13,12 @@ export interface LogFilesOptions {
   readonly runtime: Runtime;
   readonly clock: Clock;
   readonly log: Logger;
-  /** `/var/log/pods`: `<namespace>_<pod>_<uid>/<container>/<attempt>.log`. */
-  readonly podDir: string;
-  /** `/var/log/containers`: links whose names contain pod, namespace, container and id. */
-  readonly containerDir: string;
-  readonly fileBytesMax: number;
-  readonly filesMax: number;
-  /** False until both the API's pods and the runtime's containers are known. */
-  knowsAllPods(): boolean;
-  pods(): readonly PodObject[];
-  /** All known containers, including ended ones. */
-  containers(): readonly ContainerRecord[];
+  readonly flags: Pick<KubeletFlags, 'pod-logs-dir'>;
+  readonly workers: Pick<PodWorkers, 'knowsAllPods' | 'pods' | 'containers'>;
 }
 
+/** Upstream's containerLogMaxSize and containerLogMaxFiles. */
+const LIMITS = { fileBytesMax: 10 * 1024 * 1024, filesMax: 5 };
 const SYNC_MS = 5_000;
 const FILE_NAME_BYTES_MAX = 255;
 
@@ -34,16 +29,18 @@ const FILE_NAME_BYTES_MAX = 255;
  *   LOG-1  the logs of a pod stay as long as the pod, also while the kubelet does not know it yet
  */
 export class LogFiles {
-  readonly #options: LogFilesOptions;
+  readonly #options: LogFilesOptions & typeof LIMITS;
+  /** `/var/log/pods`: `<namespace>_<pod>_<uid>/<container>/<attempt>.log`. */
+  readonly #podDir: string;
   readonly #copies = new Map<string, LogCopy>();
 
-  constructor(options: LogFilesOptions) {
-    this.#options = options;
+  constructor(options: LogFilesOptions, limits = LIMITS) {
+    this.#options = { ...options, ...limits };
+    this.#podDir = options.flags['pod-logs-dir'];
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, log, runtime } = this.#options;
-    if (runtime.isHollow) return;
+    const { clock, log } = this.#options;
     while (!signal.aborted) {
       try {
         await this.sync();
@@ -56,16 +53,20 @@ export class LogFiles {
   }
 
   async sync(): Promise<void> {
-    const { runtime, podDir, containerDir } = this.#options;
-    const knowsAllPods = this.#options.knowsAllPods();
-    const records = this.#options.containers().filter(({ startedAtMs }) => startedAtMs !== undefined);
+    const { runtime, workers } = this.#options;
+    const { knowsAllPods } = workers;
+    // The names of the links in this folder contain pod, namespace, container and id.
+    const containerDir = join(this.#podDir, '../containers');
+    const records = workers.containers().filter(({ startedAtMs }) => startedAtMs !== undefined);
     if (!runtime.writesLogFiles) {
-      if (!this.#options.pods().some((pod) => readsLogs(pod, podDir))) return this.#endCopies(new Set());
+      if (!workers.pods().some((pod) => readsLogs(pod, this.#podDir))) return this.#endCopies(new Set());
       this.#endCopies(new Set(records.map(({ id }) => id)));
       for (const record of records) await this.#copy(record);
     }
     await mkdir(containerDir, { recursive: true });
-    const wanted = new Map(records.map((record) => [linkName(record), containerLogPath(podDir, record)]));
+    const wanted = new Map(
+      records.map((record) => [linkName(record), containerLogPath(this.#podDir, record)]),
+    );
     for (const [name, target] of wanted)
       await this.#attempt(name, () => link(join(containerDir, name), target));
     for (const name of await readdir(containerDir)) {
@@ -86,8 +87,8 @@ export class LogFiles {
 
   async #copy(record: ContainerRecord): Promise<void> {
     if (this.#copies.has(record.id)) return;
-    const { runtime, log, podDir, fileBytesMax, filesMax, clock } = this.#options;
-    const path = containerLogPath(podDir, record);
+    const { runtime, log, fileBytesMax, filesMax, clock } = this.#options;
+    const path = containerLogPath(this.#podDir, record);
     const copy = new LogCopy({ runtime, record, path, fileBytesMax, filesMax, clock });
     this.#copies.set(record.id, copy);
     copy.run().catch((err: unknown) => {
@@ -105,23 +106,23 @@ export class LogFiles {
   }
 
   async #removeOldFolders(): Promise<void> {
-    const { podDir } = this.#options;
+    const { workers } = this.#options;
     // The folders are read first, because a pod is known before it has one.
-    const names = await readdir(podDir).catch(() => []);
-    if (!this.#options.knowsAllPods()) return; // LOG-1
+    const names = await readdir(this.#podDir).catch(() => []);
+    if (!workers.knowsAllPods) return; // LOG-1
     const uids = new Set([
-      ...this.#options.pods().map(({ metadata }) => metadata.uid),
-      ...this.#options.containers().map(({ pod }) => pod.uid),
+      ...workers.pods().map(({ metadata }) => metadata.uid),
+      ...workers.containers().map(({ pod }) => pod.uid),
     ]);
     for (const name of names) {
       if (!uids.has(podUidOfFolder(name)))
-        await this.#attempt(name, () => rm(join(podDir, name), { recursive: true, force: true }));
+        await this.#attempt(name, () => rm(join(this.#podDir, name), { recursive: true, force: true }));
     }
   }
 
   async #rotate(record: ContainerRecord): Promise<void> {
-    const { runtime, podDir, fileBytesMax, filesMax, clock } = this.#options;
-    const path = containerLogPath(podDir, record);
+    const { runtime, fileBytesMax, filesMax, clock } = this.#options;
+    const path = containerLogPath(this.#podDir, record);
     const size = await stat(path).then(
       (info) => info.size,
       () => 0,

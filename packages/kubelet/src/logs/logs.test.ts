@@ -20,8 +20,18 @@ after(() => rm(folder, { recursive: true, force: true }));
 
 const identity = { name: 'web', namespace: 'shop', uid: 'u1' };
 const record: ContainerRecord = {
-  ...{ id: 'c1', pod: identity, name: 'app', attempt: 0, sandboxId: 's', hash: '', state: 'exited' },
-  ...{ image: '', imageId: '', tty: false, createdAtMs: 1, startedAtMs: 1 },
+  id: 'c1',
+  pod: identity,
+  name: 'app',
+  attempt: 0,
+  sandboxId: 's',
+  hash: '',
+  state: 'exited',
+  image: '',
+  imageId: '',
+  tty: false,
+  createdAtMs: 1,
+  startedAtMs: 1,
 };
 
 function pod(name: string, path?: string): PodObject {
@@ -67,29 +77,15 @@ test('who mounts the logs: the folder itself, above it and below it', () => {
 test('logs are copied while somebody reads them, found by names, and go with their pod', async () => {
   const podDir = join(folder, 'pods');
   const runtime = new (class extends HollowRuntime {
-    override readonly isHollow = false as true; // it has logs to copy
     override async logs(_id: string, _options: unknown, out: { readonly stdout: NodeJS.WritableStream }) {
       out.stdout.write('2026-01-01T00:00:01Z hello\n');
     }
   })({ clock: new FakeClock(), podCidr: () => undefined });
   let pods = [pod('web')];
   let containers = [record];
-  const files = new LogFiles({
-    ...{
-      runtime,
-      clock: new FakeClock(),
-      log: silentLogger,
-      podDir,
-      containerDir: join(folder, 'containers'),
-    },
-    ...{
-      fileBytesMax: 1_000,
-      filesMax: 2,
-      knowsAllPods: () => true,
-      pods: () => pods,
-      containers: () => containers,
-    },
-  });
+  const workers = { knowsAllPods: true, pods: () => pods, containers: () => containers };
+  const flags = { 'pod-logs-dir': podDir };
+  const files = new LogFiles({ runtime, clock: new FakeClock(), log: silentLogger, flags, workers });
   await files.sync();
   await assert.rejects(readdir(podDir), 'nobody reads them');
   pods = [pod('web'), pod('agent', folder)];
@@ -107,26 +103,26 @@ test('logs are copied while somebody reads them, found by names, and go with the
 });
 
 /** The files of a runtime that writes logs itself, as containerd does. */
-function criFiles(name: string, options: Partial<LogFilesOptions>) {
+function criFiles(name: string, known: Partial<LogFilesOptions['workers']>) {
   const places = { podDir: join(folder, name, 'pods'), containerDir: join(folder, name, 'containers') };
-  const files = new LogFiles({
-    ...{ ...places, runtime: { writesLogFiles: true } as Runtime, clock: new FakeClock(), log: silentLogger },
-    ...{ fileBytesMax: 4, filesMax: 2, knowsAllPods: () => true, pods: () => [], containers: () => [] },
-    ...options,
-  });
+  const workers = { knowsAllPods: true, pods: () => [], containers: () => [], ...known };
+  const runtime = { writesLogFiles: true } as Runtime;
+  const files = new LogFiles(
+    { runtime, clock: new FakeClock(), log: silentLogger, flags: { 'pod-logs-dir': places.podDir }, workers },
+    { fileBytesMax: 4, filesMax: 2 },
+  );
   const logFolder = join(places.podDir, 'shop_web_u1/app');
   const fill = () =>
     mkdir(logFolder, { recursive: true }).then(() => writeFile(join(logFolder, '0.log'), 'a full log'));
-  return { ...places, files, logFolder, fill };
+  return { ...places, files, workers, logFolder, fill };
 }
 
 test('LOG-1 a kubelet that starts again removes no log before it knows its pods', async () => {
-  let knowsAll = false;
-  const { files, podDir, fill } = criFiles('restart', { knowsAllPods: () => knowsAll });
+  const { files, podDir, workers, fill } = criFiles('restart', { knowsAllPods: false });
   await fill();
   await files.sync();
   assert.deepEqual(await readdir(podDir), ['shop_web_u1']);
-  knowsAll = true;
+  workers.knowsAllPods = true;
   await files.sync();
   assert.deepEqual(await readdir(podDir), []);
 });

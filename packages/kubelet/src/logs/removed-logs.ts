@@ -1,21 +1,32 @@
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { bytesOf } from '@kubelab/api';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { containerLogPath, podLogFolder } from '../core/names.ts';
-import type { PodObject } from '../core/types.ts';
+import type { KubeletFlags } from '../flags.ts';
+import type { PodWorkers } from '../pods/pod-workers.ts';
 import { diskUsage } from '../volumes/disk-usage.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
 
 export interface RemovedLogsOptions {
+  readonly flags: KubeletFlags;
   readonly runtime: Runtime;
   readonly clock: Clock;
   readonly log: Logger;
-  /** `/var/log/removed-pods`, with the same structure as `/var/log/pods`. */
+  readonly workers: Pick<PodWorkers, 'pods'>;
+}
+
+interface Store extends RemovedLogsOptions {
   readonly folder: string;
-  /** Total size of all files; 0 keeps none. */
+  /** Total size of all files. */
   readonly bytesMax: number;
-  pods(): readonly PodObject[];
+}
+
+/** `/var/log`, and `/var/log/removed-pods`, which has the same structure as `/var/log/pods`. */
+export function logPlaces(flags: KubeletFlags): { readonly folder: string; readonly removedPods: string } {
+  const folder = dirname(flags['pod-logs-dir']);
+  return { folder, removedPods: join(folder, 'removed-pods') };
 }
 
 /** Information about a pod whose logs are kept, including its labels for searches. */
@@ -36,8 +47,10 @@ const RUN_SHARE = 4;
  * the logs of the oldest pods are deleted.
  */
 export function keepingLogs(options: RemovedLogsOptions): Runtime {
-  const { runtime, log, bytesMax } = options;
+  const { flags, runtime, log } = options;
+  const bytesMax = bytesOf(flags['removed-pod-logs-max']);
   if (runtime.isHollow || bytesMax === 0) return runtime;
+  const store = { ...options, bytesMax, folder: logPlaces(flags).removedPods };
   /** One at a time, so that the size does not change while it is measured. */
   let clearing = Promise.resolve();
   return {
@@ -46,8 +59,8 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
       try {
         const record = await runtime.containerStatus(id);
         if (record.startedAtMs !== undefined && record.state === 'exited') {
-          await keep(options, record);
-          clearing = clearing.then(() => makeRoom(options));
+          await keep(store, record);
+          clearing = clearing.then(() => makeRoom(store));
           await clearing;
         }
       } catch (error) {
@@ -59,12 +72,13 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
   };
 }
 
-async function keep(options: RemovedLogsOptions, record: ContainerRecord): Promise<void> {
+async function keep(options: Store, record: ContainerRecord): Promise<void> {
   const { runtime, clock, folder, bytesMax } = options;
   const { pod } = record;
   const place = join(folder, podLogFolder(pod));
   await mkdir(place, { recursive: true });
-  const labels = options.pods().find(({ metadata }) => metadata.uid === pod.uid)?.metadata.labels ?? {};
+  const labels =
+    options.workers.pods().find(({ metadata }) => metadata.uid === pod.uid)?.metadata.labels ?? {};
   const { namespace, name, uid } = pod;
   await writeFile(
     join(place, POD_FILE),
@@ -74,7 +88,7 @@ async function keep(options: RemovedLogsOptions, record: ContainerRecord): Promi
   await new LogCopy({ runtime, record, path, fileBytesMax: bytesMax / RUN_SHARE, filesMax: 1, clock }).run();
 }
 
-async function makeRoom({ folder, bytesMax }: RemovedLogsOptions): Promise<void> {
+async function makeRoom({ folder, bytesMax }: Store): Promise<void> {
   const names = await readdir(folder).catch(() => []);
   const found = await Promise.all(
     names.map(async (name) => {

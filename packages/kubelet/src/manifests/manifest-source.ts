@@ -3,18 +3,15 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import type { PodObject } from '../core/types.ts';
+import type { KubeletFlags } from '../flags.ts';
 import { readManifest } from './read-manifest.ts';
 
 export interface ManifestOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly nodeName: string;
-  /** A folder with manifests, or a single file. */
-  readonly path: string | undefined;
-  readonly url: string | undefined;
-  readonly urlHeaders: Readonly<Record<string, string>>;
-  readonly fileCheckMs: number;
-  readonly httpCheckMs: number;
+  readonly flags: KubeletFlags;
+  readonly headers: Record<string, string>;
   /** Called with all static pods whenever something has changed. */
   onPods(pods: readonly PodObject[]): void;
 }
@@ -31,7 +28,11 @@ const HTTP_TIMEOUT_MS = 10_000;
 export async function watchManifests(options: ManifestOptions, signal: AbortSignal): Promise<void> {
   const found = new Map<string, readonly PodObject[]>();
   const publish = () => options.onPods([...found.values()].flat());
-  const { path, url } = options;
+  const {
+    'pod-manifest-path': path,
+    'manifest-url': url,
+    'http-check-frequency': httpCheckMs,
+  } = options.flags;
   if (path !== undefined) {
     await readFolder(options, path, found);
     followFolder(options, path, signal, async () => {
@@ -40,7 +41,7 @@ export async function watchManifests(options: ManifestOptions, signal: AbortSign
   }
   if (url !== undefined) {
     await readUrl(options, url, found);
-    void every(options.clock, options.httpCheckMs, signal, async () => {
+    void every(options.clock, httpCheckMs, signal, async () => {
       if (await readUrl(options, url, found)) publish();
     });
   }
@@ -56,7 +57,8 @@ async function readFolder(
   const files = await filesOf(path);
   let isChanged = false;
   for (const known of found.keys()) {
-    if (known !== options.url && !files.includes(known)) isChanged = found.delete(known) || isChanged;
+    if (known !== options.flags['manifest-url'] && !files.includes(known))
+      isChanged = found.delete(known) || isChanged;
   }
   for (const file of files) {
     try {
@@ -100,7 +102,7 @@ function replace(
 }
 
 function followFolder(
-  { clock, fileCheckMs, log }: ManifestOptions,
+  { clock, flags, log }: ManifestOptions,
   path: string,
   signal: AbortSignal,
   look: () => Promise<void>,
@@ -119,7 +121,7 @@ function followFolder(
   } catch (error) {
     log.info('the manifest folder is looked at from time to time only', { path, err: errorMessage(error) });
   }
-  void every(clock, fileCheckMs, signal, look);
+  void every(clock, flags['file-check-frequency'], signal, look);
 }
 
 async function every(
@@ -136,13 +138,13 @@ async function every(
 }
 
 async function readUrl(
-  { log, nodeName, urlHeaders }: ManifestOptions,
+  { headers, log, nodeName }: ManifestOptions,
   url: string,
   found: Map<string, readonly PodObject[]>,
 ): Promise<boolean> {
   try {
     const response = await fetch(url, {
-      headers: { ...urlHeaders },
+      headers,
       signal: AbortSignal.timeout(HTTP_TIMEOUT_MS),
     });
     if (!response.ok) throw new Error(`the server answered ${response.status}`);
@@ -153,4 +155,15 @@ async function readUrl(
     log.warn('manifest not taken', { url: new URL(url).origin, err: errorMessage(error) });
     return false;
   }
+}
+
+/** Throws if a header is not `name:value`. */
+export function manifestHeaders(flags: KubeletFlags): Record<string, string> {
+  return Object.fromEntries(
+    flags['manifest-url-header'].map((text) => {
+      const colon = text.indexOf(':');
+      if (colon < 1) throw new Error(`--manifest-url-header: "${text}" is not name:value`);
+      return [text.slice(0, colon).trim(), text.slice(colon + 1).trim()];
+    }),
+  );
 }

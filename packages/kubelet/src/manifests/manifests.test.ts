@@ -74,12 +74,12 @@ test('a manifest that makes no pod says why', async () => {
   await assert.rejects(namesOf(Buffer.from([0x61, 0xe9, 0x62])), /not UTF-8/);
 });
 
-const settings = { url: undefined, urlHeaders: {}, fileCheckMs: 300, httpCheckMs: 300 };
+const settings = { 'file-check-frequency': 300, 'http-check-frequency': 300 };
 
 test('a static pod starts, changes and ends with its file, and its mirror comes back when it is deleted', async () => {
   const file = join(folder, 'web.yaml');
   await writeFile(file, MANIFEST);
-  kubelet = await startTestKubelet({ manifests: { ...settings, path: folder } });
+  kubelet = await startTestKubelet({ flags: { ...settings, 'pod-manifest-path': folder } });
   const { client, runtime } = kubelet;
   const mirror = () => client.objects(Pod)[0];
   const running = () =>
@@ -125,8 +125,8 @@ test('static pods run while no API server answers; one comes by HTTP', async () 
   let isAway = true;
   client.intercept(() => (isAway ? new Error('no API server') : undefined));
   try {
-    const manifests = { ...settings, path: undefined, url, urlHeaders: { 'x-key': 'k' } };
-    kubelet = await startTestKubelet({ client, manifests });
+    const flags = { ...settings, 'manifest-url': url, 'manifest-url-header': ['x-key:k'] };
+    kubelet = await startTestKubelet({ client, flags });
     const { runtime } = kubelet;
     await eventually('it runs', async () => (await runtime.listPods()).containers[0]?.state === 'running');
     isAway = false;

@@ -1,18 +1,17 @@
 import { isStatus, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
-import { mirroredUid, mirrorOf } from '../core/static-pod.ts';
-import type { NodeObject, PodObject } from '../core/types.ts';
+import { isStaticPod, mirroredUid, mirrorOf } from '../core/static-pod.ts';
+import type { PodObject } from '../core/types.ts';
+import type { NodeReporter } from '../node/node-reporter.ts';
+import type { PodWorkers } from '../pods/pod-workers.ts';
 
 export interface MirrorPodsOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
-  node(): NodeObject | undefined;
-  /** The static pods that should have mirror pods. */
-  wanted(): readonly PodObject[];
-  /** Called when a static pod has got its mirror pod, so that its status can be written. */
-  onMirror(staticUid: string): void;
+  readonly reporter: Pick<NodeReporter, 'node'>;
+  readonly workers: PodWorkers;
 }
 
 const RETRY_MS = 2_000;
@@ -23,7 +22,7 @@ const ABSENCE_MS = 1_000;
 export class MirrorPods {
   readonly #options: MirrorPodsOptions;
   readonly #mirrors = new Map<string, PodObject>();
-  #hasSynced = false;
+  #staticPods: readonly PodObject[] = [];
   #isRunning = false;
   #isAsked = false;
   #isStopped = false;
@@ -32,9 +31,8 @@ export class MirrorPods {
     this.#options = options;
   }
 
-  /** To be called when the informer has all pods of this node, including mirror pods. */
-  onSynced(): void {
-    this.#hasSynced = true;
+  setStaticPods(pods: readonly PodObject[]): void {
+    this.#staticPods = pods;
     this.kick();
   }
 
@@ -53,13 +51,14 @@ export class MirrorPods {
 
   /** The object to which a pod's status is written: for a static pod its mirror, or undefined while there is none. */
   target(pod: PodObject): PodObject | undefined {
+    if (!isStaticPod(pod)) return pod;
     const mirror = this.#mirrors.get(keyOf(pod));
     return mirror !== undefined && mirroredUid(mirror) === pod.metadata.uid ? mirror : undefined;
   }
 
   kick(): void {
     this.#isAsked = true;
-    if (this.#isRunning || this.#isStopped || !this.#hasSynced) return;
+    if (this.#isRunning || this.#isStopped || !this.#options.workers.hasSynced) return;
     this.#isRunning = true;
     void this.#run();
   }
@@ -83,7 +82,7 @@ export class MirrorPods {
   }
 
   async #reconcile(): Promise<void> {
-    const wanted = new Map(this.#options.wanted().map((pod) => [keyOf(pod), pod]));
+    const wanted = new Map(this.#staticPods.map((pod) => [keyOf(pod), pod]));
     const wasDeleted = [...this.#mirrors.values()].some(
       ({ metadata }) => metadata.deletionTimestamp !== undefined,
     );
@@ -113,7 +112,7 @@ export class MirrorPods {
 
   async #create(key: string, pod: PodObject): Promise<void> {
     try {
-      const mirror = await this.#options.client.create(Pod, mirrorOf(pod, this.#options.node()));
+      const mirror = await this.#options.client.create(Pod, mirrorOf(pod, this.#options.reporter.node));
       this.#mirrors.set(key, mirror);
       this.#tell(mirror);
     } catch (error) {
@@ -121,9 +120,10 @@ export class MirrorPods {
     }
   }
 
+  /** A static pod's status can be written once it has a mirror pod. */
   #tell(mirror: PodObject): void {
     const uid = mirroredUid(mirror);
-    if (uid !== undefined) this.#options.onMirror(uid);
+    if (uid !== undefined) this.#options.workers.byUid.get(uid)?.reportAgain();
   }
 }
 

@@ -21,14 +21,13 @@ test('NET-1 routes are kept by their mark, rules in a table of our own; what is 
   let nodes = [node('node-1', '192.0.2.1', '10.244.1.0/24'), node('node-2', '192.0.2.2', '10.244.2.0/24')];
   const network = new NodeNetwork({
     nodeName: 'node-1',
-    clusterCidr: '10.244.0.0/16',
+    flags: { 'cluster-cidr': '10.244.0.0/16' },
     clock,
     log: silentLogger,
-    resyncMs: 30_000,
     routeTable: () => Promise.resolve(JSON.stringify(kernel)),
-    podCidr: () => '10.244.1.0/24',
-    nodes: () => nodes,
-    hostPorts: () => [],
+    podCidr: { cidr: '10.244.1.0/24' },
+    nodes: { list: () => nodes },
+    workers: { addresses: () => [] },
     async run(program, args, input = '') {
       const text = [program, ...args].join(' ');
       if (args.includes('show')) {

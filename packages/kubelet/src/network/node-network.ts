@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { Clock, Logger } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import {
-  type HostPort,
+  hostPortsOf,
   internalIp,
   nftRules,
   planRoutes,
@@ -11,10 +11,15 @@ import {
   wantedRoutes,
 } from '../core/node-network.ts';
 import type { NodeObject } from '../core/types.ts';
-import type { runCommand } from './commands.ts';
+import type { KubeletFlags } from '../flags.ts';
+import type { PodCidrFile } from '../node/pod-cidr.ts';
+import type { PodWorkers } from '../pods/pod-workers.ts';
+import { runCommand } from './commands.ts';
 
 /** Marks the kubelet's own routes, so that no others are changed. */
 const ROUTE_PROTOCOL = '201';
+/** Routes disappear when an interface is reset, without an event, so they are checked at this interval. */
+const RESYNC_MS = 30_000;
 const FORWARDING = {
   IPv4: '/proc/sys/net/ipv4/ip_forward',
   IPv6: '/proc/sys/net/ipv6/conf/all/forwarding',
@@ -22,18 +27,16 @@ const FORWARDING = {
 
 export interface NodeNetworkOptions {
   readonly nodeName: string;
-  readonly clusterCidr: string;
+  readonly flags: Pick<KubeletFlags, 'cluster-cidr'>;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly podCidr: Pick<PodCidrFile, 'cidr'>;
+  readonly nodes: { list(): readonly NodeObject[] };
+  readonly workers: Pick<PodWorkers, 'addresses'>;
   /** Runs a program with arguments and input, and returns its output. */
-  readonly run: typeof runCommand;
-  /** Routes disappear when an interface is reset, without an event, so they are checked at this interval. */
-  readonly resyncMs: number;
+  readonly run?: typeof runCommand;
   /** The kernel's routes as a text that changes when they do. */
   readonly routeTable?: () => Promise<string>;
-  podCidr(): string | undefined;
-  nodes(): readonly NodeObject[];
-  hostPorts(): readonly HostPort[];
 }
 
 /**
@@ -61,7 +64,7 @@ export class NodeNetwork {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, log, resyncMs } = this.#options;
+    const { clock, log } = this.#options;
     while (!signal.aborted) {
       this.#isAsked = false;
       try {
@@ -76,7 +79,7 @@ export class NodeNetwork {
       });
       await Promise.race([
         asked,
-        clock.sleep(resyncMs, AbortSignal.any([stop.signal, signal])).catch(() => undefined),
+        clock.sleep(RESYNC_MS, AbortSignal.any([stop.signal, signal])).catch(() => undefined),
       ]);
       stop.abort(new Error('awake'));
     }
@@ -84,8 +87,8 @@ export class NodeNetwork {
 
   async #reconcile(): Promise<void> {
     const { nodeName } = this.#options;
-    const nodes = this.#options.nodes();
-    const families = splitList(this.#options.clusterCidr).map(ipFamilyOf);
+    const nodes = this.#options.nodes.list();
+    const families = splitList(this.#options.flags['cluster-cidr']).map(ipFamilyOf);
     for (const family of families) await this.#enableForwarding(family);
     const wanted = wantedRoutes(nodes, nodeName);
     const { routeTable = readRouteTable } = this.#options;
@@ -99,7 +102,7 @@ export class NodeNetwork {
   }
 
   async #applyRoutes(wanted: readonly Route[], families: readonly IpFamily[]): Promise<void> {
-    const { log, run } = this.#options;
+    const { log, run = runCommand } = this.#options;
     const { replace, remove } = planRoutes(wanted, await currentRoutes(run, families));
     for (const { cidr, via } of replace) {
       await run('ip', ['route', 'replace', cidr, 'via', via, 'proto', ROUTE_PROTOCOL]);
@@ -111,19 +114,22 @@ export class NodeNetwork {
   }
 
   async #applyRules(nodes: readonly NodeObject[]): Promise<void> {
-    const podCidr = this.#options.podCidr();
+    const { run = runCommand, workers } = this.#options;
+    const podCidr = this.#options.podCidr.cidr;
     if (podCidr === undefined) return;
     const rules = nftRules({
       podCidr,
-      clusterCidr: this.#options.clusterCidr,
+      clusterCidr: this.#options.flags['cluster-cidr'],
       nodeIps: nodes.flatMap((node) =>
         [internalIp(node, 'IPv4') ?? [], internalIp(node, 'IPv6') ?? []].flat(),
       ),
-      hostPorts: this.#options.hostPorts(),
+      hostPorts: workers
+        .addresses()
+        .flatMap(({ pod, podIps }) => podIps.flatMap((podIp) => hostPortsOf(pod, podIp))),
       isBridgeFiltered: isBridgeFiltered(),
     });
     if (rules === this.#appliedRules) return;
-    await this.#options.run('nft', ['-f', '-'], rules); // NET-1
+    await run('nft', ['-f', '-'], rules); // NET-1
     this.#appliedRules = rules;
   }
 

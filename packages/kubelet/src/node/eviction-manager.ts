@@ -1,5 +1,11 @@
-import { podQosClass } from '@kubelab/api';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+/**
+ * The kubelet evicts a running pod (reason `Evicted`) for two kinds of causes:
+ * - The node is short of memory, disk, inodes or process ids. `core/eviction.ts` chooses the pod and words the message.
+ * - The pod has written more than its own limits allow: `core/eviction-for-storage.ts`.
+ * A new pod that is refused during such a shortage has the same reason: `pods/admit-pod.ts`.
+ */
+import { errorMessage } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import {
   evictionMessage,
   metThresholds,
@@ -8,37 +14,25 @@ import {
   type PodUsage,
   type Pressure,
   pressureOf,
-  pressureRefusal,
   rankForEviction,
   resourceOf,
 } from '../core/eviction.ts';
-import type { Measurements, Threshold } from '../core/eviction-thresholds.ts';
-import { hasStorageLimit, type LocalUsage, storageProblem } from '../core/eviction-for-storage.ts';
+import { hasStorageLimit, storageProblem } from '../core/eviction-for-storage.ts';
+import type { Threshold } from '../core/eviction-thresholds.ts';
 import type { PodObject } from '../core/types.ts';
+import type { VolumeManager } from '../volumes/volume-manager.ts';
+import type { GarbageCollector } from './garbage-collector.ts';
+import type { NodeReporter } from './node-reporter.ts';
+import { nodeSignals } from './node-signals.ts';
+import { localUsage, podUsage } from './pod-usage.ts';
 
-export interface EvictionManagerOptions {
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly thresholds: readonly Threshold[];
-  /** Interval at which the node's resources are measured. */
-  readonly intervalMs: number;
-  /** Time for which a pressure is still reported after it has ended, because it often returns. */
-  readonly transitionMs: number;
-  /** The longest grace period of a pod that is evicted because of a soft threshold. */
-  readonly softGraceSeconds: number;
-  measure(): Promise<Measurements>;
-  /** Pods that were admitted and have not ended. */
-  pods(): readonly PodObject[];
-  usageOf(pod: PodObject): Promise<PodUsage>;
-  localUsageOf(pod: PodObject): Promise<LocalUsage>;
-  /** Deletes unused files from the disk. */
-  reclaimDisk(): Promise<void>;
-  evict(pod: PodObject, message: string, graceSeconds: number): void;
-  /** Called when the pressures have changed. */
-  onPressure(): void;
-  nodeEvent(reason: string, message: string): void;
+export interface EvictionManagerOptions extends KubeletContext {
+  readonly reporter: NodeReporter;
+  readonly volumes: VolumeManager;
+  readonly garbage: GarbageCollector;
 }
 
+const MEASURE_MS = 10_000;
 /** Upstream's grace period for a pod that is evicted because of a hard threshold. */
 const HARD_GRACE_SECONDS = 1;
 /** Longest time to wait for the end of a pod before the next one is evicted. */
@@ -52,47 +46,48 @@ export class EvictionManager {
   readonly #options: EvictionManagerOptions;
   readonly #metSinceMs = new Map<Threshold, number>();
   readonly #seenAtMs = new Map<Pressure, number>();
-  #pressures: ReadonlySet<Pressure> = new Set();
   #evicted: { readonly uid: string; readonly untilMs: number } | undefined;
 
   constructor(options: EvictionManagerOptions) {
     this.#options = options;
   }
 
-  get pressures(): ReadonlySet<Pressure> {
-    return this.#pressures;
-  }
-
-  /** The reason why a new pod is not accepted now; undefined if it is. */
-  refusal(pod: PodObject): string | undefined {
-    return pressureRefusal(pod, this.#pressures, podQosClass(pod) === 'BestEffort');
-  }
-
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, log, intervalMs } = this.#options;
+    const { clock, log } = this.#options;
     while (!signal.aborted) {
       try {
-        await this.pass();
+        await this.#pass();
       } catch (err) {
         log.warn('node pressure not measured', { err: errorMessage(err) });
       }
-      await clock.sleep(intervalMs, signal).catch(() => undefined);
+      await clock.sleep(MEASURE_MS, signal).catch(() => undefined);
     }
   }
 
   /** Measures once and acts if necessary. */
-  async pass(): Promise<void> {
+  async #pass(): Promise<void> {
     await this.#evictByStorage();
-    if (this.#options.thresholds.length === 0) return;
-    let met = metThresholds(this.#options.thresholds, await this.#options.measure());
+    if (this.#options.facts.thresholds.length === 0) return;
+    let met = await this.#metThresholds();
     this.#updatePressures(met);
     if (met.some(({ threshold }) => pressureOf(threshold) === 'DiskPressure')) {
-      await this.#options.reclaimDisk();
-      met = metThresholds(this.#options.thresholds, await this.#options.measure());
+      await this.#options.garbage.reclaim();
+      met = await this.#metThresholds();
     }
     const due = met.filter(({ threshold }) => this.#isDue(threshold));
     const urgent = mostUrgent(due);
     if (urgent !== undefined && !this.#isCleaningUp()) await this.#evictOne(urgent);
+  }
+
+  async #metThresholds(): Promise<readonly MetThreshold[]> {
+    const { facts, flags, runtime } = this.#options;
+    const measured = await nodeSignals({
+      rootDir: flags['root-dir'],
+      memoryBytes: facts.size.memoryBytes,
+      nodeStats: () => runtime.nodeStats(),
+      imagePath: () => runtime.imagePath(),
+    });
+    return metThresholds(facts.thresholds, measured);
   }
 
   #isDue(threshold: Threshold): boolean {
@@ -104,40 +99,40 @@ export class EvictionManager {
     return (
       evicted !== undefined &&
       this.#options.clock.monotonic() < evicted.untilMs &&
-      this.#options.pods().some(({ metadata }) => metadata.uid === evicted.uid)
+      this.#options.workers.admitted().some(({ metadata }) => metadata.uid === evicted.uid)
     );
   }
 
   #updatePressures(met: readonly MetThreshold[]): void {
-    const now = this.#options.clock.monotonic();
-    for (const threshold of this.#options.thresholds) {
+    const { clock, facts, flags, reporter } = this.#options;
+    const now = clock.monotonic();
+    for (const threshold of facts.thresholds) {
       if (!met.some((entry) => entry.threshold === threshold)) this.#metSinceMs.delete(threshold);
       else if (!this.#metSinceMs.has(threshold)) this.#metSinceMs.set(threshold, now);
     }
     for (const { threshold } of met) this.#seenAtMs.set(pressureOf(threshold), now);
+    // A pressure is still reported for a while after it has ended, because it often returns.
     for (const [pressure, seenMs] of this.#seenAtMs) {
-      if (now - seenMs > this.#options.transitionMs) this.#seenAtMs.delete(pressure);
+      if (now - seenMs > flags['eviction-pressure-transition-period']) this.#seenAtMs.delete(pressure);
     }
-    const pressures = new Set(this.#seenAtMs.keys());
-    const isSame =
-      pressures.size === this.#pressures.size && [...pressures].every((one) => this.#pressures.has(one));
-    if (isSame) return;
-    this.#pressures = pressures;
-    this.#options.onPressure();
+    const [before, pressures] = [reporter.state.pressures, new Set(this.#seenAtMs.keys())];
+    const isSame = pressures.size === before.size && [...pressures].every((one) => before.has(one));
+    if (!isSame) reporter.update({ pressures });
   }
 
   async #evictOne(met: MetThreshold): Promise<void> {
-    const { log, softGraceSeconds, clock } = this.#options;
+    const { clock, flags, log, reporter } = this.#options;
+    const softGraceSeconds = flags['eviction-max-pod-grace-period'];
     const { signal, graceMs } = met.threshold;
-    const pods = this.#options.pods();
+    const pods = this.#options.workers.admitted();
     const usages = new Map(
       await Promise.all(
-        pods.map(async (pod) => [pod.metadata.uid, await this.#options.usageOf(pod)] as const),
+        pods.map(async (pod) => [pod.metadata.uid, await podUsage(this.#options, pod)] as const),
       ),
     );
     const usageOf = (pod: PodObject) => usages.get(pod.metadata.uid) ?? NO_USAGE;
     const [victim] = rankForEviction(pods, signal, usageOf);
-    this.#options.nodeEvent('EvictionThresholdMet', `Attempting to reclaim ${resourceOf(met.threshold)}`);
+    reporter.tell('Warning', 'EvictionThresholdMet', `Attempting to reclaim ${resourceOf(met.threshold)}`);
     if (victim === undefined) {
       log.warn('the node is short of something and no pod may be evicted', { signal });
       return;
@@ -147,15 +142,19 @@ export class EvictionManager {
     this.#evicted = { uid, untilMs: clock.monotonic() + CLEAN_UP_MS_MAX };
     const asked = victim.spec.terminationGracePeriodSeconds ?? softGraceSeconds;
     const graceSeconds = graceMs === 0 ? HARD_GRACE_SECONDS : Math.min(softGraceSeconds, asked);
-    this.#options.evict(victim, evictionMessage(victim, met, usageOf(victim)), graceSeconds);
+    this.#evict(victim, evictionMessage(victim, met, usageOf(victim)), graceSeconds);
   }
 
   async #evictByStorage(): Promise<void> {
-    for (const pod of this.#options.pods()) {
+    for (const pod of this.#options.workers.admitted()) {
       if (!hasStorageLimit(pod)) continue;
-      const problem = storageProblem(pod, await this.#options.localUsageOf(pod));
-      if (problem !== undefined) this.#options.evict(pod, problem, HARD_GRACE_SECONDS);
+      const problem = storageProblem(pod, await localUsage(this.#options, pod));
+      if (problem !== undefined) this.#evict(pod, problem, HARD_GRACE_SECONDS);
     }
+  }
+
+  #evict(pod: PodObject, message: string, graceSeconds: number): void {
+    this.#options.workers.evict(pod, { reason: 'Evicted', message }, graceSeconds);
   }
 }
 

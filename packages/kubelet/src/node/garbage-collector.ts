@@ -1,4 +1,5 @@
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import type { Measurement } from '../core/eviction-thresholds.ts';
 import {
   deadContainersToRemove,
@@ -6,39 +7,47 @@ import {
   imagesToRemove,
   type ImageGcPolicy,
 } from '../core/garbage.ts';
-import type { Runtime } from '../runtime/types.ts';
+import type { NodeReporter } from './node-reporter.ts';
+import { diskSignals } from './node-signals.ts';
 
-export interface GarbageCollectorOptions {
-  readonly runtime: Runtime;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly images: ImageGcPolicy;
-  /** Largest number of ended containers on the node; negative for no limit. */
-  readonly deadContainersMax: number;
-  readonly intervalMs: number;
-  /** Measures the disk that contains the images. */
-  imageDisk(): Promise<Measurement | undefined>;
-  nodeEvent(reason: string, message: string): void;
+export interface GarbageCollectorOptions extends KubeletContext {
+  readonly reporter: NodeReporter;
 }
+
+const COLLECT_MS = 60_000;
 
 /** Removes unused images and old ended containers. */
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
+  readonly #policy: ImageGcPolicy;
   readonly #uses = new Map<string, ImageUse>();
 
   constructor(options: GarbageCollectorOptions) {
+    const { flags } = options;
+    const [high, low] = [flags['image-gc-high-threshold'], flags['image-gc-low-threshold']];
+    if (high < 0 || high > 100 || low < 0 || low > high) {
+      throw new Error(
+        '--image-gc-low-threshold and --image-gc-high-threshold are percents, the low one first',
+      );
+    }
     this.#options = options;
+    this.#policy = {
+      highShare: high / 100,
+      lowShare: low / 100,
+      minAgeMs: flags['minimum-image-ttl-duration'],
+      maxAgeMs: flags['image-maximum-gc-age'],
+    };
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, log, intervalMs } = this.#options;
+    const { clock, flags, log, runtime } = this.#options;
     while (!signal.aborted) {
-      await clock.sleep(intervalMs, signal).catch(() => undefined);
+      await clock.sleep(COLLECT_MS, signal).catch(() => undefined);
       if (signal.aborted) return;
       try {
         await this.#removeDeadContainers();
-        const disk = await this.#options.imageDisk();
-        if (disk !== undefined) await this.#removeImages(disk);
+        const disk = await diskSignals((await runtime.imagePath()) ?? flags['root-dir']);
+        if (disk !== undefined) await this.#removeImages(disk.bytes);
       } catch (err) {
         log.warn('garbage not collected', { err: errorMessage(err) });
       }
@@ -53,7 +62,7 @@ export class GarbageCollector {
     );
   }
 
-  async #removeImages(disk: Measurement, policy = this.#options.images): Promise<void> {
+  async #removeImages(disk: Measurement, policy = this.#policy): Promise<void> {
     const { runtime, clock, log } = this.#options;
     await this.#recordImageUses();
     const { remove, isShort } = imagesToRemove([...this.#uses.values()], disk, policy, clock.now());
@@ -68,9 +77,9 @@ export class GarbageCollector {
         log.debug('image not removed', { image: names[0] ?? id, err: errorMessage(err) });
       }
     }
-    if (isShort && policy === this.#options.images) {
+    if (isShort && policy === this.#policy) {
       const message = `Failed to garbage collect required amount of images. Freed ${freed} bytes`;
-      this.#options.nodeEvent('FreeDiskSpaceFailed', message);
+      this.#options.reporter.tell('Warning', 'FreeDiskSpaceFailed', message);
     }
   }
 
@@ -96,7 +105,8 @@ export class GarbageCollector {
   }
 
   async #removeDeadContainers(): Promise<void> {
-    const { runtime, deadContainersMax } = this.#options;
+    const { runtime, flags } = this.#options;
+    const deadContainersMax = flags['maximum-dead-containers'];
     if (deadContainersMax < 0) return;
     const { containers } = await runtime.listPods();
     for (const { id } of deadContainersToRemove(containers, deadContainersMax))

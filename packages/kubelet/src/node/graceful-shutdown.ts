@@ -1,15 +1,17 @@
 /** Ends the pods when the node shuts down, in upstream's order: first ordinary ones, then critical ones in the remaining time. */
 import type { Clock, Logger } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import { isCritical } from '../core/eviction.ts';
 import type { PodObject } from '../core/types.ts';
+import type { KubeletFlags } from '../flags.ts';
+import type { StatusWriter } from '../pods/status-writer.ts';
+import type { NodeReporter } from './node-reporter.ts';
 
 /** Upstream's reason and message (`pkg/kubelet/nodeshutdown`). */
-export const SHUTDOWN_REASON = 'Terminated';
-export const SHUTDOWN_MESSAGE = 'Pod was terminated in response to imminent node shutdown.';
-export const SHUTDOWN_REFUSAL = {
-  reason: 'NodeShutdown',
-  message: 'Pod was rejected as the node is shutting down.',
-} as const;
+const TERMINATED = {
+  reason: 'Terminated',
+  message: 'Pod was terminated in response to imminent node shutdown.',
+};
 
 export interface ShutdownPeriods {
   /** Time for all pods together. */
@@ -29,6 +31,34 @@ export interface GracefulShutdownOptions {
 
 const POLL_MS = 100;
 const GRACE_SECONDS_DEFAULT = 30;
+
+/** Time that a node waits for its pods' last statuses to be written before it ends. */
+const STATUS_MS = 2000;
+
+/** Without `--shutdown-grace-period`, pods only end if the node shuts down, and not with their kubelet alone. */
+export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): ShutdownPeriods {
+  const totalMs = flags['shutdown-grace-period'];
+  if (totalMs === 0 && isNodeShutdown) return { totalMs: 15_000, criticalMs: 5_000 };
+  return { totalMs, criticalMs: flags['shutdown-grace-period-critical-pods'] };
+}
+
+interface ShutdownDeps extends KubeletContext {
+  readonly reporter: NodeReporter;
+  readonly statuses: StatusWriter;
+}
+
+export async function shutDown(deps: ShutdownDeps, periods: ShutdownPeriods): Promise<void> {
+  const { clock, log, reporter, statuses, workers } = deps;
+  workers.isClosed = true;
+  const before = workers.admitted();
+  const end = (pod: PodObject, graceSeconds: number) => workers.evict(pod, TERMINATED, graceSeconds);
+  await endPods({ clock, log, pods: () => workers.admitted(), end }, periods);
+  // Only now, because controllers would evict the pods first if the Node were not Ready at once.
+  reporter.update({ isShuttingDown: true });
+  // Without an API server, for example because it was one of the static pods, the statuses cannot be written.
+  const written = Promise.all(before.map(({ metadata }) => statuses.flush(metadata.uid)));
+  await Promise.race([written, clock.sleep(STATUS_MS)]);
+}
 
 export async function endPods(options: GracefulShutdownOptions, periods: ShutdownPeriods): Promise<void> {
   const { clock, log } = options;

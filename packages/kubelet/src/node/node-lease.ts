@@ -1,7 +1,8 @@
 import { isStatus, Lease } from '@kubelab/api';
-import type { NodeObject } from '../core/types.ts';
 import type { KubeClient } from '@kubelab/client';
 import { type Clock, type Logger, rfc3339Micro } from '@kubelab/component-base';
+import type { KubeletFlags } from '../flags.ts';
+import type { NodeReporter } from './node-reporter.ts';
 
 const LEASE_NAMESPACE = 'kube-node-lease';
 /** The lease is renewed after a quarter of its duration, as in upstream. */
@@ -21,9 +22,9 @@ export interface NodeLeaseOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly nodeName: string;
-  readonly durationMs: number;
-  /** The Node owns its lease, so that both are deleted together; undefined before the node is registered. */
-  readonly node: () => NodeObject | undefined;
+  readonly flags: Pick<KubeletFlags, 'node-lease-duration-seconds'>;
+  /** The Node owns its lease, so that both are deleted together. */
+  readonly reporter: Pick<NodeReporter, 'node'>;
 }
 
 /**
@@ -32,7 +33,7 @@ export interface NodeLeaseOptions {
  */
 export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSignal): Promise<void> {
   const { clock, log } = options;
-  const intervalMs = options.durationMs * RENEW_SHARE;
+  const intervalMs = options.flags['node-lease-duration-seconds'] * 1000 * RENEW_SHARE;
   // The time limit is short at first, so that another server can be tried if one hangs. If all are slow, it becomes longer.
   let timeoutMs = intervalMs;
   let slowMs = 0;
@@ -55,16 +56,16 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
 }
 
 async function renew(options: NodeLeaseOptions, known: Lease | undefined, timeoutMs: number): Promise<Lease> {
-  const { client, clock, nodeName, durationMs } = options;
+  const { client, clock, flags, nodeName } = options;
   // #region lease
   const ref = { namespace: LEASE_NAMESPACE, name: nodeName };
   const spec = {
     holderIdentity: nodeName,
-    leaseDurationSeconds: Math.ceil(durationMs / 1000),
+    leaseDurationSeconds: Math.ceil(flags['node-lease-duration-seconds']),
     renewTime: rfc3339Micro(clock.now()),
   };
   // #endregion
-  const uid = options.node()?.metadata.uid;
+  const uid = options.reporter.node?.metadata.uid;
   const owner =
     uid === undefined ? {} : { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: nodeName, uid }] };
   let lease = known;

@@ -1,7 +1,8 @@
 import { getCondition, isStatus, Node, type NodeStatus, semanticEqual, type Taint } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage, KUBERNETES_VERSION } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
+import type { KubeletContext } from '../context.ts';
+import type { Pressure } from '../core/eviction.ts';
 import { type NodeEvent, nodeEvents } from '../core/node-events.ts';
 import {
   extendedResources,
@@ -13,37 +14,16 @@ import {
 } from '../core/node-status.ts';
 import type { NodeObject } from '../core/types.ts';
 import type { Runtime } from '../runtime/types.ts';
-import type { SystemInfo } from '../core/node-status.ts';
 
-export interface NodeReporterOptions {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly runtime: Runtime;
-  readonly nodeName: string;
-  readonly nodeIps: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
-  readonly capacity: Readonly<Record<string, string>>;
-  readonly allocatable: Readonly<Record<string, string>>;
-  readonly taints?: readonly Taint[];
-  readonly registerNode?: boolean;
-  /** The pod CIDR with which the Node is created. By default the cluster assigns one. */
-  readonly registeredPodCidr?: string | undefined;
-  readonly port: number;
-  readonly system: SystemInfo;
-  readonly kubeletVersion: string;
-  readonly updateMs: number;
-  readonly runtimeVersion: () => string | undefined;
-  podCidr(): string | undefined;
-  isShuttingDown?(): boolean;
-  /** Attached volumes that pods of this node have. */
-  volumesInUse?(): Promise<readonly string[]>;
-  /** The present resource pressures of the node. */
-  pressures(): ReadonlySet<string>;
-  readonly event: (node: NodeObject, event: NodeEvent) => void;
-  /** The devices of plugins. */
-  devices?(): NonNullable<NodeStatusInput['devices']>;
+/** What other parts of the kubelet know about the node. */
+export interface NodeState {
+  /** Undefined while the runtime is down. */
+  readonly runtimeVersion: string | undefined;
+  readonly pressures: ReadonlySet<Pressure>;
+  readonly isShuttingDown: boolean;
 }
+
+type Addition = Pick<NodeStatusInput, 'devices' | 'volumesInUse'>;
 
 /** An unchanged status is written at this interval, for clients that use its heartbeats. */
 const HEARTBEAT_MS = 5 * 60_000;
@@ -57,15 +37,34 @@ const RETRY_MS_MAX = 7_000;
 
 /** Registers the node and updates its status: at once after a change, otherwise rarely. */
 export class NodeReporter {
-  readonly #options: NodeReporterOptions;
+  readonly #context: KubeletContext;
+  readonly #taints: readonly Taint[];
+  readonly #additions: (() => Addition | Promise<Addition>)[] = [];
+  #state: NodeState = { runtimeVersion: undefined, pressures: new Set(), isShuttingDown: false };
   #node: NodeObject | undefined;
   /** Nothing was written by this process yet, so the first heartbeat shows that the node is back. */
   #writtenAtMs = Number.NEGATIVE_INFINITY;
   #wake: (() => void) | undefined;
   #isAsked = false;
 
-  constructor(options: NodeReporterOptions) {
-    this.#options = options;
+  constructor(context: KubeletContext) {
+    this.#context = context;
+    this.#taints = parseTaints(context.flags['register-with-taints']);
+  }
+
+  get state(): NodeState {
+    return this.#state;
+  }
+
+  /** Changes the state, and reports it now. */
+  update(change: Partial<NodeState>): void {
+    this.#state = { ...this.#state, ...change };
+    this.report();
+  }
+
+  /** Lets an optional part add to each status. */
+  include(addition: () => Addition | Promise<Addition>): void {
+    this.#additions.push(addition);
   }
 
   /** The Node as it was last seen in the API; undefined before the registration. */
@@ -102,16 +101,16 @@ export class NodeReporter {
   }
 
   /** Records an event about the node itself. */
-  tell(reason: string, message: string): void {
-    if (this.#node !== undefined) this.#options.event(this.#node, { type: 'Normal', reason, message });
+  tell(type: NodeEvent['type'], reason: string, message: string): void {
+    if (this.#node !== undefined) this.#event(this.#node, { type, reason, message });
   }
 
   async register(signal: AbortSignal): Promise<void> {
-    const { clock, log, nodeName } = this.#options;
+    const { clock, log, nodeName } = this.#context;
     for (let retryMs = RETRY_MS_MIN; ; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       try {
         this.#node = await this.#createOrUpdate();
-        this.tell('Starting', 'Starting kubelet.');
+        this.tell('Normal', 'Starting', 'Starting kubelet.');
         log.info('node registered', { node: nodeName });
         return;
       } catch (err) {
@@ -123,9 +122,10 @@ export class NodeReporter {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, log, updateMs, runtimeVersion } = this.#options;
+    const { clock, flags, log } = this.#context;
+    const updateMs = flags['node-status-update-frequency'];
     const wasReady = getCondition(this.#node?.status?.conditions, 'Ready')?.status === 'True';
-    if (wasReady && runtimeVersion() === undefined) await this.#pause(RUNTIME_WAIT_MS, signal);
+    if (wasReady && this.#state.runtimeVersion === undefined) await this.#pause(RUNTIME_WAIT_MS, signal);
     while (!signal.aborted) {
       try {
         await this.#reportOnce();
@@ -151,7 +151,7 @@ export class NodeReporter {
       const asked = new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
-      const slept = this.#options.clock
+      const slept = this.#context.clock
         .sleep(ms, AbortSignal.any([stop.signal, signal]))
         .catch(() => undefined);
       await Promise.race([asked, slept]);
@@ -162,20 +162,22 @@ export class NodeReporter {
   }
 
   async #createOrUpdate(): Promise<Node> {
-    const { client, nodeName, labels, system } = this.#options;
-    const wanted = { ...nodeLabels(nodeName, system.os, system.arch), ...labels };
+    const { client, facts, flags, nodeName } = this.#context;
+    const labels = Object.fromEntries(
+      flags['node-labels'].map((pair) => pair.split('=', 2) as [string, string]),
+    );
+    const wanted = { ...nodeLabels(nodeName, facts.system.os, facts.system.arch), ...labels };
     const metadata = {
       name: nodeName,
       labels: wanted,
       annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
     };
-    const { taints = [], registerNode = true } = this.#options;
-    if (!registerNode) return client.get(Node, { name: nodeName });
+    if (!flags['register-node']) return client.get(Node, { name: nodeName });
     // A node that had a pod CIDR before the API was available keeps it.
-    const podCIDRs = splitList(this.#options.registeredPodCidr ?? '');
+    const podCIDRs = splitList(flags['pod-cidr'] ?? '');
     const [podCIDR] = podCIDRs;
     const spec = {
-      ...(taints.length === 0 ? {} : { taints: taints.map((taint) => ({ ...taint })) }),
+      ...(this.#taints.length === 0 ? {} : { taints: [...this.#taints] }),
       ...(podCIDR === undefined ? {} : { podCIDR, podCIDRs }),
     };
     try {
@@ -193,7 +195,7 @@ export class NodeReporter {
   }
 
   async #reportOnce(): Promise<void> {
-    const { client, clock, nodeName } = this.#options;
+    const { client, clock, nodeName } = this.#context;
     const status = await this.#status(this.#node);
     const isChanged = !semanticEqual(withoutHeartbeats(status), withoutHeartbeats(kubeletFields(this.#node)));
     if (!isChanged && clock.monotonic() - this.#writtenAtMs < HEARTBEAT_MS) return;
@@ -215,26 +217,44 @@ export class NodeReporter {
   }
 
   #tellChanges(before: NodeObject | undefined, after: NodeObject): void {
-    for (const event of nodeEvents(before, after)) this.#options.event(after, event);
+    for (const event of nodeEvents(before, after)) this.#event(after, event);
+  }
+
+  #event({ metadata }: NodeObject, { type, reason, message }: NodeEvent): void {
+    this.#context.events.event({ apiVersion: 'v1', kind: Node.kind, metadata }, type, reason, message);
   }
 
   async #status(node: NodeObject | undefined) {
-    const { options } = { options: this.#options };
-    const input: NodeStatusInput = {
-      ...options,
-      pressures: options.pressures(),
-      devices: options.devices?.() ?? new Map(),
-      isShuttingDown: options.isShuttingDown?.() ?? false,
-      addresses: options.nodeIps,
-      runtimeVersion: options.runtimeVersion(),
-      hasPodCidr: options.podCidr() !== undefined,
-      images: options.runtimeVersion() === undefined ? [] : await images(options.runtime),
-      volumesInUse: (await options.volumesInUse?.()) ?? [],
+    const { clock, facts, flags, podCidr, runtime } = this.#context;
+    let input: NodeStatusInput = {
+      ...this.#state,
+      ...facts.quantities,
+      nodeName: facts.nodeName,
+      addresses: facts.hostIps,
+      system: facts.system,
+      port: flags.port,
+      kubeletVersion: KUBERNETES_VERSION,
+      hasPodCidr: podCidr.cidr !== undefined,
+      images: this.#state.runtimeVersion === undefined ? [] : await images(runtime),
       previous: node?.status,
-      nowMs: options.clock.now(),
+      nowMs: clock.now(),
     };
+    for (const addition of this.#additions) input = { ...input, ...(await addition()) };
     return nodeStatus(input);
   }
+}
+
+const EFFECTS = new Set(['NoSchedule', 'PreferNoSchedule', 'NoExecute']);
+
+/** Parses `dedicated=db:NoSchedule` or `key:effect`. */
+export function parseTaints(texts: readonly string[]): Taint[] {
+  return texts.map((text) => {
+    const [, key = '', value = '', effect = ''] = /^([^=:]+)(?:=([^:]*))?:(\w+)$/.exec(text) ?? [];
+    if (key === '' || !EFFECTS.has(effect)) {
+      throw new Error(`--register-with-taints: "${text}" is not key=value:effect`);
+    }
+    return { key, effect, ...(value === '' ? {} : { value }) };
+  });
 }
 
 /** Addresses are merged by their type, which would make one of a node's two InternalIPs: the list is replaced as a whole. */

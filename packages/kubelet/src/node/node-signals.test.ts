@@ -44,23 +44,31 @@ const inV1 = (top: string, kubelet: string, container: string): Files => ({
 const MACHINES: Readonly<Record<string, Files>> = {
   'a container on cgroup v2, with a cgroup namespace': {
     ...inV2('/', '/init', '/kubepods/c0ffee'),
-    ...{ ...v2('', 200, 9), ...v2('/init', 170, 7), ...v2('/kubepods/c0ffee', 30, 2) },
+    ...v2('', 200, 9),
+    ...v2('/init', 170, 7),
+    ...v2('/kubepods/c0ffee', 30, 2),
   },
   'namespaces on cgroup v2': {
     ...inV2('/', '/lab/node-1/init', '/lab/node-1/kubepods/c0ffee'),
-    ...{ ...v2('', 6000, 500), ...v2('/lab/node-1', 200, 9), ...v2('/lab/node-1/kubepods/c0ffee', 30, 2) },
+    ...v2('', 6000, 500),
+    ...v2('/lab/node-1', 200, 9),
+    ...v2('/lab/node-1/kubepods/c0ffee', 30, 2),
   },
   'a container on cgroup v1, without a cgroup namespace': {
     ...inV1('/docker/abc', '/docker/abc', '/docker/abc/kubepods/c0ffee'),
-    ...{ ...v1('', 200, 9), ...v1('/kubepods/c0ffee', 30, 2) },
+    ...v1('', 200, 9),
+    ...v1('/kubepods/c0ffee', 30, 2),
   },
   'a container on cgroup v1, with a cgroup namespace': {
     ...inV1('/', '/', '/kubepods/c0ffee'),
-    ...{ ...v1('', 200, 9), ...v1('/kubepods/c0ffee', 30, 2) },
+    ...v1('', 200, 9),
+    ...v1('/kubepods/c0ffee', 30, 2),
   },
   'namespaces on cgroup v1': {
     ...inV1('/', '/lab/node-1', '/lab/node-1/kubepods/c0ffee'),
-    ...{ ...v1('', 6000, 500), ...v1('/lab/node-1', 200, 9), ...v1('/lab/node-1/kubepods/c0ffee', 30, 2) },
+    ...v1('', 6000, 500),
+    ...v1('/lab/node-1', 200, 9),
+    ...v1('/lab/node-1/kubepods/c0ffee', 30, 2),
   },
 };
 

@@ -11,13 +11,20 @@ import { renewNodeLease } from './node-lease.ts';
 import { PodCidrFile } from './pod-cidr.ts';
 import { systemInfo } from './system-info.ts';
 
-function startLease(durationMs = 4_000) {
+function startLease() {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
   const [node] = client.seed(Node, { metadata: { name: 'node-1' }, spec: {} });
   const stop = new AbortController();
   const running = renewNodeLease(
-    { client, clock, log: silentLogger, nodeName: 'node-1', durationMs, node: () => node },
+    {
+      client,
+      clock,
+      log: silentLogger,
+      nodeName: 'node-1',
+      flags: { 'node-lease-duration-seconds': 4 },
+      reporter: { node },
+    },
     stop.signal,
   );
   const lease = () => client.objects(Lease)[0];

@@ -26,8 +26,11 @@ for (const version of [1, 2]) {
     t.after(() => rm(mount, { recursive: true }));
     if (version === 2) await writeFile(join(mount, 'cgroup.controllers'), 'cpu memory');
     const cgroups = new PodCgroups({
-      ...{ root: '/lab/node-1', log: silentLogger, mount },
-      ...{ pods: () => [whole, idle, equal, partly], size: { cpuMillis: 4000, memoryBytes: 2 ** 32 } },
+      root: '/lab/node-1',
+      log: silentLogger,
+      mount,
+      pods: () => [whole, idle, equal, partly],
+      size: { cpuMillis: 4000, memoryBytes: 2 ** 32 },
       allocatable: { cpuMillis: 3000, memoryBytes: 2 ** 31 },
     });
     const parent = '/lab/node-1/kubepods';

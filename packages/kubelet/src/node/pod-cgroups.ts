@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorMessage, type Logger } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import {
   BEST_EFFORT_SETTINGS,
   burstableSettings,
@@ -28,6 +29,13 @@ export interface PodCgroupsOptions {
 }
 
 const POD_UID = /^pod(.+)$/;
+
+/** Undefined where pods have no cgroups. */
+export function podCgroups({ facts, log, workers }: KubeletContext): PodCgroups | undefined {
+  const { cgroupRoot: root, size, unreserved: allocatable } = facts;
+  if (root === undefined) return undefined;
+  return new PodCgroups({ root, log, size, allocatable, pods: () => workers.admitted() });
+}
 
 /** The cgroups above those of the containers: `kubepods`, the QoS classes, and one for each pod. */
 export class PodCgroups {

@@ -1,7 +1,22 @@
 import { readFile, statfs } from 'node:fs/promises';
-import { arch, cpus, release, totalmem } from 'node:os';
+import { arch, cpus, hostname, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
+import { parseResolvConf } from '../core/dns.ts';
 import type { SystemInfo } from '../core/node-status.ts';
+import type { KubeletFlags } from '../flags.ts';
+import type { DnsConfig } from '../runtime/types.ts';
+
+/** What the kubelet learns from the machine when it starts. */
+export interface Machine {
+  readonly nodeName: string;
+  readonly system: SystemInfo;
+  /** The machine's resources, for values that the flags do not declare. */
+  readonly capacity: Readonly<Record<string, string>>;
+  /** The node's own resolv.conf. */
+  readonly nodeDns: DnsConfig | undefined;
+  /** The lowest OOM score that the node may give. */
+  readonly oomScoreMin: number;
+}
 
 const GO_ARCH: Readonly<Record<string, string>> = {
   x64: 'amd64',
@@ -9,6 +24,16 @@ const GO_ARCH: Readonly<Record<string, string>> = {
   ia32: '386',
   s390x: 's390x',
 };
+
+export async function readMachine(flags: KubeletFlags): Promise<Machine> {
+  return {
+    nodeName: flags['hostname-override'] ?? hostname().toLowerCase(),
+    system: await systemInfo(),
+    capacity: await machineCapacity(flags['root-dir']),
+    nodeDns: parseResolvConf(await read(flags['resolv-conf'])),
+    oomScoreMin: await lowestOomScore(),
+  };
+}
 
 export async function systemInfo(): Promise<SystemInfo> {
   const [machineId, bootId, systemUuid, osRelease] = await Promise.all([
@@ -28,8 +53,8 @@ export async function systemInfo(): Promise<SystemInfo> {
   };
 }
 
-/** The machine's resources, for values that the lab does not declare. `rootDir` is on the disk that pods share. */
-export async function machineCapacity(rootDir: string): Promise<Record<string, string>> {
+/** `rootDir` is on the disk that pods share. */
+async function machineCapacity(rootDir: string): Promise<Record<string, string>> {
   const disk = await diskBytes(rootDir);
   return {
     cpu: String(cpus().length),
@@ -44,7 +69,7 @@ export async function machineCapacity(rootDir: string): Promise<Record<string, s
 const CAP_SYS_RESOURCE = 24n;
 
 /** The lowest OOM score that processes of this node may get: less than their parent's needs a capability. */
-export async function lowestOomScore(): Promise<number> {
+async function lowestOomScore(): Promise<number> {
   const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await read('/proc/self/status')) ?? [];
   return ((BigInt(`0x${mask}`) >> CAP_SYS_RESOURCE) & 1n) === 1n ? -1000 : 0;
 }

@@ -4,6 +4,8 @@ import { dirname, join } from 'node:path';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import { loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
+import type { KubeletContext } from '../context.ts';
+import type { OptionalPart } from '../optional/part.ts';
 import type { PluginSet, RegisteredPlugin } from './plugin-set.ts';
 
 export interface PluginRegistryOptions {
@@ -31,6 +33,23 @@ interface PluginInfo {
 interface Found {
   readonly name: string;
   readonly plugins: PluginSet<RegisteredPlugin>;
+}
+
+/** Lets the drivers of the optional parts register, if the node serves any. */
+export async function registerDrivers(
+  { clock, facts, log }: KubeletContext,
+  parts: readonly OptionalPart[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (facts.pluginDir === undefined) return;
+  const types = new Map(parts.flatMap(({ drivers }) => (drivers === undefined ? [] : [drivers])));
+  const registry = new PluginRegistry({
+    folder: join(facts.pluginDir, 'plugins_registry'),
+    clock,
+    log,
+    types,
+  });
+  await registry.start(signal).catch((err: unknown) => log.warn('drivers cannot register', { err }));
 }
 
 /** Finds the drivers whose sockets are in the kubelet's registration folder. */

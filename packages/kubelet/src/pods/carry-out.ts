@@ -47,7 +47,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     objects: fetchEnvObjects(deps, view.pod, action.container.spec),
   }));
   const volumes = deps.volumes.setUp(view.pod);
-  const claims = deps.claims?.prepare(view.pod) ?? Promise.resolve();
+  const claims = Promise.all(deps.parts.map(async (part) => part.prepareClaims?.(view.pod)));
   const runtimeHandler = handlerOf(deps, view.pod);
   const sandbox = sandboxFor(worker, plan, before, runtimeHandler);
   const fetched = Promise.allSettled([

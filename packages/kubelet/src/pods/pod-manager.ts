@@ -1,12 +1,16 @@
+import { isMirrorPod, MEMBERS_SCHEDULER, Pod, Service } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
-import type { Pod } from '@kubelab/api';
-import { isMirrorPod } from '@kubelab/api';
+import { Backoff } from '../core/backoff.ts';
+import { Semaphore } from '../core/semaphore.ts';
+import { serviceEnv } from '../core/service-env.ts';
 import { isStaticPod } from '../core/static-pod.ts';
 import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
-import type { ContainerRecord, PodIdentity, PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
-import type { MirrorPods } from '../manifests/mirror-pods.ts';
-import type { PodDeps } from './deps.ts';
+import type { PodIdentity, PodListing, RuntimeVersion, StateEntry } from '../runtime/types.ts';
+import type { PodDeps, PodManagerDeps } from './deps.ts';
+import { runPleg } from './pleg.ts';
 import { PodWorker } from './pod-worker.ts';
+
+const RELIST_MS = 10_000;
 
 /**
  * Runs one worker for each pod that is bound to this node or exists in its runtime.
@@ -19,16 +23,23 @@ export class PodManager {
   readonly #workers = new Map<string, PodWorker>();
   /** The runtime's state at the last complete listing; undefined while it is unavailable. */
   #known: Map<string, PodRuntime> | undefined;
-  #hasSynced = false;
   /** Static pods by uid. */
   #static: ReadonlyMap<string, PodObject> = new Map();
-  readonly #mirrors: MirrorPods;
 
-  constructor(deps: PodDeps, pods: Informer<Pod>, mirrors: MirrorPods) {
-    this.#deps = deps;
-    this.#pods = pods;
-    this.#mirrors = mirrors;
-    pods.addHandler({
+  constructor(deps: PodManagerDeps) {
+    const { flags, informers, nodeName } = deps;
+    const services = informers.of(Service);
+    this.#deps = {
+      ...deps,
+      backoff: new Backoff(),
+      starts: new Semaphore(flags['max-parallel-starts']),
+      serviceEnv: ({ metadata, spec }) =>
+        serviceEnv(services.list(), metadata.namespace ?? '', spec.enableServiceLinks ?? true),
+    };
+    // Without the pods that represent the node's own processes.
+    const fieldSelector = `spec.nodeName=${nodeName},spec.schedulerName!=${MEMBERS_SCHEDULER}`;
+    this.#pods = informers.filtered(Pod, { fieldSelector });
+    this.#pods.addHandler({
       onAdd: (pod) => this.#update(pod),
       onUpdate: (old, pod) => {
         if (old.metadata.uid !== pod.metadata.uid) this.#remove(old);
@@ -42,11 +53,7 @@ export class PodManager {
   setStaticPods(pods: readonly PodObject[]): void {
     this.#static = new Map(pods.map((pod) => [pod.metadata.uid, pod]));
     this.#syncStaticPods();
-    this.#mirrors.kick();
-  }
-
-  staticPods(): readonly PodObject[] {
-    return [...this.#static.values()];
+    this.#deps.mirrors.setStaticPods([...this.#static.values()]);
   }
 
   #syncStaticPods(): void {
@@ -64,35 +71,46 @@ export class PodManager {
 
   /** To be called when the informer has all pods of this node. */
   onSynced(): void {
-    this.#hasSynced = true;
-    this.#mirrors.onSynced();
+    this.#deps.workers.hasSynced = true;
+    this.#deps.mirrors.kick();
     this.#begin();
   }
 
-  onRuntimeUp(listing: PodListing): void {
-    this.#known = groupByPod(listing);
+  /** Follows the container runtime until the signal is aborted. The workers then stop, and their pods keep running. */
+  async run(signal: AbortSignal): Promise<void> {
+    await runPleg(
+      {
+        ...this.#deps,
+        relistMs: RELIST_MS,
+        onUp: (version, listing) => this.#onRuntimeUp(version, listing),
+        onDown: () => this.#setRuntime(undefined, undefined),
+        onEvent: (event) => this.#workers.get(event.podUid)?.onEvent(event),
+        onStates: (states) => this.#onStates(states),
+      },
+      signal,
+    );
+    this.#known = undefined;
+    this.#deps.mirrors.stop();
+    this.#deps.statuses.stop();
+    for (const worker of this.#workers.values()) worker.stop();
+  }
+
+  #onRuntimeUp(version: RuntimeVersion, listing: PodListing): void {
+    this.#setRuntime(version.runtime, groupByPod(listing));
     this.#syncStaticPods();
-    if (!this.#hasSynced) return;
+    if (!this.#deps.workers.hasSynced) return;
     for (const worker of this.#workers.values()) worker.invalidate();
     this.#begin();
   }
 
-  onRuntimeDown(): void {
-    this.#known = undefined;
-  }
-
-  /** To be called when the kubelet stops. Its pods keep running. */
-  stop(): void {
-    this.#mirrors.stop();
-    for (const worker of this.#workers.values()) worker.stop();
-  }
-
-  onEvent(event: RuntimeEvent): void {
-    this.#workers.get(event.podUid)?.onEvent(event);
+  #setRuntime(runtimeVersion: string | undefined, known: Map<string, PodRuntime> | undefined): void {
+    this.#known = known;
+    this.#deps.workers.isRuntimeUp = known !== undefined;
+    this.#deps.reporter.update({ runtimeVersion });
   }
 
   /** Handles a periodic relist: workers whose state differs run again, and containers without a pod are removed. */
-  onStates(states: readonly StateEntry[]): void {
+  #onStates(states: readonly StateEntry[]): void {
     const running = Map.groupBy(
       states.filter(({ isRunning }) => isRunning),
       ({ podUid }) => podUid,
@@ -111,56 +129,17 @@ export class PodManager {
     if (states.some(({ podUid }) => !this.#workers.has(podUid))) void this.#findOrphans();
   }
 
-  get knowsAllPods(): boolean {
-    return this.#hasSynced && this.#known !== undefined;
-  }
-
-  /** False once the pod has ended; before all pods are known each may be running. */
-  isActive(uid: string): boolean {
-    return !this.#hasSynced || this.#workers.get(uid)?.usesResources === true;
-  }
-
-  /** Pods that were admitted and have not ended. */
-  admitted(): readonly PodObject[] {
-    return [...this.#workers.values()].filter(({ usesResources }) => usesResources).map(({ pod }) => pod);
-  }
-
-  /** All known containers, including ended ones. */
-  containers(): readonly ContainerRecord[] {
-    return [...this.#workers.values()].flatMap(({ knownRuntime }) => knownRuntime?.containers ?? []);
-  }
-
-  /** Pods that have an address. */
-  addresses(): readonly { readonly pod: PodObject; readonly podIps: readonly string[] }[] {
-    return [...this.#workers.values()].filter(({ usesResources }) => usesResources);
-  }
-
-  kick(uid: string): void {
-    this.#workers.get(uid)?.kick();
-  }
-
-  kickAll(): void {
-    for (const worker of this.#workers.values()) worker.kick();
-  }
-
-  pods(): readonly PodObject[] {
-    return [...this.#workers.values()].map(({ pod }) => pod);
-  }
-
-  find(namespace: string, name: string): PodObject | undefined {
-    return this.pods().find((pod) => pod.metadata.namespace === namespace && pod.metadata.name === name);
-  }
-
   #begin(): void {
-    if (!this.#hasSynced || this.#known === undefined) return; // MANAGER-1
+    if (!this.#deps.workers.hasSynced || this.#known === undefined) return; // MANAGER-1
     for (const pod of this.#pods.list()) this.#update(pod);
     for (const [uid, runtime] of this.#known) if (!this.#workers.has(uid)) this.#removeOrphan(uid, runtime);
     void this.#removeOldFolders();
   }
 
   #update(pod: DeepReadonly<Pod>): void {
-    if (isMirrorPod(pod)) this.#mirrors.observe(pod);
-    else if (this.#hasSynced && this.#known !== undefined) this.#createOrUpdateWorker(pod, this.#known); // MANAGER-1
+    if (isMirrorPod(pod)) this.#deps.mirrors.observe(pod);
+    else if (this.#deps.workers.hasSynced && this.#known !== undefined)
+      this.#createOrUpdateWorker(pod, this.#known); // MANAGER-1
   }
 
   #createOrUpdateWorker(pod: PodObject, known: ReadonlyMap<string, PodRuntime>): void {
@@ -170,23 +149,20 @@ export class PodManager {
   }
 
   #remove(pod: DeepReadonly<Pod>): void {
-    if (isMirrorPod(pod)) this.#mirrors.forget(pod);
+    if (isMirrorPod(pod)) this.#deps.mirrors.forget(pod);
     else this.#workers.get(pod.metadata.uid)?.remove(pod);
-  }
-
-  /** Ends a pod because of the node's own state. */
-  evict(pod: PodObject, message: string, graceSeconds: number, reason = 'Evicted'): void {
-    this.#workers.get(pod.metadata.uid)?.evict(message, graceSeconds, reason);
   }
 
   #addWorker(pod: PodObject, runtime: PodRuntime): PodWorker {
     const { uid } = pod.metadata;
     const worker = new PodWorker(this.#deps, pod, runtime, () => {
       this.#workers.delete(uid);
+      this.#deps.workers.byUid.delete(uid);
       this.#known?.delete(uid);
       if (isStaticPod(pod)) this.#syncStaticPods();
     });
     this.#workers.set(uid, worker);
+    this.#deps.workers.byUid.set(uid, worker);
     return worker;
   }
 
@@ -207,10 +183,11 @@ export class PodManager {
   }
 
   async #removeOldFolders(): Promise<void> {
-    const { cgroups, claims, volumes } = this.#deps;
+    const { cgroups, parts, volumes } = this.#deps;
     for (const uid of await volumes.podUids()) if (!this.#workers.has(uid)) await volumes.tearDown(uid);
-    for (const uid of (await claims?.podUids()) ?? [])
-      if (!this.#workers.has(uid)) await claims?.release(uid);
+    for (const part of parts)
+      for (const uid of (await part.podUids?.()) ?? [])
+        if (!this.#workers.has(uid)) await part.release?.(uid);
     for (const uid of (await cgroups?.podUids()) ?? [])
       if (!this.#workers.has(uid)) await cgroups?.remove(uid);
   }

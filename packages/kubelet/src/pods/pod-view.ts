@@ -2,6 +2,7 @@ import { podQosClass } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { Refusal } from '../core/admission.ts';
 import type { WaitingReason } from '../core/container-status.ts';
+import { hostPortsOf } from '../core/node-network.ts';
 import { mergeConditions } from '../core/pod-conditions.ts';
 import { podStatus } from '../core/pod-status.ts';
 import {
@@ -21,7 +22,6 @@ import {
   type PodRuntime,
   type PodStatus,
 } from '../core/types.ts';
-import { withDeviceHealth } from '../optional/devices/device-health.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 import { readTerminationMessages } from './termination-messages.ts';
@@ -52,7 +52,8 @@ export class PodView {
   /** Resolves when the pod is to be deleted, so that no more waits are useful. */
   readonly ending: Promise<void>;
   #end: () => void = () => undefined;
-  #isEnding = false;
+  /** The pod in the API: it has no deletion timestamp, it has one, or it is gone. */
+  #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
   #status: PodStatus | undefined;
   readonly #deps: PodDeps;
   readonly #terminationMessages = new Map<string, string>();
@@ -87,11 +88,15 @@ export class PodView {
   }
 
   get isEnding(): boolean {
-    return this.#isEnding;
+    return this.#presence !== 'wanted';
   }
 
-  end(): void {
-    this.#isEnding = true;
+  get isInApi(): boolean {
+    return this.#presence !== 'deleted';
+  }
+
+  end(presence: 'deleting' | 'deleted'): void {
+    if (this.isInApi) this.#presence = presence;
     this.#end();
   }
 
@@ -141,7 +146,7 @@ export class PodView {
 
   /** Determines the status and passes it on to be written. */
   tell(runtime: PodRuntime, isFinished = false): void {
-    const { clock, facts, prober, statuses, onStatus } = this.#deps;
+    const { clock, facts, network, parts, prober, statuses } = this.#deps;
     prober.sync(this.pod, runtime, (record) => this.wasReady(record));
     const previous = this.previous();
     const status = podStatus({
@@ -162,9 +167,10 @@ export class PodView {
       resizing: this.resizing,
       appliedResources: this.appliedResources,
     });
-    this.#status = withDeviceHealth(status, this.pod, [this.#deps.devices, this.#deps.claims]);
+    this.#status = parts.reduce((sofar, part) => part.completeStatus?.(sofar, this.pod) ?? sofar, status);
     statuses.set(this.pod, this.#status);
-    onStatus(this.pod, this.#status);
+    // The pod's address may be new to the rules for its host ports.
+    if (hostPortsOf(this.pod, '0.0.0.0').length > 0) network.kick();
   }
 
   /** Whether an earlier kubelet has found this running container ready. */

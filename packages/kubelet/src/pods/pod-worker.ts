@@ -1,13 +1,14 @@
 import { isStatus, Pod } from '@kubelab/api';
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import { admit, groupsPolicyRefusal, type Refusal } from '../core/admission.ts';
-import { SHUTDOWN_REFUSAL } from '../node/graceful-shutdown.ts';
-import { planPod } from '../core/plan-pod.ts';
+import type { Refusal } from '../core/admission.ts';
+import { planPod, type PodPlan } from '../core/plan-pod.ts';
 import { isPodTerminal, noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
 import { RuntimeError, type RuntimeEvent } from '../runtime/types.ts';
-import { carryOut, GRACE_SECONDS_DEFAULT, volumesFailed } from './carry-out.ts';
+import { nodeRefusal, partRefusal } from './admit-pod.ts';
+import { carryOut, GRACE_SECONDS_DEFAULT, volumesFailed, type Worker } from './carry-out.ts';
 import type { PodDeps } from './deps.ts';
 import { PodView } from './pod-view.ts';
+import type { WorkerHandle } from './pod-workers.ts';
 import { decideResize, resizeContainers } from './resize-containers.ts';
 import { type StopInProgress, stopContainers } from './stop-pod.ts';
 import { Waker } from './waker.ts';
@@ -25,24 +26,23 @@ const RUNS_KEPT = 2;
  *   WORKER-1  one pass at a time for each pod
  *   WORKER-2  a pod leaves the API only after its containers are gone
  */
-export class PodWorker {
+export class PodWorker implements WorkerHandle {
   readonly uid: string;
   readonly #deps: PodDeps;
   readonly #log: Logger;
   readonly #view: PodView;
   readonly #waker: Waker;
   readonly #onGone: () => void;
-  #isInApi = true;
-  #isAdmitted: boolean;
+  #admission: 'pending' | 'admitted' | 'refused';
+  /** `due`: a pass is wanted, and starts when the present one, if any, has ended. */
+  #loop: 'idle' | 'due' | 'passing' | 'stopped' = 'idle';
+  /** The plan that is being carried out. */
+  #plan: PodPlan | undefined;
   #refreshedAtMs: number;
   /** The labels and annotations that the volumes show. */
   #shownFields: string;
   #evictionGraceSeconds: number | undefined;
   #stop: StopInProgress | undefined;
-  #isDirty = false;
-  #isRunning = false;
-  #isActing = false;
-  #isGone = false;
 
   constructor(deps: PodDeps, pod: PodObject, runtime: PodRuntime, onGone: () => void) {
     this.#deps = deps;
@@ -50,7 +50,7 @@ export class PodWorker {
     this.#view = new PodView(deps, pod, runtime);
     this.#waker = new Waker(deps.clock, () => this.kick());
     // If containers exist, an earlier kubelet has admitted the pod.
-    this.#isAdmitted = runtime.containers.length > 0 || isPodTerminal(pod.status);
+    this.#admission = runtime.containers.length > 0 || isPodTerminal(pod.status) ? 'admitted' : 'pending';
     this.#refreshedAtMs = deps.clock.monotonic();
     this.#shownFields = changeableFields(pod);
     this.#onGone = onGone;
@@ -65,9 +65,8 @@ export class PodWorker {
     return this.#view.podIps;
   }
 
-  /** Whether the pod was admitted and has not ended, so that it uses the node's resources. */
   get usesResources(): boolean {
-    return this.#isAdmitted && !this.#view.isTerminal;
+    return this.#admission === 'admitted' && !this.#view.isTerminal;
   }
 
   get knownRuntime(): PodRuntime | undefined {
@@ -77,7 +76,7 @@ export class PodWorker {
   update(pod: PodObject): void {
     this.#view.take(pod);
     if (pod.metadata.deletionTimestamp !== undefined) {
-      this.#view.end();
+      this.#view.end('deleting');
       this.#hurry(pod.metadata.deletionGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT);
     }
     this.kick();
@@ -93,13 +92,11 @@ export class PodWorker {
 
   /** To be called when the pod no longer exists in the API. `pod` is its last known state. */
   remove(pod: PodObject): void {
-    this.#isInApi = false;
-    this.#view.end();
+    this.#view.end('deleted');
     this.update(pod);
   }
 
-  /** Ends the pod with this grace period because of the node's state. It then counts as failed. */
-  evict(message: string, graceSeconds: number, reason: string): void {
+  evict({ reason, message }: Refusal, graceSeconds: number): void {
     if (this.#view.failure !== undefined || this.#view.isTerminal) return;
     this.#view.failure = { reason, message };
     this.#evictionGraceSeconds = graceSeconds;
@@ -110,7 +107,7 @@ export class PodWorker {
 
   /** To be called when the kubelet stops. The pod keeps running. */
   stop(): void {
-    this.#isGone = true;
+    this.#loop = 'stopped';
     this.#waker.stop();
     this.#deps.prober.stopPod(this.uid);
   }
@@ -121,7 +118,7 @@ export class PodWorker {
     const sandbox = runtime?.sandboxes.find(({ id }) => id === event.id);
     // The kubelet's own starts and removals cause events too, which need no new pass.
     const isRunning = record?.state === 'running' || sandbox?.isReady === true;
-    if (event.type === 'started' && (this.#isActing || isRunning)) return;
+    if (event.type === 'started' && (this.#plan !== undefined || isRunning)) return;
     if (event.type === 'died' && record?.state === 'exited') return;
     if (event.type === 'removed' && record === undefined && sandbox === undefined) return;
     this.invalidate();
@@ -133,30 +130,34 @@ export class PodWorker {
     this.kick();
   }
 
+  reportAgain(): void {
+    this.#deps.statuses.rewrite(this.uid);
+    this.kick();
+  }
+
   kick(): void {
-    if (this.#isGone) return;
-    this.#isDirty = true;
-    if (this.#isRunning) return; // WORKER-1
-    this.#isRunning = true;
+    if (this.#loop === 'stopped') return;
     // Changes in one turn of the event loop lead to a single pass.
-    queueMicrotask(() => void this.#run());
+    if (this.#loop === 'idle') queueMicrotask(() => void this.#run()); // WORKER-1
+    this.#loop = 'due';
   }
 
   async #run(): Promise<void> {
-    while (this.#isDirty && !this.#isGone) {
-      this.#isDirty = false;
-      try {
+    try {
+      while (this.#loop === 'due') {
+        this.#loop = 'passing';
         await this.#pass();
         this.#waker.succeeded(PASS);
-      } catch (error) {
-        this.#view.runtime = undefined;
-        this.#isDirty = false;
-        if (error instanceof RuntimeError && error.reason === 'down') break; // when the engine is available again, the worker is woken
+      }
+    } catch (error) {
+      this.#view.runtime = undefined;
+      // A runtime that was down wakes all workers when it is back.
+      if (!(error instanceof RuntimeError && error.reason === 'down')) {
         this.#log.warn('pod pass failed', { err: error });
         this.#waker.failed(PASS);
       }
     }
-    this.#isRunning = false;
+    if (this.#loop !== 'stopped') this.#loop = 'idle';
   }
 
   async #pass(): Promise<void> {
@@ -164,18 +165,15 @@ export class PodWorker {
     const { prober } = this.#deps;
     const runtime = await view.readRuntime();
     const { pod } = view;
-    if (!this.#isInApi || pod.metadata.deletionTimestamp !== undefined) return this.#terminate(runtime);
+    if (!view.isInApi || pod.metadata.deletionTimestamp !== undefined) return this.#terminate(runtime);
     if (view.isTerminal) return this.#end(runtime);
     this.#checkDeadline();
-    if (!this.#isAdmitted && view.failure === undefined) await this.#admit();
+    if (this.#admission === 'pending' && view.failure === undefined) await this.#admit();
     if (view.failure !== undefined) return this.#end(runtime);
     prober.sync(pod, runtime, (record) => view.wasReady(record));
     const worker = { deps: this.#deps, view, waker: this.#waker };
     decideResize(worker);
-    if (await resizeContainers(worker, runtime)) {
-      this.#isDirty = true;
-      return;
-    }
+    if (await resizeContainers(worker, runtime)) return this.kick();
     const plan = planPod({
       pod: view.pod,
       runtime,
@@ -187,51 +185,32 @@ export class PodWorker {
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
     // Reports early, at the same time as the work: that the pod has arrived, what it waits for, and how removed containers had ended.
     if (!view.hasReportedStatus || !hasWork || plan.newSandbox !== undefined) view.tell(runtime);
-    if (hasWork) await this.#act(() => carryOut(worker, plan, runtime));
+    if (hasWork) await this.#carryOut(worker, plan, runtime);
     await this.#refreshVolumes();
     await this.#forgetOldRuns();
   }
 
-  async #act(work: () => Promise<boolean>): Promise<void> {
-    this.#isActing = true;
+  async #carryOut(worker: Worker, plan: PodPlan, runtime: PodRuntime): Promise<void> {
+    this.#plan = plan;
     try {
-      if (await work()) this.#isDirty = true;
+      if (await carryOut(worker, plan, runtime)) this.kick();
     } finally {
-      this.#isActing = false;
+      this.#plan = undefined;
     }
   }
 
   async #admit(): Promise<void> {
-    const { admitted, devices, event, facts, isShuttingDown, node, pressureRefusal, runtime } = this.#deps;
-    const self = node();
-    const others = admitted().filter((other) => other.metadata.uid !== this.uid);
-    const pressure = pressureRefusal(this.pod);
-    const refusal = isShuttingDown()
-      ? SHUTDOWN_REFUSAL
-      : pressure !== undefined
-        ? { reason: 'Evicted', message: pressure }
-        : self === undefined
-          ? undefined
-          : ((runtime.isHollow ? undefined : groupsPolicyRefusal(this.pod)) ??
-            admit(this.pod, self, others, facts.allocatable, new Set(devices?.counts().keys())));
-    // It counts against the node from here on, also while its devices are asked for.
-    this.#isAdmitted = refusal === undefined;
-    const final = refusal ?? (await this.#allocateDevices()) ?? (await this.#deps.topology?.admit(this.pod));
-    if (final === undefined) return;
-    const { reason, message } = final;
-    this.#view.failure = { reason, message: `Pod was rejected: ${message}` };
-    this.#isAdmitted = false;
-    event(this.pod, 'Warning', reason, message);
-  }
-
-  async #allocateDevices(): Promise<Refusal | undefined> {
-    try {
-      await this.#deps.devices?.allocate(this.pod);
-      return undefined;
-    } catch (error) {
-      const message = `Allocate failed due to ${errorMessage(error)}, which is unexpected`;
-      return { reason: 'UnexpectedAdmissionError', message };
+    let refusal = nodeRefusal(this.#deps, this.pod);
+    if (refusal === undefined) {
+      // It counts against the node from here on, also while its devices are asked for.
+      this.#admission = 'admitted';
+      refusal = await partRefusal(this.#deps, this.pod);
     }
+    if (refusal === undefined) return;
+    const { reason, message } = refusal;
+    this.#admission = 'refused';
+    this.#view.failure = { reason, message: `Pod was rejected: ${message}` };
+    this.#deps.event(this.pod, 'Warning', reason, message);
   }
 
   #checkDeadline(): void {
@@ -293,11 +272,12 @@ export class PodWorker {
     const sandboxes = after.sandboxes.map((sandbox) => ({ ...sandbox, isReady: false, ip: '' }));
     this.#view.runtime = { sandboxes, containers: after.containers };
     if (!isPodTerminal(this.pod.status)) this.#view.tell(this.#view.runtime, true);
-    await this.#deps.topology?.release(this.uid);
-    // Other pods may use the devices now. After an error, this is repeated when the pod is deleted.
-    await this.#deps.claims?.release(this.uid).catch((err: unknown) => {
-      this.#log.warn('devices not released', { err: errorMessage(err) });
-    });
+    // Other pods may use its devices and CPUs now. After an error, this is repeated when the pod is deleted.
+    await Promise.all(this.#deps.parts.map(async (part) => part.release?.(this.uid))).catch(
+      (err: unknown) => {
+        this.#log.warn('devices or CPUs not released', { err: errorMessage(err) });
+      },
+    );
   }
 
   async #stopAll(runtime: PodRuntime, graceSeconds: number): Promise<void> {
@@ -312,29 +292,28 @@ export class PodWorker {
 
   /** The pod is being deleted: stops it, reports its end, removes everything, and then deletes it from the API. */
   async #terminate(runtime: PodRuntime): Promise<void> {
-    const { cgroups, claims, prober, runtime: engine, statuses, topology, volumes } = this.#deps;
+    const { cgroups, parts, prober, runtime: engine, statuses, volumes } = this.#deps;
     const { metadata, spec } = this.pod;
     prober.stopPod(this.uid);
     const grace =
       metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
     // If the API has already removed the pod, the grace period is upstream's minimum of one second.
-    await this.#stopAll(runtime, this.#isInApi ? grace : Math.max(1, grace));
+    await this.#stopAll(runtime, this.#view.isInApi ? grace : Math.max(1, grace));
     const after = await this.#view.readRuntimeAgain();
     const removal = Promise.all(after.containers.map(({ id }) => engine.removeContainer(id))).then(() =>
       Promise.all(after.sandboxes.map(({ id }) => engine.removePodSandbox(id))),
     );
-    if (this.#isInApi) {
+    if (this.#view.isInApi) {
       this.#view.waiting.clear();
       this.#view.tell({ sandboxes: [], containers: after.containers }, true);
     }
     await removal;
-    if (this.#isInApi) await statuses.flush(this.uid);
+    if (this.#view.isInApi) await statuses.flush(this.uid);
     this.#view.runtime = noRuntime;
     await volumes.tearDown(this.uid);
-    await claims?.release(this.uid);
-    await topology?.release(this.uid);
+    for (const part of parts) await part.release?.(this.uid);
     await cgroups?.remove(this.uid);
-    if (this.#isInApi) await this.#deleteFromApi(); // WORKER-2
+    if (this.#view.isInApi) await this.#deleteFromApi(); // WORKER-2
     this.#forget();
   }
 
@@ -350,7 +329,7 @@ export class PodWorker {
 
   #forget(): void {
     const { backoff, images, statuses, tokens } = this.#deps;
-    this.#isGone = true;
+    this.#loop = 'stopped';
     this.#waker.stop();
     backoff.forget(`${this.uid}/`);
     images.forget(this.uid);

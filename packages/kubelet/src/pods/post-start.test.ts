@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
-import { postStart, type StartInput } from './start-container.ts';
+import { postStart } from './start-container.ts';
 
 const DAY_MS = 24 * 60 * 60_000;
 const record = { id: 'c1', name: 'web' } as ContainerRecord;
@@ -28,7 +28,7 @@ function hookThatEnds(exitCode: number) {
   };
   return {
     calls,
-    run: () => postStart({ runtime, event } as unknown as PodDeps, input as never as StartInput, record),
+    run: () => postStart({ runtime, event } as unknown as PodDeps, input as never, record),
   };
 }
 

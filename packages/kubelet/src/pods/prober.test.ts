@@ -48,8 +48,8 @@ function setUp(container: Omit<ContainerSpec, 'name'>, wasReady = false) {
     clock,
     log: silentLogger,
     hostIp: '192.0.2.1',
-    onChange: () => void changes++,
-    event: (_pod, reason, message) => void events.push(`${reason}: ${message}`),
+    workers: { kick: () => void changes++ },
+    event: (_pod, _type, reason, message) => void events.push(`${reason}: ${message}`),
   });
   const pod: PodObject = {
     metadata: { name: 'p', namespace: 'default', uid: 'u', resourceVersion: '1', creationTimestamp: '' },

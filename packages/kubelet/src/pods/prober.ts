@@ -1,8 +1,15 @@
 import { type Clock, type Logger, Tally, type Timer } from '@kubelab/component-base';
 import type { ProbeResults } from '../core/plan-pod.ts';
-import { type ContainerSpec, podContainers, type PodObject, type PodRuntime } from '../core/types.ts';
+import {
+  type ContainerSpec,
+  podContainers,
+  type PodEvent,
+  type PodObject,
+  type PodRuntime,
+} from '../core/types.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { runHandler } from './handlers.ts';
+import type { PodWorkers } from './pod-workers.ts';
 
 type ProbeKind = 'startup' | 'liveness' | 'readiness';
 const KINDS = ['startup', 'liveness', 'readiness'] as const;
@@ -35,9 +42,9 @@ export interface ProberOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly hostIp: string;
-  /** Called when a result has changed, so that the pod has to be checked. */
-  readonly onChange: (podUid: string) => void;
-  readonly event: (pod: PodObject, reason: string, message: string, container: string) => void;
+  /** A pod gets another pass when one of its results has changed. */
+  readonly workers: Pick<PodWorkers, 'kick'>;
+  readonly event: PodEvent;
 }
 
 /**
@@ -142,6 +149,7 @@ export class Prober implements ProbeResults {
     if (outcome.isWarning === true) {
       this.#options.event(
         probed.pod,
+        'Warning',
         'ProbeWarning',
         `${WORDS[kind]} probe warning: ${outcome.output}`,
         probed.container.name,
@@ -159,6 +167,7 @@ export class Prober implements ProbeResults {
     if (!outcome.ok) {
       this.#options.event(
         probed.pod,
+        'Warning',
         'Unhealthy',
         `${WORDS[kind]} probe failed: ${outcome.output}`,
         probed.container.name,
@@ -170,7 +179,7 @@ export class Prober implements ProbeResults {
     const threshold = outcome.ok ? (spec.successThreshold ?? 1) : (spec.failureThreshold ?? 3);
     if (verdict.inRow < threshold || verdict.passes === outcome.ok) return true;
     verdict.passes = outcome.ok;
-    this.#options.onChange(probed.pod.metadata.uid);
+    this.#options.workers.kick(probed.pod.metadata.uid);
     if (kind === 'startup' && outcome.ok) this.#askAtOnce(id, probed);
     return kind === 'readiness' || (kind === 'liveness' && outcome.ok);
   }

@@ -16,8 +16,8 @@ export function decideResize({ deps, view, waker }: Worker): void {
     view.resizeProblem = undefined;
     return;
   }
-  const others = deps.admitted().filter((other) => other.metadata.uid !== wanted.metadata.uid);
-  const pinned = deps.topology?.resizeProblem(wanted);
+  const others = deps.workers.admitted().filter((other) => other.metadata.uid !== wanted.metadata.uid);
+  const [pinned] = deps.parts.flatMap((part) => part.resizeProblem?.(wanted) ?? []);
   const problem =
     pinned === undefined
       ? resizeProblem(wanted, others, deps.facts.allocatable)

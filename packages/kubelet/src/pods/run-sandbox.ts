@@ -2,7 +2,7 @@ import { podDns, podDomain, podHostname } from '../core/dns.ts';
 import { namespaceOptions } from '../core/resources.ts';
 import { newestByName, type PodObject, podIdentity, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord, PodSandboxConfig } from '../runtime/types.ts';
-import { type NodeFacts, type PodDeps } from './deps.ts';
+import type { PodDeps } from './deps.ts';
 
 /**
  * Creates a new sandbox. Containers in an earlier one are stopped, and the last run of each is kept for its log, because people want to see
@@ -36,7 +36,7 @@ export async function runSandbox(
         .filter((sandbox) => !sandboxes.includes(sandbox))
         .map(({ id }) => runtime.removePodSandbox(id)),
     );
-    const config = sandboxConfig(deps.facts, pod, attempt, runtimeHandler);
+    const config = sandboxConfig(deps, pod, attempt, runtimeHandler);
     const cgroupParent = await deps.cgroups?.prepare(pod);
     const sandbox = await runtime.runPodSandbox({ ...config, cgroupParent });
     return { sandboxes: [sandbox, ...sandboxes], containers };
@@ -51,12 +51,12 @@ async function endLeftOver({ runtime }: PodDeps, { id, state }: ContainerRecord)
 const LEFT_OVER_GRACE_SECONDS = 2;
 
 function sandboxConfig(
-  facts: NodeFacts,
+  { facts, flags }: PodDeps,
   pod: PodObject,
   attempt: number,
   runtimeHandler: string | undefined,
 ): PodSandboxConfig {
-  const { clusterDns, clusterDomain, nodeDns } = facts;
+  const { 'cluster-dns': clusterDns, 'cluster-domain': clusterDomain } = flags;
   const sysctls = pod.spec.securityContext?.sysctls ?? [];
   const hostname = podHostname(pod);
   const domainname = podDomain(pod, clusterDomain);
@@ -69,7 +69,7 @@ function sandboxConfig(
     hostname,
     domainname,
     hasFullHostname: pod.spec.setHostnameAsFQDN === true,
-    dns: podDns({ pod, clusterDns, clusterDomain, nodeDns }),
+    dns: podDns({ pod, clusterDns, clusterDomain, nodeDns: facts.nodeDns }),
     hostAliases: (pod.spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
     namespaces: namespaceOptions(pod),
     hasPrivileged: hasPrivileged(pod),

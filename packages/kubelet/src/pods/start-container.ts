@@ -1,4 +1,3 @@
-import { addressesOf } from '../core/pod-status.ts';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, must } from '@kubelab/component-base';
@@ -19,9 +18,9 @@ import {
   secretTexts,
 } from '../core/env.ts';
 import { expandAll } from '../core/expand.ts';
-import { hollowRun } from '../runtime/hollow/hollow-run.ts';
 import { containerHash } from '../core/names.ts';
 import type { StartAction } from '../core/plan-pod.ts';
+import { addressesOf } from '../core/pod-status.ts';
 import {
   containerResources,
   containerSecurity,
@@ -31,15 +30,23 @@ import {
 import {
   type ContainerSpec,
   newestByName,
+  type PodContainer,
   type PodObject,
   podIdentity,
   type PodRuntime,
 } from '../core/types.ts';
-import { grantedOptions } from '../optional/devices/granted-options.ts';
 import { ImageError } from '../images/image-manager.ts';
-import type { ContainerConfig, ContainerRecord, ImageInfo, PodSandbox } from '../runtime/types.ts';
+import { fieldContext } from '../node/node-facts.ts';
+import type { Grant } from '../optional/part.ts';
+import type {
+  ContainerConfig,
+  ContainerRecord,
+  CpusetResources,
+  ImageInfo,
+  PodSandbox,
+} from '../runtime/types.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
-import { fieldContext, type PodDeps } from './deps.ts';
+import type { PodDeps } from './deps.ts';
 import { runHandler } from './handlers.ts';
 
 /** The container could not be started. The error becomes its waiting reason until the next attempt. */
@@ -118,7 +125,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
   const { pod, action, volumes } = input;
   const sandbox = sandboxOf(input);
   const { spec } = action.container;
-  const { facts } = deps;
+  const { facts, flags } = deps;
   let image: ImageInfo;
   try {
     image = await input.image;
@@ -132,7 +139,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
     if (problem !== undefined) throw new ConfigError(problem);
     const features = (await deps.runtime.features?.()) ?? NO_FEATURES;
     checkSecurityModules(deps, pod, spec, features);
-    const security = containerSecurity(pod, spec, image.user, facts.seccompDefault);
+    const security = containerSecurity(pod, spec, image.user, flags['seccomp-default']);
     const podIps = pod.spec.hostNetwork === true ? facts.hostIps : addressesOf(sandbox);
     const env = containerEnv({
       container: spec,
@@ -141,10 +148,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       fields: fieldContext(facts, pod, podIps),
     });
     const mounts = await deps.volumes.mounts(pod, spec, volumes, (text) => expandPath(text, env));
-    const devices = await grantedOptions([
-      ...((await deps.devices?.prepare(pod, spec.name)) ?? []),
-      ...((await deps.claims?.grants(pod, spec)) ?? []),
-    ]);
+    const granted = await grantsOf(deps, pod, spec);
     return {
       pod: podIdentity(pod),
       name: spec.name,
@@ -153,11 +157,11 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       hash: containerHash(spec),
       command: expandAll(spec.command, env),
       args: expandAll(spec.args, env),
-      env: [...new Map([...devices.env, ...env])].map(([name, value]) => `${name}=${value}`),
-      devices: [...devices.devices, ...deps.volumes.devices(pod, spec, volumes)],
-      annotations: devices.annotations,
+      env: [...new Map([...granted.env, ...env])].map(([name, value]) => `${name}=${value}`),
+      devices: [...granted.devices, ...deps.volumes.devices(pod, spec, volumes)],
+      annotations: granted.annotations,
       workingDir: spec.workingDir,
-      mounts: [...mounts, ...devices.mounts, await deps.volumes.terminationLog(pod, spec, action.attempt)],
+      mounts: [...mounts, ...granted.mounts, await deps.volumes.terminationLog(pod, spec, action.attempt)],
       stdin: spec.stdin ?? false,
       stdinOnce: spec.stdinOnce ?? false,
       tty: spec.tty ?? false,
@@ -167,20 +171,39 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       cgroupParent: deps.cgroups?.parentOf(pod),
       resources: {
         ...containerResources(pod, spec, facts.size),
-        ...deps.topology?.placeOf(pod.metadata.uid, spec.name),
+        ...granted.cpuset,
       },
-      hollowRun: deps.runtime.isHollow ? hollowRun(pod, action.container) : undefined,
+      isTask: isTask(pod, action.container),
+      podAnnotations: pod.metadata.annotations,
       security: {
         ...security,
         securityModules: securityModuleOptions(pod, spec, features),
         ...(security.seccomp.type === 'localhost'
-          ? { seccomp: { type: 'localhost', path: profilePath(facts.seccompDirs, security.seccomp.path) } }
+          ? { seccomp: { type: 'localhost', path: profilePath(deps, security.seccomp.path) } }
           : {}),
       },
     };
   } catch (error) {
     throw failed({ deps, pod, container: spec.name }, 'CreateContainerConfigError', errorMessage(error));
   }
+}
+
+/** What the container gets from all optional parts together: devices, CPUs and NUMA nodes. */
+async function grantsOf({ parts }: PodDeps, pod: PodObject, container: ContainerSpec) {
+  const grants: Grant[] = [];
+  for (const part of parts) grants.push((await part.grant?.(pod, container)) ?? {});
+  return {
+    env: grants.flatMap(({ env = [] }) => env),
+    mounts: grants.flatMap(({ mounts = [] }) => mounts),
+    devices: grants.flatMap(({ devices = [] }) => devices),
+    annotations: Object.fromEntries(grants.flatMap(({ annotations = {} }) => Object.entries(annotations))),
+    cpuset: grants.reduce<CpusetResources>((all, { cpuset }) => ({ ...all, ...cpuset }), {}),
+  };
+}
+
+function isTask(pod: PodObject, { spec, kind }: PodContainer): boolean {
+  const policy = spec.restartPolicy ?? pod.spec.restartPolicy ?? 'Always';
+  return kind === 'init' || (kind === 'regular' && policy !== 'Always');
 }
 
 /** Throws if the container would run with fewer restrictions than it requires. */
@@ -190,7 +213,6 @@ function checkSecurityModules(
   spec: ContainerSpec,
   features: EngineFeatures,
 ): void {
-  if (deps.runtime.isHollow) return;
   const problem = securityModuleProblem(pod, spec, features);
   if (problem !== undefined) throw new ConfigError(problem);
   // SELinux labels have no effect without SELinux, so charts that set them can run on every node.
@@ -246,7 +268,9 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
 }
 
 /** The profile's path in the first folder that has it, and otherwise in the first folder, which the error then names. */
-function profilePath(folders: readonly string[], name: string): string {
-  const paths = folders.map((folder) => join(folder, name));
+function profilePath({ facts, flags }: PodDeps, name: string): string {
+  // People put profiles into the folder that every node has; a kubelet with a `--root-dir` of its own also has them there.
+  const folders = [facts.pluginDir ?? flags['root-dir'], flags['root-dir']];
+  const paths = folders.map((folder) => join(folder, 'seccomp', name));
   return paths.find((path) => existsSync(path)) ?? paths[0] ?? name;
 }

@@ -39,6 +39,7 @@ export class StatusWriter {
   readonly #log: Logger;
   readonly #target: (pod: PodObject) => PodObject | undefined;
   readonly #pending = new Map<string, Pending>();
+  #isStopped = false;
 
   /** `target` returns the API object to which a pod's status is written, or undefined if there is none. */
   constructor(
@@ -90,8 +91,13 @@ export class StatusWriter {
     this.#pending.delete(uid);
   }
 
+  /** Gives up the statuses that are not written yet. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
   async #write(uid: string, entry: Pending): Promise<void> {
-    while (this.#pending.get(uid) === entry) {
+    while (this.#pending.get(uid) === entry && !this.#isStopped) {
       const text = JSON.stringify(entry.status);
       if (text === entry.written) {
         entry.isWriting = false; // synchronously, so that a status that is set from now on starts a new write

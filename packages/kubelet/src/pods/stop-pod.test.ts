@@ -34,8 +34,17 @@ function setUp(endsAfterMs: Record<string, number>) {
   };
   const containers = ['proxy', 'logs', 'app'].map(
     (name): ContainerRecord => ({
-      ...{ id: name, pod: identity, name, attempt: 0, sandboxId: 's', hash: '', state: 'running' },
-      ...{ image: '', imageId: '', tty: false, createdAtMs: 0 },
+      id: name,
+      pod: identity,
+      name,
+      attempt: 0,
+      sandboxId: 's',
+      hash: '',
+      state: 'running',
+      image: '',
+      imageId: '',
+      tty: false,
+      createdAtMs: 0,
     }),
   );
   const stop = (graceSeconds: number) =>

@@ -1,22 +1,18 @@
 import type { Clock } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import type { KubeletFlags } from '../flags.ts';
 import type { Runtime } from './types.ts';
 
 export interface RuntimeChoice {
-  /** `hollow`, or `unix://<socket>` of a Docker engine or a CRI runtime. */
-  readonly endpoint: string;
-  /** For runtimes whose logs and hosts files the kubelet manages. */
-  readonly rootDir: string;
-  readonly logDir: string;
-  readonly cgroupParent: string | undefined;
+  readonly flags: KubeletFlags;
   readonly nodeName: string;
   readonly clock: Clock;
   readonly podCidr: () => string | undefined;
 }
 
 /** Only loads the code of the selected runtime. */
-export async function createRuntime(choice: RuntimeChoice): Promise<Runtime> {
-  const { endpoint, nodeName, clock, podCidr } = choice;
+export async function createRuntime({ flags, nodeName, clock, podCidr }: RuntimeChoice): Promise<Runtime> {
+  const endpoint = flags['container-runtime-endpoint'];
   if (endpoint === 'hollow') {
     const { HollowRuntime } = await import('./hollow/hollow-runtime.ts');
     return new HollowRuntime({ clock, podCidr });
@@ -26,10 +22,10 @@ export async function createRuntime(choice: RuntimeChoice): Promise<Runtime> {
   }
   if (isCriEndpoint(endpoint)) {
     const { criRuntime } = await import('./cri/cri-runtime.ts');
-    return criRuntime({
-      ...{ endpoint, nodeName, clock, logRoot: choice.logDir, stateDir: choice.rootDir },
-      cgroupParent: choice.cgroupParent,
-    });
+    // The root cgroup cannot contain containers, so the runtime uses a folder of its own there.
+    const cgroupParent = flags['cgroup-root'] === '/' ? undefined : flags['cgroup-root'];
+    const folders = { logRoot: flags['pod-logs-dir'], stateDir: flags['root-dir'] };
+    return criRuntime({ ...folders, endpoint, nodeName, clock, cgroupParent });
   }
   const { dockerRuntime } = await import('./docker/docker-runtime.ts');
   const families = () => splitList(podCidr() ?? '0.0.0.0/0').map(ipFamilyOf);

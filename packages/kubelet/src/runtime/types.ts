@@ -10,8 +10,10 @@ import type { EngineFeatures } from '../core/security-modules.ts';
 export interface Runtime {
   /** The scheme of container ids in a pod's status: `docker://<id>`. */
   readonly scheme: string;
-  /** True if there are no real processes; probes and hooks then always succeed. */
+  /** True if there are no real processes; probes and hooks then always succeed, and nothing is measured. */
   readonly isHollow: boolean;
+  /** True if a container can be kept from the groups that its image gives its user: `supplementalGroupsPolicy: Strict`. */
+  readonly hasStrictGroups?: boolean;
   /** True if the runtime writes logs to `--pod-logs-dir` itself, and the kubelet rotates them. */
   readonly writesLogFiles?: boolean;
   version(): Promise<RuntimeVersion>;
@@ -213,12 +215,6 @@ export interface ContainerSecurity {
   readonly unmaskedProc?: boolean;
 }
 
-/** The end of a container without processes. */
-export interface HollowRun {
-  readonly afterMs: number;
-  readonly exitCode: number;
-}
-
 export interface ContainerConfig {
   readonly pod: PodIdentity;
   readonly name: string;
@@ -247,8 +243,9 @@ export interface ContainerConfig {
   /** The same as that of its sandbox. */
   readonly cgroupParent?: string | undefined;
   readonly security: ContainerSecurity;
-  /** For a hollow runtime; undefined if the container runs until it is stopped. */
-  readonly hollowRun?: HollowRun | undefined;
+  /** Whether the container is expected to end, as init containers and those of Jobs are. A hollow runtime plays that out. */
+  readonly isTask?: boolean;
+  readonly podAnnotations?: Readonly<Record<string, string>> | undefined;
 }
 
 export type ContainerRunState = 'created' | 'running' | 'exited';

@@ -10,8 +10,18 @@ const identity = { name: 'web', namespace: 'default', uid: 'u1' };
 
 function run(attempt: number, state: 'running' | 'exited'): ContainerRecord {
   return {
-    ...{ id: `run-${attempt}`, pod: identity, name: 'app', attempt, sandboxId: 's', hash: '' },
-    ...{ state, image: 'i', imageId: 'i', tty: false, createdAtMs: attempt, startedAtMs: attempt },
+    id: `run-${attempt}`,
+    pod: identity,
+    name: 'app',
+    attempt,
+    sandboxId: 's',
+    hash: '',
+    state,
+    image: 'i',
+    imageId: 'i',
+    tty: false,
+    createdAtMs: attempt,
+    startedAtMs: attempt,
   };
 }
 

@@ -17,7 +17,6 @@ import type { ContainerConfig, StreamIo } from '../runtime/types.ts';
 import { Authorizer, subresourcesOf } from './authorizer.ts';
 import { logQuery } from './logs.ts';
 import { MetricsEndpoints } from './metrics/endpoints.ts';
-import { StatsSampler } from './metrics/sampler.ts';
 import { startServer } from './server.ts';
 
 const identity = { name: 'web', namespace: 'default', uid: 'u1' };
@@ -112,7 +111,7 @@ describe('the kubelet’s port', () => {
     const requests = new Tally('kubelet_http_requests_total', 'Requests');
     const metrics = new MetricsEndpoints({
       runtime,
-      sampler: new StatsSampler({ runtime, clock: realClock, log: silentLogger }),
+      log: silentLogger,
       clock: realClock,
       nodeName: 'node-1',
       rootDir: folder,
@@ -128,11 +127,9 @@ describe('the kubelet’s port', () => {
       requests,
       configuration: { maxPods: 20 },
       nodeLogs: { folder: join(folder, 'log'), removedPods: join(folder, 'log/removed-pods') },
-      address: '127.0.0.1',
-      port: 0,
+      flags: { address: '127.0.0.1', port: 0, 'client-ca-file': await file('ca.crt', ca.cert) },
       certFile: await file('tls.crt', serving.cert),
       keyFile: await file('tls.key', serving.key),
-      clientCaFile: await file('ca.crt', ca.cert),
       runtime,
       authorizer: new Authorizer({ client, clock: realClock, nodeName: 'node-1' }),
       clock: realClock,

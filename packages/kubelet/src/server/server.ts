@@ -14,6 +14,7 @@ import {
 import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import type { PodObject } from '../core/types.ts';
+import type { KubeletFlags } from '../flags.ts';
 import type { PodListing, Runtime } from '../runtime/types.ts';
 import { type Authorizer, type Decision } from './authorizer.ts';
 import { HttpError } from '../http-error.ts';
@@ -25,11 +26,9 @@ import { serveRemoteCommand } from './remote-command.ts';
 import type { MetricsEndpoints } from './metrics/endpoints.ts';
 
 export interface KubeletServerOptions {
-  readonly address: string;
-  readonly port: number;
+  readonly flags: Pick<KubeletFlags, 'address' | 'port' | 'client-ca-file'>;
   readonly certFile: string;
   readonly keyFile: string;
-  readonly clientCaFile: string;
   readonly metrics: MetricsEndpoints;
   readonly runtime: Runtime;
   readonly nodeLogs: NodeLogPlaces;
@@ -66,13 +65,17 @@ export async function startServer(options: KubeletServerOptions): Promise<Server
   reloadOnChange(server, options, first);
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(options.port, options.address, resolve);
+    server.listen(options.flags.port, options.flags.address, resolve);
   });
   return server;
 }
 
-function certificates({ certFile, keyFile, clientCaFile }: KubeletServerOptions) {
-  return { cert: readFileSync(certFile), key: readFileSync(keyFile), ca: readFileSync(clientCaFile) };
+function certificates({ certFile, keyFile, flags }: KubeletServerOptions) {
+  return {
+    cert: readFileSync(certFile),
+    key: readFileSync(keyFile),
+    ca: readFileSync(flags['client-ca-file']),
+  };
 }
 
 /** Uses new certificates without a restart. Each connection reads the files, which costs less than its handshake and needs no inotify. */

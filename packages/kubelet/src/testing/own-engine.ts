@@ -73,19 +73,31 @@ function spawnEngine(name: string, folder: string): { stop(): Promise<void> } {
   rmSync(join(folder, 'pid'), { force: true });
   const log = openSync(join(folder, 'dockerd.log'), 'a');
   const command = [
-    ...['unshare', '--pid', '--mount', '--uts', '--ipc', '--fork', '--kill-child=KILL', '--mount-proc'],
-    ...['nsenter', `--net=/run/netns/${name}`, 'dockerd'],
+    'unshare',
+    '--pid',
+    '--mount',
+    '--uts',
+    '--ipc',
+    '--fork',
+    '--kill-child=KILL',
+    '--mount-proc',
+    'nsenter',
+    `--net=/run/netns/${name}`,
+    'dockerd',
     ...['-H', `unix://${join(folder, 'docker.sock')}`],
-    ...[
-      '--data-root',
-      join(folder, 'data'),
-      '--exec-root',
-      join(folder, 'x'),
-      '--pidfile',
-      join(folder, 'pid'),
-    ],
-    ...['--bip', '10.251.0.1/24', '--iptables=false', '--ip-masq=false', '--userland-proxy=false'],
-    ...['--cgroup-parent', `/${name}`],
+    '--data-root',
+    join(folder, 'data'),
+    '--exec-root',
+    join(folder, 'x'),
+    '--pidfile',
+    join(folder, 'pid'),
+    '--bip',
+    '10.251.0.1/24',
+    '--iptables=false',
+    '--ip-masq=false',
+    '--userland-proxy=false',
+    '--cgroup-parent',
+    `/${name}`,
   ];
   const keeper = spawn('sh', ['-c', KEEPER, 'sh', ...command], { stdio: ['pipe', log, log] });
   const ended = new Promise<void>((resolve) => keeper.once('exit', () => resolve()));

@@ -2,12 +2,19 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NewObject, Pod } from '@kubelab/api';
-import { createEventRecorder, createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
-import { type Clock, type Logger, realClock, seededRandom, silentLogger } from '@kubelab/component-base';
+import {
+  type Clock,
+  type Logger,
+  parseFlags,
+  realClock,
+  seededRandom,
+  silentLogger,
+} from '@kubelab/component-base';
+import { type KubeletFlags, kubeletFlags } from '../flags.ts';
 import type { ImageSource } from '../images/image-sources.ts';
 import { createKubelet, type Kubelet } from '../kubelet.ts';
-import type { KubeletOptions } from '../options.ts';
+import { nodeFacts } from '../node/node-facts.ts';
 import { PodCidrFile } from '../node/pod-cidr.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import type { Runtime } from '../runtime/types.ts';
@@ -17,7 +24,7 @@ export interface TestKubelet {
   readonly kubelet: Kubelet;
   readonly runtime: Runtime;
   readonly rootDir: string;
-  stop(): Promise<void>;
+  readonly stop: () => Promise<void>;
 }
 
 export interface TestKubeletOptions {
@@ -29,12 +36,29 @@ export interface TestKubeletOptions {
   readonly imageSources?: readonly ImageSource[];
   readonly podCidr?: string | undefined;
   readonly capacity?: Readonly<Record<string, string>>;
-  readonly manifests?: KubeletOptions['manifests'];
+  readonly flags?: Partial<KubeletFlags>;
   readonly pluginDir?: string;
   readonly registerNode?: boolean;
 }
 
 export const NODE_NAME = 'node-1';
+
+const SYSTEM = {
+  machineId: 'm',
+  systemUuid: 's',
+  bootId: 'b',
+  kernelVersion: '6.1.0',
+  osImage: 'Test',
+  os: 'linux',
+  arch: 'amd64',
+};
+const ARGV =
+  `--kubeconfig=unused --client-ca-file=unused --node-ip=192.0.2.1 --cluster-dns=10.96.0.10 --manage-network=false
+  --node-lease-duration-seconds=4 --removed-pod-logs-max=0 --image-gc-high-threshold=100`.split(/\s+/);
+
+export function testFlags(changed: Partial<KubeletFlags> = {}): KubeletFlags {
+  return { ...parseFlags(kubeletFlags, { argv: ARGV }), ...changed };
+}
 
 /** Starts a complete kubelet with an API in memory. It is hollow unless a runtime is given. */
 export async function startTestKubelet(options: TestKubeletOptions = {}): Promise<TestKubelet> {
@@ -48,43 +72,30 @@ export async function startTestKubelet(options: TestKubeletOptions = {}): Promis
   else if (options.podCidr !== undefined) await podCidr.set(options.podCidr);
   const runtime = options.runtime ?? new HollowRuntime({ clock, podCidr: () => podCidr.cidr });
   const stopper = new AbortController();
-  const kubelet = createKubelet({
+  const flags = testFlags({
+    'root-dir': rootDir,
+    'register-node': options.registerNode ?? true,
+    ...options.flags,
+  });
+  const capacity = options.capacity ?? { cpu: '4', memory: '4Gi', pods: '110' };
+  const machine = { nodeName: NODE_NAME, system: SYSTEM, capacity, nodeDns: undefined, oomScoreMin: 0 };
+  // Whatever its runtime is, a kubelet in a test leaves the machine alone, as a hollow one does.
+  const facts = {
+    ...nodeFacts(flags, machine, { isHollow: true }),
+    ownPaths: [rootDir],
+    pluginDir: options.pluginDir,
+  };
+  const { imageSources = [] } = options;
+  const kubelet = await createKubelet({
+    flags,
+    facts,
     client,
-    informers: createInformerFactory(client, { clock, log, random }),
-    events: createEventRecorder(client, { component: 'kubelet', host: NODE_NAME, clock, random, log }),
+    runtime,
+    imageSources,
+    podCidr,
     clock,
     log,
-    runtime,
-    imageSources: options.imageSources ?? [],
-    podCidr,
-    system: {
-      machineId: 'm',
-      systemUuid: 's',
-      bootId: 'b',
-      kernelVersion: '6.1.0',
-      osImage: 'Test',
-      os: 'linux',
-      arch: 'amd64',
-    },
-    nodeName: NODE_NAME,
-    nodeIp: '192.0.2.1',
-    port: 10250,
-    rootDir,
-    ownPaths: [],
-    labels: {},
-    capacity: options.capacity ?? { cpu: '4', memory: '4Gi', pods: '110' },
-    kubeletVersion: 'v1.35.0',
-    clusterDns: ['10.96.0.10'],
-    clusterDomain: 'cluster.local',
-    clusterCidr: '10.244.0.0/16',
-    leaseDurationMs: 4_000,
-    statusUpdateMs: 10_000,
-    manageNetwork: false,
-    serializeImagePulls: true,
-    maxParallelStarts: 3,
-    pluginDir: options.pluginDir,
-    registerNode: options.registerNode ?? true,
-    ...(options.manifests === undefined ? {} : { manifests: options.manifests }),
+    random,
   });
   const running = kubelet.run(stopper.signal).catch((error: unknown) => {
     if (!stopper.signal.aborted) throw error;

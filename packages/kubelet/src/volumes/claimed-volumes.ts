@@ -1,12 +1,9 @@
-import { bytesOf, type PersistentVolume, storageCapacity } from '@kubelab/api';
+import { type PersistentVolume, storageCapacity } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { requestOf } from '../optional/csi/csi-request.ts';
-import type { CsiVolumes } from '../optional/csi/csi-volumes.ts';
-import { growVolume } from '../optional/csi/grow-volume.ts';
 import { podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
-import type { PodDeps } from '../pods/deps.ts';
 import type { BlockDevices } from './block-devices.ts';
-import { type BoundClaim, boundClaim, unservedSource } from './claims.ts';
+import { boundClaim, unservedSource } from './claims.ts';
+import { type DriverVolumes, missingDriver } from './driver-volumes.ts';
 import { type HostPathGuard, setUpHostPath } from './host-path.ts';
 import type { LabVolumes } from './lab-volumes.ts';
 import { LocalDevices } from './local-devices.ts';
@@ -22,10 +19,9 @@ export interface ClaimedVolumesOptions {
   /** Folders behind claims of the lab's own classes. */
   readonly labVolumes?: LabVolumes | undefined;
   /** Volumes of CSI drivers. */
-  readonly csi?: CsiVolumes | undefined;
+  readonly csi?: DriverVolumes | undefined;
   /** Absent: containers see no devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
-  readonly event?: PodDeps['event'];
 }
 
 /** Volumes that pods have by claims. */
@@ -51,7 +47,7 @@ export class ClaimedVolumes {
       const deviceBytes = isBlock && devices !== undefined ? storageCapacity(bound.volume) : undefined;
       const own = await labVolumes?.setUp(csi, { groupId, deviceBytes });
       if (own !== undefined) return asDevice(own);
-      return asDevice(await this.#setUpCsi(pod, wanted, bound, isReadOnly));
+      return asDevice((await this.#options.csi?.setUp(pod, wanted, bound)) ?? missingDriver(csi.driver));
     }
     if (nfs !== undefined)
       return this.#options.nfs.setUp(
@@ -66,36 +62,15 @@ export class ClaimedVolumes {
     const path = isMountable
       ? await this.#options.localDevices.setUp(pod.metadata.uid, wanted.name, {
           path: await this.#options.guard.resolve(local.path),
-          ...{ fsType: local.fsType, isReadOnly, mountOptions },
+          fsType: local.fsType,
+          isReadOnly,
+          mountOptions,
         })
       : await setUpHostPath(placeOf(bound.volume, isBlock), this.#options.guard);
     // A hostPath keeps its owners; a local volume takes the pod's group.
     if (groupId !== undefined && local !== undefined && !isReadOnly && !isBlock)
       await takeOwnership(path, groupId, fsGroupChangePolicy);
     return asDevice(path);
-  }
-
-  async #setUpCsi(
-    pod: PodObject,
-    wanted: VolumeSpec,
-    bound: BoundClaim,
-    isReadOnly: boolean,
-  ): Promise<string> {
-    const { csi, client, event } = this.#options;
-    const request = requestOf(bound.volume, isReadOnly);
-    if (csi === undefined || request === undefined)
-      throw new VolumeError(
-        `driver name ${bound.volume.spec.csi?.driver ?? ''} not found in the list of registered CSI drivers`,
-      );
-    const path = await csi.setUp(pod, {
-      ...request,
-      podVolume: wanted.name,
-      claim: bound.claim.metadata.name,
-    });
-    const { capacity } = bound.claim.status ?? {};
-    if (!request.isReadOnly && storageCapacity(bound.volume) > bytesOf(capacity?.['storage'] ?? 0))
-      await growVolume({ client, csi, event: event ?? (() => undefined) }, pod, bound, request);
-    return path;
   }
 }
 

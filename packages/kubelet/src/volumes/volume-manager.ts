@@ -4,25 +4,23 @@ import type { Readable } from 'node:stream';
 import { bytesOf, podLimits } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import type { ContainerSpec, PodObject, VolumeSpec } from '../core/types.ts';
+import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
-import { type CsiRequest, ephemeralRequest } from '../optional/csi/csi-request.ts';
-import type { CsiVolumes } from '../optional/csi/csi-volumes.ts';
 import { writeAtomically } from './atomic-writer.ts';
-import type { PodDeps } from '../pods/deps.ts';
 import type { BlockDevices } from './block-devices.ts';
 import { ClaimedVolumes } from './claimed-volumes.ts';
 import { claimOf, unservedSource } from './claims.ts';
 import { contains, type HostPathGuard, setUpHostPath } from './host-path.ts';
 import { diskUsage } from './disk-usage.ts';
+import { type DriverVolumes, missingDriver } from './driver-volumes.ts';
 import { unpackImage } from './image-volume.ts';
 import { mountMemory, unmount } from './memory-folder.ts';
 import { LocalDevices } from './local-devices.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
 import { type PayloadSources, volumePayload } from './payloads.ts';
-import type { LabVolumes } from './lab-volumes.ts';
+import { cleanFolders, type LabVolumes } from './lab-volumes.ts';
 import { VolumeError } from './volume-error.ts';
-import { diskFigures, usageOf, type VolumeUsage } from './volume-usage.ts';
+import { diskFigures, type VolumeUsage } from './volume-usage.ts';
 
 export interface VolumeManagerOptions {
   /** `--root-dir`: all files of a pod are below `pods/<uid>`. */
@@ -33,10 +31,9 @@ export interface VolumeManagerOptions {
   /** Volumes of the lab's own classes. */
   readonly labVolumes?: LabVolumes;
   /** Volumes of CSI drivers. */
-  readonly csi?: CsiVolumes | undefined;
+  readonly csi?: DriverVolumes | undefined;
   /** Absent: containers see no devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
-  readonly event?: PodDeps['event'];
   /**
    * Whether the node has its own mount namespace, which ends with it. Otherwise nothing is mounted: secrets, volumes in memory and those
    * of NFS servers are plain folders, and only the owner can access that of the secrets.
@@ -104,7 +101,7 @@ export class VolumeManager {
     if (claim !== undefined) return this.#claimed.setUp(pod, volume, claim);
     if (volume.nfs !== undefined) return this.#nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []);
     if (volume.csi !== undefined)
-      return this.#setUpCsi(pod, ephemeralRequest(pod, volume), volume.csi.driver);
+      return (await this.#options.csi?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
     const payload = await volumePayload(pod, volume, sources);
     if (payload !== undefined) {
       await this.#prepareSecrets();
@@ -130,11 +127,10 @@ export class VolumeManager {
     return folder;
   }
 
-  #setUpCsi(pod: PodObject, request: CsiRequest | undefined, driver: string): Promise<string> {
-    const { csi } = this.#options;
-    if (csi === undefined || request === undefined)
-      throw new VolumeError(`driver name ${driver} not found in the list of registered CSI drivers`);
-    return csi.setUp(pod, request);
+  /** Removes the folders of deleted volumes of the lab's own classes, which an annotation of the Node names. */
+  async removeFolders(node: NodeObject): Promise<void> {
+    const { client, labVolumes } = this.#options;
+    if (labVolumes !== undefined) await cleanFolders(client, labVolumes, node);
   }
 
   /** Secrets and tokens of all pods are below one folder. */
@@ -162,7 +158,7 @@ export class VolumeManager {
     return join(this.#options.rootDir, 'pods', uid);
   }
 
-  /** A container's mounts: its volumes, and the file for its termination message. */
+  /** The mounts of a container's volumes. */
   async mounts(
     pod: PodObject,
     container: ContainerSpec,
@@ -255,8 +251,8 @@ export class VolumeManager {
         const claim = claimOf(pod, volume);
         const path = this.#paths.get(uid)?.get(name);
         if (path === undefined || [claim, csi, emptyDir, nfs].every((one) => one === undefined)) return [];
-        const told = await this.#options.csi?.stats(uid, name).catch(() => undefined);
-        const figures = told === undefined ? await diskFigures(path) : usageOf(told);
+        const told = await this.#options.csi?.usage(uid, name).catch(() => undefined);
+        const figures = told ?? (await diskFigures(path));
         const usedBytes = used.get(name);
         return figures === undefined
           ? []

@@ -1,5 +1,4 @@
 import { stat, statfs } from 'node:fs/promises';
-import type { DriverStats } from '../optional/csi/csi-volumes.ts';
 
 /** The usage of a volume. A driver may only know some of the values. */
 export interface VolumeUsage {
@@ -17,25 +16,6 @@ export interface VolumeUsage {
 }
 
 export type UsageFigures = Omit<VolumeUsage, 'name' | 'claim'>;
-
-const BYTES = 1;
-const INODES = 2;
-
-export function usageOf({ usage, volumeCondition }: DriverStats): UsageFigures {
-  const ofUnit = (unit: number) => usage.find((one) => one.unit === unit);
-  const number = (value: number | bigint | undefined) => (value === undefined ? undefined : Number(value));
-  const bytes = ofUnit(BYTES);
-  const inodes = ofUnit(INODES);
-  return {
-    availableBytes: number(bytes?.available),
-    capacityBytes: number(bytes?.total),
-    usedBytes: number(bytes?.used),
-    inodesFree: number(inodes?.available),
-    inodes: number(inodes?.total),
-    inodesUsed: number(inodes?.used),
-    isAbnormal: volumeCondition?.abnormal,
-  };
-}
 
 /** Of the disk below a folder; undefined for a device, which knows no files. */
 export async function diskFigures(path: string): Promise<UsageFigures | undefined> {

@@ -8,7 +8,7 @@ import { pack } from 'tar-stream';
 import { ConfigMap, errors, PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { FakeClock } from '@kubelab/component-base/testing';
-import { fieldContext } from '../pods/deps.ts';
+import { fieldContext } from '../node/node-facts.ts';
 import { type Payload, writeAtomically } from './atomic-writer.ts';
 import { contains, hostPathGuard, setUpHostPath } from './host-path.ts';
 import { ObjectStore } from './object-store.ts';
@@ -103,14 +103,7 @@ describe('a pod’s volumes', () => {
   let clock: FakeClock;
   let volumes: VolumeManager;
   const facts = {
-    nodeName: 'node-1',
-    hostIp: '192.0.2.1',
     hostIps: ['192.0.2.1'],
-    seccompDirs: [],
-    size: { cpuMillis: 4000, memoryBytes: 2 ** 30 },
-    seccompDefault: false,
-    clusterDns: [],
-    clusterDomain: 'cluster.local',
     allocatable: { cpu: 4000, memory: 2 ** 30 },
   };
   let tokenCount: number;

@@ -1,64 +1,12 @@
-/** The flags that give containers CPUs and NUMA nodes for themselves. */
-import { type Flags, type FlagSpecs, UsageError } from '@kubelab/component-base';
-import type { FeatureGates } from '@kubelab/component-base/feature-gates';
-import { parseReserved } from '../../core/node-status.ts';
+/** What the flags of the CPU manager mean on this node. */
+import { UsageError } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { type CpuSet, formatCpuSet, isWithin } from '../../core/cpu-set.ts';
+import { choiceOf, type KubeletFlags } from '../../flags.ts';
+import type { NodeFacts } from '../../node/node-facts.ts';
+import type { CpuTopology } from '../topology-manager/core/cpu-topology.ts';
 import type { CpuPolicyOptions } from './core/cpu-assignments.ts';
-import { type CpuSet, parseCpuSet } from '../../core/cpu-set.ts';
-import type { MemoryAmounts } from '../memory-manager/core/memory-assignments.ts';
-import { TOPOLOGY_POLICIES, type TopologyPolicy } from '../topology-manager/core/merge-hints.ts';
-
-export const topologyFlags = {
-  'cpu-manager-policy': {
-    type: 'string',
-    default: 'none',
-    description: 'static: containers of Guaranteed pods that ask for whole CPUs get them alone',
-  },
-  'cpu-manager-policy-options': {
-    type: 'list',
-    default: [],
-    description: 'how CPUs are chosen: full-pcpus-only=true,strict-cpu-reservation=true and others',
-  },
-  'cpu-manager-reconcile-period': {
-    type: 'duration',
-    default: 10_000,
-    description: 'how often the CPUs of running containers are looked at, beside each change',
-  },
-  'reserved-cpus': {
-    type: 'string',
-    description: 'CPUs that no container gets alone, 0-1; instead of the number that is reserved',
-  },
-  'memory-manager-policy': {
-    type: 'string',
-    default: 'None',
-    description: 'Static: containers of Guaranteed pods get their memory from as few NUMA nodes as possible',
-  },
-  'reserved-memory': {
-    type: 'string',
-    default: '',
-    description: 'what is reserved on each NUMA node, 0:memory=1Gi;1:memory=512Mi',
-  },
-  'topology-manager-policy': {
-    type: 'string',
-    default: 'none',
-    description:
-      'none, best-effort, restricted or single-numa-node: whether CPUs and memory must be near each other',
-  },
-  'topology-manager-scope': {
-    type: 'string',
-    default: 'container',
-    description: 'container, or pod: all containers of a pod together',
-  },
-} as const satisfies FlagSpecs;
-
-export interface TopologySettings {
-  /** Undefined: all containers share all CPUs. */
-  readonly cpus: { readonly options: CpuPolicyOptions; readonly reconcileMs: number } | undefined;
-  readonly reservedCpus: CpuSet | undefined;
-  /** By NUMA node; undefined: containers use the memory of any node. */
-  readonly reservedMemory: ReadonlyMap<number, MemoryAmounts> | undefined;
-  readonly policy: TopologyPolicy;
-  readonly isPodScope: boolean;
-}
+import { takeCpus } from './core/take-cpus.ts';
 
 const OPTIONS = {
   'full-pcpus-only': 'fullCoresOnly',
@@ -69,33 +17,14 @@ const OPTIONS = {
 const ALPHA_OPTIONS: ReadonlySet<string> = new Set(['distribute-cpus-across-cores']);
 const MISSING_OPTIONS: ReadonlySet<string> = new Set(['align-by-socket', 'prefer-align-cpus-by-uncorecache']);
 
-/** Throws if a value is not known. */
-export function topologySettings(
-  flags: Flags<typeof topologyFlags>,
-  features: FeatureGates,
-): TopologySettings {
-  const cpuPolicy = choice(flags, 'cpu-manager-policy', ['none', 'static']);
-  const memoryPolicy = choice(flags, 'memory-manager-policy', ['None', 'Static']);
-  const options = cpuPolicyOptions(flags['cpu-manager-policy-options'], features);
-  const reservedCpus = flags['reserved-cpus'];
-  return {
-    cpus: cpuPolicy === 'none' ? undefined : { options, reconcileMs: flags['cpu-manager-reconcile-period'] },
-    reservedCpus: reservedCpus === undefined || reservedCpus === '' ? undefined : parseCpuSet(reservedCpus),
-    reservedMemory: memoryPolicy === 'None' ? undefined : parseReservedMemory(flags['reserved-memory']),
-    policy: choice(flags, 'topology-manager-policy', TOPOLOGY_POLICIES),
-    isPodScope: choice(flags, 'topology-manager-scope', ['container', 'pod']) === 'pod',
-  };
-}
-
-function choice<T extends string>(
-  flags: Flags<typeof topologyFlags>,
-  name: keyof typeof topologyFlags,
-  known: readonly T[],
-): T {
-  const value = known.find((each) => each === flags[name]);
-  if (value === undefined)
-    throw new Error(`--${name}: "${String(flags[name])}" is none of ${known.join(', ')}`);
-  return value;
+/** Undefined for the policy `none`, with which all containers share all CPUs. Throws if a value is not known. */
+export function staticPolicyOptions(flags: KubeletFlags): CpuPolicyOptions | undefined {
+  const policy = choiceOf(flags, 'cpu-manager-policy', ['none', 'static']);
+  const options = cpuPolicyOptions(
+    flags['cpu-manager-policy-options'],
+    new FeatureGates(flags['feature-gates']),
+  );
+  return policy === 'static' ? options : undefined;
 }
 
 function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): CpuPolicyOptions {
@@ -126,25 +55,17 @@ function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): Cpu
   return options;
 }
 
-/** Parses `0:memory=1Gi,hugepages-2Mi=64Mi;1:memory=512Mi`. */
-export function parseReservedMemory(text: string): ReadonlyMap<number, MemoryAmounts> {
-  return new Map(
-    text
-      .split(';')
-      .filter((part) => part.trim() !== '')
-      .map((part) => {
-        const [, node = '', amounts = ''] = /^\s*(\d{1,2}):(.+)$/.exec(part) ?? [];
-        if (node === '') throw new Error(`--reserved-memory: "${part}" is not node:type=quantity`);
-        return [Number(node), parseReserved('reserved-memory', amounts.split(','))];
-      }),
-  );
-}
-
-/** What is reserved by the flags for the system and for Kubernetes. Certain CPUs replace the number of them. */
-export function withReservedCpus(
-  { reservedCpus }: TopologySettings,
-  reserved: readonly MemoryAmounts[],
-): readonly MemoryAmounts[] {
-  if (reservedCpus === undefined) return reserved;
-  return [...reserved.map((amounts) => ({ ...amounts, cpu: 0 })), { cpu: reservedCpus.size * 1000 }];
+/** The CPUs that no container gets for itself: those of `--reserved-cpus`, or else as many as the node reserves. */
+export function reservedCpus(
+  facts: Pick<NodeFacts, 'size' | 'allocatable' | 'reservedCpus'>,
+  topology: CpuTopology,
+): CpuSet {
+  const all = new Set(topology.map(({ id }) => id));
+  const count = Math.ceil((facts.size.cpuMillis - (facts.allocatable['cpu'] ?? 0)) / 1000);
+  const reserved = facts.reservedCpus ?? takeCpus(topology, all, count);
+  if (!isWithin(reserved, all))
+    throw new Error(
+      `--reserved-cpus: the node has the CPUs ${formatCpuSet(all)}, and not all of ${formatCpuSet(reserved)}`,
+    );
+  return reserved;
 }

@@ -12,9 +12,11 @@ import {
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
 import type { PodObject } from '../../core/types.ts';
+import { missingDriver } from '../../volumes/driver-volumes.ts';
 import { takeOwnership } from '../../volumes/ownership.ts';
 import type { TokenManager } from '../../volumes/token-manager.ts';
 import { VolumeError } from '../../volumes/volume-error.ts';
+import type { UsageFigures } from '../../volumes/volume-usage.ts';
 import { capabilityOf, type CsiRequest, podInfo, type SecretRef, takesGroup } from './csi-request.ts';
 import type { CsiDriver } from './driver.ts';
 
@@ -102,7 +104,11 @@ export class CsiVolumes {
       const shared = { volumeId: request.handle, publishContext, volumeCapability };
       const { driver: name, handle, podVolume = request.name } = request;
       const record: MountRecord = {
-        ...{ driver: name, handle, stagingPath, isAttached, podVolume },
+        driver: name,
+        handle,
+        stagingPath,
+        isAttached,
+        podVolume,
         ...(request.isBlock === true ? { targetPath: path } : {}),
       };
       await mkdir(folder, { recursive: true, mode: 0o750 });
@@ -270,10 +276,7 @@ export class CsiVolumes {
   }
 
   #driver(name: string): CsiDriver {
-    const driver = this.#options.driver(name);
-    if (driver === undefined)
-      throw new VolumeError(`driver name ${name} not found in the list of registered CSI drivers`);
-    return driver;
+    return this.#options.driver(name) ?? missingDriver(name);
   }
 
   async #rules(name: string): Promise<CSIDriver['spec']> {
@@ -332,4 +335,23 @@ export class CsiVolumes {
 async function readRecord(place: string): Promise<MountRecord | undefined> {
   const text = await readFile(join(place, RECORD), 'utf8').catch(() => undefined);
   return text === undefined ? undefined : (JSON.parse(text) as MountRecord);
+}
+
+const BYTES = 1;
+const INODES = 2;
+
+export function usageOf({ usage, volumeCondition }: DriverStats): UsageFigures {
+  const ofUnit = (unit: number) => usage.find((one) => one.unit === unit);
+  const number = (value: number | bigint | undefined) => (value === undefined ? undefined : Number(value));
+  const bytes = ofUnit(BYTES);
+  const inodes = ofUnit(INODES);
+  return {
+    availableBytes: number(bytes?.available),
+    capacityBytes: number(bytes?.total),
+    usedBytes: number(bytes?.used),
+    inodesFree: number(inodes?.available),
+    inodes: number(inodes?.total),
+    inodesUsed: number(inodes?.used),
+    isAbnormal: volumeCondition?.abnormal,
+  };
 }

@@ -16,11 +16,10 @@ import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import type { PodObject } from '../../core/types.ts';
-import { usageOf } from '../../volumes/volume-usage.ts';
 import { growVolume } from './grow-volume.ts';
 import { ensureCsiNode, writeCsiNode } from './csi-node.ts';
 import { ephemeralRequest, requestOf } from './csi-request.ts';
-import { CsiVolumes } from './csi-volumes.ts';
+import { CsiVolumes, usageOf } from './csi-volumes.ts';
 import { connectDriver, type CsiDriver } from './driver.ts';
 import { PluginRegistry } from '../../plugins/plugin-registry.ts';
 import { PluginSet } from '../../plugins/plugin-set.ts';
@@ -65,7 +64,10 @@ suite('CSI', () => {
       types: new Map([['CSIPlugin', drivers]]),
     });
     volumes = new CsiVolumes({
-      ...{ client, clock: realClock, rootDir: folder, nodeName: NODE },
+      client,
+      clock: realClock,
+      rootDir: folder,
+      nodeName: NODE,
       driver: (name) => drivers.get(name),
       tokens: {
         status: async ({ metadata }, { audience, expirationSeconds }) => ({
@@ -132,8 +134,11 @@ suite('CSI', () => {
     await volumes.tearDown('uid-a');
     await volumes.tearDown('uid-b');
     assert.deepEqual(taken(start), [
-      ...['NodeStageVolume', 'NodePublishVolume'],
-      ...['NodeUnpublishVolume', 'NodeUnpublishVolume', 'NodeUnstageVolume'],
+      'NodeStageVolume',
+      'NodePublishVolume',
+      'NodeUnpublishVolume',
+      'NodeUnpublishVolume',
+      'NodeUnstageVolume',
     ]);
     assert.deepEqual(await volumes.podUids(), []);
     assert.deepEqual(await readdir(join(folder, 'data/disk')), ['file']);
@@ -144,7 +149,10 @@ suite('CSI', () => {
     const start = driver.calls.length;
     const next = new CsiVolumes({
       tokens: { status: () => assert.fail('this driver asks for no token') },
-      ...{ client, clock: realClock, rootDir: folder, nodeName: NODE },
+      client,
+      clock: realClock,
+      rootDir: folder,
+      nodeName: NODE,
       driver: (name) => drivers.get(name),
     });
     assert.deepEqual(await next.podUids(), ['uid-c']);
@@ -186,7 +194,8 @@ suite('CSI', () => {
     const asked = { ...request(), podVolume: 'data', claim: 'disk' };
     await volumes.setUp(pod('g'), asked);
     const deps = {
-      ...{ client, csi: volumes },
+      client,
+      csi: volumes,
       event: (_: unknown, type: string, reason: string) => void events.push(`${type} ${reason}`),
     };
     const bound = { claim: await client.get(PersistentVolumeClaim, claim.metadata), volume: larger };

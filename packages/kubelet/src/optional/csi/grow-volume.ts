@@ -2,8 +2,7 @@ import { PersistentVolumeClaim, storageCapacity } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { isRpcError } from '@kubelab/rpc';
-import type { PodObject } from '../../core/types.ts';
-import type { PodDeps } from '../../pods/deps.ts';
+import type { PodEvent, PodObject } from '../../core/types.ts';
 import type { BoundClaim } from '../../volumes/claims.ts';
 import type { CsiRequest } from './csi-request.ts';
 import type { CsiVolumes } from './csi-volumes.ts';
@@ -11,7 +10,7 @@ import type { CsiVolumes } from './csi-volumes.ts';
 export interface GrowDeps {
   readonly client: KubeClient;
   readonly csi: Pick<CsiVolumes, 'expand'>;
-  readonly event: PodDeps['event'];
+  readonly event: PodEvent;
 }
 
 /** Conditions of a claim that are removed when its volume has the new size. */

@@ -19,7 +19,7 @@ export interface ClaimManagerOptions {
 /** A claim whose devices are being prepared, or are prepared, on this node. */
 interface PreparedClaim extends ClaimName {
   readonly podUids: readonly string[];
-  /** undefined: the driver has been asked, and has not answered yet. */
+  /** null: the driver has been asked, and has not answered yet. */
   readonly drivers: Readonly<Record<string, readonly PreparedDevice[] | null>>;
 }
 
@@ -71,7 +71,9 @@ export class ClaimManager {
       claimName: wish.claim,
       claimNamespace: pod.metadata.namespace,
       claimResources: this.#devicesFor(pod, wish).map(({ driver, device }) => ({
-        ...{ driverName: driver, poolName: device.poolName, deviceName: device.deviceName },
+        driverName: driver,
+        poolName: device.poolName,
+        deviceName: device.deviceName,
         cdiDevices: device.cdiDeviceIds.map((id) => ({ name: id })),
       })),
     }));
@@ -144,7 +146,8 @@ export class ClaimManager {
       answers.set(
         driver,
         prepared.map(({ requestNames, cdiDeviceIds, poolName, deviceName }) => ({
-          ...{ requestNames, cdiDeviceIds },
+          requestNames,
+          cdiDeviceIds,
           ...(poolName === undefined ? {} : { poolName }),
           ...(deviceName === undefined ? {} : { deviceName }),
         })),
@@ -213,7 +216,9 @@ function extendedWishesOf({ status }: PodObject, { name }: ContainerSpec): reado
   return requestMappings
     .filter(({ containerName }) => containerName === name)
     .map(({ resourceName, requestName }) => ({
-      ...{ label: resourceName, claim: resourceClaimName, request: requestName },
+      label: resourceName,
+      claim: resourceClaimName,
+      request: requestName,
     }));
 }
 

@@ -30,7 +30,7 @@ const asks = (request?: string) =>
 suite('claims for devices', () => {
   const client = new FakeKubeClient({ clock: realClock });
   const stop = new AbortController();
-  const health = { calls: 0, ...{ clock: realClock, onHealth: () => void health.calls++ } };
+  const health = { calls: 0, clock: realClock, onHealth: () => void health.calls++ };
   const drivers = new PluginSet<DraDriver>({
     connect: (name, socket, versions) => connectDraDriver(name, socket, versions, health),
   });
@@ -39,14 +39,19 @@ suite('claims for devices', () => {
   let folder: string;
   const newManager = () =>
     new ClaimManager({
-      ...{ client, clock: realClock, stateFile: join(folder, 'state') },
+      client,
+      clock: realClock,
+      stateFile: join(folder, 'state'),
       driver: (name) => drivers.get(name),
     });
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'claims-'));
     const results = ['one', 'two'].map((request) => ({
-      ...{ driver: DRIVER, pool: 'p', device: request, request },
+      driver: DRIVER,
+      pool: 'p',
+      device: request,
+      request,
     }));
     client.seed(ResourceClaim, {
       metadata: { name: 'card', namespace: 'default', uid: 'claim' },

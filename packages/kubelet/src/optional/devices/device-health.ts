@@ -10,11 +10,11 @@ export interface DeviceSource {
 export function withDeviceHealth(
   status: PodStatus,
   pod: PodObject,
-  sources: readonly (DeviceSource | undefined)[],
+  sources: readonly DeviceSource[],
 ): PodStatus {
   const healthOf = (name: string) => {
     const spec = pod.spec.containers.find((container) => container.name === name);
-    return spec === undefined ? [] : sources.flatMap((source) => source?.healthOf(pod, spec) ?? []);
+    return spec === undefined ? [] : sources.flatMap((source) => source.healthOf(pod, spec));
   };
   const containerStatuses = status.containerStatuses?.map((one) => {
     const allocatedResourcesStatus = healthOf(one.name);

@@ -14,7 +14,9 @@ test('a device’s health holds for the time that its driver names, and else for
   const seconds = { quick: 5, usual: 0, wrong: -1, slow: 300n };
   stream.emit('data', {
     devices: Object.entries(seconds).map(([deviceName, healthCheckTimeoutSeconds]) => ({
-      ...{ device: { poolName: 'p', deviceName }, health: 1, healthCheckTimeoutSeconds },
+      device: { poolName: 'p', deviceName },
+      health: 1,
+      healthCheckTimeoutSeconds,
     })),
   });
   const healthyAfter = async (ms: number) => {

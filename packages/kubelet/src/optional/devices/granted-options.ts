@@ -1,15 +1,12 @@
-import type { ContainerConfig, DeviceMapping, Mount } from '../../runtime/types.ts';
+import type { Mount } from '../../runtime/types.ts';
+import type { Grant } from '../part.ts';
 import { cdiEdits } from './cdi.ts';
 import type { DeviceGrant } from './messages.ts';
 
-export interface GrantedOptions extends Pick<ContainerConfig, 'mounts'> {
-  readonly env: readonly (readonly [name: string, value: string])[];
-  readonly devices: readonly DeviceMapping[];
-  readonly annotations: Readonly<Record<string, string>>;
-}
-
 /** Converts the devices and options that plugins have granted a container to options of the runtime. */
-export async function grantedOptions(granted: readonly DeviceGrant[]): Promise<GrantedOptions> {
+export async function grantedOptions(
+  granted: readonly DeviceGrant[],
+): Promise<Required<Omit<Grant, 'cpuset'>>> {
   const cdiNames = granted.flatMap(({ cdiDevices }) => cdiDevices.map(({ name }) => name));
   const grants = [...granted, ...(await cdiEdits([...new Set(cdiNames)]))];
   return {

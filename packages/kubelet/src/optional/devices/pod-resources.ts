@@ -2,17 +2,18 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { GrpcServer, loadProto, RpcError, StatusCode } from '@kubelab/rpc';
 import { type ContainerSpec, isSidecar, type PodObject } from '../../core/types.ts';
+import type { OptionalPart } from '../part.ts';
 import type { ClaimManager } from './claim-manager.ts';
 import type { DeviceManager } from './device-manager.ts';
-import type { TopologyManager } from '../topology-manager/topology-manager.ts';
 import { serveSocket } from '../../plugins/serve-socket.ts';
 
 export interface PodResourcesOptions {
   /** `/var/lib/kubelet/pod-resources`, which monitoring agents mount. */
   readonly folder: string;
   readonly devices: DeviceManager;
-  readonly claims: ClaimManager | undefined;
-  readonly topology?: TopologyManager | undefined;
+  readonly claims: ClaimManager;
+  /** The part that gives containers CPUs for themselves. */
+  readonly cpus: OptionalPart | undefined;
   /** Pods that were admitted and have not ended. */
   pods(): readonly PodObject[];
 }
@@ -22,12 +23,12 @@ const SOCKET = 'kubelet.sock';
 
 /** Serves the pod resources API: which devices the containers of this node have. It is open to everybody who can mount the folder. */
 export async function servePodResources(options: PodResourcesOptions, signal: AbortSignal): Promise<void> {
-  const { folder, devices, claims, topology } = options;
+  const { folder, devices, claims, cpus } = options;
   const containerOf = async (pod: PodObject, spec: ContainerSpec) => ({
     name: spec.name,
     devices: devices.devicesOf(pod.metadata.uid, spec.name),
-    cpuIds: topology?.cpusOf(pod.metadata.uid, spec.name) ?? [],
-    dynamicResources: (await claims?.resourcesOf(pod, spec)) ?? [],
+    cpuIds: cpus?.cpusOf?.(pod.metadata.uid, spec.name) ?? [],
+    dynamicResources: await claims.resourcesOf(pod, spec),
   });
   const resourcesOf = async (pod: PodObject) => ({
     name: pod.metadata.name,
@@ -44,7 +45,7 @@ export async function servePodResources(options: PodResourcesOptions, signal: Ab
       List: async () => ({ podResources: await Promise.all(options.pods().map(resourcesOf)) }),
       GetAllocatableResources: () => ({
         devices: devices.healthyDevices(),
-        cpuIds: topology?.assignableCpus ?? [],
+        cpuIds: cpus?.assignableCpus ?? [],
       }),
       Get: async ({ podName, podNamespace }: { readonly podName: string; readonly podNamespace: string }) => {
         const pod = options

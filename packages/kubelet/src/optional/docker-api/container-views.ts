@@ -9,8 +9,20 @@ const DAY = 24 * HOUR;
 const NO_TIME = '0001-01-01T00:00:00Z';
 
 export const CONTAINER_FILTERS = [
-  ...['id', 'name', 'label', 'status', 'ancestor', 'exited', 'before', 'since'],
-  ...['health', 'network', 'volume', 'publish', 'expose', 'is-task'],
+  'id',
+  'name',
+  'label',
+  'status',
+  'ancestor',
+  'exited',
+  'before',
+  'since',
+  'health',
+  'network',
+  'volume',
+  'publish',
+  'expose',
+  'is-task',
 ];
 
 /** `About an hour`, as `docker ps` writes it. */

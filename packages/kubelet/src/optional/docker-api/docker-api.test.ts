@@ -34,13 +34,25 @@ const LABELS = {
 const containerWith = (change: object = {}, info: object = {}) =>
   containerOf(
     {
-      ...{ id: 'abcdef', metadata: { name: 'web', attempt: 2 }, state: 1, exitCode: 0 },
-      ...{ createdAt: 100 * SECOND, startedAt: 101 * SECOND, finishedAt: 0, reason: '', message: '' },
-      ...{ image: { image: 'docker.io/library/nginx:1' }, imageRef: 'sha256:12', logPath: '/var/log/x' },
-      ...{ labels: LABELS, annotations: {}, ...change },
+      id: 'abcdef',
+      metadata: { name: 'web', attempt: 2 },
+      state: 1,
+      exitCode: 0,
+      createdAt: 100 * SECOND,
+      startedAt: 101 * SECOND,
+      finishedAt: 0,
+      reason: '',
+      message: '',
+      image: { image: 'docker.io/library/nginx:1' },
+      imageRef: 'sha256:12',
+      logPath: '/var/log/x',
+      labels: LABELS,
+      annotations: {},
+      ...change,
     },
     {
-      ...{ sandboxID: 'box', pid: 7 },
+      sandboxID: 'box',
+      pid: 7,
       runtimeSpec: {
         process: { args: ['sh', '-c', 'x'], cwd: '/', user: { uid: 0, gid: 0 }, env: ['A=b'] },
         mounts: [
@@ -130,14 +142,12 @@ suite('containerd through the API of Docker', () => {
 
   test('images are found by patterns of their names', () => {
     const image: NodeImage = {
-      ...{
-        id: 'sha256:1',
-        names: ['docker.io/me/app:1'],
-        digests: [],
-        sizeBytes: 1,
-        createdAtMs: 1,
-        config: {},
-      },
+      id: 'sha256:1',
+      names: ['docker.io/me/app:1'],
+      digests: [],
+      sizeBytes: 1,
+      createdAtMs: 1,
+      config: {},
     };
     const fits = (reference: string) => isWantedImage(image, { reference: [reference] }, [image]);
     assert.deepEqual(['me/*', 'me/app', 'me/app:2', '*'].map(fits), [true, true, false, false]);

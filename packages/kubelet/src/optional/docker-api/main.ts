@@ -1,58 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import { type ComponentContext, runComponent } from '@kubelab/component-base';
-import { archiveRoutes } from './archive-routes.ts';
-import { containerRoutes } from './container-routes.ts';
-import { imageRoutes } from './image-routes.ts';
-import { NodeEngine } from './node-engine.ts';
-import { refusedRoutes } from './refused-routes.ts';
-import { dockerServer } from './server.ts';
-import { sessionRoutes } from './session-routes.ts';
-import { systemRoutes } from './system-routes.ts';
-import { usageRoutes } from './usage-routes.ts';
+import { runComponent } from '@kubelab/component-base';
+import { dockerApi } from './member.ts';
 
-const flags = {
-  'container-runtime-endpoint': {
-    type: 'string',
-    default: 'unix:///run/containerd/containerd.sock',
-    description: 'socket of containerd',
-  },
-  'run-dir': {
-    type: 'string',
-    // Like the engine's own socket, this one is out of the reach of pods that mount folders of the node.
-    default: '/run/containerd',
-    description: 'folder in which a private one is made for the socket',
-  },
-} as const;
-
-/**
- * Serves the Docker Engine API for a node that runs containerd, so that the usual `docker` client works with it. Prints the path of its
- * socket, and ends with its standard input.
- */
 export async function main(argv: readonly string[]): Promise<void> {
-  const summary = "Docker's API for a node that runs containerd, as long as its standard input is open.";
-  await runComponent({ name: 'docker-api', summary, flags, start }, argv);
-}
-
-async function start({ flags: given, clock, onStop }: ComponentContext<typeof flags>): Promise<void> {
-  const folder = await mkdtemp(join(given['run-dir'], 'docker-api-'));
-  onStop(() => rm(folder, { recursive: true, force: true }));
-  const engine = new NodeEngine({ endpoint: given['container-runtime-endpoint'], clock, folder });
-  onStop(() => engine.close());
-  const server = dockerServer(engine, [
-    ...systemRoutes,
-    ...containerRoutes,
-    ...sessionRoutes(),
-    ...usageRoutes,
-    ...archiveRoutes,
-    ...imageRoutes,
-    ...refusedRoutes,
-  ]);
-  const socket = join(folder, 'docker.sock');
-  await new Promise<void>((resolve) => server.listen(socket, resolve));
-  process.stdout.write(`${socket}\n`);
-  process.stdin.resume();
-  process.stdin.once('end', () => process.kill(process.pid, 'SIGTERM'));
+  await runComponent(dockerApi, argv);
 }
 
 if (import.meta.main) await main(process.argv.slice(2));

@@ -49,14 +49,12 @@ export class NodeEngine {
     this.tasks = new Tasks(this.cri.channel);
     this.ctr = new Ctr(endpoint.replace(/^unix:\/\//, ''), folder);
     this.runtime = criRuntime({
-      ...{
-        endpoint,
-        clock,
-        nodeName: '',
-        logRoot: '/var/log/pods',
-        stateDir: folder,
-        cgroupParent: undefined,
-      },
+      endpoint,
+      clock,
+      nodeName: '',
+      logRoot: '/var/log/pods',
+      stateDir: folder,
+      cgroupParent: undefined,
     });
     this.clock = clock;
     this.folder = folder;
@@ -101,14 +99,16 @@ export class NodeEngine {
 
   async #container(containerId: string): Promise<Container> {
     const { status, info } = await this.cri.call<{ status: ContainerStatus } & Info>('ContainerStatus', {
-      ...{ containerId, verbose: true },
+      containerId,
+      verbose: true,
     });
     return containerOf(status, JSON.parse(info['info'] ?? '{}') as ContainerInfo);
   }
 
   async #sandbox(podSandboxId: string): Promise<Container> {
     const { status, info } = await this.cri.call<{ status: PodSandboxStatus } & Info>('PodSandboxStatus', {
-      ...{ podSandboxId, verbose: true },
+      podSandboxId,
+      verbose: true,
     });
     const told = JSON.parse(info['info'] ?? '{}') as SandboxInfo;
     return sandboxOf(status, told, (await this.#image(told.image ?? ''))?.id ?? '');
@@ -138,7 +138,8 @@ export class NodeEngine {
 
   async #image(name: string): Promise<NodeImage | undefined> {
     const { image, info } = await this.cri.callImages<{ image: Image | null } & Info>('ImageStatus', {
-      ...{ image: { image: name }, verbose: true },
+      image: { image: name },
+      verbose: true,
     });
     if (image === null) return undefined;
     const { imageSpec } = JSON.parse(info['info'] ?? '{}') as { imageSpec?: ImageConfig };

@@ -121,7 +121,10 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
   if (Detach === true) {
     const forever = new AbortController().signal;
     void run({
-      ...{ stdin: undefined, stdout: undefined, stderr: undefined, signal: forever },
+      stdin: undefined,
+      stdout: undefined,
+      stderr: undefined,
+      signal: forever,
       onResize: () => undefined,
     }).catch(
       () => undefined, // nobody is there to be told

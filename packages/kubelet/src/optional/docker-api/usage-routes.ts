@@ -68,8 +68,9 @@ async function stats({ engine, parts, query, signal, stream }: Exchange): Promis
     if (before !== undefined) await engine.clock.sleep(SAMPLE_MS, signal).catch(() => undefined);
     const now = await sample();
     response.write(`${JSON.stringify(shownStats(container, now, before))}\n`);
+    if (!goesOn) break;
     before = now;
-  } while (goesOn && !signal.aborted);
+  } while (!signal.aborted);
   response.end();
 }
 
@@ -152,7 +153,9 @@ async function events({ engine, query, signal, stream }: Exchange): Promise<void
   const stop = AbortSignal.any([signal, ...(end === undefined ? [] : [end])]);
   const known = new Map((await engine.containers()).map((one) => [one.id, one]));
   const source = {
-    ...{ channel: engine.cri.channel, clock: engine.clock, listStates: () => engine.runtime.listStates() },
+    channel: engine.cri.channel,
+    clock: engine.clock,
+    listStates: () => engine.runtime.listStates(),
     // Events of all containers are wanted.
     podUidOf: () => Promise.resolve(''),
   };
@@ -178,9 +181,15 @@ async function events({ engine, query, signal, stream }: Exchange): Promise<void
         ...(type === 'died' ? { exitCode: String(exitCode) } : {}),
       };
       const event = {
-        ...{ status: action, id, from: image, Type: 'container', Action: action },
-        ...{ Actor: { ID: id, Attributes: attributes }, scope: 'local' },
-        ...{ time: Math.floor(at / 1000), timeNano: at * 1_000_000 },
+        status: action,
+        id,
+        from: image,
+        Type: 'container',
+        Action: action,
+        Actor: { ID: id, Attributes: attributes },
+        scope: 'local',
+        time: Math.floor(at / 1000),
+        timeNano: at * 1_000_000,
       };
       response.write(`${JSON.stringify(event)}\n`);
     };

@@ -17,7 +17,7 @@ export class StateFile<State extends PolicyState> {
   }
 
   /** Gives `restore` the state of an earlier kubelet, if there is one. Throws if it was made by another policy or does not fit the node. */
-  async load(policyName: string, restore: (state: State) => void): Promise<void> {
+  async load(policyName: string, restore?: (state: State) => void): Promise<void> {
     const text = await readFile(this.#path, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined;
       throw error;
@@ -29,7 +29,7 @@ export class StateFile<State extends PolicyState> {
         throw new Error(
           `configured policy "${policyName}" differs from state checkpoint policy "${state.policyName}"`,
         );
-      restore(state);
+      restore?.(state);
     } catch (error) {
       const todo = `please drain this node and delete the ${this.#manager} checkpoint file "${this.#path}" before restarting Kubelet`;
       throw new Error(`could not restore state from checkpoint: ${(error as Error).message}, ${todo}`, {

@@ -313,7 +313,8 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     if (known !== undefined) return known;
     // The sandbox is from before the kubelet's restart.
     const { info } = await call<{ info: Record<string, string> }>('PodSandboxStatus', {
-      ...{ podSandboxId, verbose: true },
+      podSandboxId,
+      verbose: true,
     });
     const { config } = JSON.parse(info['info'] ?? '{}') as { config?: { hostname?: string } };
     return config?.hostname ?? '';
@@ -352,7 +353,8 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
       ? (['PodSandboxStatus', 'podSandboxId', SANDBOX_READY] as const)
       : (['ContainerStatus', 'containerId', CONTAINER_STATE.running] as const);
     const { status, info } = await call<{ status: { state: number }; info: Record<string, string> }>(rpc, {
-      ...{ [name]: id, verbose: true },
+      [name]: id,
+      verbose: true,
     });
     if (status.state !== running) return 0;
     return (JSON.parse(info['info'] ?? '{}') as { pid?: number }).pid ?? 0;

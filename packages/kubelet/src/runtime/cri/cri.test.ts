@@ -15,18 +15,30 @@ import { containerRecord } from './records.ts';
 
 const namespaces: NamespaceOptions = { hostNetwork: false, hostPid: false, hostIpc: false, sharePid: false };
 const config: ContainerConfig = {
-  ...{ pod: { name: 'p', namespace: 'd', uid: 'u' }, name: 'app', attempt: 2, image: 'i', hash: 'h' },
-  ...{ command: undefined, args: ['a'], env: ['A=b=c'], workingDir: undefined, mounts: [] },
-  ...{
-    stdin: false,
-    stdinOnce: false,
-    tty: false,
-    namespaces,
-    resources: { oomScoreAdj: 0, cpuQuotaUs: 50_000 },
-  },
+  pod: { name: 'p', namespace: 'd', uid: 'u' },
+  name: 'app',
+  attempt: 2,
+  image: 'i',
+  hash: 'h',
+  command: undefined,
+  args: ['a'],
+  env: ['A=b=c'],
+  workingDir: undefined,
+  mounts: [],
+  stdin: false,
+  stdinOnce: false,
+  tty: false,
+  namespaces,
+  resources: { oomScoreAdj: 0, cpuQuotaUs: 50_000 },
   security: {
-    ...{ groups: ['5'], capabilitiesAdd: [], capabilitiesDrop: ['ALL'], privileged: false, user: 'app:3000' },
-    ...{ readOnlyRootFilesystem: false, noNewPrivileges: false, seccomp: { type: 'unconfined' } },
+    groups: ['5'],
+    capabilitiesAdd: [],
+    capabilitiesDrop: ['ALL'],
+    privileged: false,
+    user: 'app:3000',
+    readOnlyRootFilesystem: false,
+    noNewPrivileges: false,
+    seccomp: { type: 'unconfined' },
   },
 };
 
@@ -61,8 +73,15 @@ test('people find a pod’s sandbox by the pod’s labels, and the kubelet by it
   const labels = { app: 'web', 'io.kubernetes.pod.uid': 'forged' };
   const message = sandboxMessage(
     {
-      ...{ pod, labels, annotations: { note: 'x' }, attempt: 1, hostname: 'p', dns: undefined },
-      ...{ hostAliases: [], namespaces: shared, sysctls: {} },
+      pod,
+      labels,
+      annotations: { note: 'x' },
+      attempt: 1,
+      hostname: 'p',
+      dns: undefined,
+      hostAliases: [],
+      namespaces: shared,
+      sysctls: {},
     },
     { logRoot: '/var/log/pods', cgroupParent: undefined, nodeName: 'node-1' },
   );
@@ -76,9 +95,20 @@ test('people find a pod’s sandbox by the pod’s labels, and the kubelet by it
 test('a container that could not start has ended, with the runtime’s words', () => {
   const record = containerRecord(
     {
-      ...{ id: 'c', metadata: { name: 'app', attempt: 0 }, state: 2, createdAt: 5_000_000, startedAt: 0 },
-      ...{ finishedAt: 0, exitCode: 128, image: { image: 'i' }, imageRef: 'sha256:1', reason: 'StartError' },
-      ...{ message: 'no such program', labels: {}, annotations: {}, logPath: '' },
+      id: 'c',
+      metadata: { name: 'app', attempt: 0 },
+      state: 2,
+      createdAt: 5_000_000,
+      startedAt: 0,
+      finishedAt: 0,
+      exitCode: 128,
+      image: { image: 'i' },
+      imageRef: 'sha256:1',
+      reason: 'StartError',
+      message: 'no such program',
+      labels: {},
+      annotations: {},
+      logPath: '',
     },
     's',
     'containerd',
@@ -116,8 +146,13 @@ describe('logs on disk', () => {
         },
       });
     const options = {
-      ...{ follow: false, timestamps: false, tailLines: undefined, sinceMs: undefined, tty: false },
-      ...{ isRunning: () => Promise.resolve(false), ...more },
+      follow: false,
+      timestamps: false,
+      tailLines: undefined,
+      sinceMs: undefined,
+      tty: false,
+      isRunning: () => Promise.resolve(false),
+      ...more,
     };
     const stop = new AbortController();
     const done = readLog(path, options, { stdout: sink(), stderr: sink() }, stop.signal);

@@ -16,7 +16,10 @@ test('the end of a container is told once the runtime shows it, and the end of a
   const stop = new AbortController();
   const done = watchEvents(
     {
-      ...{ channel, clock, podUidOf: async () => 'uid', listStates: async () => [] },
+      channel,
+      clock,
+      podUidOf: async () => 'uid',
+      listStates: async () => [],
       isRunning: async () => isRunning,
     },
     (event) => told.push(event),

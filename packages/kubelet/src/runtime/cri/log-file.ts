@@ -181,7 +181,8 @@ async function readPart(
 ): Promise<void> {
   let rest: Buffer = Buffer.alloc(0);
   const chunk = Buffer.alloc(CHUNK_BYTES);
-  while (signal?.aborted !== true) {
+  for (;;) {
+    if (signal?.aborted === true) return;
     const position = part.offset + rest.length;
     const length = Math.min(chunk.length, (part.end ?? Infinity) - position);
     const { bytesRead } = length > 0 ? await part.file.read(chunk, 0, length, position) : { bytesRead: 0 };

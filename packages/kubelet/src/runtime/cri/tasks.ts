@@ -133,7 +133,9 @@ function outputOf(path: string): Output {
 /** Opens a named pipe for writing, before anybody reads it. */
 function inputOf(path: string): Socket {
   const socket = new Socket({
-    ...{ fd: openSync(path, constants.O_RDWR | constants.O_NONBLOCK), readable: false, writable: true },
+    fd: openSync(path, constants.O_RDWR | constants.O_NONBLOCK),
+    readable: false,
+    writable: true,
   });
   socket.on('error', () => undefined); // the command may end without reading all of its input
   return socket;

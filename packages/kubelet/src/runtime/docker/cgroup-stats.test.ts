@@ -16,10 +16,19 @@ test('figures of cgroup v2 have the units of version 1', async (t) => {
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
   assert.deepEqual(await statsV2(folder, 5), {
-    ...{ atMs: 5, cpuNanoseconds: 12_000, userNanoseconds: 8_000, systemNanoseconds: 4_000 },
-    ...{ periods: 3, throttledPeriods: 1, throttledNanoseconds: 6_000 },
-    ...{ memoryBytes: 5000, workingSetBytes: 4000, rssBytes: 3000, cacheBytes: 1900 },
-    ...{ pageFaults: 7, majorPageFaults: 2 },
+    atMs: 5,
+    cpuNanoseconds: 12_000,
+    userNanoseconds: 8_000,
+    systemNanoseconds: 4_000,
+    periods: 3,
+    throttledPeriods: 1,
+    throttledNanoseconds: 6_000,
+    memoryBytes: 5000,
+    workingSetBytes: 4000,
+    rssBytes: 3000,
+    cacheBytes: 1900,
+    pageFaults: 7,
+    majorPageFaults: 2,
   });
   // The root of the machine has no figure of its own.
   await rm(join(folder, 'memory.current'));

@@ -4,14 +4,29 @@ import type { ContainerConfig, SeccompProfile } from '../types.ts';
 import { containerOptions } from './create-options.ts';
 
 const config = (seccomp: SeccompProfile): ContainerConfig => ({
-  ...{ pod: { name: 'p', namespace: 'd', uid: 'u' }, name: 'app', attempt: 0, image: 'i', hash: 'h' },
-  ...{ command: undefined, args: undefined, env: [], workingDir: undefined, mounts: [] },
-  ...{ stdin: false, stdinOnce: false, tty: false },
+  pod: { name: 'p', namespace: 'd', uid: 'u' },
+  name: 'app',
+  attempt: 0,
+  image: 'i',
+  hash: 'h',
+  command: undefined,
+  args: undefined,
+  env: [],
+  workingDir: undefined,
+  mounts: [],
+  stdin: false,
+  stdinOnce: false,
+  tty: false,
   namespaces: { hostNetwork: false, hostPid: false, hostIpc: false, sharePid: false },
   resources: { oomScoreAdj: 0, cpuQuotaUs: 800_000 },
   security: {
-    ...{ groups: [], capabilitiesAdd: [], capabilitiesDrop: [], privileged: false, seccomp },
-    ...{ readOnlyRootFilesystem: false, noNewPrivileges: true },
+    groups: [],
+    capabilitiesAdd: [],
+    capabilitiesDrop: [],
+    privileged: false,
+    seccomp,
+    readOnlyRootFilesystem: false,
+    noNewPrivileges: true,
   },
 });
 

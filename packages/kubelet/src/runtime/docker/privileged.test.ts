@@ -15,7 +15,9 @@ test('what a privileged container has beside its privileges stays', () => {
   const options = { Image: 'a', HostConfig: { Privileged: true, NetworkMode: 'host', SecurityOpt: ['x=y'] } };
   assert.equal(withPrivileges(options, undefined), options);
   assert.deepEqual(withPrivileges(options, { Privileged: false, CapAdd: ['SYS_ADMIN'] }).HostConfig, {
-    ...{ Privileged: false, NetworkMode: 'host', CapAdd: ['SYS_ADMIN'] },
+    Privileged: false,
+    NetworkMode: 'host',
+    CapAdd: ['SYS_ADMIN'],
     SecurityOpt: ['x=y', 'apparmor=unconfined'],
   });
 });

@@ -1,6 +1,10 @@
 /** How long a simulated container runs. Pure. */
-import type { HollowRun } from '../types.ts';
-import { type PodContainer, type PodObject } from '../../core/types.ts';
+import type { ContainerConfig } from '../types.ts';
+
+export interface HollowRun {
+  readonly afterMs: number;
+  readonly exitCode: number;
+}
 
 /** An annotation of pods. With `.<container>` appended it only applies to one container. */
 export const RUN_SECONDS = 'hollow.kubelab.dev/run-seconds';
@@ -10,15 +14,17 @@ export const EXIT_CODE = 'hollow.kubelab.dev/exit-code';
  * Containers that are expected to end (init containers, and those of pods that are not always restarted, such as in Jobs) end at once,
  * unless an annotation sets a time. All others run until they are stopped.
  */
-export function hollowRun(pod: PodObject, { spec, kind }: PodContainer): HollowRun | undefined {
+export function hollowRun({
+  name: container,
+  isTask = false,
+  podAnnotations,
+}: ContainerConfig): HollowRun | undefined {
   const annotation = (name: string) => {
-    const text = pod.metadata.annotations?.[`${name}.${spec.name}`] ?? pod.metadata.annotations?.[name];
+    const text = podAnnotations?.[`${name}.${container}`] ?? podAnnotations?.[name];
     const value = Number(text);
     return text === undefined || !Number.isFinite(value) || value < 0 ? undefined : value;
   };
   const seconds = annotation(RUN_SECONDS);
-  const policy = spec.restartPolicy ?? pod.spec.restartPolicy ?? 'Always';
-  const isTask = kind === 'init' || (kind === 'regular' && policy !== 'Always');
   if (seconds === undefined && !isTask) return undefined;
   return { afterMs: (seconds ?? 0) * 1000, exitCode: annotation(EXIT_CODE) ?? 0 };
 }

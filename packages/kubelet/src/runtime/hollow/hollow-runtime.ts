@@ -6,7 +6,6 @@ import {
   type AppliedResources,
   type ContainerConfig,
   type ContainerRecord,
-  type HollowRun,
   type ImageInfo,
   type PodListing,
   type PodSandbox,
@@ -15,6 +14,7 @@ import {
   RuntimeError,
   type RuntimeEvent,
 } from '../types.ts';
+import { type HollowRun, hollowRun } from './hollow-run.ts';
 
 export interface HollowRuntimeOptions {
   readonly clock: Clock;
@@ -32,6 +32,7 @@ const FIRST_POD_ADDRESS = 2n;
 export class HollowRuntime implements Runtime {
   readonly scheme = 'hollow';
   readonly isHollow = true;
+  readonly hasStrictGroups = true;
   readonly #options: HollowRuntimeOptions;
   readonly #sandboxes = new Map<string, PodSandbox>();
   readonly #containers = new Map<string, ContainerRecord>();
@@ -47,6 +48,11 @@ export class HollowRuntime implements Runtime {
 
   async version() {
     return { runtime: 'hollow://1', os: 'linux', arch: process.arch === 'x64' ? 'amd64' : process.arch };
+  }
+
+  /** Without processes, no restriction can be broken. */
+  async features() {
+    return { appArmor: true, seLinux: true, userNamespaces: true };
   }
 
   async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
@@ -95,7 +101,8 @@ export class HollowRuntime implements Runtime {
       createdAtMs: this.#options.clock.now(),
       resources: { cpuShares, cpuQuotaUs, memoryBytes },
     });
-    if (config.hollowRun !== undefined) this.#runs.set(id, config.hollowRun);
+    const run = hollowRun(config);
+    if (run !== undefined) this.#runs.set(id, run);
     return id;
   }
 

@@ -11,7 +11,7 @@ test('what containers write is told by container, and measured once a minute', a
   const clock = new FakeClock();
   let reads = 0;
   const containerDiskBytes = async () => 4096 * ++reads;
-  const runtime = { isHollow: false, containerDiskBytes } as Partial<Runtime> as Runtime;
+  const runtime = { containerDiskBytes } as Partial<Runtime> as Runtime;
   const disk = new DiskMetrics({ runtime, clock, rootDir: tmpdir() });
   const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', creationTimestamp: '' };
   const spec = { name: 'app' };

@@ -22,19 +22,22 @@ export class DiskMetrics {
 
   /** The size of each container's own files, by its id. */
   async usage(pods: readonly PodFigures[]): Promise<ReadonlyMap<string, number>> {
-    if (!this.#runtime.isHollow)
-      await this.#refresh(pods.flatMap(({ containers }) => containers.map(({ id }) => id)));
+    await this.#refresh(pods.flatMap(({ containers }) => containers.map(({ id }) => id)));
     return this.#bytes;
   }
 
   async families(pods: readonly PodFigures[]): Promise<MetricFamily[]> {
-    if (this.#runtime.isHollow) return [];
     const containers = pods.flatMap(({ pod, containers: all }) =>
       all.map(({ id, name, image }) => ({
         id,
         labels: {
-          ...{ container: name, id, image, name: id, device: '' },
-          ...{ namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name },
+          container: name,
+          id,
+          image,
+          name: id,
+          device: '',
+          namespace: pod.metadata.namespace ?? '',
+          pod: pod.metadata.name,
         },
       })),
     );

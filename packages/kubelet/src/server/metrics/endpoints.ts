@@ -1,17 +1,23 @@
-import { type Clock, type MetricFamily, processMetrics, type Tally } from '@kubelab/component-base';
+import {
+  type Clock,
+  type Logger,
+  type MetricFamily,
+  processMetrics,
+  type Tally,
+} from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { PodObject } from '../../core/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { DiskMetrics } from './disk-metrics.ts';
 import { podFigures, type PodFigures, runningIds, sumOf } from './figures.ts';
 import { cadvisorMetrics, resourceMetrics } from './prometheus.ts';
-import type { Sample, StatsSampler } from './sampler.ts';
+import { type Sample, StatsSampler } from './sampler.ts';
 import { statsSummary } from './summary.ts';
 import { VolumeFigures, type VolumeFiguresDeps } from './volume-figures.ts';
 
 export interface MetricsDeps {
   readonly runtime: Runtime;
-  readonly sampler: StatsSampler;
+  readonly log: Logger;
   readonly clock: Clock;
   readonly nodeName: string;
   readonly rootDir: string;
@@ -30,13 +36,21 @@ export interface MetricsDeps {
 /** Serves `/stats/summary` and all paths below `/metrics`. */
 export class MetricsEndpoints {
   readonly #deps: MetricsDeps;
-  readonly #disk: DiskMetrics;
+  /** Undefined on a hollow node, whose containers count as using what they request. */
+  readonly #meters: { readonly sampler: StatsSampler; readonly disk: DiskMetrics } | undefined;
   readonly #volumes: VolumeFigures;
 
   constructor(deps: MetricsDeps) {
     this.#deps = deps;
-    this.#disk = new DiskMetrics(deps);
+    this.#meters = deps.runtime.isHollow
+      ? undefined
+      : { sampler: new StatsSampler(deps), disk: new DiskMetrics(deps) };
     this.#volumes = new VolumeFigures(deps);
+  }
+
+  /** Measures the containers until the signal is aborted. */
+  async run(signal: AbortSignal): Promise<void> {
+    await this.#meters?.sampler.run(signal);
   }
 
   async summary() {
@@ -44,7 +58,7 @@ export class MetricsEndpoints {
     const { node, pods } = await this.#figures();
     const volumes = await this.#volumes.of(pods.map(({ pod }) => pod));
     const figures = { name, startedAtMs, rootDir, sample: node, memoryBytes: machine.memoryBytes };
-    const fileBytes = await this.#disk.usage(pods);
+    const fileBytes = (await this.#meters?.disk.usage(pods)) ?? new Map<string, number>();
     return statsSummary({ ...figures, fileBytes, nowMs: this.#deps.clock.now() }, pods, volumes);
   }
 
@@ -61,7 +75,10 @@ export class MetricsEndpoints {
       }
       case 'cadvisor': {
         const { node, pods } = await this.#figures();
-        return [...cadvisorMetrics(node, pods, machine), ...(await this.#disk.families(pods))];
+        return [
+          ...cadvisorMetrics(node, pods, machine),
+          ...((await this.#meters?.disk.families(pods)) ?? []),
+        ];
       }
       case 'probes':
         return [probes.family];
@@ -71,12 +88,13 @@ export class MetricsEndpoints {
   }
 
   async #figures(): Promise<{ readonly node: Sample | undefined; readonly pods: readonly PodFigures[] }> {
-    const { runtime, sampler, clock } = this.#deps;
+    const { clock } = this.#deps;
+    const sampler = this.#meters?.sampler;
     const all = this.#deps.pods();
-    if (!runtime.isHollow) await sampler.refresh(runningIds(all));
-    const pods = podFigures(all, sampler, { isHollow: runtime.isHollow, nowMs: clock.now() });
+    await sampler?.refresh(runningIds(all));
+    const pods = podFigures(all, sampler, clock.now());
     const used = pods.flatMap(({ containers }) => containers.map(({ sample }) => sample));
-    return { node: runtime.isHollow ? sumOf(used, clock.now()) : sampler.node, pods };
+    return { node: sampler === undefined ? sumOf(used, clock.now()) : sampler.node, pods };
   }
 
   async #own(): Promise<MetricFamily[]> {

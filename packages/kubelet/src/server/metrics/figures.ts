@@ -32,11 +32,11 @@ function runtimeId(containerId: string): string {
   return containerId.replace(/^[^:]*:\/\//, '');
 }
 
-/** The measurements of each pod's running containers. */
+/** The measurements of each pod's running containers. Without a sampler, their requests stand in. */
 export function podFigures(
   pods: readonly PodObject[],
-  sampler: StatsSampler,
-  declared: { readonly isHollow: boolean; readonly nowMs: number },
+  sampler: StatsSampler | undefined,
+  nowMs: number,
 ): PodFigures[] {
   return pods.map((pod) => {
     const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
@@ -47,9 +47,10 @@ export function podFigures(
       if (status?.containerID === undefined || startedAt === undefined) return [];
       const startedAtMs = Date.parse(startedAt);
       const id = runtimeId(status.containerID);
-      const sample = declared.isHollow
-        ? declaredSample(spec, startedAtMs, declared.nowMs)
-        : sinceStart(sampler.container(id), startedAtMs);
+      const sample =
+        sampler === undefined
+          ? declaredSample(spec, startedAtMs, nowMs)
+          : sinceStart(sampler.container(id), startedAtMs);
       return sample === undefined
         ? []
         : [{ name: spec.name, id, image: status.image, startedAtMs, sample, spec }];

@@ -45,8 +45,7 @@ test('CPU usage is the rate since the last measurement, and at first that of the
   const clock = new FakeClock(START_MS + 10_000);
   let used = 5;
   const sampler = new StatsSampler({ runtime: runtime(clock, () => used), clock, log: silentLogger });
-  const usage = () =>
-    podFigures([pod], sampler, { isHollow: false, nowMs: clock.now() })[0]?.containers[0]?.sample;
+  const usage = () => podFigures([pod], sampler, clock.now())[0]?.containers[0]?.sample;
   await sampler.refresh(['c1']);
   assert.equal(usage()?.usageNanoCores, 500_000_000);
   await clock.advance(10_000);
@@ -60,7 +59,7 @@ test('containers, pods and the node have upstream\u2019s metrics, names and labe
   const clock = new FakeClock(START_MS + 10_000);
   const sampler = new StatsSampler({ runtime: runtime(clock, () => 5), clock, log: silentLogger });
   await sampler.refresh(['c1']);
-  const pods = podFigures([pod], sampler, { isHollow: false, nowMs: clock.now() });
+  const pods = podFigures([pod], sampler, clock.now());
   const text = metricsText(cadvisorMetrics(sampler.node, pods, { cpu: 2, memoryBytes: 1 }));
   const wanted = [
     'container_cpu_usage_seconds_total{container="app",id="c1",image="i",name="c1",namespace="default",pod="web",cpu="total"} 5',

@@ -9,9 +9,7 @@ import {
 import { formatCpuSet, parseCpuSet } from '../../../core/cpu-set.ts';
 import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';
 import { distributeCpus } from './distribute-cpus.ts';
-import { cpuHints, type TopologyHint } from '../../topology-manager/core/hints.ts';
-import { MemoryAssignments } from '../../memory-manager/core/memory-assignments.ts';
-import { mergeHints, type TopologyPolicy } from '../../topology-manager/core/merge-hints.ts';
+import { cpuHints } from './cpu-hints.ts';
 import { takeCpus } from './take-cpus.ts';
 
 /** Cores have two threads: the second ones are numbered after all first ones. Sockets alternate, each with one NUMA node. */
@@ -62,7 +60,10 @@ test('CPUs are distributed evenly if one NUMA node does not have enough', () => 
 
 describe('containers with CPUs of their own', () => {
   const none: CpuPolicyOptions = {
-    ...{ fullCoresOnly: false, acrossNumaNodes: false, acrossCores: false, strictReservation: false },
+    fullCoresOnly: false,
+    acrossNumaNodes: false,
+    acrossCores: false,
+    strictReservation: false,
   };
   const request = (
     podUid: string,
@@ -70,7 +71,10 @@ describe('containers with CPUs of their own', () => {
     container = 'app',
     runsOnce: string[] = [],
   ): CpuRequest => ({
-    ...{ podUid, container, count, runsOnce: new Set(runsOnce) },
+    podUid,
+    container,
+    count,
+    runsOnce: new Set(runsOnce),
   });
   const create = (options: Partial<CpuPolicyOptions> = {}) =>
     new CpuAssignments(machine(4, 1), parseCpuSet('0,4'), { ...none, ...options });
@@ -148,83 +152,4 @@ test('the NUMA nodes that have enough CPUs, the fewest of them preferred', () =>
   assert.deepEqual(hints('0-1', 2), ['3'], 'one node would do, but has not enough free ones');
   assert.deepEqual(hints('1-7', 2, '0'), ['1!', '3'], 'CPUs that are passed on have to be among them');
   assert.deepEqual(hints('0', 2), []);
-});
-
-test('policies decide whether all resources are near each other', () => {
-  const at = (nodes: number | undefined, isPreferred = true): TopologyHint => ({ nodes, isPreferred });
-  type Result = TopologyHint | 'refused';
-  const cases: [title: string, hints: TopologyHint[][], results: Partial<Record<TopologyPolicy, Result>>][] =
-    [
-      [
-        'no wishes',
-        [],
-        { none: at(undefined), 'best-effort': at(3), restricted: at(3), 'single-numa-node': at(undefined) },
-      ],
-      [
-        'one node has all',
-        [[at(1), at(2), at(3, false)], [at(2)]],
-        { 'best-effort': at(2), 'single-numa-node': at(2) },
-      ],
-      [
-        'no node has all',
-        [[at(1)], [at(2)]],
-        {
-          none: at(undefined),
-          'best-effort': at(3, false),
-          restricted: 'refused',
-          'single-numa-node': 'refused',
-        },
-      ],
-      ['both nodes are needed', [[at(3)], [at(3)]], { restricted: at(3), 'single-numa-node': 'refused' }],
-      [
-        'nothing is possible',
-        [[]],
-        { 'best-effort': at(3, false), restricted: 'refused', 'single-numa-node': 'refused' },
-      ],
-      [
-        'a wider place is no match',
-        [[at(1)], [at(3)]],
-        { 'best-effort': at(1, false), restricted: 'refused' },
-      ],
-      ['some do not mind', [[at(undefined)], [at(1)]], { restricted: at(1), 'single-numa-node': at(1) }],
-    ];
-  for (const [title, hints, results] of cases)
-    for (const [policy, result] of Object.entries(results))
-      assert.deepEqual(
-        mergeHints(policy as TopologyPolicy, 3, hints) ?? 'refused',
-        result,
-        `${title}: ${policy}`,
-      );
-});
-
-test('MEM-1 memory comes from as few NUMA nodes as possible, which are not shared with other groups of nodes', () => {
-  const memory = () =>
-    new MemoryAssignments(
-      [0, 1].map((node) => ({ node, total: { memory: 100 }, reserved: { memory: node === 0 ? 10 : 0 } })),
-    );
-  const request = (podUid: string, bytes: number) => ({
-    podUid,
-    container: 'app',
-    amounts: { memory: bytes },
-  });
-  const nodes = (from: MemoryAssignments, podUid: string) => [...(from.nodesOf(podUid, 'app') ?? [])];
-  const first = memory();
-  assert.deepEqual(first.hints(request('a', 95)), [
-    [
-      { nodes: 2, isPreferred: true },
-      { nodes: 3, isPreferred: false },
-    ],
-  ]);
-  first.assign(request('a', 60));
-  first.assign(request('b', 60));
-  assert.deepEqual([nodes(first, 'a'), nodes(first, 'b')], [[0], [1]]);
-  assert.deepEqual(first.hints(request('c', 50)), [[]], 'both nodes are used on their own');
-  assert.throws(() => first.assign(request('c', 50)), /NUMA nodes with enough memory/);
-  const again = memory();
-  again.restore(JSON.parse(JSON.stringify(first.state)));
-  assert.deepEqual(again.state, first.state);
-  const wide = memory();
-  wide.assign(request('a', 150));
-  assert.deepEqual(nodes(wide, 'a'), [0, 1]);
-  assert.deepEqual(wide.hints(request('b', 20)), [[{ nodes: 3, isPreferred: false }]]);
 });

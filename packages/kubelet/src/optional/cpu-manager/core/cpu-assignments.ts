@@ -1,7 +1,8 @@
 import { type CpuSet, formatCpuSet, isWithin, parseCpuSet, union, without } from '../../../core/cpu-set.ts';
 import { type CpuTopology, threadsPerCore } from '../../topology-manager/core/cpu-topology.ts';
+import { cpuHints } from './cpu-hints.ts';
 import { distributeCpus } from './distribute-cpus.ts';
-import { ANYWHERE, cpuHints, hasNode, type NodeMask, type TopologyHint } from '../../topology-manager/core/hints.ts';
+import { ANYWHERE, hasNode, type NodeMask, type TopologyHint } from '../../topology-manager/core/hints.ts';
 import { takeCpus } from './take-cpus.ts';
 
 /** Upstream's options of the policy `static`. */

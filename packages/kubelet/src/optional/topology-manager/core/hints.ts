@@ -1,6 +1,4 @@
 /** On which NUMA nodes a container could get a resource, and how good that would be. Upstream: `topologymanager`. */
-import type { CpuSet } from '../../../core/cpu-set.ts';
-import type { CpuTopology } from './cpu-topology.ts';
 
 /** NUMA nodes as bits: `0b101` for the nodes 0 and 2. */
 export type NodeMask = number;
@@ -35,21 +33,4 @@ export function masksWithin(nodes: NodeMask): NodeMask[] {
   const masks: NodeMask[] = [];
   for (let mask = nodes; mask > 0; mask = (mask - 1) & nodes) masks.push(mask);
   return masks.toSorted((a, b) => nodeCount(a) - nodeCount(b) || a - b);
-}
-
-/** The places where the container could have `count` CPUs. `reusable` are CPUs that it has to take over from the pod's init containers. */
-export function cpuHints(
-  topology: CpuTopology,
-  { free, reusable, count }: { readonly free: CpuSet; readonly reusable: CpuSet; readonly count: number },
-): TopologyHint[] {
-  const masks = masksWithin(maskOf(topology.map(({ numaNode }) => numaNode)));
-  const cpusIn = (mask: NodeMask) => topology.filter(({ numaNode }) => hasNode(mask, numaNode));
-  const fewest = Math.min(...masks.filter((mask) => cpusIn(mask).length >= count).map(nodeCount));
-  return masks.flatMap((nodes) => {
-    const here = cpusIn(nodes);
-    const reused = here.filter(({ id }) => reusable.has(id)).length;
-    const found = here.filter(({ id }) => free.has(id) || reusable.has(id)).length;
-    if (reused < reusable.size || found < count) return [];
-    return [{ nodes, isPreferred: nodeCount(nodes) === fewest }];
-  });
 }

@@ -1,0 +1,60 @@
+import { Node } from '@kubelab/api';
+import {
+  createEventRecorder,
+  createInformerFactory,
+  type EventRecorder,
+  type Informer,
+  type InformerFactory,
+  type KubeClient,
+} from '@kubelab/client';
+import type { Clock, Logger, Random } from '@kubelab/component-base';
+import { containerFieldPath, type PodEvent } from './core/types.ts';
+import type { KubeletFlags } from './flags.ts';
+import type { ImageSource } from './images/image-sources.ts';
+import { keepingLogs } from './logs/removed-logs.ts';
+import type { NodeFacts } from './node/node-facts.ts';
+import type { PodCidrFile } from './node/pod-cidr.ts';
+import { PodWorkers } from './pods/pod-workers.ts';
+import type { Runtime } from './runtime/types.ts';
+
+/** What a kubelet is given. */
+export interface KubeletOptions {
+  readonly flags: KubeletFlags;
+  readonly facts: NodeFacts;
+  readonly client: KubeClient;
+  readonly runtime: Runtime;
+  readonly imageSources: readonly ImageSource[];
+  readonly podCidr: PodCidrFile;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly random: Random;
+}
+
+/** What all parts of one kubelet share. */
+export interface KubeletContext extends KubeletOptions {
+  readonly nodeName: string;
+  readonly informers: InformerFactory;
+  readonly nodes: Informer<Node>;
+  /** The pods of this node. The list exists before every other part, so that each of them can ask it. */
+  readonly workers: PodWorkers;
+  readonly events: EventRecorder;
+  readonly event: PodEvent;
+}
+
+export function createContext(options: KubeletOptions): KubeletContext {
+  const { client, clock, flags, log, random } = options;
+  const { nodeName } = options.facts;
+  const informers = createInformerFactory(client, { clock, log, random });
+  // Only the routes to other nodes' pods need other Nodes, and Kubernetes' own API server lets a kubelet read no Node but its own.
+  const nodes = flags['manage-network']
+    ? informers.of(Node)
+    : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
+  const workers = new PodWorkers();
+  const runtime = keepingLogs({ ...options, workers });
+  const events = createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });
+  const event: PodEvent = (pod, type, reason, message, container) => {
+    const fieldPath = containerFieldPath(pod, container);
+    events.event({ apiVersion: 'v1', kind: 'Pod', metadata: pod.metadata, fieldPath }, type, reason, message);
+  };
+  return { ...options, nodeName, informers, nodes, workers, runtime, events, event };
+}

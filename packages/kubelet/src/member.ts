@@ -1,0 +1,71 @@
+import type { ComponentContext, ComponentOptions } from '@kubelab/component-base';
+import { connectAsNode } from './certificates/client-identity.ts';
+import { readKubeletConfig } from './config-file.ts';
+import { kubeletFlags } from './flags.ts';
+import { findImageSources } from './images/image-sources.ts';
+import { createKubelet } from './kubelet.ts';
+import { shutdownPeriods } from './node/graceful-shutdown.ts';
+import { nodeFacts } from './node/node-facts.ts';
+import { PodCidrFile } from './node/pod-cidr.ts';
+import { readMachine } from './node/system-info.ts';
+import { createRuntime } from './runtime/create-runtime.ts';
+import { servePort } from './server/serve-port.ts';
+
+type Member = ComponentOptions<typeof kubeletFlags>;
+
+export const kubelet: Member = {
+  name: 'kubelet',
+  summary: 'The node agent: turns pods into containers.',
+  flags: kubeletFlags,
+  readConfig: readKubeletConfig,
+  start,
+};
+
+/** A kubelet that also stops, and ends its pods first, when the listener that `onShutdown` gets is called. */
+export function kubeletUntil(onShutdown: (listener: () => void) => void): Member {
+  return { ...kubelet, start: (context) => start(context, onShutdown) };
+}
+
+async function start(
+  context: ComponentContext<typeof kubeletFlags>,
+  onShutdown?: (listener: () => void) => void,
+) {
+  const { flags, clock, log, random, signal, onStop, beforeStop, fatal } = context;
+
+  // 1. The machine and its container runtime, which may become available later.
+  const machine = await readMachine(flags);
+  const podCidr = new PodCidrFile(flags['pod-cidr-file']);
+  if (flags['pod-cidr'] !== undefined) await podCidr.set(flags['pod-cidr']);
+  const runtime = await createRuntime({
+    flags,
+    clock,
+    nodeName: machine.nodeName,
+    podCidr: () => podCidr.cidr,
+  });
+  onStop(() => runtime.close());
+  const facts = nodeFacts(flags, machine, runtime);
+
+  // 2. The API server, which may also become available later.
+  const client = await connectAsNode(context, facts);
+  onStop(() => client.close());
+
+  // 3. The parts that run pods, and the port for logs, exec and metrics.
+  const imageSources = await findImageSources(flags);
+  const options = { flags, facts, client, runtime, imageSources, podCidr, clock, log, random };
+  const agent = await createKubelet(options);
+  await servePort({ ...context, ...options }, agent);
+
+  // 4. The main loop. Pods outlive their kubelet, unless the node shuts down with it.
+  let isNodeShutdown = false;
+  beforeStop(async () => {
+    const periods = shutdownPeriods(flags, isNodeShutdown);
+    if (periods.totalMs > 0) await agent.shutDown(periods);
+  });
+  onShutdown?.(() => {
+    isNodeShutdown = true;
+    context.stop();
+  });
+  agent.run(signal).catch((err: unknown) => {
+    if (!signal.aborted) fatal('kubelet failed', err);
+  });
+}

@@ -1,0 +1,143 @@
+import { dirname, join } from 'node:path';
+import { resourceAmounts } from '@kubelab/api';
+import { parseDuration } from '@kubelab/component-base';
+import { splitList } from '@kubelab/component-base/ip';
+import { type CpuSet, parseCpuSet } from '../core/cpu-set.ts';
+import {
+  parseThresholds,
+  reservedByThresholds,
+  softThresholds,
+  type Threshold,
+} from '../core/eviction-thresholds.ts';
+import type { FieldContext } from '../core/field-ref.ts';
+import { allocatableOf, parseCapacity, parseReserved } from '../core/node-status.ts';
+import type { NodeSize } from '../core/resources.ts';
+import type { PodObject } from '../core/types.ts';
+import type { KubeletFlags } from '../flags.ts';
+import type { Runtime } from '../runtime/types.ts';
+import type { Machine } from './system-info.ts';
+
+type Quantities = Readonly<Record<string, string>>;
+
+/** What follows from the flags, the machine and the runtime together. It does not change while the kubelet runs. */
+export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDns'> {
+  readonly hostIp: string;
+  /** All addresses of the node, `hostIp` first. */
+  readonly hostIps: readonly string[];
+  /** As the Node shows them. */
+  readonly quantities: { readonly capacity: Quantities; readonly allocatable: Quantities };
+  /** What pods may request, by resource name: cpu in thousandths, others in whole units. */
+  readonly allocatable: Readonly<Record<string, number>>;
+  /** The whole node, including what is reserved. */
+  readonly size: NodeSize;
+  /** The node without what is reserved for the system and for Kubernetes. */
+  readonly unreserved: NodeSize;
+  readonly reservedCpus: CpuSet | undefined;
+  readonly thresholds: readonly Threshold[];
+  readonly certDir: string;
+  /** kubelab's own paths, which pods may not mount. */
+  readonly ownPaths: readonly string[];
+  /** Whether the node has a mount namespace of its own, in which it may mount volumes and open devices. */
+  readonly hasOwnMounts: boolean;
+  /** Undefined where pods have no cgroups. */
+  readonly cgroupRoot: string | undefined;
+  /** Undefined where no plugins and drivers are served. */
+  readonly pluginDir: string | undefined;
+}
+
+/** A hollow node shares its machine with others, and leaves it alone. */
+const HOLLOW = { thresholds: [], hasOwnMounts: false, cgroupRoot: undefined, pluginDir: undefined };
+
+/** Throws if a flag has a wrong value. */
+export function nodeFacts(
+  flags: KubeletFlags,
+  machine: Machine,
+  runtime: Pick<Runtime, 'isHollow'>,
+): NodeFacts {
+  const onMachine = runtime.isHollow
+    ? HOLLOW
+    : {
+        thresholds: evictionThresholds(flags),
+        hasOwnMounts: true,
+        cgroupRoot: flags['cgroup-root'],
+        pluginDir: flags['plugin-dir'],
+      };
+  const pods = flags['max-pods'] === undefined ? [] : [`pods=${flags['max-pods']}`];
+  const capacity = parseCapacity([...flags['node-capacity'], ...pods], machine.capacity);
+  const cpuList = flags['reserved-cpus'] ?? '';
+  const reservedCpus = cpuList === '' ? undefined : parseCpuSet(cpuList);
+  const unreserved = allocatableOf(capacity, ...reservedAmounts(flags, reservedCpus));
+  const allocatable = allocatableOf(
+    unreserved,
+    reservedByThresholds(onMachine.thresholds, resourceAmounts(capacity)),
+  );
+  const hostIps = splitList(flags['node-ip']);
+  return {
+    ...onMachine,
+    nodeName: machine.nodeName,
+    system: machine.system,
+    nodeDns: machine.nodeDns,
+    hostIp: hostIps[0] ?? '',
+    hostIps,
+    quantities: { capacity, allocatable },
+    allocatable: resourceAmounts(allocatable),
+    size: { ...sizeOf(capacity), oomScoreMin: machine.oomScoreMin },
+    unreserved: sizeOf(unreserved),
+    reservedCpus,
+    certDir: flags['cert-dir'] ?? join(flags['root-dir'], 'pki'),
+    ownPaths: ownPaths(flags),
+  };
+}
+
+export function evictionThresholds(flags: KubeletFlags): Threshold[] {
+  const graces = flags['eviction-soft-grace-period'].map((text) => {
+    const [signal = '', duration = ''] = text.split('=');
+    const ms = parseDuration(duration);
+    if (ms === undefined) throw new Error(`--eviction-soft-grace-period: "${text}" is not signal=duration`);
+    return [signal, ms] as const;
+  });
+  return [
+    ...parseThresholds('eviction-hard', flags['eviction-hard']),
+    ...softThresholds(flags['eviction-soft'], new Map(graces)),
+  ];
+}
+
+/** What is reserved for Kubernetes and for the system. A list of CPUs replaces their number. */
+function reservedAmounts(flags: KubeletFlags, cpus: CpuSet | undefined): Record<string, number>[] {
+  const reserved = (['kube-reserved', 'system-reserved'] as const).map((name) =>
+    parseReserved(name, flags[name]),
+  );
+  if (cpus === undefined) return reserved;
+  return [...reserved.map((amounts) => ({ ...amounts, cpu: 0 })), { cpu: cpus.size * 1000 }];
+}
+
+function sizeOf(quantities: Quantities): NodeSize {
+  const { cpu = 0, memory = 0 } = resourceAmounts(quantities);
+  return { cpuMillis: cpu, memoryBytes: memory };
+}
+
+/** The engine's socket, and every folder with state or keys of the node. */
+function ownPaths(flags: KubeletFlags): string[] {
+  const files = [flags.kubeconfig, flags['tls-private-key-file'], flags['pod-cidr-file'], flags['cert-dir']];
+  const endpoint = flags['container-runtime-endpoint'];
+  return [
+    flags['root-dir'],
+    ...files.flatMap((path) => (path === undefined ? [] : [dirname(path)])),
+    ...(endpoint.startsWith('unix://') ? [endpoint.slice('unix://'.length)] : []),
+  ];
+}
+
+/** What the downward API can show a pod. */
+export function fieldContext(
+  { hostIps, allocatable }: Pick<NodeFacts, 'hostIps' | 'allocatable'>,
+  pod: PodObject,
+  podIps: readonly string[],
+): FieldContext {
+  const { cpu = 0, memory = 0, 'ephemeral-storage': storage = 0 } = allocatable;
+  return {
+    pod,
+    podIps,
+    hostIps,
+    allocatable: { cpuMillis: cpu, memoryBytes: memory, ephemeralStorageBytes: storage },
+  };
+}

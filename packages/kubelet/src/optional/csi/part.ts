@@ -1,0 +1,63 @@
+/** Volumes of CSI drivers, and the CSINode that lists the drivers of this node. */
+import { bytesOf, storageCapacity } from '@kubelab/api';
+import type { NodeObject, PodObject, VolumeSpec } from '../../core/types.ts';
+import { PluginSet } from '../../plugins/plugin-set.ts';
+import type { BoundClaim } from '../../volumes/claims.ts';
+import type { OptionalPart, PartContext } from '../part.ts';
+import { ensureCsiNode, writeCsiNode } from './csi-node.ts';
+import { ephemeralRequest, requestOf } from './csi-request.ts';
+import { CsiVolumes, usageOf } from './csi-volumes.ts';
+import { connectDriver, type CsiDriver } from './driver.ts';
+import { growVolume } from './grow-volume.ts';
+
+export function createPart(context: PartContext): OptionalPart {
+  const { client, event, log, nodeName, reporter } = context;
+  const drivers = new PluginSet<CsiDriver>({
+    connect: connectDriver,
+    onChange: (all) => writeCsiNode(client, nodeName, all),
+  });
+  const csi = new CsiVolumes({
+    ...context,
+    rootDir: context.folder,
+    driver: (name) => drivers.get(name),
+    onChange: () => reporter.report(),
+  });
+  reporter.include(async () => ({ volumesInUse: await csi.inUse() }));
+  /** The uid of the Node that has its CSINode. */
+  let ownerOfCsiNode: string | undefined;
+
+  async function onNode({ metadata }: NodeObject): Promise<void> {
+    if (metadata.uid === ownerOfCsiNode) return;
+    ownerOfCsiNode = metadata.uid;
+    try {
+      await ensureCsiNode(client, metadata, drivers.list());
+    } catch (err) {
+      // The next change of the Node, its own heartbeats among them, is another chance.
+      ownerOfCsiNode = undefined;
+      log.warn('CSINode not written', { err });
+    }
+  }
+
+  async function setUp(pod: PodObject, volume: VolumeSpec, bound?: BoundClaim): Promise<string | undefined> {
+    const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
+    const request = bound === undefined ? ephemeralRequest(pod, volume) : requestOf(bound.volume, isReadOnly);
+    if (request === undefined) return undefined;
+    if (bound === undefined) return csi.setUp(pod, request);
+    const { metadata, status } = bound.claim;
+    const path = await csi.setUp(pod, { ...request, podVolume: volume.name, claim: metadata.name });
+    if (!request.isReadOnly && storageCapacity(bound.volume) > bytesOf(status?.capacity?.['storage'] ?? 0))
+      await growVolume({ client, csi, event }, pod, bound, request);
+    return path;
+  }
+
+  return {
+    onNode,
+    drivers: ['CSIPlugin', drivers],
+    volumes: {
+      setUp,
+      usage: (podUid, volume) => csi.stats(podUid, volume).then((stats) => stats && usageOf(stats)),
+      podUids: () => csi.podUids(),
+      tearDown: (podUid) => csi.tearDown(podUid),
+    },
+  };
+}

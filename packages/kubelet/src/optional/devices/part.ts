@@ -1,0 +1,70 @@
+/** Devices for containers: those of device plugins, and those of drivers for dynamic resource allocation (DRA). */
+import { join } from 'node:path';
+import { PluginSet } from '../../plugins/plugin-set.ts';
+import { allocationRefusal, type OptionalPart, type PartContext } from '../part.ts';
+import { ClaimManager } from './claim-manager.ts';
+import { withDeviceHealth } from './device-health.ts';
+import { DeviceManager } from './device-manager.ts';
+import { connectDraDriver, type DraDriver } from './dra-driver.ts';
+import { grantedOptions } from './granted-options.ts';
+import { servePodResources } from './pod-resources.ts';
+
+export function createPart({
+  client,
+  clock,
+  folder,
+  log,
+  parts,
+  reporter,
+  workers,
+}: PartContext): OptionalPart {
+  // The statuses of pods show the health of their devices.
+  const onHealth = () => workers.kickAll();
+  const devices = new DeviceManager({
+    folder: join(folder, 'device-plugins'),
+    clock,
+    log,
+    onDevices() {
+      reporter.report();
+      onHealth();
+    },
+    isActive: (uid) => workers.isActive(uid),
+  });
+  reporter.include(() => ({ devices: devices.counts() }));
+  const drivers = new PluginSet<DraDriver>({
+    connect: (name, socket, versions) => connectDraDriver(name, socket, versions, { clock, onHealth }),
+  });
+  const stateFile = join(folder, 'dra_manager_state');
+  const claims = new ClaimManager({ client, clock, stateFile, driver: (name) => drivers.get(name) });
+
+  return {
+    async start(signal) {
+      await devices
+        .start(signal)
+        .catch((err: unknown) => log.warn('device plugins cannot register', { err }));
+      const cpus = parts.find(({ assignableCpus }) => assignableCpus !== undefined);
+      const shown = {
+        folder: join(folder, 'pod-resources'),
+        devices,
+        claims,
+        cpus,
+        pods: () => workers.admitted(),
+      };
+      await servePodResources(shown, signal).catch((err: unknown) =>
+        log.warn('the pod resources API is not served', { err }),
+      );
+    },
+    drivers: ['DRAPlugin', drivers],
+    servedResources: () => [...devices.counts().keys()],
+    admit: (pod) => devices.allocate(pod).then(() => undefined, allocationRefusal),
+    prepareClaims: (pod) => claims.prepare(pod),
+    grant: async (pod, container) =>
+      grantedOptions([
+        ...(await devices.prepare(pod, container.name)),
+        ...(await claims.grants(pod, container)),
+      ]),
+    completeStatus: (status, pod) => withDeviceHealth(status, pod, [devices, claims]),
+    release: (podUid) => claims.release(podUid),
+    podUids: () => claims.podUids(),
+  };
+}

@@ -1,0 +1,47 @@
+/**
+ * The optional parts of the kubelet, in the order in which they admit a pod. A part is only loaded if the node needs it.
+ * `docker-api` has no line here: it is a program of its own, which runs as long as `kubelab docker` does.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type KubeletFlags, kubeletFlags, type KubeletFlagSpec } from '../flags.ts';
+import type { OptionalPart, PartContext } from './part.ts';
+
+type Needs = Readonly<Record<'plugins' | 'topology' | 'cpus' | 'memory', boolean>>;
+type PartModule = { createPart(context: PartContext): OptionalPart | Promise<OptionalPart> };
+
+const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
+  (needs) => needs.plugins && import('./devices/part.ts'),
+  (needs) => needs.plugins && import('./csi/part.ts'),
+  (needs) => needs.topology && import('./topology-manager/part.ts'),
+  (needs) => needs.cpus && import('./cpu-manager/part.ts'),
+  (needs) => needs.memory && import('./memory-manager/part.ts'),
+];
+
+/** Throws if the flags of a part are wrong, or the state that an earlier kubelet has left does not fit them. */
+export async function loadOptionalParts(
+  given: Omit<PartContext, 'folder' | 'parts'>,
+): Promise<readonly OptionalPart[]> {
+  const parts: OptionalPart[] = [];
+  const context = { ...given, folder: given.facts.pluginDir ?? given.flags['root-dir'], parts };
+  const needs = needsOf(context);
+  for (const load of PARTS) {
+    const loaded = await load(needs);
+    if (loaded !== false) parts.push(await loaded.createPart(context));
+  }
+  return parts;
+}
+
+/** A manager is needed if one of its flags is set, or if it has left a state, which it then checks. */
+function needsOf({ facts, flags, folder }: PartContext): Needs {
+  const isSet = (prefix: string) =>
+    Object.entries<KubeletFlagSpec>(kubeletFlags).some(
+      ([name, spec]) =>
+        name.startsWith(prefix) && String(flags[name as keyof KubeletFlags]) !== String(spec.default),
+    );
+  const hasState = (file: string) => existsSync(join(folder, file));
+  const cpus = isSet('cpu-manager-') || facts.reservedCpus !== undefined || hasState('cpu_manager_state');
+  const memory = isSet('memory-manager-') || hasState('memory_manager_state');
+  const topology = cpus || memory || isSet('topology-manager-');
+  return { plugins: facts.pluginDir !== undefined, topology, cpus, memory };
+}

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { flatTopology } from './core/cpu-topology.ts';
+import { nodeCpus } from './machine.ts';
+
+test('a lab’s nodes take different CPUs of the machine, or share those that there are', () => {
+  const machine = flatTopology(6);
+  const ids = (count: number, name: string) => nodeCpus(machine, count, name).topology.map(({ id }) => id);
+  assert.deepEqual(
+    [ids(2, 'node-1'), ids(2, 'node-3'), ids(2, 'node-4'), ids(4, 'node-2')],
+    [
+      [0, 1],
+      [4, 5],
+      [0, 1],
+      [4, 5, 0, 1],
+    ],
+  );
+  const large = nodeCpus(flatTopology(2), 4, 'node-1');
+  assert.deepEqual(
+    [large.topology.length, large.toMachine(new Set([1])), large.toMachine(new Set([0, 2, 3]))],
+    [4, '1', '0-1'],
+  );
+});

@@ -1,0 +1,110 @@
+/** Decides on which NUMA nodes a container gets its CPUs and memory. The parts `cpu-manager` and `memory-manager` are built on it. */
+import { must } from '@kubelab/component-base';
+import type { Refusal } from '../../core/admission.ts';
+import { podContainers, type PodContainer, type PodObject } from '../../core/types.ts';
+import { choiceOf, type KubeletFlags } from '../../flags.ts';
+import type { PodWorkers } from '../../pods/pod-workers.ts';
+import { allocationRefusal, type OptionalPart, type PartContext } from '../part.ts';
+import { maskOf, type NodeMask, type TopologyHint } from './core/hints.ts';
+import { mergeHints, TOPOLOGY_POLICIES, type TopologyPolicy } from './core/merge-hints.ts';
+import { machineTopology, type NodeCpus, nodeCpus } from './machine.ts';
+
+/** The possible places of each resource. */
+export type Hints = readonly (readonly TopologyHint[])[];
+
+/** A manager of a resource that lies on NUMA nodes. */
+export interface HintProvider {
+  hints(pod: PodObject, container: PodContainer): Hints;
+  /** For all of these containers together. */
+  podHints(pod: PodObject, containers: readonly PodContainer[]): Hints;
+  /** Prefers the NUMA nodes `nodes`. Throws if there is not enough, and returns a refusal that has a reason of its own. */
+  assign(pod: PodObject, container: PodContainer, nodes: NodeMask | undefined): Refusal | undefined;
+  readonly assignments: {
+    podUids(): readonly string[];
+    /** Returns whether the pod had anything. */
+    release(podUid: string): boolean;
+  };
+  /** Records the assignments, and applies them to running containers. */
+  commit(): Promise<void>;
+}
+
+const AFFINITY_REFUSAL: Refusal = {
+  reason: 'TopologyAffinityError',
+  message: 'Resources cannot be allocated with Topology locality',
+};
+
+export async function createPart({ facts, flags, workers }: PartContext): Promise<TopologyManager> {
+  const count = Math.max(1, Math.floor(facts.size.cpuMillis / 1000));
+  return new TopologyManager(flags, nodeCpus(await machineTopology(), count, facts.nodeName), workers);
+}
+
+export function topologyManagerIn(parts: readonly OptionalPart[]): TopologyManager {
+  return must(parts.find((part) => part instanceof TopologyManager));
+}
+
+export class TopologyManager implements OptionalPart {
+  readonly cpus: NodeCpus;
+  readonly providers: HintProvider[] = [];
+  readonly #policy: TopologyPolicy;
+  readonly #scope: 'container' | 'pod';
+  readonly #workers: Pick<PodWorkers, 'isActive'>;
+
+  constructor(flags: KubeletFlags, cpus: NodeCpus, workers: Pick<PodWorkers, 'isActive'>) {
+    this.#policy = choiceOf(flags, 'topology-manager-policy', TOPOLOGY_POLICIES);
+    this.#scope = choiceOf(flags, 'topology-manager-scope', ['container', 'pod']);
+    this.cpus = cpus;
+    this.#workers = workers;
+  }
+
+  /** Assigns what the pod's containers need for themselves. A pod that is refused has nothing. */
+  async admit(pod: PodObject): Promise<Refusal | undefined> {
+    // An earlier kubelet may have admitted this pod without starting it.
+    for (const podUid of [...this.endedPods(), pod.metadata.uid]) this.#forget(podUid);
+    const refusal = this.#assign(pod);
+    if (refusal === undefined) await this.#commit();
+    else this.#forget(pod.metadata.uid);
+    return refusal;
+  }
+
+  async release(podUid: string): Promise<void> {
+    if (this.#forget(podUid)) await this.#commit();
+  }
+
+  /** Pods that have ended and still have CPUs or memory. */
+  endedPods(): readonly string[] {
+    const podUids = this.providers.flatMap(({ assignments }) => assignments.podUids());
+    return podUids.filter((podUid) => !this.#workers.isActive(podUid));
+  }
+
+  #assign(pod: PodObject): Refusal | undefined {
+    const containers = podContainers(pod).filter(({ kind }) => kind !== 'ephemeral');
+    try {
+      const ofPod = this.#scope === 'pod' && this.#affinity((provider) => provider.podHints(pod, containers));
+      for (const container of containers) {
+        const hint = ofPod === false ? this.#affinity((provider) => provider.hints(pod, container)) : ofPod;
+        if (hint === undefined) return AFFINITY_REFUSAL;
+        for (const provider of this.providers) {
+          const refusal = provider.assign(pod, container, hint.nodes);
+          if (refusal !== undefined) return refusal;
+        }
+      }
+      return undefined;
+    } catch (error) {
+      return allocationRefusal(error);
+    }
+  }
+
+  /** Undefined if the policy accepts none of the places. */
+  #affinity(hintsOf: (provider: HintProvider) => Hints): TopologyHint | undefined {
+    const allNodes = maskOf(this.cpus.topology.map(({ numaNode }) => numaNode));
+    return mergeHints(this.#policy, allNodes, this.providers.flatMap(hintsOf));
+  }
+
+  #forget(podUid: string): boolean {
+    return this.providers.map(({ assignments }) => assignments.release(podUid)).includes(true);
+  }
+
+  async #commit(): Promise<void> {
+    for (const provider of this.providers) await provider.commit();
+  }
+}

@@ -1,0 +1,32 @@
+/** Every reason for which the node refuses a pod that was bound to it, in the order in which they are checked. */
+import { podQosClass } from '@kubelab/api';
+import { admit, groupsPolicyRefusal, type Refusal } from '../core/admission.ts';
+import { pressureRefusal } from '../core/eviction.ts';
+import type { PodObject } from '../core/types.ts';
+import type { PodDeps } from './deps.ts';
+
+/** The checks that need no waiting, so that two pods cannot both be given the last of a resource. */
+export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined {
+  const { facts, nodes, parts, reporter, runtime, workers } = deps;
+  if (workers.isClosed)
+    return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' };
+  const pressure = pressureRefusal(pod, reporter.state.pressures, podQosClass(pod) === 'BestEffort');
+  if (pressure !== undefined) return { reason: 'Evicted', message: pressure };
+  const node = nodes.get(facts.nodeName) ?? reporter.node;
+  if (node === undefined) return undefined; // a static pod, before there is an API server
+  const others = workers.admitted().filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
+  const served = new Set(parts.flatMap((part) => part.servedResources?.() ?? []));
+  return (
+    (runtime.hasStrictGroups === true ? undefined : groupsPolicyRefusal(pod)) ??
+    admit(pod, node, others, facts.allocatable, served)
+  );
+}
+
+/** Has the optional parts give the pod its devices, CPUs and NUMA nodes. */
+export async function partRefusal({ parts }: PodDeps, pod: PodObject): Promise<Refusal | undefined> {
+  for (const part of parts) {
+    const refusal = await part.admit?.(pod);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}

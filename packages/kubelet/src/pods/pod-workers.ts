@@ -1,0 +1,73 @@
+import type { Refusal } from '../core/admission.ts';
+import type { PodObject, PodRuntime } from '../core/types.ts';
+import type { ContainerRecord } from '../runtime/types.ts';
+
+/** A pod's worker, as the other parts of the kubelet see it. */
+export interface WorkerHandle {
+  readonly pod: PodObject;
+  readonly podIps: readonly string[];
+  /** Whether the pod was admitted and has not ended. */
+  readonly usesResources: boolean;
+  /** Undefined if the runtime has to be asked. */
+  readonly knownRuntime: PodRuntime | undefined;
+  /** Asks for another pass. */
+  kick(): void;
+  /** Writes the status even if it has not changed, because the object that had it was replaced. */
+  reportAgain(): void;
+  /** Ends the pod with this grace period because of the node's state. It then counts as failed. */
+  evict(why: Refusal, graceSeconds: number): void;
+}
+
+/** The pods of this node. `PodManager` keeps the list, and every other part reads it. */
+export class PodWorkers {
+  readonly byUid = new Map<string, WorkerHandle>();
+  /** Whether the API's pods are known. */
+  hasSynced = false;
+  isRuntimeUp = false;
+  /** True once the node shuts down and admits no more pods. */
+  isClosed = false;
+
+  get knowsAllPods(): boolean {
+    return this.hasSynced && this.isRuntimeUp;
+  }
+
+  pods(): readonly PodObject[] {
+    return [...this.byUid.values()].map(({ pod }) => pod);
+  }
+
+  find(namespace: string, name: string): PodObject | undefined {
+    return this.pods().find((pod) => pod.metadata.namespace === namespace && pod.metadata.name === name);
+  }
+
+  /** Pods that were admitted and have not ended. */
+  admitted(): readonly PodObject[] {
+    return this.addresses().map(({ pod }) => pod);
+  }
+
+  /** The same pods with their addresses. */
+  addresses(): readonly Pick<WorkerHandle, 'pod' | 'podIps'>[] {
+    return [...this.byUid.values()].filter(({ usesResources }) => usesResources);
+  }
+
+  /** False once the pod has ended. Before the API's pods are known, each may be running. */
+  isActive(uid: string): boolean {
+    return !this.hasSynced || this.byUid.get(uid)?.usesResources === true;
+  }
+
+  /** All known containers, including ended ones. */
+  containers(): readonly ContainerRecord[] {
+    return [...this.byUid.values()].flatMap(({ knownRuntime }) => knownRuntime?.containers ?? []);
+  }
+
+  kick(uid: string): void {
+    this.byUid.get(uid)?.kick();
+  }
+
+  kickAll(): void {
+    for (const worker of this.byUid.values()) worker.kick();
+  }
+
+  evict(pod: PodObject, why: Refusal, graceSeconds: number): void {
+    this.byUid.get(pod.metadata.uid)?.evict(why, graceSeconds);
+  }
+}

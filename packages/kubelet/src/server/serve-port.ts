@@ -1,0 +1,62 @@
+import { join } from 'node:path';
+import { type ComponentContext, Tally } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { servingCertificate } from '../certificates/serving.ts';
+import { kubeletConfiguration } from '../config-file.ts';
+import type { KubeletOptions } from '../context.ts';
+import type { kubeletFlags } from '../flags.ts';
+import type { Kubelet } from '../kubelet.ts';
+import { logPlaces } from '../logs/removed-logs.ts';
+import { Authorizer } from './authorizer.ts';
+import { MetricsEndpoints } from './metrics/endpoints.ts';
+import { startServer } from './server.ts';
+
+/** Opens the kubelet's port: at once with a given certificate, and otherwise as soon as the cluster has issued one. */
+export async function servePort(
+  context: ComponentContext<typeof kubeletFlags> & KubeletOptions,
+  { pods, probes, volumes }: Kubelet,
+): Promise<void> {
+  const { clock, facts, fatal, flags, log, onStop, signal } = context;
+  const { nodeName, size } = facts;
+  const requests = new Tally(
+    'kubelet_http_requests_total',
+    'Number of the http requests received since the server started',
+  );
+  const metrics = new MetricsEndpoints({
+    ...context,
+    nodeName,
+    rootDir: flags['root-dir'],
+    machine: { cpu: size.cpuMillis / 1000, memoryBytes: size.memoryBytes },
+    startedAtMs: clock.now(),
+    probes,
+    requests,
+    features: new FeatureGates(flags['feature-gates']),
+    pods: () => pods.pods(),
+    volumeUsage: (pod) => volumes.usage(pod),
+  });
+  void metrics.run(signal);
+  const issued = join(facts.certDir, 'kubelet-server-current.pem');
+  const serve = async () => {
+    const server = await startServer({
+      ...context,
+      metrics,
+      requests,
+      configuration: kubeletConfiguration(flags, facts.quantities.capacity),
+      nodeLogs: logPlaces(flags),
+      certFile: flags['tls-cert-file'] ?? issued,
+      keyFile: flags['tls-private-key-file'] ?? issued,
+      authorizer: new Authorizer({ ...context, nodeName }),
+      pods: () => pods.pods(),
+      find: (namespace, name) => pods.find(namespace, name),
+    });
+    const close = () => server.close().closeAllConnections();
+    if (signal.aborted) return close();
+    onStop(close);
+    log.info('kubelet started', { node: nodeName, address: flags.address, port: flags.port });
+  };
+  if (flags['tls-cert-file'] !== undefined) return serve();
+  // The cluster only issues this certificate to a registered node, so the kubelet runs meanwhile.
+  servingCertificate({ ...context, nodeName, path: issued })
+    .then(serve)
+    .catch((err: unknown) => fatal("the kubelet's port cannot be served", err));
+}

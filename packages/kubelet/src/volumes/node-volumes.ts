@@ -1,0 +1,48 @@
+import { join } from 'node:path';
+import type { KubeletContext } from '../context.ts';
+import type { PodObject } from '../core/types.ts';
+import type { ImageManager } from '../images/image-manager.ts';
+import { fieldContext } from '../node/node-facts.ts';
+import type { OptionalPart } from '../optional/part.ts';
+import { BlockDevices } from './block-devices.ts';
+import { hostPathGuard } from './host-path.ts';
+import { LabVolumes } from './lab-volumes.ts';
+import type { ObjectStore } from './object-store.ts';
+import type { TokenManager } from './token-manager.ts';
+import { VolumeManager } from './volume-manager.ts';
+
+interface VolumeDeps extends KubeletContext {
+  readonly objects: ObjectStore;
+  readonly tokens: TokenManager;
+  readonly images: ImageManager;
+  readonly parts: readonly OptionalPart[];
+}
+
+/** A volume manager with every source of volumes that this node has. */
+export function nodeVolumes(deps: VolumeDeps): VolumeManager {
+  const { client, facts, flags, images, log, objects, parts, runtime, tokens } = deps;
+  const { hasOwnMounts } = facts;
+  const rootDir = flags['root-dir'];
+  if (hasOwnMounts)
+    LabVolumes.forgetDevices().catch((err: unknown) => log.warn('devices not let go', { err }));
+  const fields = (pod: PodObject) =>
+    fieldContext(
+      facts,
+      pod,
+      (pod.status?.podIPs ?? []).map(({ ip }) => ip),
+    );
+  return new VolumeManager({
+    rootDir,
+    client,
+    hasOwnMounts,
+    guard: hostPathGuard(facts.ownPaths),
+    sources: { objects, tokens, fields },
+    labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
+    csi: parts.find(({ volumes }) => volumes !== undefined)?.volumes,
+    devices: hasOwnMounts ? new BlockDevices(rootDir) : undefined,
+    async openImage(pod, { name, image: { reference: image, pullPolicy: imagePullPolicy } = {} }) {
+      const info = await images.ensure(pod, { name, image, imagePullPolicy });
+      return runtime.exportImage(info.reference ?? info.id);
+    },
+  });
+}
