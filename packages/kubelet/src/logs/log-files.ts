@@ -4,6 +4,7 @@ import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
+import { repeat } from '../loops.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
@@ -41,14 +42,8 @@ export class LogFiles {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    while (!signal.aborted) {
-      try {
-        await this.sync();
-      } catch (err) {
-        log.warn('log files not kept', { err: errorMessage(err) });
-      }
-      await clock.sleep(SYNC_MS, signal).catch(() => undefined);
-    }
+    const warn = (err: unknown) => log.warn('log files not kept', { err: errorMessage(err) });
+    await repeat({ clock, intervalMs: SYNC_MS, signal }, () => this.sync(), warn);
     for (const copy of this.#copies.values()) copy.stop();
   }
 

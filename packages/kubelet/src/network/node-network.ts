@@ -12,6 +12,7 @@ import {
 } from '../core/node-network.ts';
 import type { NodeObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
+import { Pause } from '../loops.ts';
 import type { PodCidrFile } from '../node/pod-cidr.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
 import { runCommand } from './commands.ts';
@@ -50,8 +51,7 @@ export class NodeNetwork {
   /** The wanted routes and the kernel's, as they were after the last pass. */
   #settledRoutes = '';
   readonly #isForwarding = new Set<IpFamily>();
-  #isAsked = true;
-  #wake: (() => void) | undefined;
+  readonly #pause = new Pause();
 
   constructor(options: NodeNetworkOptions) {
     this.#options = options;
@@ -59,29 +59,14 @@ export class NodeNetwork {
 
   /** To be called when nodes or host ports have changed. */
   kick(): void {
-    this.#isAsked = true;
-    this.#wake?.();
+    this.#pause.wake();
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
     while (!signal.aborted) {
-      this.#isAsked = false;
-      try {
-        await this.#reconcile();
-      } catch (err) {
-        log.warn('network not reconciled', { err });
-      }
-      if (this.#isAsked) continue;
-      const stop = new AbortController();
-      const asked = new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-      await Promise.race([
-        asked,
-        clock.sleep(RESYNC_MS, AbortSignal.any([stop.signal, signal])).catch(() => undefined),
-      ]);
-      stop.abort(new Error('awake'));
+      await this.#reconcile().catch((err: unknown) => log.warn('network not reconciled', { err }));
+      await this.#pause.take(clock, RESYNC_MS, signal);
     }
   }
 

@@ -20,6 +20,7 @@ import {
 import { hasStorageLimit, storageProblem } from '../core/eviction-for-storage.ts';
 import type { Threshold } from '../core/eviction-thresholds.ts';
 import type { PodObject } from '../core/types.ts';
+import { repeat } from '../loops.ts';
 import type { VolumeManager } from '../volumes/volume-manager.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
 import type { NodeReporter } from './node-reporter.ts';
@@ -54,14 +55,8 @@ export class EvictionManager {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    while (!signal.aborted) {
-      try {
-        await this.#pass();
-      } catch (err) {
-        log.warn('node pressure not measured', { err: errorMessage(err) });
-      }
-      await clock.sleep(MEASURE_MS, signal).catch(() => undefined);
-    }
+    const warn = (err: unknown) => log.warn('node pressure not measured', { err: errorMessage(err) });
+    await repeat({ clock, intervalMs: MEASURE_MS, signal }, () => this.#pass(), warn);
   }
 
   /** Measures once and acts if necessary. */

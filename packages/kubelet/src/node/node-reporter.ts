@@ -13,6 +13,7 @@ import {
   withoutHeartbeats,
 } from '../core/node-status.ts';
 import type { NodeObject } from '../core/types.ts';
+import { Pause } from '../loops.ts';
 import type { Runtime } from '../runtime/types.ts';
 
 /** What other parts of the kubelet know about the node. */
@@ -44,8 +45,7 @@ export class NodeReporter {
   #node: NodeObject | undefined;
   /** Nothing was written by this process yet, so the first heartbeat shows that the node is back. */
   #writtenAtMs = Number.NEGATIVE_INFINITY;
-  #wake: (() => void) | undefined;
-  #isAsked = false;
+  readonly #pause = new Pause();
 
   constructor(context: KubeletContext) {
     this.#context = context;
@@ -96,8 +96,7 @@ export class NodeReporter {
 
   /** To be called after a change, to report it now. */
   report(): void {
-    this.#isAsked = true;
-    this.#wake?.();
+    this.#pause.wake();
   }
 
   /** Records an event about the node itself. */
@@ -125,7 +124,7 @@ export class NodeReporter {
     const { clock, flags, log } = this.#context;
     const updateMs = flags['node-status-update-frequency'];
     const wasReady = getCondition(this.#node?.status?.conditions, 'Ready')?.status === 'True';
-    if (wasReady && this.#state.runtimeVersion === undefined) await this.#pause(RUNTIME_WAIT_MS, signal);
+    if (wasReady && this.#state.runtimeVersion === undefined) await this.#pause.take(clock, RUNTIME_WAIT_MS, signal);
     while (!signal.aborted) {
       try {
         await this.#reportOnce();
@@ -133,7 +132,7 @@ export class NodeReporter {
         log.warn('node status not written', { err: errorMessage(err) });
         // A node that was deleted on purpose stays away until its kubelet is restarted, or until its Node is created by someone else.
         if (isStatus(err, 'NotFound')) {
-          await this.#pause(updateMs, signal);
+          await this.#pause.take(clock, updateMs, signal);
           continue;
         }
         this.#node = undefined;
@@ -141,24 +140,8 @@ export class NodeReporter {
         if (!signal.aborted) await this.register(signal).catch(() => undefined);
         continue;
       }
-      await this.#pause(updateMs, signal);
+      await this.#pause.take(clock, updateMs, signal);
     }
-  }
-
-  async #pause(ms: number, signal: AbortSignal): Promise<void> {
-    if (!this.#isAsked) {
-      const stop = new AbortController();
-      const asked = new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-      const slept = this.#context.clock
-        .sleep(ms, AbortSignal.any([stop.signal, signal]))
-        .catch(() => undefined);
-      await Promise.race([asked, slept]);
-      stop.abort(new Error('awake'));
-      this.#wake = undefined;
-    }
-    this.#isAsked = false;
   }
 
   async #createOrUpdate(): Promise<Node> {

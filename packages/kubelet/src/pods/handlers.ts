@@ -1,9 +1,8 @@
 /** The actions of probes and hooks: run a command, HTTP request, TCP connection, gRPC request, sleep. */
 import { connect } from 'node:net';
 import { hostPort } from '@kubelab/component-base/ip';
-import type { Clock } from '@kubelab/component-base';
+import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
-import { errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec } from '../core/types.ts';
 import type { Runtime } from '../runtime/types.ts';
 

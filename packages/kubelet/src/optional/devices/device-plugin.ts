@@ -45,11 +45,6 @@ export class DevicePlugin {
     list.on('end', () => this.#end());
   }
 
-  /** False once its list has ended: its devices count as unhealthy. */
-  get isServing(): boolean {
-    return !this.#isOver;
-  }
-
   get devices(): ReadonlySet<string> {
     return new Set(this.#devices.map(({ ID }) => ID));
   }

@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '@kubelab/component-base';
+import { repeat } from '../../loops.ts';
 import type { ContainerStats, Runtime } from '../../runtime/types.ts';
 
 /** The counters of a container or the node, and its present CPU usage. */
@@ -39,10 +40,8 @@ export class StatsSampler {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      await this.#sample().catch((err: unknown) => this.#log.debug('containers not measured', { err }));
-      await this.#clock.sleep(PERIOD_MS, signal).catch(() => undefined);
-    }
+    const note = (err: unknown) => this.#log.debug('containers not measured', { err });
+    await repeat({ clock: this.#clock, intervalMs: PERIOD_MS, signal }, () => this.#sample(), note);
   }
 
   /** Measures again, unless there is a recent measurement that includes all of these containers. */
