@@ -1,13 +1,7 @@
 /** Checks whether this node's engine supports the security features that a pod requires. Pure. */
 import type { AppArmorProfile, SELinuxOptions } from '@kubelab/api';
+import type { EngineFeatures } from '../runtime/types.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
-
-/** The security features of an engine. */
-export interface EngineFeatures {
-  readonly appArmor: boolean;
-  readonly seLinux: boolean;
-  readonly userNamespaces: boolean;
-}
 
 export const NO_FEATURES: EngineFeatures = { appArmor: false, seLinux: false, userNamespaces: false };
 

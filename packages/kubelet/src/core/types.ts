@@ -108,3 +108,11 @@ export type PodEvent = (
   message: string,
   container?: string,
 ) => void;
+
+/** The result of a probe or a hook. */
+export interface Outcome {
+  readonly ok: boolean;
+  readonly output: string;
+  /** The probe succeeds, but an event reports a warning. */
+  readonly isWarning?: boolean;
+}

@@ -124,7 +124,8 @@ export class NodeReporter {
     const { clock, flags, log } = this.#context;
     const updateMs = flags['node-status-update-frequency'];
     const wasReady = getCondition(this.#node?.status?.conditions, 'Ready')?.status === 'True';
-    if (wasReady && this.#state.runtimeVersion === undefined) await this.#pause.take(clock, RUNTIME_WAIT_MS, signal);
+    if (wasReady && this.#state.runtimeVersion === undefined)
+      await this.#pause.take(clock, RUNTIME_WAIT_MS, signal);
     while (!signal.aborted) {
       try {
         await this.#reportOnce();

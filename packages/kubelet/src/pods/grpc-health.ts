@@ -1,6 +1,6 @@
 import { hostPort } from '@kubelab/component-base/ip';
 import { connect } from 'node:http2';
-import type { Outcome } from './handlers.ts';
+import type { Outcome } from '../core/types.ts';
 
 const SERVING = 1;
 const FRAME_HEADER_BYTES = 5;

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { hostPort } from '@kubelab/component-base/ip';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
-import type { ContainerSpec } from '../core/types.ts';
+import type { ContainerSpec, Outcome } from '../core/types.ts';
 import type { Runtime } from '../runtime/types.ts';
 
 export interface HandlerSpec {
@@ -29,13 +29,6 @@ export interface HandlerTarget {
   readonly container: ContainerSpec;
   /** The address of the pod; with the host's network it is that of the node. */
   readonly podIp: string;
-}
-
-export interface Outcome {
-  readonly ok: boolean;
-  readonly output: string;
-  /** The probe succeeds, but an event reports a warning. */
-  readonly isWarning?: boolean;
 }
 
 const BODY_BYTES_MAX = 10 * 1024;

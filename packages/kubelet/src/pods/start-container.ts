@@ -4,7 +4,6 @@ import { errorMessage, must } from '@kubelab/component-base';
 import {
   securityModuleOptions,
   securityModuleProblem,
-  type EngineFeatures,
   NO_FEATURES,
   seLinuxOptions,
 } from '../core/security-modules.ts';
@@ -42,6 +41,7 @@ import type {
   ContainerConfig,
   ContainerRecord,
   CpusetResources,
+  EngineFeatures,
   ImageInfo,
   PodSandbox,
 } from '../runtime/types.ts';

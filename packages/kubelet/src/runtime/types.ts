@@ -1,6 +1,5 @@
 import type { Duplex, Readable, Writable } from 'node:stream';
 import type { TerminalSize } from '@kubelab/streams';
-import type { EngineFeatures } from '../core/security-modules.ts';
 
 /**
  * The interface between the kubelet and a container runtime. It follows upstream's CRI (`runtime.v1`), so that both Docker and CRI runtimes
@@ -86,6 +85,13 @@ export class RuntimeError extends Error {
     this.name = 'RuntimeError';
     this.reason = reason;
   }
+}
+
+/** The security features of an engine. */
+export interface EngineFeatures {
+  readonly appArmor: boolean;
+  readonly seLinux: boolean;
+  readonly userNamespaces: boolean;
 }
 
 export interface RuntimeVersion {

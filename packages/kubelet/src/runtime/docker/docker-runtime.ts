@@ -4,13 +4,13 @@ import { type Clock, errorMessage, must } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
 import { type HostsInput, hostsFile } from '../../core/hosts-file.ts';
-import type { EngineFeatures } from '../../core/security-modules.ts';
 import { LABEL } from '../../core/names.ts';
 import {
   type ContainerConfig,
   type ContainerRecord,
   type ContainerStats,
   CPU_PERIOD_US,
+  type EngineFeatures,
   type PodListing,
   type PodSandbox,
   type PodSandboxConfig,
