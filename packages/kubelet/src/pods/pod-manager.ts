@@ -9,6 +9,7 @@ import type { PodIdentity, PodListing, RuntimeVersion, StateEntry } from '../run
 import type { PodDeps, PodManagerDeps } from './deps.ts';
 import { runPleg } from './pleg.ts';
 import { PodWorker } from './pod-worker.ts';
+import type { WorkerHandle } from './pod-workers.ts';
 
 const RELIST_MS = 10_000;
 
@@ -20,7 +21,7 @@ const RELIST_MS = 10_000;
 export class PodManager {
   readonly #deps: PodDeps;
   readonly #pods: Informer<Pod>;
-  readonly #workers = new Map<string, PodWorker>();
+  readonly #workers: Map<string, WorkerHandle>;
   /** The runtime's state at the last complete listing; undefined while it is unavailable. */
   #known: Map<string, PodRuntime> | undefined;
   /** Static pods by uid. */
@@ -28,6 +29,7 @@ export class PodManager {
 
   constructor(deps: PodManagerDeps) {
     const { flags, informers, nodeName } = deps;
+    this.#workers = deps.workers.byUid;
     const services = informers.of(Service);
     this.#deps = {
       ...deps,
@@ -157,12 +159,10 @@ export class PodManager {
     const { uid } = pod.metadata;
     const worker = new PodWorker(this.#deps, pod, runtime, () => {
       this.#workers.delete(uid);
-      this.#deps.workers.byUid.delete(uid);
       this.#known?.delete(uid);
       if (isStaticPod(pod)) this.#syncStaticPods();
     });
     this.#workers.set(uid, worker);
-    this.#deps.workers.byUid.set(uid, worker);
     return worker;
   }
 

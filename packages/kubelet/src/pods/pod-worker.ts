@@ -90,7 +90,6 @@ export class PodWorker implements WorkerHandle {
     }
   }
 
-  /** To be called when the pod no longer exists in the API. `pod` is its last known state. */
   remove(pod: PodObject): void {
     this.#view.end('deleted');
     this.update(pod);
@@ -105,7 +104,6 @@ export class PodWorker implements WorkerHandle {
     this.kick();
   }
 
-  /** To be called when the kubelet stops. The pod keeps running. */
   stop(): void {
     this.#loop = 'stopped';
     this.#waker.stop();
@@ -124,7 +122,6 @@ export class PodWorker implements WorkerHandle {
     this.invalidate();
   }
 
-  /** To be called when the known state of the runtime may be outdated. */
   invalidate(): void {
     this.#view.runtime = undefined;
     this.kick();

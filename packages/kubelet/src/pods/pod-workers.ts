@@ -1,15 +1,24 @@
 import type { Refusal } from '../core/admission.ts';
 import type { PodObject, PodRuntime } from '../core/types.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
+import type { ContainerRecord, RuntimeEvent } from '../runtime/types.ts';
 
 /** A pod's worker, as the other parts of the kubelet see it. */
 export interface WorkerHandle {
+  readonly uid: string;
   readonly pod: PodObject;
   readonly podIps: readonly string[];
   /** Whether the pod was admitted and has not ended. */
   readonly usesResources: boolean;
   /** Undefined if the runtime has to be asked. */
   readonly knownRuntime: PodRuntime | undefined;
+  update(pod: PodObject): void;
+  /** To be called when the pod no longer exists in the API. `pod` is its last known state. */
+  remove(pod: PodObject): void;
+  onEvent(event: RuntimeEvent): void;
+  /** To be called when the known state of the runtime may be outdated. */
+  invalidate(): void;
+  /** To be called when the kubelet stops. The pod keeps running. */
+  stop(): void;
   /** Asks for another pass. */
   kick(): void;
   /** Writes the status even if it has not changed, because the object that had it was replaced. */
