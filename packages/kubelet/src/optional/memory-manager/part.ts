@@ -36,8 +36,10 @@ export async function createPart({ facts, flags, folder, parts }: PartContext): 
     commit,
     hints: (pod, container) => assignments.hints(memoryRequest(pod, container.spec.name, [container])),
     podHints: (pod, containers) => assignments.hints(memoryRequest(pod, '', containers)),
-    assign: (pod, container, nodes) =>
-      void assignments.assign(memoryRequest(pod, container.spec.name, [container]), nodes),
+    assign(pod, container, nodes) {
+      assignments.assign(memoryRequest(pod, container.spec.name, [container]), nodes);
+      return undefined;
+    },
   });
   return {
     grant(pod, { name }) {
