@@ -24,7 +24,7 @@ const REQUIRED = [
   'nsenter',
   'unshare',
 ];
-const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ctr'];
+const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr'];
 const LINKS: Readonly<Record<string, string>> = {
   iptables: 'xtables-nft-multi',
   'iptables-restore': 'xtables-nft-multi',

@@ -8,6 +8,6 @@ apt-get update
 apt-get install -y --no-install-recommends \
   docker.io docker-cli containerd xz-utils \
   ca-certificates \
-  nftables iptables iproute2 conntrack procps \
+  nftables iptables iproute2 conntrack ipvsadm procps \
   kubectl busybox-static curl
 rm -rf /var/lib/apt/lists/*
