@@ -104,7 +104,8 @@ export class ServiceAccountClients {
       { namespace: NAMESPACE, name: account },
       'token',
       {
-        ...{ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest' },
+        apiVersion: 'authentication.k8s.io/v1',
+        kind: 'TokenRequest',
         spec: { audiences: [], expirationSeconds: TOKEN_SECONDS },
       },
     );

@@ -159,7 +159,9 @@ test('SCHQ-2 free storage that a driver tells late wakes the pods that wait for 
   assert.equal(node(), undefined);
   client.seed(CSIStorageCapacity, {
     metadata: { name: 'free', namespace: 'default' },
-    ...{ storageClassName: 'fast', capacity: '10Gi', nodeTopology: {} },
+    storageClassName: 'fast',
+    capacity: '10Gi',
+    nodeTopology: {},
   });
   await rest();
   assert.equal(node(), 'node-1');

@@ -32,8 +32,16 @@ test('GWAPI-1 a cluster gets the kinds once it has a node, and never again', asy
   );
   await harness.quiet();
   assert.deepEqual(names().toSorted(), [
-    ...['BackendTLSPolicy', 'GRPCRoute', 'Gateway', 'GatewayClass', 'HTTPRoute', 'ListenerSet'],
-    ...['ReferenceGrant', 'TCPRoute', 'TLSRoute', 'UDPRoute'],
+    'BackendTLSPolicy',
+    'GRPCRoute',
+    'Gateway',
+    'GatewayClass',
+    'HTTPRoute',
+    'ListenerSet',
+    'ReferenceGrant',
+    'TCPRoute',
+    'TLSRoute',
+    'UDPRoute',
   ]);
   for (const name of harness.client.objects(CustomResourceDefinition).map(({ metadata }) => metadata.name))
     await harness.client.delete(CustomResourceDefinition, { name });

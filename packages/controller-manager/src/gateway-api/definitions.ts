@@ -262,7 +262,9 @@ const streamRoute = (name: string, versions: readonly string[], spec: Schema): K
   kind: name,
   plural: `${name.toLowerCase()}s`,
   scope: 'Namespaced',
-  ...{ versions, spec, status: routeStatus },
+  versions,
+  spec,
+  status: routeStatus,
 });
 
 const backendTlsPolicy: Kind = {
@@ -297,7 +299,12 @@ export function isOwn({ metadata }: CustomResourceDefinition): boolean {
 
 /** The kinds of the Gateway API that a lab serves. Upstream's definitions, with more kinds and all fields, can replace them. */
 export const definitions = [
-  ...[gatewayClass, gateway, listenerSet, httpRoute, referenceGrant, grpcRoute],
+  gatewayClass,
+  gateway,
+  listenerSet,
+  httpRoute,
+  referenceGrant,
+  grpcRoute,
   streamRoute('TLSRoute', ['v1', 'v1alpha2'], tlsRouteSpec),
   streamRoute('TCPRoute', ['v1', 'v1alpha2'], streamRouteSpec),
   streamRoute('UDPRoute', ['v1', 'v1alpha2'], streamRouteSpec),

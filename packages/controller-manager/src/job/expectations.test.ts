@@ -12,7 +12,10 @@ test('JOB-2 does not create again while a create is unobserved', async (t) => {
       fake.seed(Job, {
         metadata: { name: 'sum', namespace: 'default' },
         spec: {
-          ...{ completions: 2, parallelism: 2, suspend: true, selector: { matchLabels: labels } },
+          completions: 2,
+          parallelism: 2,
+          suspend: true,
+          selector: { matchLabels: labels },
           template: { metadata: { labels }, spec: { ...podSpec, restartPolicy: 'Never' } },
         },
       });

@@ -1,10 +1,9 @@
-import type { JobCondition } from '@kubelab/api';
+import type { Job, JobCondition } from '@kubelab/api';
 import { type Cached, timeMs } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { hasFailed } from './count.ts';
 import { judgeFailure } from './failure-policy.ts';
 import { parseIndexes } from './indexes.ts';
-import type { CachedJob } from './plan.ts';
 
 export type JobOutcome = Pick<JobCondition, 'type' | 'reason' | 'message'>;
 
@@ -22,14 +21,14 @@ export interface Progress {
 
 /** The result of the job if it is clear already, with the conditions checked in upstream's order. */
 export function verdict(
-  job: CachedJob,
+  job: Cached<Job>,
   pods: readonly CachedPod[],
   progress: Progress,
 ): JobOutcome | undefined {
   return failure(job, pods, progress) ?? success(job, progress);
 }
 
-function failure(job: CachedJob, pods: readonly CachedPod[], progress: Progress): JobOutcome | undefined {
+function failure(job: Cached<Job>, pods: readonly CachedPod[], progress: Progress): JobOutcome | undefined {
   const { completions = 0, backoffLimit = 6, maxFailedIndexes } = job.spec;
   const fail = (reason: string, message: string) => ({ type: 'FailureTarget', reason, message });
   for (const pod of pods) {
@@ -52,7 +51,7 @@ function failure(job: CachedJob, pods: readonly CachedPod[], progress: Progress)
   return undefined;
 }
 
-function success(job: CachedJob, { indexes, succeeded, active }: Progress): JobOutcome | undefined {
+function success(job: Cached<Job>, { indexes, succeeded, active }: Progress): JobOutcome | undefined {
   const { completions, suspend } = job.spec;
   const succeed = (reason: string, message: string) => ({ type: 'SuccessCriteriaMet', reason, message });
   const rule = metSuccessRule(job, indexes);
@@ -65,7 +64,7 @@ function success(job: CachedJob, { indexes, succeeded, active }: Progress): JobO
 }
 
 /** The first rule of `successPolicy` that the completed indexes satisfy. */
-function metSuccessRule(job: CachedJob, completed: ReadonlySet<number> | undefined): number | undefined {
+function metSuccessRule(job: Cached<Job>, completed: ReadonlySet<number> | undefined): number | undefined {
   if (completed === undefined || completed.size === 0) return undefined;
   const index = (job.spec.successPolicy?.rules ?? []).findIndex(({ succeededIndexes, succeededCount }) => {
     const named =
@@ -77,7 +76,7 @@ function metSuccessRule(job: CachedJob, completed: ReadonlySet<number> | undefin
 }
 
 /** Containers that restart in their pod count by their restarts, as long as the pod lives. */
-function hasRestartedTooOften({ spec }: CachedJob, pods: readonly CachedPod[]): boolean {
+function hasRestartedTooOften({ spec }: Cached<Job>, pods: readonly CachedPod[]): boolean {
   if (spec.template.spec.restartPolicy !== 'OnFailure') return false;
   const restarts = pods
     .filter(({ status }) => status?.phase === 'Running' || status?.phase === 'Pending')
@@ -87,7 +86,7 @@ function hasRestartedTooOften({ spec }: CachedJob, pods: readonly CachedPod[]): 
 }
 
 export function msUntilDeadline(
-  job: Cached<CachedJob>,
+  job: Cached<Cached<Job>>,
   startTime: string | undefined,
   nowMs: number,
 ): number | undefined {

@@ -186,7 +186,10 @@ export function persistentVolumeBinder(deps: ControllerDeps, { binds = true } = 
     const capacity = isGrownElsewhere ? bound.status?.capacity : volume.spec?.capacity;
     const attributes = volume.spec?.volumeAttributesClassName;
     const status = {
-      ...{ ...bound.status, phase: 'Bound', accessModes, capacity },
+      ...bound.status,
+      phase: 'Bound',
+      accessModes,
+      capacity,
       ...(attributes === undefined ? {} : { currentVolumeAttributesClassName: attributes }),
     };
     if (semanticEqual(bound.status, status)) return;

@@ -43,13 +43,15 @@ export function startManager(kubeconfig: string, pki: string, flags: readonly st
     ...['client-ca-file', 'requestheader-client-ca-file', 'root-ca-file'].map(
       (flag) => `--${flag}=${pki}/ca.crt`,
     ),
-    ...[
-      '--cluster-name=kubernetes',
-      '--controllers=*,bootstrapsigner,tokencleaner',
-      '--use-service-account-credentials=true',
-    ],
-    ...['--secure-port=0', '--leader-elect=false', '--orphaned-pod-quarantine=100ms'],
-    ...['--node-startup-grace-period=1s', '--node-monitor-grace-period=1s', ...flags],
+    '--cluster-name=kubernetes',
+    '--controllers=*,bootstrapsigner,tokencleaner',
+    '--use-service-account-credentials=true',
+    '--secure-port=0',
+    '--leader-elect=false',
+    '--orphaned-pod-quarantine=100ms',
+    '--node-startup-grace-period=1s',
+    '--node-monitor-grace-period=1s',
+    ...flags,
   ];
   const child = spawn(process.execPath, [join(import.meta.dirname, '../main.ts'), ...args]);
   const ended = once(child, 'exit');

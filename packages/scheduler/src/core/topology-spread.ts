@@ -54,7 +54,9 @@ export function defaultConstraints(
   const selector = objects.ownerSelector(pod);
   if (selector === undefined) return [];
   return defaults.map(({ topologyKey, maxSkew }) => ({
-    ...{ topologyKey, maxSkew, selector },
+    topologyKey,
+    maxSkew,
+    selector,
     minDomains: 1,
     honorsAffinity: true,
     honorsTaints: false,

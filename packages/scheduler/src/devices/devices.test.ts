@@ -162,7 +162,9 @@ test('a device is shared until its capacity is used up', async (t) => {
   client.seed(ResourceSlice, {
     metadata: { name: 'net' },
     spec: {
-      ...{ driver: DRIVER, nodeName: 'a', pool },
+      driver: DRIVER,
+      nodeName: 'a',
+      pool,
       devices: [
         { name: 'link', allowMultipleAllocations: true, attributes: { model: { string: 'net' } }, capacity },
       ],
@@ -203,7 +205,8 @@ test('a pod is bound once the driver has made its device ready, and looks furthe
   const pool = { name: 'fabric', generation: 1, resourceSliceCount: 1 };
   const device = {
     ...gpu('remote', 'remote', '8Gi'),
-    ...{ bindingConditions: ['Attached'], bindingFailureConditions: ['Broken'] },
+    bindingConditions: ['Attached'],
+    bindingFailureConditions: ['Broken'],
   };
   client.seed(ResourceSlice, {
     metadata: { name: 'fabric' },

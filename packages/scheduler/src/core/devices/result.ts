@@ -30,7 +30,10 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
   const { bindingConditions = [], bindingFailureConditions = [] } = device;
   const { tolerations = [] } = wanted;
   return {
-    ...{ request, driver: slice.spec.driver, pool: slice.spec.pool.name, device: device.name },
+    request,
+    driver: slice.spec.driver,
+    pool: slice.spec.pool.name,
+    device: device.name,
     ...('adminAccess' in wanted && wanted.adminAccess === true ? { adminAccess: true } : {}),
     ...(tolerations.length === 0
       ? {}
