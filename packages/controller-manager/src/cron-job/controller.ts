@@ -10,10 +10,9 @@ import { CronJob, type CronJobStatus, isStatus, Job, semanticEqual } from '@kube
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import { compareText, type Cached, timeMs } from '../shared/objects.ts';
-import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, onOwned } from '../shared/watching.ts';
-import { deleteSeen } from '../shared/writes.ts';
+import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
 import { type CronPlan, endOf, isActive, jobFor, planCronJob, type CachedCronJob } from './plan.ts';
 
 /** The longest delay of a timer, after which the schedule is checked again. */

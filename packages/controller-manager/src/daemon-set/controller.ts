@@ -11,8 +11,7 @@
 import { DaemonSet, labelSelectorMatcher, Node, objectKey, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { type CachedRevision, hashLabelOf, History } from '../shared/history.ts';
-import { OwnedPods } from '../shared/owned-pods.ts';
-import { podFromTemplate } from '../shared/pod-control.ts';
+import { OwnedPods, podFromTemplate } from '../shared/owned-pods.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import {

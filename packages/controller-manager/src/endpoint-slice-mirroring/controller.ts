@@ -19,11 +19,10 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import type { Cached } from '../shared/objects.ts';
-import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import { hasSelector } from '../shared/service-watch.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
-import { deleteSeen } from '../shared/writes.ts';
+import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
 
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const MANAGER = 'endpointslicemirroring-controller.k8s.io';

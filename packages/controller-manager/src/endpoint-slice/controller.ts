@@ -26,13 +26,12 @@ import {
   type Result,
 } from '@kubelab/client';
 import type { CachedService } from '../shared/endpoint-address.ts';
-import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
 import { hasSelector, podsOfService, wakeServicesOf, watchServicesAndPods } from '../shared/service-watch.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../shared/trigger-time.ts';
 import type { Enqueue } from '../shared/watching.ts';
-import { deleteSeen } from '../shared/writes.ts';
+import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
 import { wantsTopologyHints, zoneShares } from './topology.ts';
 import { planSlices, type CachedSlice, serviceNameOf, sliceLabels, type SlicePlan } from './plan.ts';
 

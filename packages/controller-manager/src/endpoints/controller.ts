@@ -6,11 +6,10 @@
 import { Endpoints, isStatus, objectKey, Pod, semanticEqual, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { isHeadless, type CachedService } from '../shared/endpoint-address.ts';
-import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import { hasSelector, podsOfService, watchServicesAndPods } from '../shared/service-watch.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../shared/trigger-time.ts';
 import { enqueueSelf } from '../shared/watching.ts';
-import { deleteSeen } from '../shared/writes.ts';
+import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
 import { planSubsets, truncate } from './plan.ts';
 
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';

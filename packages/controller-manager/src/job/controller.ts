@@ -23,8 +23,7 @@ import {
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
 import { refOf } from '../shared/objects.ts';
-import { OwnedPods } from '../shared/owned-pods.ts';
-import { podFromTemplate } from '../shared/pod-control.ts';
+import { OwnedPods, podFromTemplate } from '../shared/owned-pods.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf } from '../shared/watching.ts';

@@ -7,7 +7,7 @@ import {
   type JobCondition,
   type JobStatus,
 } from '@kubelab/api';
-import { byUsefulness, podsToDelete } from '../replica-set/rank.ts';
+import { byUsefulness, podsToDelete } from '../shared/deletion-order.ts';
 import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { advanceLedger, hasFailed, replacesOnlyEnded, tally } from './count.ts';

@@ -1,8 +1,52 @@
-/** ReplicaSet controller: keeps spec.replicas live pods that match the selector. `core.ts` has the explanation. */
-import { labelSelectorMatcher, ReplicaSet } from '@kubelab/api';
-import type { ControllerDeps, ControllerSpec } from '@kubelab/client';
+/**
+ * ReplicaSet controller — keeps spec.replicas live pods that match the selector. `plan.ts` decides how many to create and which to delete,
+ * and `shared/owned-pods.ts` does it.
+ * Reads: replicasets, pods (cache). Writes: pods, replicasets/status.
+ * Invariants
+ *   RS-1  the set's pods = controllerRef.uid is the set's and the selector matches; matching orphans are adopted, others
+ *         released
+ *   RS-2  no create or delete while an earlier one of this key is unobserved (expectations)
+ *   RS-3  at most BURST_PODS_MAX writes per pass
+ */
+import {
+  controllerOf,
+  type LabelMatcher,
+  labelSelectorMatcher,
+  Pod,
+  ReplicaSet,
+  type ResourceType,
+  semanticEqual,
+} from '@kubelab/api';
+import {
+  type ControllerDeps,
+  type ControllerSpec,
+  done,
+  type Informer,
+  type ObjectKey,
+  type ReconcileContext,
+  type Result,
+} from '@kubelab/client';
+import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { Cached } from '../shared/objects.ts';
-import { replicaController } from './core.ts';
+import { OwnedPods, podFromTemplate } from '../shared/owned-pods.ts';
+import type { CachedPod } from '../shared/pods.ts';
+import { enqueueSelf } from '../shared/watching.ts';
+import {
+  planReplicas,
+  type ReplicaFailure,
+  type ReplicaOwner,
+  type ReplicaPlan,
+  replicaStatus,
+  type CachedOwner,
+} from './plan.ts';
+
+export interface ReplicaKind {
+  readonly name: string;
+  readonly type: ResourceType<ReplicaOwner>;
+  readonly matcherOf: (owner: CachedOwner) => LabelMatcher;
+}
+
+const WORKERS = 5;
 
 export function replicaSetController(deps: ControllerDeps): ControllerSpec {
   return replicaController(deps, {
@@ -10,4 +54,74 @@ export function replicaSetController(deps: ControllerDeps): ControllerSpec {
     type: ReplicaSet,
     matcherOf: (owner) => labelSelectorMatcher((owner as Cached<ReplicaSet>).spec.selector),
   });
+}
+
+/** A ReplicationController works in the same way, with another form of selector. */
+export function replicaController(deps: ControllerDeps, kind: ReplicaKind): ControllerSpec {
+  const { client, informers, clock } = deps;
+  const sets: Informer<ReplicaOwner> = informers.of(kind.type);
+  const pods = informers.of(Pod);
+  const ownedPods = new OwnedPods<ReplicaOwner>(deps, { ...kind, owners: sets });
+
+  return {
+    name: kind.name,
+    workers: WORKERS,
+    watch(enqueue) {
+      enqueueSelf(sets, enqueue);
+      ownedPods.watch(enqueue);
+    },
+    reconcile,
+  };
+
+  async function reconcile(key: ObjectKey, { log }: ReconcileContext): Promise<Result> {
+    const set = sets.get(key);
+    if (set === undefined) return done;
+    const mayWrite = ownedPods.areMet(set) && set.metadata.deletionTimestamp === undefined; // RS-2
+    const owned = await ownedPods.claim(set);
+    let failed: { failure: ReplicaFailure; error: unknown } | undefined;
+    if (mayWrite) {
+      const plan = planReplicas(set, owned, relatedPods(set, owned), clock.now());
+      if (plan.createCount > 0 || plan.toDelete.length > 0) {
+        log.info('plan', { create: plan.createCount, delete: plan.toDelete.length });
+      }
+      failed = await carryOut(set, plan);
+    }
+    const nextCheckMs = await writeStatus(set, owned, failed?.failure);
+    if (failed !== undefined) throw failed.error;
+    return nextCheckMs === undefined ? done : { requeueAfterMs: nextCheckMs };
+  }
+
+  /** The pods of all sets with the same controller, because a Deployment is to be spread over the nodes as a whole. */
+  function relatedPods(set: CachedOwner, owned: readonly CachedPod[]): readonly CachedPod[] {
+    const controller = controllerOf(set);
+    if (controller === undefined) return owned;
+    return sets.ownedBy(controller.uid).flatMap((sibling) => pods.ownedBy(sibling.metadata.uid));
+  }
+
+  async function carryOut(
+    set: CachedOwner,
+    plan: ReplicaPlan,
+  ): Promise<{ failure: ReplicaFailure; error: unknown } | undefined> {
+    const { template } = set.spec;
+    if (template !== undefined) {
+      const make = () => podFromTemplate(set, kind.type, template);
+      const error = await ownedPods.create(set, plan.createCount, make);
+      if (error !== undefined)
+        return { failure: { reason: 'FailedCreate', message: errorMessage(error) }, error };
+    }
+    const error = await ownedPods.remove(set, plan.toDelete);
+    if (error === undefined) return undefined;
+    return { failure: { reason: 'FailedDelete', message: errorMessage(error) }, error };
+  }
+
+  async function writeStatus(
+    set: CachedOwner,
+    owned: readonly CachedPod[],
+    failure: ReplicaFailure | undefined,
+  ): Promise<number | undefined> {
+    const ms = clock.now();
+    const { status, nextCheckMs } = replicaStatus(set, owned, failure, { ms, text: rfc3339(ms) });
+    if (!semanticEqual(set.status, status)) await client.updateStatus(kind.type, { ...set, status });
+    return nextCheckMs;
+  }
 }

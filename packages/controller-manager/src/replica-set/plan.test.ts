@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CachedPod } from '../shared/pods.ts';
-import { podsToDelete } from './rank.ts';
+import { podsToDelete } from '../shared/deletion-order.ts';
 import { BURST_PODS_MAX, planReplicas, type CachedOwner } from './plan.ts';
 
 const pod = (i: number): CachedPod => ({

@@ -1,7 +1,7 @@
-/** ReplicationController: the predecessor of ReplicaSet, whose selector is a plain map. `replica-set/core.ts` has the explanation. */
+/** ReplicationController: the predecessor of ReplicaSet, whose selector is a plain map. */
 import { labelSetMatcher, ReplicationController } from '@kubelab/api';
 import type { ControllerDeps, ControllerSpec } from '@kubelab/client';
-import { replicaController } from '../replica-set/core.ts';
+import { replicaController } from '../replica-set/controller.ts';
 import type { Cached } from '../shared/objects.ts';
 
 export function replicationController(deps: ControllerDeps): ControllerSpec {

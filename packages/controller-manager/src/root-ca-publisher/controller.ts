@@ -4,8 +4,8 @@
  */
 import { ConfigMap, isStatus, Namespace } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
+import { isNamespaceTerminating } from '../shared/writes.ts';
 
 const NAME = 'kube-root-ca.crt';
 const FILE = 'ca.crt';

@@ -4,8 +4,8 @@
  */
 import { isStatus, Namespace, ServiceAccount } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { isNamespaceTerminating } from '../shared/pod-control.ts';
 import { enqueueSelf } from '../shared/watching.ts';
+import { isNamespaceTerminating } from '../shared/writes.ts';
 
 const DEFAULT = 'default';
 

@@ -20,10 +20,9 @@ import {
 import type { ControllerDeps, Informer, KubeClient } from '@kubelab/client';
 import { carryOutClaim, planClaim } from './claim.ts';
 import { compareText, copyOf, type Cached } from './objects.ts';
-import { isNamespaceTerminating } from './pod-control.ts';
 import { allOrThrow } from './slow-start.ts';
 import { type Enqueue, indexOrphans, onOwned, orphansOf } from './watching.ts';
-import { deleteSeen, ifFree } from './writes.ts';
+import { deleteSeen, ifFree, isNamespaceTerminating } from './writes.ts';
 
 export type CachedRevision = Cached<ControllerRevision>;
 

@@ -1,20 +1,30 @@
 import {
   controllerOf,
+  isStatus,
   isTerminating,
   type KubeObject,
   type LabelMatcher,
+  newControllerRef,
   type NewObject,
   objectKey,
   Pod,
+  type PodTemplateSpec,
   type ResourceType,
 } from '@kubelab/api';
-import { type ControllerDeps, Expectations, type Informer, type ObjectKey } from '@kubelab/client';
+import {
+  type ControllerDeps,
+  type EventType,
+  Expectations,
+  type Informer,
+  type ObjectKey,
+} from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
 import { carryOutClaim, planClaim } from './claim.ts';
-import type { Cached } from './objects.ts';
-import { podControl } from './pod-control.ts';
+import { type Cached, copyOf, refOf } from './objects.ts';
 import type { CachedPod } from './pods.ts';
 import { slowStart } from './slow-start.ts';
 import { type Enqueue, indexOrphans, onOwned, orphansOf } from './watching.ts';
+import { isNamespaceTerminating } from './writes.ts';
 
 /** A kind of owner that has pods. */
 export interface PodOwners<O extends KubeObject> {
@@ -33,7 +43,6 @@ export class OwnedPods<O extends KubeObject> {
   readonly #deps: ControllerDeps;
   readonly #of: PodOwners<O>;
   readonly #pods: Informer<Pod>;
-  readonly #control: ReturnType<typeof podControl>;
   readonly #expectations: Expectations;
   /** Pod → the owner that waits for its deletion. */
   readonly #deleting = new Map<string, { readonly uid: string; readonly key: ObjectKey }>();
@@ -43,7 +52,6 @@ export class OwnedPods<O extends KubeObject> {
     this.#deps = deps;
     this.#of = of;
     this.#pods = deps.informers.of(Pod);
-    this.#control = podControl(deps, of.type);
     this.#expectations = new Expectations(deps.clock);
     indexOrphans(this.#pods);
   }
@@ -92,8 +100,7 @@ export class OwnedPods<O extends KubeObject> {
     const uid = uidOf(owner);
     this.#expectations.expectCreations(uid, count);
     const { succeeded, error } = await slowStart(count, async (index) => {
-      const created = await this.#control.create(owner, make(index));
-      if (created === undefined) this.#expectations.creationObserved(uid);
+      if (!(await this.#createOne(owner, make(index)))) this.#expectations.creationObserved(uid);
     });
     this.#expectations.creationObserved(uid, count - succeeded);
     return error;
@@ -113,13 +120,46 @@ export class OwnedPods<O extends KubeObject> {
       pods.map(async (pod) => {
         let isDeleted = false;
         try {
-          isDeleted = await this.#control.delete(owner, pod);
+          isDeleted = await this.#deleteOne(owner, pod);
         } finally {
           if (!isDeleted) this.#gone(pod);
         }
       }),
     );
     return outcomes.find((outcome) => outcome.status === 'rejected')?.reason;
+  }
+
+  /** Returns false if the namespace is being deleted, so that no pod is needed. */
+  async #createOne(owner: Cached<O>, pod: NewObject<Pod>): Promise<boolean> {
+    try {
+      const created = await this.#deps.client.create(Pod, pod);
+      this.#record(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${created.metadata.name}`);
+      return true;
+    } catch (error) {
+      if (isNamespaceTerminating(error)) return false;
+      this.#record(owner, 'Warning', 'FailedCreate', `Error creating: ${errorMessage(error)}`);
+      throw error;
+    }
+  }
+
+  /** Returns false if the pod was gone already. */
+  async #deleteOne(owner: Cached<O>, pod: CachedPod): Promise<boolean> {
+    try {
+      await this.#deps.client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });
+      this.#record(owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`);
+      return true;
+    } catch (error) {
+      // A conflict means that another pod has this name now.
+      if (isStatus(error, 'NotFound', 'Conflict')) return false;
+      this.#record(owner, 'Warning', 'FailedDelete', `Error deleting: ${errorMessage(error)}`);
+      throw error;
+    }
+  }
+
+  #record(owner: Cached<O>, type: EventType, reason: string, message: string): void {
+    const { apiVersion, kind } = this.#of.type;
+    const { metadata } = owner as Cached<KubeObject>;
+    this.#deps.events.event({ apiVersion, kind, metadata }, type, reason, message);
   }
 
   #gone({ metadata: { uid } }: CachedPod): void {
@@ -129,6 +169,26 @@ export class OwnedPods<O extends KubeObject> {
     this.#expectations.deletionObserved(owner.uid, uid);
     this.#enqueue(owner.key);
   }
+}
+
+/** A pod according to its owner's template. The server completes the name from `generateName`. */
+export function podFromTemplate(
+  owner: Cached<KubeObject>,
+  ownerType: ResourceType,
+  template: Cached<PodTemplateSpec>,
+): NewObject<Pod> {
+  const { labels, annotations, finalizers } = template.metadata ?? {};
+  return {
+    metadata: {
+      namespace: owner.metadata.namespace,
+      generateName: `${owner.metadata.name}-`,
+      ...(labels === undefined ? {} : { labels: { ...labels } }),
+      ...(annotations === undefined ? {} : { annotations: { ...annotations } }),
+      ...(finalizers === undefined ? {} : { finalizers: [...finalizers] }),
+      ownerReferences: [newControllerRef(owner, ownerType)],
+    },
+    spec: copyOf<Pod['spec']>(template.spec),
+  };
 }
 
 function uidOf(owner: { readonly metadata: unknown }): string {

@@ -1,4 +1,4 @@
-import { isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
+import { hasCause, isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
 import type { DeleteOptions, KubeClient } from '@kubelab/client';
 import { refOf, type Cached } from './objects.ts';
 
@@ -42,4 +42,9 @@ export async function deleteSeen<T extends KubeObject>(
     return true;
   };
   return (await ifThere(request)) ?? false;
+}
+
+/** In a namespace that is being deleted nothing can be created, and nothing needs to be. */
+export function isNamespaceTerminating(error: unknown): boolean {
+  return hasCause(error, 'NamespaceTerminating');
 }

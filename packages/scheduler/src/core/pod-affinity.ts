@@ -1,9 +1,56 @@
-/** Code that the filter and the score of InterPodAffinity share. */
-import type { ClusterObjects } from './framework.ts';
-import type { NodeInfo } from './node-info.ts';
-import type { AffinityTerm, AnyPod } from './pod-info.ts';
+/** Terms of pod affinity and anti-affinity: which pods they match, and how many of these each topology domain has. */
+import {
+  type DeepReadonly,
+  type LabelMatcher,
+  type LabelSelector,
+  labelSelectorMatcher,
+  nothing,
+  type Pod,
+  type PodAffinityTerm,
+} from '@kubelab/api';
 
-export function termMatches(term: AffinityTerm, other: AnyPod, objects: ClusterObjects): boolean {
+type AnyPod = DeepReadonly<Pod>;
+type Labels = Readonly<Record<string, string>>;
+type NodeLike = { readonly labels: Labels };
+type Namespaces = { namespaceLabels(name: string): Labels | undefined };
+
+export interface AffinityTerm {
+  readonly topologyKey: string;
+  readonly selector: LabelMatcher;
+  readonly namespaces: ReadonlySet<string>;
+  /** Matches the labels of namespaces. Matches nothing if the term has no namespaceSelector. */
+  readonly namespaceSelector: LabelMatcher;
+}
+
+export function affinityTermOf(pod: AnyPod, term: DeepReadonly<PodAffinityTerm>): AffinityTerm {
+  const listed = term.namespaces ?? [];
+  const isOwnOnly = listed.length === 0 && term.namespaceSelector === undefined;
+  return {
+    topologyKey: term.topologyKey,
+    selector: labelSelectorMatcher(selectorOf(term, pod.metadata.labels)),
+    namespaces: new Set(isOwnOnly ? [pod.metadata.namespace ?? ''] : listed),
+    namespaceSelector:
+      term.namespaceSelector === undefined ? nothing : labelSelectorMatcher(term.namespaceSelector),
+  };
+}
+
+/**
+ * `matchLabelKeys` select pods with the same value as this pod, e.g. of `pod-template-hash`; `mismatchLabelKeys` select pods with any other
+ * value.
+ */
+function selectorOf(
+  { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: DeepReadonly<PodAffinityTerm>,
+  labels: DeepReadonly<Record<string, string>> = {},
+): DeepReadonly<LabelSelector> | undefined {
+  if (labelSelector === undefined) return undefined;
+  const byKeys = (keys: readonly string[], operator: string) =>
+    keys.flatMap((key) => (labels[key] === undefined ? [] : [{ key, operator, values: [labels[key]] }]));
+  const added = [...byKeys(matchLabelKeys, 'In'), ...byKeys(mismatchLabelKeys, 'NotIn')];
+  if (added.length === 0) return labelSelector;
+  return { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...added] };
+}
+
+export function termMatches(term: AffinityTerm, other: AnyPod, objects: Namespaces): boolean {
   const namespace = other.metadata.namespace ?? '';
   const isInNamespace =
     term.namespaces.has(namespace) ||
@@ -18,13 +65,13 @@ const NO_NAMESPACE = {};
 export class TopologyCounts {
   readonly #counts = new Map<string, number>();
 
-  add(node: NodeInfo, topologyKey: string, amount: number): void {
+  add(node: NodeLike, topologyKey: string, amount: number): void {
     const value = node.labels[topologyKey];
     if (value === undefined) return;
     const pair = `${topologyKey}=${value}`;
     this.#counts.set(pair, (this.#counts.get(pair) ?? 0) + amount);
   }
-  at(node: NodeInfo, topologyKey: string): number {
+  at(node: NodeLike, topologyKey: string): number {
     const value = node.labels[topologyKey];
     return value === undefined ? 0 : (this.#counts.get(`${topologyKey}=${value}`) ?? 0);
   }
@@ -32,7 +79,7 @@ export class TopologyCounts {
     return this.#counts.size === 0;
   }
   /** The counts of all pairs that the node has. */
-  *pairsOn(node: NodeInfo): Generator<number> {
+  *pairsOn(node: NodeLike): Generator<number> {
     for (const [pair, count] of this.#counts) {
       const equals = pair.indexOf('=');
       if (node.labels[pair.slice(0, equals)] === pair.slice(equals + 1)) yield count;

@@ -2,16 +2,13 @@ import {
   type DeepReadonly,
   type HostPort,
   hostPortsOf,
-  type LabelMatcher,
-  type LabelSelector,
-  labelSelectorMatcher,
-  nothing,
   objectKey,
   type Pod,
   podRequests,
   type PodAffinityTerm,
   type ResourceAmounts,
 } from '@kubelab/api';
+import { type AffinityTerm, affinityTermOf } from './pod-affinity.ts';
 
 export type AnyPod = DeepReadonly<Pod>;
 
@@ -28,14 +25,6 @@ export interface PodInfo {
   readonly antiAffinity: readonly AffinityTerm[];
   readonly preferredAffinity: readonly WeightedTerm[];
   readonly preferredAntiAffinity: readonly WeightedTerm[];
-}
-
-export interface AffinityTerm {
-  readonly topologyKey: string;
-  readonly selector: LabelMatcher;
-  readonly namespaces: ReadonlySet<string>;
-  /** Matches the labels of namespaces. Matches nothing if the term has no namespaceSelector. */
-  readonly namespaceSelector: LabelMatcher;
 }
 
 export interface WeightedTerm {
@@ -72,34 +61,6 @@ export function podInfoOf(pod: AnyPod): PodInfo {
       affinity?.podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution,
     ),
   };
-}
-
-function affinityTermOf(pod: AnyPod, term: DeepReadonly<PodAffinityTerm>): AffinityTerm {
-  const listed = term.namespaces ?? [];
-  const isOwnOnly = listed.length === 0 && term.namespaceSelector === undefined;
-  return {
-    topologyKey: term.topologyKey,
-    selector: labelSelectorMatcher(selectorOf(term, pod.metadata.labels)),
-    namespaces: new Set(isOwnOnly ? [pod.metadata.namespace ?? ''] : listed),
-    namespaceSelector:
-      term.namespaceSelector === undefined ? nothing : labelSelectorMatcher(term.namespaceSelector),
-  };
-}
-
-/**
- * `matchLabelKeys` select pods with the same value as this pod, e.g. of `pod-template-hash`; `mismatchLabelKeys` select pods with any other
- * value.
- */
-function selectorOf(
-  { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: DeepReadonly<PodAffinityTerm>,
-  labels: DeepReadonly<Record<string, string>> = {},
-): DeepReadonly<LabelSelector> | undefined {
-  if (labelSelector === undefined) return undefined;
-  const byKeys = (keys: readonly string[], operator: string) =>
-    keys.flatMap((key) => (labels[key] === undefined ? [] : [{ key, operator, values: [labels[key]] }]));
-  const added = [...byKeys(matchLabelKeys, 'In'), ...byKeys(mismatchLabelKeys, 'NotIn')];
-  if (added.length === 0) return labelSelector;
-  return { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...added] };
 }
 
 function nonZeroRequests(pod: AnyPod): { cpu: number; memory: number } {

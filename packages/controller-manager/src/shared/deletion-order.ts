@@ -1,6 +1,6 @@
 import { isPodReady, isSidecar } from '@kubelab/api';
-import { readySinceMs, restartCount, type CachedPod } from '../shared/pods.ts';
-import { timeMs } from '../shared/objects.ts';
+import { readySinceMs, restartCount, type CachedPod } from './pods.ts';
+import { timeMs } from './objects.ts';
 
 /** An annotation; pods with a lower cost are deleted first. */
 const POD_DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
