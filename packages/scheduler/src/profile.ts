@@ -1,15 +1,22 @@
 import type { ExtensionPoint, ProfileConfig } from './configuration.ts';
 import type { FilterPlugin, Profile, ScorePlugin } from './core/framework.ts';
 import { filters } from './filters/index.ts';
+import { PARTS } from './optional/parts.ts';
 import { configuredPlugins } from './plugin-args.ts';
 import { scores } from './scores/index.ts';
 
-/** The plugins that can be named in a configuration. Add your own here, or pass another registry to `buildProfile`. */
+/** The plugins that can be named in a configuration. Add your own to `filters/index.ts`, or pass another registry to `buildProfile`. */
 export interface PluginRegistry {
   readonly filters: readonly FilterPlugin[];
   readonly scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[];
 }
-export const defaultPlugins: PluginRegistry = { filters, scores };
+export const defaultPlugins: PluginRegistry = {
+  filters: filters.flatMap((next) => [
+    ...PARTS.filter(({ filter }) => filter.before === next.name).map(({ filter }) => filter.plugin),
+    next,
+  ]),
+  scores: [...scores, ...PARTS.flatMap(({ score }) => score ?? [])],
+};
 
 export const DEFAULT_SCHEDULER_NAME = 'default-scheduler';
 const PREEMPTION = 'DefaultPreemption';

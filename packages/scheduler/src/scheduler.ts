@@ -20,7 +20,7 @@ import {
 } from '@kubelab/component-base';
 import { SchedulerCache } from './core/cache.ts';
 import { fitMessage } from './core/fit-message.ts';
-import type { BindPlugin, ClusterObjects, PreBindPlugin, Profile } from './core/framework.ts';
+import type { BindPlugin, ClusterEvent, ClusterObjects, PreBindPlugin, Profile } from './core/framework.ts';
 import { Nominator } from './core/nominations.ts';
 import { GANG, gangStateOf, groupKeyOf, PodGroup } from './core/gang.ts';
 import type { NodeInfo } from './core/node-info.ts';
@@ -42,12 +42,12 @@ import { type Comparison, DecisionLog, placed } from './decisions/decision-log.t
 import { explainDecision, type PlacementTable } from './decisions/explain.ts';
 import { obstacleOf, whyUntried } from './decisions/obstacles.ts';
 import { insufficient, withoutDevices } from './filters/node-resources-fit.ts';
+import { PARTS } from './optional/parts.ts';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
 import { askExtenders, binderOf } from './shell/ask-extenders.ts';
 import { defaultBinder, volumePreBind } from './shell/bind.ts';
 import { clusterObjects } from './shell/cluster-objects.ts';
 import { watchCluster } from './shell/events.ts';
-import { DeviceLedger } from './devices/ledger.ts';
 import type { Extender } from './shell/extender.ts';
 import { type AttemptResult, noMetrics, type SchedulerMetrics } from './shell/metrics.ts';
 import { evictVictims } from './shell/preempt.ts';
@@ -85,7 +85,6 @@ export class Scheduler {
   readonly #queue: SchedulingQueue;
   readonly #nominator = new Nominator();
   readonly #objects: ClusterObjects;
-  readonly #devices: DeviceLedger;
   readonly #pods: Lister<Pod>;
   readonly #preBinds: readonly PreBindPlugin[];
   readonly #binder: BindPlugin;
@@ -116,24 +115,27 @@ export class Scheduler {
       // There is no way to know what changes an extender's answer, so any event wakes the pods that one rejected.
       wakesOn: (plugin) => wakes.get(plugin),
     });
-    const devicesChanged = () => {
-      this.#queue.moveOn('Device', clock.monotonic());
+    const wake = () => {
+      this.#changeCount++;
       this.#wakeUp?.();
     };
-    const hasTaintRules = options.hasDeviceTaintRules === true;
-    this.#devices = new DeviceLedger({ ...deps, hasTaintRules }, devicesChanged);
-    this.#objects = { ...clusterObjects(informers), devices: this.#devices };
-    // Devices come first, because they must be reserved before anything is awaited.
-    this.#preBinds = [this.#devices, volumePreBind(client, this.#objects, clock)];
+    const happened = (event: ClusterEvent) => {
+      this.#queue.moveOn(event, clock.monotonic());
+      wake();
+    };
+    const parts = PARTS.map((part) => part.start(deps, happened, options));
+    this.#objects = parts.reduce((all, { objects }) => ({ ...all, ...objects }), clusterObjects(informers));
+    // Parts come first, because devices must be reserved before anything is awaited.
+    this.#preBinds = [
+      ...parts.flatMap(({ preBind }) => preBind ?? []),
+      volumePreBind(client, this.#objects, clock),
+    ];
     this.#binder = options.binder ?? defaultBinder(client);
     this.#extenders = options.extenders ?? [];
     this.#metrics = options.metrics ?? noMetrics;
     this.#metrics.watchQueue(this.#queue);
     this.#groups = options.isGangScheduling === true ? informers.of(PodGroup) : undefined;
-    const groupChanged = () => {
-      this.#queue.moveOn('PodGroup', clock.monotonic());
-      this.#wakeUp?.();
-    };
+    const groupChanged = () => happened('PodGroup');
     this.#groups?.addHandler({ onAdd: groupChanged, onUpdate: groupChanged });
     this.#pods = watchCluster(informers, {
       cache: this.#cache,
@@ -142,10 +144,7 @@ export class Scheduler {
       isOurs: (name) => this.#profiles.has(name || DEFAULT_SCHEDULER_NAME),
       nowMs: () => clock.monotonic(),
       mayAccept: (plugin, pod, nodeName) => this.#mayAccept(plugin, pod, nodeName),
-      wake: () => {
-        this.#changeCount++;
-        this.#wakeUp?.();
-      },
+      wake,
     });
   }
 
@@ -285,7 +284,8 @@ export class Scheduler {
     const { info } = queued;
     assert(
       !hasFit(profile) ||
-        insufficient({ requests: withoutDevices(info.requests, node, this.#devices) }, node).length === 0,
+        insufficient({ requests: withoutDevices(info.requests, node, this.#objects.devices) }, node)
+          .length === 0,
       'SCHED-1',
       `${info.key} on ${node.name}`,
     );
@@ -386,7 +386,7 @@ export class Scheduler {
     if (diagnosis.preFilter !== undefined) rejectedBy.add(diagnosis.preFilter.plugin);
     this.#queue.reject(queued, rejectedBy, this.#deps.clock.monotonic());
 
-    const claims = this.#devices.deallocateFor(info.pod);
+    const claims = this.#objects.devices?.deallocateFor(info.pod);
     const preemption =
       profile.canPreempt && diagnosis.nodeCount > 0 ? this.#preempt(info, profile, diagnosis) : undefined;
     const obstacle = obstacleOf(

@@ -93,7 +93,7 @@ export interface ClusterObjects {
   csiNode(name: string): DeepReadonly<CSINode> | undefined;
   csiDriver(name: string): DeepReadonly<CSIDriver> | undefined;
   storageCapacities(): readonly DeepReadonly<CSIStorageCapacity>[];
-  /** Dynamic resource allocation; absent in tests that do not need it. */
+  /** Comes from the optional part `devices`. */
   readonly devices?: DevicePlans;
 }
 
@@ -103,6 +103,8 @@ export interface DevicePlans {
   planFor(pod: AnyPod): DevicePlan | string | undefined;
   /** Whether drivers provide the extended resource, on nodes without a device plugin for it. */
   provides(resource: string): boolean;
+  /** After no node was found: gives back devices that keep the pod from other nodes. Returns upstream's text for the event. */
+  deallocateFor(pod: AnyPod): string;
 }
 
 export interface DevicePlan {

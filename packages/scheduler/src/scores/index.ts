@@ -1,6 +1,5 @@
 import type { ScorePlugin } from '../core/framework.ts';
 import { balancedAllocation } from './balanced-allocation.ts';
-import { dynamicResourcesScore } from './dynamic-resources.ts';
 import { imageLocality } from './image-locality.ts';
 import { interPodAffinityScore } from './inter-pod-affinity.ts';
 import { nodeAffinityScore } from './node-affinity.ts';
@@ -17,5 +16,4 @@ export const scores: readonly { readonly plugin: ScorePlugin; readonly weight: n
   { plugin: interPodAffinityScore, weight: 2 },
   { plugin: balancedAllocation, weight: 1 },
   { plugin: imageLocality, weight: 1 },
-  { plugin: dynamicResourcesScore, weight: 2 },
 ];

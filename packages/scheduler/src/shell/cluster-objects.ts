@@ -1,8 +1,5 @@
 import {
   controllerOf,
-  CSIDriver,
-  CSINode,
-  CSIStorageCapacity,
   type DeepReadonly,
   LabelMatcher,
   labelSelectorMatcher,
@@ -34,9 +31,6 @@ export function clusterObjects(informers: InformerFactory): ClusterObjects {
   const claims = informers.of(PersistentVolumeClaim);
   const volumes = informers.of(PersistentVolume);
   const storageClasses = informers.of(StorageClass);
-  const csiNodes = informers.of(CSINode);
-  const csiDrivers = informers.of(CSIDriver);
-  const storageCapacities = informers.of(CSIStorageCapacity);
 
   return {
     node: (name) => nodes.get(name),
@@ -48,9 +42,10 @@ export function clusterObjects(informers: InformerFactory): ClusterObjects {
     volume: (name) => volumes.get(name),
     volumes: () => volumes.list(),
     storageClass: (name) => storageClasses.get(name),
-    csiNode: (name) => csiNodes.get(name),
-    csiDriver: (name) => csiDrivers.get(name),
-    storageCapacities: () => storageCapacities.list(),
+    // The optional part `csi` replaces these three.
+    csiNode: () => undefined,
+    csiDriver: () => undefined,
+    storageCapacities: () => [],
   };
 
   function ownerSelector(pod: AnyPod): LabelMatcher | undefined {

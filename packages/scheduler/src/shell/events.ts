@@ -1,9 +1,5 @@
 /** Passes watch events on to the cache and the queue, and wakes waiting pods: upstream's event handlers. */
 import {
-  CSIDriver,
-  CSINode,
-  CSIStorageCapacity,
-  DeviceClass,
   isPodTerminal,
   isTerminating,
   Namespace,
@@ -12,12 +8,10 @@ import {
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
-  ResourceClaim,
-  ResourceSlice,
   semanticEqual,
   StorageClass,
 } from '@kubelab/api';
-import type { Handlers, Informer, InformerFactory } from '@kubelab/client';
+import type { Informer, InformerFactory } from '@kubelab/client';
 import type { SchedulerCache } from '../core/cache.ts';
 import type { ClusterEvent } from '../core/framework.ts';
 import type { AnyNode } from '../core/node-info.ts';
@@ -64,14 +58,6 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
   informers.of(PersistentVolumeClaim).addHandler(volumeChanged);
   informers.of(PersistentVolume).addHandler(volumeChanged);
   informers.of(StorageClass).addHandler(volumeChanged);
-  // A driver tells its limits and its free space only after it has started.
-  informers.of(CSIDriver).addHandler(volumeChanged);
-  informers.of(CSINode).addHandler(volumeChanged);
-  informers.of(CSIStorageCapacity).addHandler(volumeChanged);
-  const deviceChanged = anyChange(() => happened('Device'));
-  informers.of(ResourceClaim).addHandler(deviceChanged);
-  informers.of(ResourceSlice).addHandler(deviceChanged);
-  informers.of(DeviceClass).addHandler(deviceChanged);
   informers.of(Namespace).addHandler({
     onAdd: () => happened('Namespace'),
     onUpdate: (old, { metadata }) =>
@@ -170,6 +156,6 @@ export function nodeEvents(old: AnyNode, node: AnyNode): ClusterEvent[] {
   return events;
 }
 
-function anyChange(changed: () => void): Handlers<never> {
+export function anyChange(changed: () => void) {
   return { onAdd: changed, onUpdate: changed, onDelete: changed };
 }

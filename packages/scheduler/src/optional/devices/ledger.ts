@@ -14,13 +14,13 @@ import {
 } from '@kubelab/api';
 import type { EventRecorder, InformerFactory, KubeClient } from '@kubelab/client';
 import { assert, type Clock, type Random } from '@kubelab/component-base';
-import type { DevicePlans, PreBindPlugin } from '../core/framework.ts';
-import type { AnyNode } from '../core/node-info.ts';
-import type { AnyPod } from '../core/pod-info.ts';
-import { readinessOf } from '../core/devices/binding-conditions.ts';
-import { classForResource } from '../core/devices/extended-resources.ts';
-import { devicesInUse } from '../core/devices/in-use.ts';
-import { newestSlices, poolsFor, withTaints } from '../core/devices/pools.ts';
+import type { DevicePlans, PreBindPlugin } from '../../core/framework.ts';
+import type { AnyNode } from '../../core/node-info.ts';
+import type { AnyPod } from '../../core/pod-info.ts';
+import { readinessOf } from './core/binding-conditions.ts';
+import { classForResource } from './core/extended-resources.ts';
+import { devicesInUse } from './core/in-use.ts';
+import { newestSlices, poolsFor, withTaints } from './core/pools.ts';
 import {
   type AnyClaim,
   type AnyDeviceClass,
@@ -29,7 +29,7 @@ import {
   type DevicesInUse,
   type DeviceWorld,
   type Pool,
-} from '../core/devices/types.ts';
+} from './core/types.ts';
 import { ClaimCache } from './claim-cache.ts';
 import { ClaimWriter, isExtendedClaimOf, isReservedFor } from './claim-writer.ts';
 import { extendedResourcesOf, type NodePlan, PodPlan } from './pod-plan.ts';

@@ -1,12 +1,12 @@
 import { type AllocationResult, nodeSelectorMatcher, podRequests } from '@kubelab/api';
-import type { DevicePlan } from '../core/framework.ts';
-import type { AnyNode } from '../core/node-info.ts';
-import type { AnyPod } from '../core/pod-info.ts';
-import { AllocationError, chooseDevices } from '../core/devices/allocate.ts';
-import { readinessOf } from '../core/devices/binding-conditions.ts';
-import { type ExtendedRequests, extendedRequests } from '../core/devices/extended-resources.ts';
-import { allocationOf } from '../core/devices/result.ts';
-import type { AnyClaim, AnyDeviceClass, DeviceWorld } from '../core/devices/types.ts';
+import type { DevicePlan } from '../../core/framework.ts';
+import type { AnyNode } from '../../core/node-info.ts';
+import type { AnyPod } from '../../core/pod-info.ts';
+import { AllocationError, chooseDevices } from './core/allocate.ts';
+import { readinessOf } from './core/binding-conditions.ts';
+import { type ExtendedRequests, extendedRequests } from './core/extended-resources.ts';
+import { allocationOf } from './core/result.ts';
+import type { AnyClaim, AnyDeviceClass, DeviceWorld } from './core/types.ts';
 
 /** What the pod's claims get on one node. */
 export interface NodePlan {

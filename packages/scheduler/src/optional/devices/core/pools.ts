@@ -7,7 +7,7 @@ import {
   parseQuantity,
   taintsByRules,
 } from '@kubelab/api';
-import type { AnyNode } from '../node-info.ts';
+import type { AnyNode } from '../../../core/node-info.ts';
 import { type AnyDevice, type AnySlice, type Candidate, deviceId, type Pool } from './types.ts';
 
 interface Place {

@@ -1,7 +1,7 @@
 /** Writes chosen devices down as the allocation of a claim: pure. */
 import type { AllocationResult, DeepReadonly, NodeSelector, NodeSelectorTerm } from '@kubelab/api';
 import { semanticEqual } from '@kubelab/api';
-import type { AnyNode } from '../node-info.ts';
+import type { AnyNode } from '../../../core/node-info.ts';
 import type { Choice, Option } from './allocate.ts';
 import type { AnyClaim } from './types.ts';
 

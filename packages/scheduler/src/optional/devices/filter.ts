@@ -1,4 +1,4 @@
-import type { FilterPlugin } from '../core/framework.ts';
+import type { FilterPlugin } from '../../core/framework.ts';
 
 /** A pod with resource claims needs a node where their devices are, or can still be allocated. */
 export const dynamicResources: FilterPlugin = {

@@ -1,5 +1,5 @@
 import type { DeepReadonly, Device, DeviceClass, Quantity, ResourceClaim, ResourceSlice } from '@kubelab/api';
-import type { AnyNode } from '../node-info.ts';
+import type { AnyNode } from '../../../core/node-info.ts';
 
 export type AnyClaim = DeepReadonly<ResourceClaim>;
 export type AnyDevice = DeepReadonly<Device>;

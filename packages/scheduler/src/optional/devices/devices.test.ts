@@ -13,9 +13,9 @@ import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
-import { buildProfile } from '../profile.ts';
-import { Scheduler } from '../scheduler.ts';
-import { newNode, newPod } from '../testing/fixtures.ts';
+import { buildProfile } from '../../profile.ts';
+import { Scheduler } from '../../scheduler.ts';
+import { newNode, newPod } from '../../testing/fixtures.ts';
 
 const DRIVER = 'gpu.example.com';
 const gpu = (name: string, model: string, memory: string, numa = 0) => ({

@@ -1,6 +1,6 @@
-import type { ClusterObjects, FilterPlugin } from '../core/framework.ts';
-import type { AnyPod } from '../core/pod-info.ts';
-import { claimNames } from './volume-binding.ts';
+import type { ClusterObjects, FilterPlugin } from '../../core/framework.ts';
+import type { AnyPod } from '../../core/pod-info.ts';
+import { claimNames } from '../../filters/volume-binding.ts';
 
 /** The CSINode object limits how many volumes of a driver can be attached to the node. */
 export const nodeVolumeLimits: FilterPlugin = {

@@ -8,8 +8,8 @@ import {
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
-import type { AnyPod } from '../core/pod-info.ts';
-import type { AnyClaim } from '../core/devices/types.ts';
+import type { AnyPod } from '../../core/pod-info.ts';
+import type { AnyClaim } from './core/types.ts';
 import type { ClaimCache } from './claim-cache.ts';
 
 const FINALIZER = 'resource.kubernetes.io/delete-protection';

@@ -3,7 +3,7 @@
  * the scheduler's own. Pure.
  */
 import type { DeepReadonly, DeviceRequest, PodExtendedResourceClaimStatus } from '@kubelab/api';
-import type { AnyPod } from '../pod-info.ts';
+import type { AnyPod } from '../../../core/pod-info.ts';
 import type { AnyDeviceClass } from './types.ts';
 
 type Container = DeepReadonly<AnyPod['spec']['containers'][number]>;

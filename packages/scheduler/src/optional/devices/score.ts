@@ -1,5 +1,5 @@
-import type { ScorePlugin } from '../core/framework.ts';
-import { scaleToMax } from '../core/normalize.ts';
+import type { ScorePlugin } from '../../core/framework.ts';
+import { scaleToMax } from '../../core/normalize.ts';
 
 /** Prefers nodes with the devices that the alternatives in the pod's claims name first. */
 export const dynamicResourcesScore: ScorePlugin = {

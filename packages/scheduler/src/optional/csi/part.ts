@@ -1,0 +1,24 @@
+import { CSIDriver, CSINode, CSIStorageCapacity } from '@kubelab/api';
+import { anyChange } from '../../shell/events.ts';
+import type { OptionalPart } from '../part.ts';
+import { nodeVolumeLimits } from './node-volume-limits.ts';
+
+/** What storage drivers report: how many volumes a node can attach, and the free space that `filters/volume-binding.ts` asks for. */
+export const csi: OptionalPart = {
+  filter: { plugin: nodeVolumeLimits, before: 'VolumeBinding' },
+  start({ informers }, happened) {
+    const nodes = informers.of(CSINode);
+    const drivers = informers.of(CSIDriver);
+    const capacities = informers.of(CSIStorageCapacity);
+    // A driver reports its limits and its free space only after it has started.
+    for (const informer of [nodes, drivers, capacities])
+      informer.addHandler(anyChange(() => happened('Volume')));
+    return {
+      objects: {
+        csiNode: (name) => nodes.get(name),
+        csiDriver: (name) => drivers.get(name),
+        storageCapacities: () => capacities.list(),
+      },
+    };
+  },
+};

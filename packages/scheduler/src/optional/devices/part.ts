@@ -1,0 +1,20 @@
+import { DeviceClass, ResourceClaim, ResourceSlice } from '@kubelab/api';
+import { anyChange } from '../../shell/events.ts';
+import type { OptionalPart } from '../part.ts';
+import { dynamicResources } from './filter.ts';
+import { DeviceLedger } from './ledger.ts';
+import { dynamicResourcesScore } from './score.ts';
+
+/** Dynamic resource allocation. `ledger.ts` knows which devices are free, and `core/allocate.ts` chooses among them. */
+export const devices: OptionalPart = {
+  filter: { plugin: dynamicResources, before: 'PodTopologySpread' },
+  score: { plugin: dynamicResourcesScore, weight: 2 },
+  start(deps, happened, { hasDeviceTaintRules = false }) {
+    const changed = () => happened('Device');
+    const ledger = new DeviceLedger({ ...deps, hasTaintRules: hasDeviceTaintRules }, changed);
+    deps.informers.of(ResourceClaim).addHandler(anyChange(changed));
+    deps.informers.of(ResourceSlice).addHandler(anyChange(changed));
+    deps.informers.of(DeviceClass).addHandler(anyChange(changed));
+    return { objects: { devices: ledger }, preBind: ledger };
+  },
+};

@@ -1,0 +1,21 @@
+import type { ControllerDeps } from '@kubelab/client';
+import type {
+  ClusterEvent,
+  ClusterObjects,
+  FilterPlugin,
+  PreBindPlugin,
+  ScorePlugin,
+} from '../core/framework.ts';
+
+/** What a feature adds to the scheduler. */
+export interface OptionalPart {
+  /** `before` names the filter that follows it in upstream's order. */
+  readonly filter: { readonly plugin: FilterPlugin; readonly before: string };
+  readonly score?: { readonly plugin: ScorePlugin; readonly weight: number };
+  /** Registers with the informers, and calls `happened` when waiting pods may fit now. */
+  start(
+    deps: ControllerDeps,
+    happened: (event: ClusterEvent) => void,
+    options: { readonly hasDeviceTaintRules?: boolean },
+  ): { readonly objects: Partial<ClusterObjects>; readonly preBind?: PreBindPlugin };
+}
