@@ -1,7 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import type { ControllerDeps, ControllerSpec, KubeClient } from '@kubelab/client';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
-import { attachDetachController } from './attach-detach/controller.ts';
 import { tokenCleaner } from './bootstrap-tokens/cleaner.ts';
 import { bootstrapSigner } from './bootstrap-tokens/signer.ts';
 import { approvingController } from './certificates/approving.ts';
@@ -16,23 +14,21 @@ import { disruptionController } from './disruption/controller.ts';
 import { endpointSliceController } from './endpoint-slice/controller.ts';
 import { endpointSliceMirroringController } from './endpoint-slice-mirroring/controller.ts';
 import { endpointsController } from './endpoints/controller.ts';
-import type { ControllerManagerFlags } from './flags.ts';
 import { ephemeralVolumeController } from './ephemeral-volume/controller.ts';
 import { garbageCollector } from './garbage-collector/controller.ts';
-import { gatewayApiInstaller } from './gateway-api/controller.ts';
 import { horizontalPodAutoscaler } from './horizontal-pod-autoscaler/controller.ts';
 import { jobController } from './job/controller.ts';
 import { controllerKey, isLeftOut } from './names.ts';
 import { namespaceController } from './namespace/controller.ts';
 import { nodeIpamController } from './node-ipam/controller.ts';
 import { nodeLifecycleController } from './node-lifecycle/controller.ts';
+import { PARTS } from './optional/parts.ts';
 import { persistentVolumeBinder } from './persistent-volume/controller.ts';
 import { podGcController } from './pod-gc/controller.ts';
+import type { Registration } from './registration.ts';
 import { replicaSetController } from './replica-set/controller.ts';
 import { replicationController } from './replication-controller/controller.ts';
 import { resourceQuotaController } from './resource-quota/controller.ts';
-import { deviceTaintEvictionController } from './device-taint-eviction/controller.ts';
-import { resourceClaimController } from './resource-claim/controller.ts';
 import { rootCaPublisher } from './root-ca-publisher/controller.ts';
 import { tokensController } from './service-account-tokens/controller.ts';
 import { TokenSigner } from './service-account-tokens/token.ts';
@@ -52,68 +48,30 @@ import {
   volumeProtectionController,
 } from './volume-protection/controller.ts';
 
-/** Settings from the files to which flags refer. */
-export interface ControllerManagerOptions {
-  readonly flags: ControllerManagerFlags;
-  /** Contents of --root-ca-file. */
-  readonly rootCa?: string | undefined;
-  /** Contents of --service-account-private-key-file. */
-  readonly serviceAccountKey?: string | undefined;
-  /** Contents of --cluster-signing-cert-file and --cluster-signing-key-file. */
-  readonly clusterSigning?: { readonly cert: string; readonly key: string } | undefined;
-  /** The client of the process, which fills the shared caches and may list everything. */
-  readonly cacheClient?: KubeClient | undefined;
-  /** Aborted when the leadership ends. */
-  readonly signal: AbortSignal;
-}
-
-export interface Registration {
-  /** Upstream's name, as used in `--controllers`. */
-  readonly name: string;
-  /** The `source.component` of its events. */
-  readonly component: string;
-  /** Returns undefined if the controller is not configured. */
-  readonly make: (deps: ControllerDeps, options: ControllerManagerOptions) => ControllerSpec | undefined;
-}
-
 /** All controllers in the order in which they are started. The ones for nodes come first, because everything else depends on nodes. */
 export const controllers: readonly Registration[] = [
   {
     name: 'node-ipam-controller',
     component: 'cidrAllocator',
-    make: (deps, { flags }) =>
-      flags['allocate-node-cidrs']
-        ? nodeIpamController(deps, {
-            clusterCidr: flags['cluster-cidr'],
-            nodeMaskSize: flags['node-cidr-mask-size-ipv4'] ?? flags['node-cidr-mask-size'],
-            nodeMaskSizeIpv6: flags['node-cidr-mask-size-ipv6'],
-            serviceCidr: flags['service-cluster-ip-range'],
-          })
-        : undefined,
+    account: 'node-controller',
+    make: (deps, { flags }) => (flags['allocate-node-cidrs'] ? nodeIpamController(deps, flags) : undefined),
   },
   {
     name: 'node-lifecycle-controller',
     component: 'node-controller',
-    make: (deps, { flags, cacheClient }) =>
-      nodeLifecycleController(deps, {
-        cacheClient,
-        monitorPeriodMs: flags['node-monitor-period'],
-        monitorGracePeriodMs: flags['node-monitor-grace-period'],
-        startupGracePeriodMs: flags['node-startup-grace-period'],
-        unhealthyZoneThreshold: flags['unhealthy-zone-threshold'],
-        nodeEvictionRate: flags['node-eviction-rate'],
-        secondaryNodeEvictionRate: flags['secondary-node-eviction-rate'],
-        largeClusterSizeThreshold: flags['large-cluster-size-threshold'],
-      }),
+    account: 'node-controller',
+    make: (deps, { flags, cacheClient }) => nodeLifecycleController(deps, flags, cacheClient),
   },
   {
     name: 'taint-eviction-controller',
     component: 'taint-eviction-controller',
+    account: 'node-controller',
     make: taintEvictionController,
   },
   {
     name: 'serviceaccount-controller',
     component: 'serviceaccount-controller',
+    account: 'service-account-controller',
     make: serviceAccountController,
   },
   {
@@ -132,6 +90,7 @@ export const controllers: readonly Registration[] = [
   {
     name: 'root-ca-certificate-publisher-controller',
     component: 'root-ca-cert-publisher',
+    account: 'root-ca-cert-publisher',
     make: (deps, { rootCa }) => (rootCa === undefined ? undefined : rootCaPublisher(deps, { rootCa })),
   },
   { name: 'deployment-controller', component: 'deployment-controller', make: deploymentController },
@@ -139,10 +98,16 @@ export const controllers: readonly Registration[] = [
   {
     name: 'replicationcontroller-controller',
     component: 'replication-controller',
+    account: 'replication-controller',
     make: replicationController,
   },
   { name: 'statefulset-controller', component: 'statefulset-controller', make: statefulSetController },
-  { name: 'daemonset-controller', component: 'daemonset-controller', make: daemonSetController },
+  {
+    name: 'daemonset-controller',
+    component: 'daemonset-controller',
+    account: 'daemon-set-controller',
+    make: daemonSetController,
+  },
   { name: 'job-controller', component: 'job-controller', make: jobController },
   { name: 'cronjob-controller', component: 'cronjob-controller', make: cronJobController },
   {
@@ -150,7 +115,12 @@ export const controllers: readonly Registration[] = [
     component: 'ttl-after-finished-controller',
     make: ttlAfterFinishedController,
   },
-  { name: 'storage-class-installer', component: 'storage-class-installer', make: storageClassInstaller },
+  {
+    name: 'storage-class-installer',
+    component: 'storage-class-installer',
+    ownRole: 'system:controller:storage-class-installer',
+    make: storageClassInstaller,
+  },
   {
     name: 'storage-version-migrator-controller',
     component: 'storage-version-migrator-controller',
@@ -160,65 +130,55 @@ export const controllers: readonly Registration[] = [
         : undefined,
   },
   {
-    name: 'gateway-api-installer',
-    component: 'gateway-api-installer',
-    make: (deps, { flags }) => (flags['gateway-api'] ? gatewayApiInstaller(deps) : undefined),
-  },
-  {
     name: 'persistentvolume-binder-controller',
     component: 'persistentvolume-controller',
-    make: (deps, { flags }) => persistentVolumeBinder(deps, { binds: flags['bind-volumes'] }),
+    account: 'persistent-volume-binder',
+    make: (deps, { flags }) => persistentVolumeBinder(deps, flags),
   },
-  { name: 'attachdetach-controller', component: 'attachdetach-controller', make: attachDetachController },
-  { name: 'persistentvolume-expander-controller', component: 'volume_expand', make: volumeExpandController },
-  { name: 'resourceclaim-controller', component: 'resource_claim', make: resourceClaimController },
   {
-    name: 'device-taint-eviction-controller',
-    component: 'device-taint-eviction',
-    make: (deps, { flags }) => {
-      const gates = new FeatureGates(flags['feature-gates']);
-      if (!gates.enabled('DRADeviceTaints')) return undefined;
-      return deviceTaintEvictionController(deps, { withRules: gates.enabled('DRADeviceTaintRules') });
-    },
+    name: 'persistentvolume-expander-controller',
+    component: 'volume_expand',
+    account: 'expand-controller',
+    make: volumeExpandController,
   },
   { name: 'ephemeral-volume-controller', component: 'ephemeral_volume', make: ephemeralVolumeController },
   {
     name: 'horizontal-pod-autoscaler-controller',
     component: 'horizontal-pod-autoscaler',
-    make: (deps, { flags }) =>
-      horizontalPodAutoscaler(deps, {
-        syncPeriodMs: flags['horizontal-pod-autoscaler-sync-period'],
-        tolerance: flags['horizontal-pod-autoscaler-tolerance'],
-        downscaleStabilizationMs: flags['horizontal-pod-autoscaler-downscale-stabilization'],
-        start: {
-          cpuInitializationMs: flags['horizontal-pod-autoscaler-cpu-initialization-period'],
-          initialReadinessDelayMs: flags['horizontal-pod-autoscaler-initial-readiness-delay'],
-        },
-      }),
+    account: 'horizontal-pod-autoscaler',
+    make: (deps, { flags }) => horizontalPodAutoscaler(deps, flags),
   },
   { name: 'disruption-controller', component: 'controllermanager', make: disruptionController },
   { name: 'endpointslice-controller', component: 'endpointslice-controller', make: endpointSliceController },
   {
     name: 'endpointslice-mirroring-controller',
     component: 'endpoint-slice-mirroring-controller',
+    account: 'endpointslicemirroring-controller',
     make: endpointSliceMirroringController,
   },
-  { name: 'endpoints-controller', component: 'endpoint-controller', make: endpointsController },
+  {
+    name: 'endpoints-controller',
+    component: 'endpoint-controller',
+    account: 'endpoint-controller',
+    make: endpointsController,
+  },
   {
     name: 'cluster-dns-controller',
     component: 'cluster-dns-controller',
+    ownRole: 'system:controller:cluster-dns-controller',
     make: (deps, { flags }) =>
-      flags['cluster-dns-ip'] === ''
-        ? undefined
-        : clusterDnsController(deps, {
-            clusterIp: flags['cluster-dns-ip'],
-            clusterDomain: flags['cluster-domain'],
-          }),
+      flags['cluster-dns-ip'] === '' ? undefined : clusterDnsController(deps, flags),
   },
-  { name: 'service-cidr-controller', component: 'service-cidr-controller', make: serviceCidrController },
+  {
+    name: 'service-cidr-controller',
+    component: 'service-cidr-controller',
+    account: 'service-cidrs-controller',
+    make: serviceCidrController,
+  },
   {
     name: 'service-lb-controller',
     component: 'service-controller',
+    account: 'service-controller',
     make(deps, { flags }) {
       const ranges = flags['load-balancer-range'].split(',').flatMap((part) => {
         if (part !== 'auto') return part === '' ? [] : [part];
@@ -236,11 +196,13 @@ export const controllers: readonly Registration[] = [
   {
     name: 'persistentvolumeclaim-protection-controller',
     component: 'pvc-protection-controller',
+    account: 'pvc-protection-controller',
     make: claimProtectionController,
   },
   {
     name: 'persistentvolume-protection-controller',
     component: 'pv-protection-controller',
+    account: 'pv-protection-controller',
     make: volumeProtectionController,
   },
   {
@@ -251,38 +213,49 @@ export const controllers: readonly Registration[] = [
   {
     name: 'certificatesigningrequest-approving-controller',
     component: 'certificate-controller',
-    make: (deps, { flags }) =>
-      approvingController(deps, { approvesServing: flags['approve-kubelet-serving-certificates'] }),
+    account: 'certificate-controller',
+    ownRole: 'kubelab:serving-certificates',
+    make: (deps, { flags }) => approvingController(deps, flags),
   },
   {
     name: 'certificatesigningrequest-signing-controller',
     component: 'certificate-controller',
+    account: 'certificate-controller',
     make: (deps, { flags, clusterSigning }) =>
-      clusterSigning === undefined
-        ? undefined
-        : signingController(deps, {
-            authority: clusterSigning,
-            durationMs: flags['cluster-signing-duration'],
-          }),
+      clusterSigning && signingController(deps, flags, clusterSigning),
   },
   {
     name: 'certificatesigningrequest-cleaner-controller',
     component: 'certificate-controller',
+    account: 'certificate-controller',
     make: certificateCleaner,
   },
-  { name: 'bootstrap-signer-controller', component: 'bootstrap-signer', make: bootstrapSigner },
-  { name: 'token-cleaner-controller', component: 'token-cleaner', make: tokenCleaner },
+  {
+    name: 'bootstrap-signer-controller',
+    component: 'bootstrap-signer',
+    account: 'bootstrap-signer',
+    make: bootstrapSigner,
+  },
+  {
+    name: 'token-cleaner-controller',
+    component: 'token-cleaner',
+    account: 'token-cleaner',
+    make: tokenCleaner,
+  },
   { name: 'namespace-controller', component: 'namespace-controller', make: namespaceController },
-  { name: 'garbage-collector-controller', component: 'garbage-collector', make: garbageCollector },
+  {
+    name: 'garbage-collector-controller',
+    component: 'garbage-collector',
+    account: 'generic-garbage-collector',
+    make: garbageCollector,
+  },
   {
     name: 'pod-garbage-collector-controller',
     component: 'pod-garbage-collector',
-    make: (deps, { flags }) =>
-      podGcController(deps, {
-        terminatedThreshold: flags['terminated-pod-gc-threshold'],
-        quarantineMs: flags['orphaned-pod-quarantine'],
-      }),
+    account: 'pod-garbage-collector',
+    make: (deps, { flags }) => podGcController(deps, flags),
   },
+  ...PARTS.flat(),
 ];
 
 /** The controller with this name, or with another spelling of it. */

@@ -1,8 +1,4 @@
 /** The controllers, for tests that run them with their own API server. */
-export {
-  type ControllerManagerOptions,
-  controllers,
-  type Registration,
-  selectControllers,
-} from './controllers.ts';
+export { controllers, selectControllers } from './controllers.ts';
 export { type ControllerManagerFlags, flagSpecs } from './flags.ts';
+export type { ControllerManagerOptions, Registration } from './registration.ts';

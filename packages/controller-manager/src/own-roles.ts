@@ -2,21 +2,14 @@
 import { isStatus } from '@kubelab/api';
 import type { ControllerSpec } from '@kubelab/client';
 import { type Clock, errorMessage } from '@kubelab/component-base';
-
-/** The ClusterRole, with a binding of the same name, that only kubelab's API server brings. */
-const OWN_ROLES: Readonly<Record<string, string>> = {
-  'certificatesigningrequest-approving-controller': 'kubelab:serving-certificates',
-  'cluster-dns-controller': 'system:controller:cluster-dns-controller',
-  'gateway-api-installer': 'system:controller:gateway-api-installer',
-  'storage-class-installer': 'system:controller:storage-class-installer',
-};
+import { controllerNamed } from './controllers.ts';
 
 /** A new API server writes its roles within this time. */
 const BOOTSTRAP_MS = 30_000;
 const REFUSED_RETRY_MS = 300_000;
 
 export function waitingForOwnRole(name: string, spec: ControllerSpec, clock: Clock): ControllerSpec {
-  const role = OWN_ROLES[name];
+  const role = controllerNamed(name)?.ownRole;
   if (role === undefined) return spec;
   let firstRefusalMs: number | undefined;
   let isTold = false;

@@ -1,42 +1,17 @@
 import { isStatus, ServiceAccount, type TokenRequest } from '@kubelab/api';
 import { type ClientConfig, createClient, type KubeClient, type RuntimeDeps } from '@kubelab/client';
+import { controllerNamed } from './controllers.ts';
 
 const NAMESPACE = 'kube-system';
 const TOKEN_SECONDS = 3600;
 /** A token is replaced after this part of its life. */
 const RENEW_AFTER = 0.8;
 
-/** Names of service accounts that differ from the controller's name, because the cluster's roles are bound to upstream's names. */
-const ACCOUNTS: Readonly<Record<string, string>> = {
-  'node-ipam-controller': 'node-controller',
-  'node-lifecycle-controller': 'node-controller',
-  'taint-eviction-controller': 'node-controller',
-  'serviceaccount-controller': 'service-account-controller',
-  'root-ca-certificate-publisher-controller': 'root-ca-cert-publisher',
-  'replicationcontroller-controller': 'replication-controller',
-  'daemonset-controller': 'daemon-set-controller',
-  'persistentvolume-binder-controller': 'persistent-volume-binder',
-  'persistentvolume-expander-controller': 'expand-controller',
-  'resourceclaim-controller': 'resource-claim-controller',
-  'horizontal-pod-autoscaler-controller': 'horizontal-pod-autoscaler',
-  'endpointslice-mirroring-controller': 'endpointslicemirroring-controller',
-  'endpoints-controller': 'endpoint-controller',
-  'service-cidr-controller': 'service-cidrs-controller',
-  'service-lb-controller': 'service-controller',
-  'persistentvolumeclaim-protection-controller': 'pvc-protection-controller',
-  'persistentvolume-protection-controller': 'pv-protection-controller',
-  'certificatesigningrequest-approving-controller': 'certificate-controller',
-  'certificatesigningrequest-signing-controller': 'certificate-controller',
-  'certificatesigningrequest-cleaner-controller': 'certificate-controller',
-  'bootstrap-signer-controller': 'bootstrap-signer',
-  'token-cleaner-controller': 'token-cleaner',
-  'garbage-collector-controller': 'generic-garbage-collector',
-  'pod-garbage-collector-controller': 'pod-garbage-collector',
-};
-
 /** Undefined for the controller that writes tokens. It cannot wait for one, so it keeps the identity of the process, as upstream. */
 export function accountOf(controller: string): string | undefined {
-  return controller === 'serviceaccount-token-controller' ? undefined : (ACCOUNTS[controller] ?? controller);
+  return controller === 'serviceaccount-token-controller'
+    ? undefined
+    : (controllerNamed(controller)?.account ?? controller);
 }
 
 export interface ServiceAccountClientsDeps extends RuntimeDeps {

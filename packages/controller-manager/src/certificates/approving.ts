@@ -7,6 +7,7 @@ import { CertificateSigningRequest, Node, setCondition, type SubjectAccessReview
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
+import type { ControllerManagerFlags } from '../flags.ts';
 import { copyOf, type Cached } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { signers } from './signers.ts';
@@ -18,15 +19,12 @@ const KUBELET_SERVING = 'kubernetes.io/kubelet-serving';
 /** Requests for serving certificates are checked again until they are this old. */
 const NEW_MS = 60_000;
 
-export interface ApprovingOptions {
-  /** Also approves serving certificates, if they only name the node's own addresses. Upstream leaves these to administrators. */
-  readonly approvesServing: boolean;
-}
-
 export function approvingController(
   { client, informers, clock }: ControllerDeps,
-  options: ApprovingOptions,
+  flags: Pick<ControllerManagerFlags, 'approve-kubelet-serving-certificates'>,
 ): ControllerSpec {
+  // Upstream leaves serving certificates to administrators.
+  const approvesServing = flags['approve-kubelet-serving-certificates'];
   const requests = informers.of(CertificateSigningRequest);
   const nodes = informers.of(Node);
   return {
@@ -40,11 +38,11 @@ export function approvingController(
       const why =
         signerName === KUBELET_CLIENT
           ? await reasonForClient(request)
-          : signerName === KUBELET_SERVING && options.approvesServing
+          : signerName === KUBELET_SERVING && approvesServing
             ? reasonForServing(request)
             : undefined;
       // The request of a node that has just joined may arrive before its addresses have reached all caches.
-      if (why === undefined && signerName === KUBELET_SERVING && options.approvesServing && isNew(request))
+      if (why === undefined && signerName === KUBELET_SERVING && approvesServing && isNew(request))
         return { requeueAfterMs: 1000 };
       if (why === undefined) return done;
       const approved = copyOf<CertificateSigningRequest>(request);

@@ -46,8 +46,8 @@ test('kubelets get the certificates that are theirs, others wait for a person, a
         },
       });
       return [
-        approvingController({ ...deps, client: reviewing }, { approvesServing: true }),
-        signingController(deps, { authority, durationMs: 3_600_000 }),
+        approvingController({ ...deps, client: reviewing }, { 'approve-kubelet-serving-certificates': true }),
+        signingController(deps, { 'cluster-signing-duration': 3_600_000 }, authority),
         certificateCleaner(deps),
       ];
     },

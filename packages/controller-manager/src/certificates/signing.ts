@@ -6,23 +6,19 @@ import { CertificateSigningRequest, setCondition } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
+import type { ControllerManagerFlags } from '../flags.ts';
 import { copyOf } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { signers } from './signers.ts';
 import { hasCondition } from './state.ts';
 
-export interface SigningOptions {
-  /** The cluster's CA in PEM. */
-  readonly authority: { readonly cert: string; readonly key: string };
-  /** The longest validity of a certificate. */
-  readonly durationMs: number;
-}
-
 const SECONDS_MIN = 600;
 
 export function signingController(
   { client, informers, clock }: ControllerDeps,
-  options: SigningOptions,
+  flags: Pick<ControllerManagerFlags, 'cluster-signing-duration'>,
+  /** The cluster's CA in PEM. */
+  authority: { readonly cert: string; readonly key: string },
 ): ControllerSpec {
   const requests = informers.of(CertificateSigningRequest);
   return {
@@ -49,9 +45,9 @@ export function signingController(
           // Only loaded here, because the library is slow to load.
           const { signCertificateRequest } = await import('@kubelab/pki');
           const askedMs = Math.max(spec.expirationSeconds ?? Number.POSITIVE_INFINITY, SECONDS_MIN) * 1000;
-          const validMs = Math.min(askedMs, options.durationMs);
+          const validMs = Math.min(askedMs, flags['cluster-signing-duration']);
           const wanted = { usages: spec.usages ?? [], validMs, nowMs: clock.now() };
-          const certificate = await signCertificateRequest(options.authority, pem, wanted);
+          const certificate = await signCertificateRequest(authority, pem, wanted);
           signed.status = { ...signed.status, certificate: Buffer.from(certificate).toString('base64') };
         }
       } catch (error) {

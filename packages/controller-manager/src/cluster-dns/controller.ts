@@ -16,8 +16,8 @@ import {
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import type { ControllerManagerFlags } from '../flags.ts';
 import type { Cached } from '../shared/objects.ts';
 import { onAny } from '../shared/watching.ts';
 import { ifFree } from '../shared/writes.ts';
@@ -31,11 +31,10 @@ const LABELS = {
 
 export function clusterDnsController(
   { client, informers }: ControllerDeps,
-  /** One address, or one of each family with a comma between them. */
   {
-    clusterIp,
-    clusterDomain = DEFAULT_CLUSTER_DOMAIN,
-  }: { readonly clusterIp: string; readonly clusterDomain?: string },
+    'cluster-dns-ip': clusterIp,
+    'cluster-domain': clusterDomain,
+  }: Pick<ControllerManagerFlags, 'cluster-dns-ip' | 'cluster-domain'>,
 ): ControllerSpec {
   const only = { namespace: NAMESPACE, fieldSelector: `metadata.name=${NAME}` };
   const addresses = splitList(clusterIp);

@@ -283,7 +283,9 @@ test('DNS-1 kube-dns lists the InternalIPs of Ready nodes, and only those', asyn
     status: { addresses: [{ type: 'InternalIP', address }], conditions: [{ type: 'Ready', status }] },
   });
   const { client, quiet, stop } = await startHarness(
-    (deps) => [clusterDnsController(deps, { clusterIp: '10.96.0.10' })],
+    (deps) => [
+      clusterDnsController(deps, { 'cluster-dns-ip': '10.96.0.10', 'cluster-domain': 'cluster.local' }),
+    ],
     {
       prepare: (fake) =>
         void fake.seed(

@@ -123,10 +123,11 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
     };
   };
   const options = {
-    syncPeriodMs: PERIOD_MS,
-    tolerance: 0.1,
-    downscaleStabilizationMs: 300_000,
-    start: { cpuInitializationMs: 300_000, initialReadinessDelayMs: 30_000 },
+    'horizontal-pod-autoscaler-sync-period': PERIOD_MS,
+    'horizontal-pod-autoscaler-tolerance': 0.1,
+    'horizontal-pod-autoscaler-downscale-stabilization': 300_000,
+    'horizontal-pod-autoscaler-cpu-initialization-period': 300_000,
+    'horizontal-pod-autoscaler-initial-readiness-delay': 30_000,
   };
   const harness = await startHarness((deps) => [horizontalPodAutoscaler(deps, options)], { prepare });
   return Object.assign(web, harness, {

@@ -20,22 +20,18 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
+import type { ControllerManagerFlags } from '../flags.ts';
 import { compareText, copyOf } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { ScaleClient } from '../shared/scale-client.ts';
 import { type Bounds, limitReplicas, newHistory, type ScalingHistory } from './behavior.ts';
 import { MetricsClient } from './metrics-client.ts';
 import { type Measured, measure, MetricError, type CachedAutoscaler } from './measure.ts';
-import type { StartPeriods } from './replicas.ts';
 
-export interface AutoscalerOptions {
-  /** Interval at which the metrics of an autoscaler are read. */
-  readonly syncPeriodMs: number;
-  readonly tolerance: number;
-  /** The stabilization window for scaling down, where `behavior` has none. */
-  readonly downscaleStabilizationMs: number;
-  readonly start: StartPeriods;
-}
+type AutoscalerFlags = Pick<
+  ControllerManagerFlags,
+  keyof ControllerManagerFlags & `horizontal-pod-autoscaler-${string}`
+>;
 
 interface Outcome {
   readonly desiredReplicas: number;
@@ -45,7 +41,7 @@ interface Outcome {
 }
 type Tell = (status: 'True' | 'False', reason: string, message: string, type: string) => void;
 
-export function horizontalPodAutoscaler(deps: ControllerDeps, options: AutoscalerOptions): ControllerSpec {
+export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerFlags): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const autoscalers = informers.of(HorizontalPodAutoscaler);
   const pods = informers.of(Pod);
@@ -78,7 +74,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, options: Autoscale
       };
       const outcome = await scaleOnce(hpa, key, tell);
       await writeStatus(hpa, outcome, conditions);
-      return { requeueAfterMs: options.syncPeriodMs };
+      return { requeueAfterMs: flags['horizontal-pod-autoscaler-sync-period'] };
     },
   };
 
@@ -122,7 +118,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, options: Autoscale
       return { desiredReplicas: desired, currentReplicas: current, currentMetrics };
     let { replicas } = measured;
     if (range === undefined) {
-      const { downscaleStabilizationMs } = options;
+      const downscaleStabilizationMs = flags['horizontal-pod-autoscaler-downscale-stabilization'];
       const limits = { behavior, downscaleStabilizationMs };
       const limited = limitReplicas(replicas, bounds, limits, history, clock.monotonic());
       replicas = limited.replicas;
@@ -196,8 +192,11 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, options: Autoscale
       pods: own,
       selector,
       nowMs: clock.now(),
-      start: options.start,
-      tolerance: options.tolerance,
+      start: {
+        cpuInitializationMs: flags['horizontal-pod-autoscaler-cpu-initialization-period'],
+        initialReadinessDelayMs: flags['horizontal-pod-autoscaler-initial-readiness-delay'],
+      },
+      tolerance: flags['horizontal-pod-autoscaler-tolerance'],
     };
     let best: Measured | undefined;
     const failures: MetricError[] = [];

@@ -6,16 +6,27 @@ import { CidrSet } from './cidr-set.ts';
 import { nodeIpamController } from './controller.ts';
 
 const start = (nodes: Record<string, string | undefined>, clusterCidr = '10.244.0.0/16', nodeMaskSize = 24) =>
-  startHarness((deps) => [nodeIpamController(deps, { clusterCidr, nodeMaskSize })], {
-    prepare: (client) => {
-      for (const [name, podCIDR] of Object.entries(nodes)) {
-        client.seed(Node, {
-          metadata: { name },
-          spec: podCIDR === undefined ? {} : { podCIDR, podCIDRs: [podCIDR] },
-        });
-      }
+  startHarness(
+    (deps) => [
+      nodeIpamController(deps, {
+        'cluster-cidr': clusterCidr,
+        'service-cluster-ip-range': '',
+        'node-cidr-mask-size': nodeMaskSize,
+        'node-cidr-mask-size-ipv4': undefined,
+        'node-cidr-mask-size-ipv6': 64,
+      }),
+    ],
+    {
+      prepare: (client) => {
+        for (const [name, podCIDR] of Object.entries(nodes)) {
+          client.seed(Node, {
+            metadata: { name },
+            spec: podCIDR === undefined ? {} : { podCIDR, podCIDRs: [podCIDR] },
+          });
+        }
+      },
     },
-  });
+  );
 
 test('IPAM-1 IPAM-2 each node has a network of its own; those given earlier are kept and avoided', async (t) => {
   const { client, quiet, stop } = await start({ a: '10.244.1.0/24', b: undefined, c: undefined });

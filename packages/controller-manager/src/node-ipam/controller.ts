@@ -9,6 +9,7 @@ import { Node } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { assert } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import type { ControllerManagerFlags } from '../flags.ts';
 import { refOf } from '../shared/objects.ts';
 import { CidrSet } from './cidr-set.ts';
 
@@ -17,19 +18,17 @@ const FULL_RETRY_MS = 30_000;
 
 export function nodeIpamController(
   { client, informers, events }: ControllerDeps,
-  options: {
-    /** One range, or one of each family with a comma between them. */
-    readonly clusterCidr: string;
-    readonly nodeMaskSize: number;
-    readonly nodeMaskSizeIpv6?: number;
-    readonly serviceCidr?: string;
-  },
+  flags: Pick<
+    ControllerManagerFlags,
+    'cluster-cidr' | 'service-cluster-ip-range' | `node-cidr-mask-size${'' | '-ipv4' | '-ipv6'}`
+  >,
 ): ControllerSpec {
   const nodes = informers.of(Node);
-  const { nodeMaskSize, nodeMaskSizeIpv6 = 64 } = options;
-  const sets = splitList(options.clusterCidr).map(
-    (cidr) => new CidrSet(cidr, ipFamilyOf(cidr) === 'IPv4' ? nodeMaskSize : nodeMaskSizeIpv6),
-  );
+  const maskSizes = {
+    IPv4: flags['node-cidr-mask-size-ipv4'] ?? flags['node-cidr-mask-size'],
+    IPv6: flags['node-cidr-mask-size-ipv6'],
+  };
+  const sets = splitList(flags['cluster-cidr']).map((cidr) => new CidrSet(cidr, maskSizes[ipFamilyOf(cidr)]));
   /** Node → the assigned network, until the cache shows it. */
   const justGiven = new Map<string, readonly string[]>();
 
@@ -54,7 +53,10 @@ export function nodeIpamController(
         if ((nodes.get(given)?.spec.podCIDR ?? '') !== '') justGiven.delete(given);
       }
       if (justGiven.has(name)) return done;
-      const taken = new Set([...[...justGiven.values()].flat(), ...splitList(options.serviceCidr ?? '')]);
+      const taken = new Set([
+        ...[...justGiven.values()].flat(),
+        ...splitList(flags['service-cluster-ip-range']),
+      ]);
       for (const { spec } of nodes.list())
         for (const cidr of spec.podCIDRs ?? [spec.podCIDR ?? '']) taken.add(cidr);
       const podCIDRs = sets.flatMap((set) => set.firstFree(taken) ?? []);

@@ -6,19 +6,19 @@ import { rfc3339, rfc3339Micro } from '@kubelab/component-base';
 import { replicaSetController } from '../replica-set/controller.ts';
 import { taintEvictionController } from '../taint-eviction/controller.ts';
 import { type Harness, makeReady, podSpec, startHarness } from '../testing/harness.ts';
-import { nodeLifecycleController, type NodeLifecycleOptions } from './controller.ts';
+import { nodeLifecycleController, type NodeLifecycleFlags } from './controller.ts';
 import { NodeHeartbeats } from './heartbeats.ts';
 
 const STARTUP_GRACE_MS = 20_000;
 
-const lab: NodeLifecycleOptions = {
-  monitorPeriodMs: 1_000,
-  monitorGracePeriodMs: 4_000,
-  startupGracePeriodMs: STARTUP_GRACE_MS,
-  unhealthyZoneThreshold: 0.55,
-  nodeEvictionRate: 100,
-  secondaryNodeEvictionRate: 0.1,
-  largeClusterSizeThreshold: 0,
+const lab: NodeLifecycleFlags = {
+  'node-monitor-period': 1_000,
+  'node-monitor-grace-period': 4_000,
+  'node-startup-grace-period': STARTUP_GRACE_MS,
+  'unhealthy-zone-threshold': 0.55,
+  'node-eviction-rate': 100,
+  'secondary-node-eviction-rate': 0.1,
+  'large-cluster-size-threshold': 0,
 };
 
 const readyNode = (name: string): NewObject<Node> => ({

@@ -17,6 +17,7 @@ import {
   type Result,
 } from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
+import type { ControllerManagerFlags } from '../flags.ts';
 import { refOf } from '../shared/objects.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
 import type { CachedPod } from '../shared/pods.ts';
@@ -35,25 +36,28 @@ import {
 import { NodeHeartbeats } from './heartbeats.ts';
 import { type EvictionLimits, areAllZonesDown, type Zone, ZonePace, zoneOf, zonesOf } from './zones.ts';
 
-export interface NodeLifecycleOptions extends EvictionLimits {
-  readonly monitorPeriodMs: number;
-  readonly monitorGracePeriodMs: number;
-  readonly startupGracePeriodMs: number;
-  /** Reads leases, for which upstream's role of this controller has no right. By default the controller's own client does. */
-  readonly cacheClient?: KubeClient | undefined;
-}
+export type NodeLifecycleFlags = EvictionLimits &
+  Pick<
+    ControllerManagerFlags,
+    'node-monitor-period' | 'node-monitor-grace-period' | 'node-startup-grace-period'
+  >;
 
 const LEASE_NAMESPACE = 'kube-node-lease';
 const WORKERS = 8;
 
-export function nodeLifecycleController(deps: ControllerDeps, options: NodeLifecycleOptions): ControllerSpec {
+/** `cacheClient` reads leases, for which upstream's role of this controller has no right. */
+export function nodeLifecycleController(
+  deps: ControllerDeps,
+  flags: NodeLifecycleFlags,
+  cacheClient: KubeClient = deps.client,
+): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const nodes = informers.of(Node);
   const leases = informers.of(Lease);
   const pods = informers.of(Pod);
   const heartbeats = new NodeHeartbeats({
-    graceMs: options.monitorGracePeriodMs,
-    startupGraceMs: options.startupGracePeriodMs,
+    graceMs: flags['node-monitor-grace-period'],
+    startupGraceMs: flags['node-startup-grace-period'],
     nowMs: clock.monotonic(),
   });
   const checkIntervalMs = heartbeats.contactGapMs / 2;
@@ -134,7 +138,7 @@ export function nodeLifecycleController(deps: ControllerDeps, options: NodeLifec
     const waitMs = await taint(node);
     await takePodsOutOfServices(node);
     // #endregion
-    const nextMs = leftMs > 0 ? msUntilNextCheck(leftMs, isSuspect) : options.monitorPeriodMs;
+    const nextMs = leftMs > 0 ? msUntilNextCheck(leftMs, isSuspect) : flags['node-monitor-period'];
     return { requeueAfterMs: Math.max(1, Math.min(nextMs, waitMs ?? Number.POSITIVE_INFINITY)) };
   }
 
@@ -149,7 +153,7 @@ export function nodeLifecycleController(deps: ControllerDeps, options: NodeLifec
    */
   async function readLease(name: string): Promise<void> {
     const startMs = clock.monotonic();
-    const { items } = await (options.cacheClient ?? client).list(Lease, {
+    const { items } = await cacheClient.list(Lease, {
       namespace: LEASE_NAMESPACE,
       fieldSelector: `metadata.name=${name}`,
     });
@@ -168,7 +172,7 @@ export function nodeLifecycleController(deps: ControllerDeps, options: NodeLifec
 
   /** Returns the ms after which the zone's eviction rate allows another attempt, if it does not allow one now. */
   async function taint(node: CachedNode): Promise<number | undefined> {
-    const zones = zonesOf(withLatest(node), options, isRecentlyAlive);
+    const zones = zonesOf(withLatest(node), flags, isRecentlyAlive);
     const { decision, waitMs } = decisionFor(node, zones);
     const taints = wantedTaints(node, decision, rfc3339(clock.now()));
     if (!semanticEqual(taints, node.spec.taints)) {
@@ -234,7 +238,7 @@ export function nodeLifecycleController(deps: ControllerDeps, options: NodeLifec
   }
 
   function wakeZonesOnChange(enqueue: (key: string) => void): void {
-    const now = JSON.stringify([...zonesOf(nodes.list(), options, isRecentlyAlive)]);
+    const now = JSON.stringify([...zonesOf(nodes.list(), flags, isRecentlyAlive)]);
     if (now === zoneStates) return;
     zoneStates = now;
     for (const node of nodes.list()) enqueue(node.metadata.name);

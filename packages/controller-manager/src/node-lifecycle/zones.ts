@@ -1,18 +1,14 @@
 /** Failure zones: if many nodes of a zone are silent at once, the fault is probably not theirs, and eviction slows down or stops. */
+import type { ControllerManagerFlags } from '../flags.ts';
 import { readiness, type CachedNode } from './plan.ts';
 
-export interface EvictionLimits {
-  /**
-   * If the share of silent nodes reaches this, and there are more than two, the zone counts as partially disrupted. A value above 1
-   * disables it.
-   */
-  readonly unhealthyZoneThreshold: number;
-  /** Number of nodes per second that get an eviction taint in a healthy zone. */
-  readonly nodeEvictionRate: number;
-  readonly secondaryNodeEvictionRate: number;
-  /** Partially disrupted zones of at most this size stop evicting completely. */
-  readonly largeClusterSizeThreshold: number;
-}
+export type EvictionLimits = Pick<
+  ControllerManagerFlags,
+  | 'unhealthy-zone-threshold'
+  | 'node-eviction-rate'
+  | 'secondary-node-eviction-rate'
+  | 'large-cluster-size-threshold'
+>;
 
 export type ZoneState = 'Normal' | 'PartialDisruption' | 'FullDisruption';
 
@@ -61,12 +57,12 @@ export function areAllZonesDown(zones: ReadonlyMap<string, Zone>): boolean {
 function stateOf(ready: number, size: number, limits: EvictionLimits): ZoneState {
   const silent = size - ready;
   if (ready === 0 && silent > 0) return 'FullDisruption';
-  return silent > 2 && silent / size >= limits.unhealthyZoneThreshold ? 'PartialDisruption' : 'Normal';
+  return silent > 2 && silent / size >= limits['unhealthy-zone-threshold'] ? 'PartialDisruption' : 'Normal';
 }
 
 function rateOf(state: ZoneState, size: number, limits: EvictionLimits): number {
-  if (state !== 'PartialDisruption') return limits.nodeEvictionRate;
-  return size > limits.largeClusterSizeThreshold ? limits.secondaryNodeEvictionRate : 0;
+  if (state !== 'PartialDisruption') return limits['node-eviction-rate'];
+  return size > limits['large-cluster-size-threshold'] ? limits['secondary-node-eviction-rate'] : 0;
 }
 
 /** A token bucket of size 1 for each zone. Each node that gets an eviction taint needs a token. */

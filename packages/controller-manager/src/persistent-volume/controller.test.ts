@@ -220,13 +220,16 @@ test("the lab serves kind's provisioner while the cluster has no pod of it, and 
 test('beside another binder, volumes are made for the claims that it has marked, and none is bound', async (t) => {
   const asked = claim({ storageClassName: 'shared' }, 'asked');
   const annotations = { 'volume.kubernetes.io/storage-provisioner': 'shared.storage.kubelab.dev' };
-  const { client, stop } = await startHarness((deps) => [persistentVolumeBinder(deps, { binds: false })], {
-    prepare: (fake) => {
-      fake.seed(StorageClass, ...classes);
-      fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'shared' }, 'unmarked'));
-      fake.seed(PersistentVolumeClaim, { ...asked, metadata: { ...asked.metadata, annotations } });
+  const { client, stop } = await startHarness(
+    (deps) => [persistentVolumeBinder(deps, { 'bind-volumes': false })],
+    {
+      prepare: (fake) => {
+        fake.seed(StorageClass, ...classes);
+        fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'shared' }, 'unmarked'));
+        fake.seed(PersistentVolumeClaim, { ...asked, metadata: { ...asked.metadata, annotations } });
+      },
     },
-  });
+  );
   t.after(stop);
   assert.deepEqual(
     client.objects(PersistentVolume).map(({ spec }) => spec?.claimRef?.name),

@@ -56,8 +56,14 @@ const VOLUME = 'volume:';
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const BETA_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 
-/** Without `binds` it works as an external provisioner does: on claims that another binder has marked, and volumes that it has released. */
-export function persistentVolumeBinder(deps: ControllerDeps, { binds = true } = {}): ControllerSpec {
+/**
+ * With `--bind-volumes=false` it works as an external provisioner does: on claims that another binder has marked, and on volumes that it
+ * has released.
+ */
+export function persistentVolumeBinder(
+  deps: ControllerDeps,
+  { 'bind-volumes': binds = true } = {},
+): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const claims = informers.of(PersistentVolumeClaim);
   const volumes = informers.of(PersistentVolume);

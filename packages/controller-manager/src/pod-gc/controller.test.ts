@@ -6,10 +6,18 @@ import { podSpec, startHarness } from '../testing/harness.ts';
 import { podGcController } from './controller.ts';
 
 const start = (prepare: (client: FakeKubeClient) => void, terminatedThreshold = 2) =>
-  startHarness((deps) => [podGcController(deps, { terminatedThreshold, quarantineMs: 40_000 })], {
-    prepare,
-    gracefulPods: true,
-  });
+  startHarness(
+    (deps) => [
+      podGcController(deps, {
+        'terminated-pod-gc-threshold': terminatedThreshold,
+        'orphaned-pod-quarantine': 40_000,
+      }),
+    ],
+    {
+      prepare,
+      gracefulPods: true,
+    },
+  );
 const names = (client: FakeKubeClient) => client.objects(Pod).map(({ metadata }) => metadata.name);
 const pod = (name: string, nodeName?: string, more: object = {}) => ({
   metadata: { name, namespace: 'default', creationTimestamp: `2026-01-01T00:00:0${name.at(-1)}Z`, ...more },

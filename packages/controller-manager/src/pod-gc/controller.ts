@@ -16,6 +16,7 @@ import {
 } from '@kubelab/api';
 import type { ControllerDeps, ControllerSpec } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
+import type { ControllerManagerFlags } from '../flags.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
 import { refOf, type Cached } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
@@ -24,17 +25,11 @@ import { type Collectable, collectablePods } from './plan.ts';
 const SWEEP = 'sweep';
 const SWEEP_PERIOD_MS = 20_000;
 
-export interface PodGcOptions {
-  /** If there are more finished pods than this, the oldest are deleted; 0 for no limit. */
-  readonly terminatedThreshold: number;
-  /** Time for which a node must be missing before its pods count as orphaned. */
-  readonly quarantineMs: number;
-}
-
 export function podGcController(
   { client, informers, clock }: ControllerDeps,
-  options: PodGcOptions,
+  flags: Pick<ControllerManagerFlags, 'terminated-pod-gc-threshold' | 'orphaned-pod-quarantine'>,
 ): ControllerSpec {
+  const quarantineMs = flags['orphaned-pod-quarantine'];
   const pods = informers.of(Pod);
   const nodes = informers.of(Node);
   const missingSinceMs = new Map<string, number>();
@@ -55,7 +50,7 @@ export function podGcController(
         pods: pods.list(),
         nodes: new Map(nodes.list().map((node) => [node.metadata.name, node])),
         lostNodes,
-        terminatedThreshold: options.terminatedThreshold,
+        terminatedThreshold: flags['terminated-pod-gc-threshold'],
       });
       await allOrThrow(found.map(collect));
       return { requeueAfterMs: Math.min(SWEEP_PERIOD_MS, msUntilLost()) };
@@ -74,7 +69,7 @@ export function podGcController(
       if (name === '' || nodes.get(name) !== undefined) continue;
       const sinceMs = missingSinceMs.get(name) ?? nowMs;
       missingSinceMs.set(name, sinceMs);
-      if (nowMs - sinceMs >= options.quarantineMs && (await isGone(name))) lost.add(name);
+      if (nowMs - sinceMs >= quarantineMs && (await isGone(name))) lost.add(name);
     }
     return lost;
   }
@@ -91,7 +86,7 @@ export function podGcController(
 
   function msUntilLost(): number {
     const nowMs = clock.monotonic();
-    const waits = [...missingSinceMs.values()].map((sinceMs) => sinceMs + options.quarantineMs - nowMs);
+    const waits = [...missingSinceMs.values()].map((sinceMs) => sinceMs + quarantineMs - nowMs);
     return Math.max(1, Math.min(Number.POSITIVE_INFINITY, ...waits.filter((ms) => ms > 0)));
   }
 

@@ -137,7 +137,8 @@ export async function startHarness(
     },
     stop() {
       stop.abort(new Error('test is over'));
-      assert.deepEqual([...rights.refused], []);
+      const hint = 'the roles of controllers are in apiserver/src/authz/policy/controllers.ts';
+      assert.deepEqual([...rights.refused], [], `${[...rights.refused].join(', ')}: ${hint}`);
     },
   };
 }

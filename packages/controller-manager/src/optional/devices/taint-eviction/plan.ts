@@ -1,5 +1,5 @@
 import { type DeviceTaint, type ResourceClaim, semanticEqual, tolerates } from '@kubelab/api';
-import { type Cached, timeMs } from '../shared/objects.ts';
+import { type Cached, timeMs } from '../../../shared/objects.ts';
 
 export type AllocatedDevice = NonNullable<
   NonNullable<NonNullable<NonNullable<Cached<ResourceClaim>['status']>['allocation']>['devices']>['results']

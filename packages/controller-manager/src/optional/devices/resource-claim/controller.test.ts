@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Pod, ResourceClaim, ResourceClaimTemplate } from '@kubelab/api';
-import { podSpec, startHarness } from '../testing/harness.ts';
+import { podSpec, startHarness } from '../../../testing/harness.ts';
 import { resourceClaimController } from './controller.ts';
 import { baseName } from './pod-claims.ts';
 

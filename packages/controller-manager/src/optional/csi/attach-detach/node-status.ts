@@ -1,5 +1,5 @@
 import { attachedVolumeName, type Node, type PersistentVolume, type VolumeAttachment } from '@kubelab/api';
-import type { Cached } from '../shared/objects.ts';
+import type { Cached } from '../../../shared/objects.ts';
 
 type AttachedVolume = { readonly name: string; readonly devicePath: string };
 

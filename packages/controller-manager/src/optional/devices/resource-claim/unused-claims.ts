@@ -1,8 +1,8 @@
 import { isPodTerminal, isTerminating, Pod, ResourceClaim } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
-import { type Cached, refOf } from '../shared/objects.ts';
-import type { CachedPod } from '../shared/pods.ts';
-import { ifThere } from '../shared/writes.ts';
+import { type Cached, refOf } from '../../../shared/objects.ts';
+import type { CachedPod } from '../../../shared/pods.ts';
+import { ifThere } from '../../../shared/writes.ts';
 
 export type CachedClaim = Cached<ResourceClaim>;
 type Consumer = NonNullable<NonNullable<CachedClaim['status']>['reservedFor']>[number];

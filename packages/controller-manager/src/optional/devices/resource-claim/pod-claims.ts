@@ -8,9 +8,9 @@ import {
 } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import { type Cached, copyOf, refOf } from '../shared/objects.ts';
-import type { CachedPod } from '../shared/pods.ts';
-import { ifThere } from '../shared/writes.ts';
+import { type Cached, copyOf, refOf } from '../../../shared/objects.ts';
+import type { CachedPod } from '../../../shared/pods.ts';
+import { ifThere } from '../../../shared/writes.ts';
 
 type CachedClaim = Cached<ResourceClaim>;
 

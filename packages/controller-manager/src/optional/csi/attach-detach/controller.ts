@@ -14,11 +14,11 @@ import {
   VolumeAttachment,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
-import { indexByNode, podsOn } from '../shared/node-index.ts';
-import type { Cached } from '../shared/objects.ts';
-import { type CachedPod, claimNamesOf } from '../shared/pods.ts';
-import { allOrThrow } from '../shared/slow-start.ts';
-import { deleteSeen, ifFree } from '../shared/writes.ts';
+import { indexByNode, podsOn } from '../../../shared/node-index.ts';
+import type { Cached } from '../../../shared/objects.ts';
+import { type CachedPod, claimNamesOf } from '../../../shared/pods.ts';
+import { allOrThrow } from '../../../shared/slow-start.ts';
+import { deleteSeen, ifFree } from '../../../shared/writes.ts';
 import { attachedVolumes } from './node-status.ts';
 import { holdsVolumes, planAttachments } from './plan.ts';
 

@@ -16,9 +16,8 @@ import {
   resourceType,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
-import { refOf } from '../shared/objects.ts';
-import { ifFree, ifThere } from '../shared/writes.ts';
-import { definitions, isOwn } from './definitions.ts';
+import { refOf } from '../../shared/objects.ts';
+import { ifFree, ifThere } from '../../shared/writes.ts';
 import { GROUP } from './schema.ts';
 
 const SYSTEM = 'kube-system';
@@ -57,7 +56,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
       if (system === undefined || installed >= EDITION) return done;
       // They are not needed before there is a Ready node, and the API server is busy while a lab starts.
       if (installed === 0 && !nodes.list().some(isReady)) return done;
-      for (const { edition, definition } of definitions) await install(definition, edition > installed);
+      await installDefinitions(installed);
       // Fails until the API serves the new kind; the key is then retried.
       if (installed === 0) await ifFree(() => client.create(GatewayClass, CLASS));
       const patch = { metadata: { annotations: { [INSTALLED]: String(EDITION) } } }; // GWAPI-1
@@ -66,20 +65,21 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
     },
   };
 
-  async function install(
-    definition: (typeof definitions)[number]['definition'],
-    isNew: boolean,
-  ): Promise<void> {
-    const { name = '' } = definition.metadata;
-    const found = await ifThere(() => client.get(CustomResourceDefinition, { name }));
-    if (found === undefined ? !isNew : !isOwn(found)) return; // GWAPI-2
-    const { apiVersion, kind } = CustomResourceDefinition;
-    const options = { type: 'apply', fieldManager: FIELD_MANAGER } as const;
-    try {
-      await client.patch(CustomResourceDefinition, { name }, { apiVersion, kind, ...definition }, options);
-    } catch (error) {
-      // A user has changed the definition, and keeps it.
-      if (found === undefined || !isStatus(error, 'Conflict', 'Invalid')) throw error;
+  async function installDefinitions(installed: number): Promise<void> {
+    // The definitions are large, and are only needed once for each edition.
+    const { definitions, isOwn } = await import('./definitions.ts');
+    for (const { edition, definition } of definitions) {
+      const { name = '' } = definition.metadata;
+      const found = await ifThere(() => client.get(CustomResourceDefinition, { name }));
+      if (found === undefined ? edition <= installed : !isOwn(found)) continue; // GWAPI-2
+      const { apiVersion, kind } = CustomResourceDefinition;
+      const options = { type: 'apply', fieldManager: FIELD_MANAGER } as const;
+      try {
+        await client.patch(CustomResourceDefinition, { name }, { apiVersion, kind, ...definition }, options);
+      } catch (error) {
+        // A user has changed the definition, and keeps it.
+        if (found === undefined || !isStatus(error, 'Conflict', 'Invalid')) throw error;
+      }
     }
   }
 }

@@ -5,8 +5,8 @@ import {
   type PersistentVolume,
   type VolumeAttachment,
 } from '@kubelab/api';
-import type { Cached } from '../shared/objects.ts';
-import type { CachedPod } from '../shared/pods.ts';
+import type { Cached } from '../../../shared/objects.ts';
+import type { CachedPod } from '../../../shared/pods.ts';
 
 /** The volumes of the lab's own classes are folders, which need not be attached. */
 const OWN_DRIVERS = /(^|\.)storage\.kubelab\.dev$/;

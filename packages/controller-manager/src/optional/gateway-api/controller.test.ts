@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CustomResourceDefinition, hashOf, Namespace, Node } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
-import { startHarness } from '../testing/harness.ts';
+import { startHarness } from '../../testing/harness.ts';
 import { EDITION, gatewayApiInstaller } from './controller.ts';
 import { definitions } from './definitions.ts';
 

@@ -18,10 +18,10 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
-import { type Cached, refOf } from '../shared/objects.ts';
-import { setPodCondition } from '../shared/pod-condition.ts';
-import type { CachedPod } from '../shared/pods.ts';
-import { ifThere } from '../shared/writes.ts';
+import { type Cached, refOf } from '../../../shared/objects.ts';
+import { setPodCondition } from '../../../shared/pod-condition.ts';
+import type { CachedPod } from '../../../shared/pods.ts';
+import { ifThere } from '../../../shared/writes.ts';
 import { type AllocatedDevice, evictionMs, hasSameTaints } from './plan.ts';
 
 const DISRUPTION_TARGET = {

@@ -8,7 +8,7 @@ import {
   ResourceClaim,
   ResourceSlice,
 } from '@kubelab/api';
-import { podSpec, startHarness } from '../testing/harness.ts';
+import { podSpec, startHarness } from '../../../testing/harness.ts';
 import { deviceTaintEvictionController } from './controller.ts';
 
 const DRIVER = 'gpu.example.com';

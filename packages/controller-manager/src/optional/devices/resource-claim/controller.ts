@@ -15,7 +15,7 @@ import {
   ResourceClaimTemplate,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import type { CachedPod } from '../shared/pods.ts';
+import type { CachedPod } from '../../../shared/pods.ts';
 import { isPodDone, unusedClaims, type CachedClaim } from './unused-claims.ts';
 import { podClaims } from './pod-claims.ts';
 

@@ -1,0 +1,23 @@
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
+import type { Registration } from '../../registration.ts';
+import { resourceClaimController } from './resource-claim/controller.ts';
+import { deviceTaintEvictionController } from './taint-eviction/controller.ts';
+
+/** Makes ResourceClaims from pods' templates, and evicts pods from tainted devices. */
+export const devices: readonly Registration[] = [
+  {
+    name: 'resourceclaim-controller',
+    component: 'resource_claim',
+    account: 'resource-claim-controller',
+    make: resourceClaimController,
+  },
+  {
+    name: 'device-taint-eviction-controller',
+    component: 'device-taint-eviction',
+    make: (deps, { flags }) => {
+      const gates = new FeatureGates(flags['feature-gates']);
+      if (!gates.enabled('DRADeviceTaints')) return undefined;
+      return deviceTaintEvictionController(deps, { withRules: gates.enabled('DRADeviceTaintRules') });
+    },
+  },
+];
