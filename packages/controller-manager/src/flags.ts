@@ -1,4 +1,4 @@
-import { delegationFlags, servingFlags } from '@kubelab/client';
+import { delegationFlags, leaderElectionFlags, servingFlags } from '@kubelab/client';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import {
   DEFAULT_CLUSTER_DNS,
@@ -8,16 +8,20 @@ import {
 } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 
-/** kube-controller-manager's own names and defaults. The last three and `approve-kubelet-serving-certificates` only exist in kubelab. */
+/** Where kube-controller-manager has a flag, this is its name. */
 export const flagSpecs = {
   ...servingFlags(10257),
   ...delegationFlags,
   ...featureGatesFlag,
-  kubeconfig: { type: 'string', required: true, description: 'kubeconfig file with the identity to use' },
+  kubeconfig: {
+    type: 'string',
+    required: true,
+    description: 'the kubeconfig file with the API server and the credentials to use',
+  },
   master: {
     type: 'list',
     default: [],
-    description: "API servers (https:// or grpcs://), instead of the kubeconfig's",
+    description: "the URLs of the API servers (https:// or grpcs://), used instead of the kubeconfig's",
   },
   'cluster-name': {
     type: 'string',
@@ -27,182 +31,176 @@ export const flagSpecs = {
   controllers: {
     type: 'list',
     default: ['*'],
-    description: "controllers to run: '*' all, 'name' this one, '-name' not this one",
+    description: "the controllers to run: '*' means all, 'name' turns one on, and '-name' turns one off",
   },
   'bind-volumes': {
     type: 'boolean',
     default: true,
     description:
-      "false: another controller manager binds claims, and this one only makes and deletes the lab's own volumes",
+      "bind claims to volumes; with false, only the lab's own volumes are made and deleted, for another binder",
   },
   'use-service-account-credentials': {
     type: 'boolean',
     default: false,
-    description: 'each controller writes as a service account of its own, with its own role',
+    description: 'let each controller write as its own service account, with its own role',
   },
 
-  'leader-elect': { type: 'boolean', default: true, description: 'work only while holding the lease' },
-  'leader-elect-lease-duration': {
-    type: 'duration',
-    default: 15_000,
-    description: 'others wait this long for a renewal',
-  },
-  'leader-elect-renew-deadline': {
-    type: 'duration',
-    default: 10_000,
-    description: 'give up after failing to renew for this long',
-  },
-  'leader-elect-retry-period': { type: 'duration', default: 2_000, description: 'time between two attempts' },
-  'leader-elect-resource-namespace': {
-    type: 'string',
-    default: 'kube-system',
-    description: 'where the lease is',
-  },
-  'leader-elect-identity': {
-    type: 'string',
-    description: 'name in the lease (default: host name and a random part)',
-  },
+  ...leaderElectionFlags,
 
-  'allocate-node-cidrs': { type: 'boolean', default: true, description: 'give every node a pod network' },
+  'allocate-node-cidrs': {
+    type: 'boolean',
+    default: true,
+    description: 'give every node a pod CIDR out of --cluster-cidr',
+  },
   'cluster-cidr': {
     type: 'string',
     default: DEFAULT_POD_CIDRS.IPv4,
-    description: 'where pod networks are taken from; with a comma one range of each family',
+    description: 'the CIDR of all pods; for dual stack, one of each family with a comma between them',
   },
   'node-cidr-mask-size': {
     type: 'number',
     default: 24,
-    description: "prefix length of a node's pod network",
+    description: "the prefix length of a node's IPv4 pod CIDR",
   },
   'node-cidr-mask-size-ipv4': {
     type: 'number',
-    description: "prefix length of a node's IPv4 pod network; default: --node-cidr-mask-size",
+    description: 'the same as --node-cidr-mask-size, and used instead of it if given',
   },
   'node-cidr-mask-size-ipv6': {
     type: 'number',
     default: 64,
-    description: "prefix length of a node's IPv6 pod network",
+    description: "the prefix length of a node's IPv6 pod CIDR",
   },
   'service-cluster-ip-range': {
     type: 'string',
     default: DEFAULT_SERVICE_CIDRS.IPv4,
-    description: 'ClusterIPs; kept out of pod networks',
+    description: 'the CIDR of Services, which no node gets as its pod CIDR',
   },
 
   'node-monitor-period': {
     type: 'duration',
     default: 5_000,
-    description: 'how often a silent node is looked at again',
+    description: 'how often a node is checked after it has stopped sending heartbeats',
   },
   'node-monitor-grace-period': {
     type: 'duration',
     default: 50_000,
-    description: 'silence after which a node is not ready',
+    description: 'how long a node may send no heartbeat before its Ready condition becomes Unknown',
   },
   'node-startup-grace-period': {
     type: 'duration',
     default: 60_000,
-    description: 'the same for a node that never reported',
+    description: 'how long a starting node may take to send its first heartbeat',
   },
   'node-eviction-rate': {
     type: 'number',
     default: 0.1,
-    description: 'nodes per second that may be tainted for eviction',
+    description: 'how many failed nodes per second get the taint that evicts their pods',
   },
   'secondary-node-eviction-rate': {
     type: 'number',
     default: 0.01,
-    description: 'the same in a large disrupted zone',
+    description: 'the rate that replaces --node-eviction-rate in a large zone that is unhealthy',
   },
   'unhealthy-zone-threshold': {
     type: 'number',
     default: 0.55,
-    description: 'share of silent nodes that disrupts a zone; above 1: never',
+    description:
+      'the share of nodes that are not ready (at least three) at which a zone is unhealthy; above 1 it never is',
   },
   'large-cluster-size-threshold': {
     type: 'number',
     default: 50,
-    description: 'zones up to this size stop evicting when disrupted',
+    description: 'an unhealthy zone with at most this many nodes evicts no pods',
   },
   'terminated-pod-gc-threshold': {
     type: 'number',
     default: 12_500,
-    description: 'ended pods to keep; 0: all',
+    description: 'how many succeeded or failed pods are kept before the oldest are deleted; 0 keeps all',
   },
 
   'horizontal-pod-autoscaler-sync-period': {
     type: 'duration',
     default: 15_000,
-    description: "time between two looks at an autoscaler's metrics",
+    description: 'how often the metrics of each HorizontalPodAutoscaler are read',
   },
   'horizontal-pod-autoscaler-tolerance': {
     type: 'number',
     default: 0.1,
-    description: 'change of a metric, as a share of its target, that scales nothing',
+    description:
+      'how far a metric may be from its target, as a share of the target, before the replicas change',
   },
   'horizontal-pod-autoscaler-downscale-stabilization': {
     type: 'duration',
     default: 300_000,
-    description: 'replicas follow the highest recommendation of this period',
+    description: 'scaling down never goes below the highest recommendation of this period',
   },
   'horizontal-pod-autoscaler-cpu-initialization-period': {
     type: 'duration',
     default: 300_000,
-    description: "time after a pod's start in which its CPU counts only since it became ready",
+    description: "for this long after a pod's start, its CPU usage counts only from when it became ready",
   },
   'horizontal-pod-autoscaler-initial-readiness-delay': {
     type: 'duration',
     default: 30_000,
-    description: 'a pod that became unready this soon after its start counts as one that was never ready',
+    description: 'a pod that became unready this soon after its start counts as never ready',
   },
 
-  'root-ca-file': { type: 'string', description: 'CA to publish as kube-root-ca.crt in every namespace' },
+  'root-ca-file': {
+    type: 'string',
+    description: 'the CA certificate that is published as the ConfigMap kube-root-ca.crt in every namespace',
+  },
   'service-account-private-key-file': {
     type: 'string',
-    description: 'signs tokens of secrets of type kubernetes.io/service-account-token',
+    description: 'the key that signs the tokens in Secrets of type kubernetes.io/service-account-token',
   },
   'cluster-signing-cert-file': {
     type: 'string',
-    description: 'CA certificate that signs certificate requests',
+    description: 'the CA certificate with which approved CertificateSigningRequests are signed',
   },
-  'cluster-signing-key-file': { type: 'string', description: 'its private key' },
+  'cluster-signing-key-file': {
+    type: 'string',
+    description: 'the private key of --cluster-signing-cert-file',
+  },
   'cluster-signing-duration': {
     type: 'duration',
     default: 31_536_000_000,
-    description: 'the longest life of a certificate signed by request',
+    description: 'the longest time for which a signed certificate is valid',
   },
   'approve-kubelet-serving-certificates': {
     type: 'boolean',
     default: true,
     description:
-      "approve requests for kubelets' serving certificates that name the node's own addresses only",
+      "approve a kubelet's request for a serving certificate if it names only the node's own addresses",
   },
 
   'cluster-dns-ip': {
     type: 'string',
     default: DEFAULT_CLUSTER_DNS,
-    description: 'ClusterIP of kube-system/kube-dns, or one of each family; empty: no such Service',
+    description:
+      'the ClusterIP of the Service kube-dns, or one of each family; if empty, that Service is not created',
   },
   'load-balancer-range': {
     type: 'string',
     default: '',
     description:
-      'addresses for Services of type LoadBalancer: first-last, one range a family; auto for the end of the own network; empty: none',
+      "the addresses of LoadBalancer Services: FIRST-LAST for each family, or auto for the end of this host's network",
   },
   'gateway-api': {
     type: 'boolean',
     default: false,
-    description: 'give a new cluster the kinds of the Gateway API and the class kubelab',
+    description:
+      'install the CustomResourceDefinitions of the Gateway API and the GatewayClass kubelab, once in each cluster',
   },
   'cluster-domain': {
     type: 'string',
     default: DEFAULT_CLUSTER_DOMAIN,
-    description: 'DNS domain of the cluster',
+    description: 'the DNS domain of the cluster',
   },
   'orphaned-pod-quarantine': {
     type: 'duration',
     default: 40_000,
-    description: 'how long a node must be missing before its pods are removed',
+    description: 'how long a Node object must be missing before its pods are deleted',
   },
 } as const satisfies FlagSpecs;
 

@@ -1,0 +1,67 @@
+/** Leader election as the scheduler and the controller manager use it, with upstream's flags. */
+import { hostname } from 'node:os';
+import type { ComponentContext, FlagSpecs } from '@kubelab/component-base';
+import type { LeaderElectionOptions } from '../types.ts';
+import { runLeaderElection } from './leader-election.ts';
+
+export const leaderElectionFlags = {
+  'leader-elect': {
+    type: 'boolean',
+    default: true,
+    description: 'work only while this instance holds the Lease, so that several can run',
+  },
+  'leader-elect-lease-duration': {
+    type: 'duration',
+    default: 15_000,
+    description: 'how long other instances wait before they take over a Lease that is not renewed',
+  },
+  'leader-elect-renew-deadline': {
+    type: 'duration',
+    default: 10_000,
+    description: 'how long the leader tries to renew its Lease before it gives up',
+  },
+  'leader-elect-retry-period': {
+    type: 'duration',
+    default: 2_000,
+    description: 'the time between two attempts to take or renew the Lease',
+  },
+  'leader-elect-resource-namespace': {
+    type: 'string',
+    default: 'kube-system',
+    description: 'the namespace of the Lease',
+  },
+  'leader-elect-identity': {
+    type: 'string',
+    description: 'the name of this instance in the Lease; default: the host name and a random part',
+  },
+} as const satisfies FlagSpecs;
+
+/** Starts `work` when the member gets the lease, or at once without `--leader-elect`. The signal of `work` ends with the leadership. */
+export function whileLeading(
+  { flags, clock, random, log, signal, onStop, fatal }: ComponentContext<typeof leaderElectionFlags>,
+  lease: Pick<LeaderElectionOptions, 'client' | 'name' | 'events' | 'onStoppedLeading'>,
+  work: (signal: AbortSignal) => Promise<unknown>,
+): void {
+  const onStartedLeading = (leading: AbortSignal) =>
+    void work(leading).catch((error: unknown) => {
+      if (!leading.aborted) fatal('the work of the leader failed', error);
+    });
+  if (!flags['leader-elect']) return onStartedLeading(signal);
+  const election = runLeaderElection(
+    {
+      ...lease,
+      namespace: flags['leader-elect-resource-namespace'],
+      identity: flags['leader-elect-identity'] ?? `${hostname()}_${random.uuid()}`,
+      leaseDurationMs: flags['leader-elect-lease-duration'],
+      renewDeadlineMs: flags['leader-elect-renew-deadline'],
+      retryPeriodMs: flags['leader-elect-retry-period'],
+      clock,
+      random,
+      log,
+      onStartedLeading,
+    },
+    signal,
+  ).catch((error: unknown) => fatal('leader election failed', error));
+  // The lease is released before the client closes.
+  onStop(() => election);
+}

@@ -1,0 +1,112 @@
+/**
+ * kube-controller-manager: all controllers in one process, which are active while it holds the lease kube-system/kube-controller-manager.
+ */
+import { readFileSync } from 'node:fs';
+import {
+  type Controller,
+  createClient,
+  createController,
+  createEventRecorder,
+  createInformerFactory,
+  leadership,
+  loadKubeconfig,
+  runControllers,
+  reviewClients,
+  serveSecurely,
+  whileLeading,
+} from '@kubelab/client';
+import {
+  type ComponentContext,
+  type ComponentOptions,
+  metricsText,
+  UsageError,
+} from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { selectControllers } from './controllers.ts';
+import { type ControllerManagerFlags, flagSpecs } from './flags.ts';
+import { waitingForOwnRole } from './own-roles.ts';
+import type { ControllerManagerOptions } from './registration.ts';
+import { ServiceAccountClients } from './service-account-clients.ts';
+
+type Context = ComponentContext<typeof flagSpecs>;
+
+const NAME = 'kube-controller-manager';
+
+export const controllerManager: ComponentOptions<typeof flagSpecs> = {
+  name: 'controller-manager',
+  summary: 'Runs the controllers of the cluster.',
+  flags: flagSpecs,
+  start,
+};
+
+async function start(context: Context): Promise<void> {
+  const { flags, log, clock, random, onStop, fatal } = context;
+  const runtime = { clock, random, log };
+  // 1. The files that flags name, and the choice of controllers.
+  const options = readOptions(flags);
+  const { selected, unknown, leftOut } = selectControllers(flags.controllers);
+  if (unknown.length > 0)
+    throw new UsageError(`--controllers: ${unknown.join(', ')} is not a known controller`);
+  if (leftOut.length > 0)
+    log.warn('kubelab does not have these controllers of --controllers', { controllers: leftOut });
+
+  // 2. The client of the process, which fills the caches.
+  const servers = flags.master.length > 0 ? { servers: flags.master } : {};
+  const config = await loadKubeconfig(flags.kubeconfig, { ...servers, userAgent: NAME });
+  const client = createClient(config, runtime);
+  onStop(() => client.close());
+
+  // 3. Health and metrics, whether this instance leads or not.
+  const controllers: Controller[] = [];
+  const features = new FeatureGates(flags['feature-gates']);
+  const stopServing = await serveSecurely({
+    name: NAME,
+    flags,
+    client,
+    ...(await reviewClients(context)),
+    clock,
+    log,
+    metrics: () =>
+      metricsText([
+        leadership(NAME, controllers.length > 0),
+        features.metrics,
+        ...controllers.flatMap((controller) => controller.metrics()),
+      ]),
+  });
+  onStop(stopServing);
+
+  // 4. The clients with which controllers write, if each has a service account of its own.
+  const accounts = flags['use-service-account-credentials']
+    ? new ServiceAccountClients({ client, config, ...runtime })
+    : undefined;
+  onStop(() => accounts?.close());
+
+  // 5. The leader runs the controllers on shared caches. Losing the lease ends the member, so that no part of it goes on as a leader.
+  const onStoppedLeading = () => fatal('leader election lost');
+  whileLeading(context, { client, name: NAME, onStoppedLeading }, (signal) => {
+    const informers = createInformerFactory(client, runtime);
+    for (const { name, component, make } of selected) {
+      const own = accounts?.of(name) ?? client;
+      const events = createEventRecorder(own, { component, ...runtime });
+      const spec = make(
+        { client: own, informers, events, ...runtime },
+        { ...options, cacheClient: client, signal },
+      );
+      if (spec !== undefined)
+        controllers.push(createController(waitingForOwnRole(name, spec, clock), runtime));
+    }
+    log.info('controllers starting', { controllers: controllers.map(({ name }) => name) });
+    return runControllers(controllers, informers, signal);
+  });
+}
+
+function readOptions(flags: ControllerManagerFlags): Omit<ControllerManagerOptions, 'signal'> {
+  const file = (path: string | undefined) => (path === undefined ? undefined : readFileSync(path, 'utf8'));
+  const [cert, key] = [file(flags['cluster-signing-cert-file']), file(flags['cluster-signing-key-file'])];
+  return {
+    flags,
+    clusterSigning: cert === undefined || key === undefined ? undefined : { cert, key },
+    rootCa: file(flags['root-ca-file']),
+    serviceAccountKey: file(flags['service-account-private-key-file']),
+  };
+}

@@ -1,0 +1,113 @@
+import {
+  createClient,
+  createEventRecorder,
+  createInformerFactory,
+  type KubeClient,
+  loadKubeconfig,
+  reviewClients,
+  serveSecurely,
+  whileLeading,
+} from '@kubelab/client';
+import { type ComponentContext, type ComponentOptions, metricsText } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { readConfiguration, type SchedulerConfiguration } from './configuration.ts';
+import { answerQuestions } from './decisions/answer.ts';
+import { flags as flagSpecs } from './flags.ts';
+import { buildProfile, DEFAULT_SCHEDULER_NAME } from './profile.ts';
+import { Scheduler } from './scheduler.ts';
+import { Extender } from './shell/extender.ts';
+import { noMetrics, type SchedulerMetrics } from './shell/metrics.ts';
+
+type Context = ComponentContext<typeof flagSpecs>;
+
+export const scheduler: ComponentOptions<typeof flagSpecs> = {
+  name: 'scheduler',
+  summary: 'Finds a node for every pod that has none.',
+  flags: flagSpecs,
+  start,
+};
+
+async function start(context: Context): Promise<void> {
+  const { flags, log, clock, random, signal, onStop, fatal } = context;
+  // 1. The configuration: one profile from the flags, or those of a KubeSchedulerConfiguration.
+  const config: SchedulerConfiguration =
+    flags.config === undefined ? {} : await readConfiguration(flags.config);
+  const { percentageOfNodesToScore = 0 } = config;
+  const profiles = (config.profiles ?? [{ schedulerName: flags['scheduler-name'] }]).map((profile) =>
+    buildProfile({ percentageOfNodesToScore, ...profile }),
+  );
+  const extenders = (config.extenders ?? []).map((extender) => new Extender(extender, log));
+  const features = new FeatureGates(flags['feature-gates']);
+
+  // 2. The client of the API server.
+  const runtime = { clock, random, log };
+  const userAgent = 'kube-scheduler/kubelab';
+  const client = createClient(
+    await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent }),
+    runtime,
+  );
+  onStop(() => client.close());
+  const component = profiles[0]?.schedulerName ?? DEFAULT_SCHEDULER_NAME;
+  const events = createEventRecorder(client, { component, ...runtime });
+
+  // 3. Health and metrics.
+  let isSynced = false;
+  const metrics = await serveMetrics(context, client, features, () => isSynced);
+
+  // 4. The caches and the queue, which are also kept up to date while another instance leads.
+  const informers = createInformerFactory(client, runtime);
+  const loop = new Scheduler(
+    { client, informers, events, ...runtime },
+    {
+      profiles,
+      extenders,
+      metrics,
+      backoffFirstMs: msOf(config.podInitialBackoffSeconds),
+      backoffMaxMs: msOf(config.podMaxBackoffSeconds),
+      isGangScheduling: features.enabled('GangScheduling'),
+      hasDeviceTaintRules: features.enabled('DRADeviceTaintRules'),
+    },
+  );
+  informers.start(signal);
+  await informers.waitForSync(signal);
+  isSynced = true;
+  log.info('caches synced', { profiles: profiles.map(({ schedulerName }) => schedulerName) });
+
+  // 5. The leader schedules, and answers questions about its decisions. After losing the lease the member ends.
+  const name = flags['leader-elect-resource-name'];
+  const onStoppedLeading = () => fatal('leaderelection lost');
+  const explain = (key: string) => loop.explain(key);
+  whileLeading(context, { client, name, events, onStoppedLeading }, (leading) =>
+    Promise.all([loop.run(leading), answerQuestions({ client, clock, log, explain }, leading)]),
+  );
+}
+
+/** Metrics are only collected if there is a port for them. */
+async function serveMetrics(
+  context: Context,
+  client: KubeClient,
+  features: FeatureGates,
+  isSynced: () => boolean,
+): Promise<SchedulerMetrics> {
+  const { flags, clock, log, onStop } = context;
+  const reviews = await reviewClients(context);
+  if (flags['secure-port'] === 0) return noMetrics;
+  const { prometheusMetrics } = await import('./shell/prometheus-metrics.ts');
+  const { metrics, registry } = prometheusMetrics();
+  const stopServing = await serveSecurely({
+    name: 'kube-scheduler',
+    flags,
+    client,
+    ...reviews,
+    clock,
+    log,
+    checks: { 'informer-sync': isSynced },
+    metrics: async () => metricsText([features.metrics]) + (await registry.metrics()),
+  });
+  onStop(stopServing);
+  return metrics;
+}
+
+function msOf(seconds: number | undefined): number | undefined {
+  return seconds === undefined ? undefined : seconds * 1000;
+}
