@@ -77,7 +77,7 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
     const raw = client.raw.bind(client);
     client.get = async (type, ref, options) => {
       const object = await get(type, ref, options);
-      if (options?.subresource !== 'scale') return object as never;
+      if (options?.subresource !== 'scale') return object;
       const wanted = (object as unknown as Deployment).spec.replicas;
       return {
         metadata: object.metadata,

@@ -68,7 +68,7 @@ export class History<O extends Owner> {
   watch(enqueue: Enqueue): void {
     onOwned(this.#revisions, this.#owners, this.#type, enqueue, (orphan) => {
       for (const owner of this.#owners.byNamespace(orphan.metadata.namespace ?? ''))
-        if (selects(owner as Cached<Owner>, orphan)) enqueue(objectKey(owner));
+        if (selects(owner, orphan)) enqueue(objectKey(owner));
     });
   }
 

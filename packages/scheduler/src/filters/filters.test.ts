@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type {
   CSIDriver,
-  CSINode,
   CSIStorageCapacity,
   Node,
   PersistentVolume,
@@ -12,42 +11,20 @@ import type {
   Toleration,
   TopologySpreadConstraint,
 } from '@kubelab/api';
-import type { ClusterObjects, FilterPlugin } from '../core/framework.ts';
 import type { PodInfo } from '../core/pod-info.ts';
-import { clusterOf, node, pod, type PodWords } from '../testing/fixtures.ts';
+import { node, pod, type PodWords } from '../testing/fixtures.ts';
+import { type Placed, run } from '../testing/run-filter.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 import { nodeAffinity } from './node-affinity.ts';
 import { nodeName } from './node-name.ts';
 import { nodePorts } from './node-ports.ts';
 import { nodeResourcesFit } from './node-resources-fit.ts';
 import { nodeUnschedulable } from './node-unschedulable.ts';
-import { nodeVolumeLimits } from '../optional/csi/node-volume-limits.ts';
 import { podTopologySpread } from './pod-topology-spread.ts';
 import { taintToleration } from './taint-toleration.ts';
 import { volumeBinding } from './volume-binding.ts';
 import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
-
-type Placed = readonly [Node, ...PodInfo[]];
-
-/** Node name → the reasons against it, without entries for fitting nodes. `*` stands for a rejection by all nodes. */
-function run(
-  plugin: FilterPlugin,
-  incoming: PodInfo,
-  nodes: readonly Placed[],
-  objects?: Partial<ClusterObjects>,
-) {
-  const cluster = clusterOf(nodes, objects);
-  const check = plugin.filter(incoming, cluster);
-  if (check === undefined) return {};
-  if (typeof check !== 'function') return { '*': check.reasons.join() };
-  const reasons: Record<string, string> = {};
-  for (const each of cluster.nodes) {
-    const rejection = check(each);
-    if (rejection !== undefined) reasons[each.name] = rejection.reasons.join();
-  }
-  return reasons;
-}
 
 describe('NodeUnschedulable', () => {
   const cordoned = node('n', { spec: { unschedulable: true } });
@@ -535,20 +512,5 @@ describe('volumes that are used already', () => {
     assert.deepEqual(run(volumeZone, using('p'), nodes, objects), want);
     const plain: Placed[] = [[node('without-zones')]];
     assert.deepEqual(run(volumeZone, using('p'), plain, objects), {});
-  });
-
-  test("a node takes as many of a driver's volumes as it can attach", () => {
-    const objects = {
-      volumeClaim: (_: string, name: string) => claim({ volumeName: name }),
-      volume: (name: string) => ({ spec: { csi: { driver: 'd', volumeHandle: name } } }) as PersistentVolume,
-      csiNode: (name: string) =>
-        ({ metadata: { name }, spec: { drivers: [{ name: 'd', allocatable: { count: 1 } }] } }) as CSINode,
-    };
-    const other = pod('other', {
-      spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'b' } }] },
-    });
-    const nodes: Placed[] = [[node('a'), other], [node('b'), using('same')], [node('c')]];
-    const want = { a: 'node(s) exceed max volume count' };
-    assert.deepEqual(run(nodeVolumeLimits, using('p'), nodes, objects), want);
   });
 });

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { CSINode, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
+import { node, pod } from '../../testing/fixtures.ts';
+import { type Placed, run } from '../../testing/run-filter.ts';
+import { nodeVolumeLimits } from './node-volume-limits.ts';
+
+const using = (name: string) =>
+  pod(name, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] } });
+const claim = (spec: object) => ({ metadata: { name: 'data' }, spec }) as PersistentVolumeClaim;
+
+test("a node takes as many of a driver's volumes as it can attach", () => {
+  const objects = {
+    volumeClaim: (_: string, name: string) => claim({ volumeName: name }),
+    volume: (name: string) => ({ spec: { csi: { driver: 'd', volumeHandle: name } } }) as PersistentVolume,
+    csiNode: (name: string) =>
+      ({ metadata: { name }, spec: { drivers: [{ name: 'd', allocatable: { count: 1 } }] } }) as CSINode,
+  };
+  const other = pod('other', {
+    spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'b' } }] },
+  });
+  const nodes: Placed[] = [[node('a'), other], [node('b'), using('same')], [node('c')]];
+  const want = { a: 'node(s) exceed max volume count' };
+  assert.deepEqual(run(nodeVolumeLimits, using('p'), nodes, objects), want);
+});
