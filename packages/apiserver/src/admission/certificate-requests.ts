@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
-import type { AccessRequest, Authorizer } from '../authz/authorizer.ts';
+import { type Authorizer, permission } from '../authz/authorizer.ts';
 import { changesOnlyOwners } from '../core/owner-changes.ts';
 import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
 
@@ -154,19 +154,7 @@ async function mayFor(
 ): Promise<boolean> {
   const domain = `${signer.split('/', 1)[0] ?? ''}/*`;
   for (const name of [signer, domain]) {
-    const request: AccessRequest = {
-      user,
-      isResource: true,
-      verb,
-      group: GROUP,
-      version: '*',
-      resource: 'signers',
-      subresource: '',
-      namespace: '',
-      name,
-      path: '',
-      selector: undefined,
-    };
+    const request = permission(user, verb, { group: GROUP, version: '*', resource: 'signers', name });
     if ((await authorizer.authorize(request)).allowed) return true;
   }
   return false;

@@ -8,7 +8,7 @@ import {
   ServiceAccount,
 } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
-import type { Authorizer } from '../authz/authorizer.ts';
+import { type Authorizer, permission } from '../authz/authorizer.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { type Attributes, refused } from './plugin.ts';
 
@@ -80,21 +80,15 @@ export async function podCertificateRequest(
   if (account === undefined) throw differs(`service account UID "${spec.serviceAccountUID}"`);
   const sources = (pod.spec.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
   if (sources.some(({ podCertificate }) => podCertificate?.signerName === spec.signerName)) return;
-  const { allowed } = await authorizer.authorize({
-    user: attributes.user,
-    isResource: true,
-    verb: 'request-serviceaccounts-podcertificate-signer',
+  const request = permission(attributes.user, 'request-serviceaccounts-podcertificate-signer', {
     group: 'certificates.k8s.io',
     version: attributes.resource.version,
     // Names of resources in roles have no slashes.
     resource: spec.signerName.replaceAll('/', ':'),
-    subresource: '',
     namespace,
     name: spec.serviceAccountName,
-    path: '',
-    selector: undefined,
   });
-  if (allowed) return;
+  if ((await authorizer.authorize(request)).allowed) return;
   const volume = `a podCertificate projected volume for signer "${spec.signerName}"`;
   throw refused(attributes, `pod "${podKey}" does not mount ${volume}`);
 }

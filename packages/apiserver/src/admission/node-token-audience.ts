@@ -1,5 +1,5 @@
 import type { Pod, Volume } from '@kubelab/api';
-import type { Authorizer } from '../authz/authorizer.ts';
+import { type Authorizer, permission } from '../authz/authorizer.ts';
 import { PARTS } from '../optional/parts.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { type Attributes, refused } from './plugin.ts';
@@ -23,19 +23,10 @@ export async function checkTokenAudience(
   const [audience = ''] = audiences;
   for (const volume of pod.spec.volumes ?? []) if (await names(volume, audience, pod, lookup)) return;
   const { user, name, namespace } = attributes;
-  const { allowed } = await authorizer.authorize({
-    user,
-    isResource: true,
-    verb: 'request-serviceaccounts-token-audience',
-    group: '',
-    version: 'v1',
-    resource: audience,
-    subresource: '',
-    namespace,
-    name,
-    path: '',
-    selector: undefined,
-  });
+  const verb = 'request-serviceaccounts-token-audience';
+  const { allowed } = await authorizer.authorize(
+    permission(user, verb, { resource: audience, namespace, name }),
+  );
   if (!allowed)
     throw refused(attributes, `${user.name} is not authorized to request tokens for audience "${audience}"`);
 }

@@ -1,6 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
-import type { AccessRequest, Authorizer } from '../authz/authorizer.ts';
+import { type AccessRequest, type Authorizer, permission } from '../authz/authorizer.ts';
 import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
 
 type Owner = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
@@ -13,10 +13,8 @@ export function ownerReferencesPermissionEnforcement(deps: {
   readonly authorizer: Authorizer;
   readonly kinds: () => readonly ServedResource[];
 }): AdmissionPlugin {
-  const may = async (attributes: Attributes, verb: string, what: Target): Promise<boolean> => {
-    const request = { user: attributes.user, isResource: true, verb, path: '', selector: undefined, ...what };
-    return (await deps.authorizer.authorize(request)).allowed;
-  };
+  const may = async ({ user }: Attributes, verb: string, what: Target): Promise<boolean> =>
+    (await deps.authorizer.authorize(permission(user, verb, what))).allowed;
   return {
     name: 'OwnerReferencesPermissionEnforcement',
     async validate(attributes) {

@@ -1,5 +1,5 @@
 import { dns1123SubdomainErrors, errors } from '@kubelab/api';
-import type { AccessRequest } from '../authz/authorizer.ts';
+import { type AccessRequest, permission } from '../authz/authorizer.ts';
 import {
   GROUP_MASTERS,
   GROUP_NODES,
@@ -114,18 +114,8 @@ function serviceAccountGroups(wanted: User): readonly string[] {
 
 /** One permission for each part of the wanted user. */
 function* partsOf(wanted: User, requester: User, verb: string): Iterable<AccessRequest> {
-  const about = (what: Partial<AccessRequest> & { resource: string; name: string }): AccessRequest => ({
-    isResource: true,
-    group: '',
-    version: 'v1',
-    subresource: '',
-    namespace: '',
-    path: '',
-    selector: undefined,
-    user: requester,
-    verb,
-    ...what,
-  });
+  const about = (what: Partial<AccessRequest> & { resource: string; name: string }) =>
+    permission(requester, verb, what);
   const account = serviceAccountOf(wanted);
   const node = nodeNameOf(wanted);
   if (account !== undefined) yield about({ resource: 'serviceaccounts', ...account });

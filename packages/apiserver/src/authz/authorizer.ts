@@ -96,6 +96,16 @@ export class UnionAuthorizer implements Authorizer {
   }
 }
 
+/** A permission that the server itself checks on the way. By default it is for a whole resource of the core group. */
+export function permission(
+  user: User,
+  verb: string,
+  what: Partial<AccessRequest> & { readonly resource: string },
+): AccessRequest {
+  const whole = { group: '', version: 'v1', subresource: '', namespace: '', name: '' };
+  return { user, verb, isResource: true, path: '', selector: undefined, ...whole, ...what };
+}
+
 export function accessRequestOf(user: User, info: RequestInfo, query: URLSearchParams): AccessRequest {
   return {
     user,

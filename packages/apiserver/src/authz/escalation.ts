@@ -11,7 +11,7 @@ import type { AdmissionPlugin, Attributes } from '../admission/plugin.ts';
 import { changesOnlyOwners } from '../core/owner-changes.ts';
 import { GROUP_MASTERS } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
-import type { AccessRequest, Authorizer } from './authorizer.ts';
+import { type Authorizer, permission } from './authorizer.ts';
 import { type Rbac, RBAC_GROUP } from './rbac.ts';
 import { type Rule, uncovered } from './rules.ts';
 
@@ -80,19 +80,7 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
     resource: string,
     name: string,
   ): Promise<boolean> {
-    const request: AccessRequest = {
-      user,
-      isResource: true,
-      verb,
-      group: RBAC_GROUP,
-      version: 'v1',
-      resource,
-      subresource: '',
-      namespace,
-      name,
-      path: '',
-      selector: undefined,
-    };
+    const request = permission(user, verb, { group: RBAC_GROUP, resource, namespace, name });
     return (await authorizer.authorize(request)).allowed;
   }
 }

@@ -80,13 +80,6 @@ export function requestInfo(method: string, path: string, query: URLSearchParams
   };
 }
 
-/** Whether the request's path names one object, unlike a collection with a field selector. */
-export function namesOneObject(info: RequestInfo): boolean {
-  return (
-    info.name !== '' && info.verb !== 'list' && info.verb !== 'watch' && info.verb !== 'deletecollection'
-  );
-}
-
 function nonResource(method: string, path: string): RequestInfo {
   return {
     isResource: false,

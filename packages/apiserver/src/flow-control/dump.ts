@@ -1,51 +1,15 @@
 /** `/debug/api_priority_and_fairness/…`: what requests wait for, as tables for people. The columns are upstream's. */
 import type { Level, RequestRecord } from './level.ts';
 
-const LEVEL_COLUMNS = [
-  'PriorityLevelName',
-  'ActiveQueues',
-  'IsIdle',
-  'IsQuiescing',
-  'WaitingRequests',
-  'ExecutingRequests',
-  'DispatchedRequests',
-  'RejectedRequests',
-  'TimedoutRequests',
-  'CancelledRequests',
-];
-const QUEUE_COLUMNS = [
-  'PriorityLevelName',
-  'Index',
-  'PendingRequests',
-  'ExecutingRequests',
-  'SeatsInUse',
-  'NextDispatchR',
-  'InitialSeatsSum',
-  'MaxSeatsSum',
-  'TotalWorkSum',
-];
-const REQUEST_COLUMNS = [
-  'PriorityLevelName',
-  'FlowSchemaName',
-  'QueueIndex',
-  'RequestIndexInQueue',
-  'FlowDistingsher',
-  'ArriveTime',
-  'InitialSeats',
-  'FinalSeats',
-  'AdditionalLatency',
-  'StartTime',
-];
-const DETAIL_COLUMNS = [
-  'UserName',
-  'Verb',
-  'APIPath',
-  'Namespace',
-  'Name',
-  'APIVersion',
-  'Resource',
-  'SubResource',
-];
+const LEVEL_COLUMNS =
+  'PriorityLevelName ActiveQueues IsIdle IsQuiescing WaitingRequests ExecutingRequests ' +
+  'DispatchedRequests RejectedRequests TimedoutRequests CancelledRequests';
+const QUEUE_COLUMNS =
+  'PriorityLevelName Index PendingRequests ExecutingRequests SeatsInUse NextDispatchR InitialSeatsSum MaxSeatsSum TotalWorkSum';
+const REQUEST_COLUMNS =
+  'PriorityLevelName FlowSchemaName QueueIndex RequestIndexInQueue FlowDistingsher ' +
+  'ArriveTime InitialSeats FinalSeats AdditionalLatency StartTime';
+const DETAIL_COLUMNS = 'UserName Verb APIPath Namespace Name APIVersion Resource SubResource';
 
 type Row = readonly (string | number | boolean)[];
 
@@ -105,7 +69,7 @@ export function dumpRequests(levels: readonly Level[], hasDetails: boolean): str
       ...[...level.executing].map((request) => rowOf(request, -1)),
     ];
   });
-  return table(hasDetails ? [...REQUEST_COLUMNS, ...DETAIL_COLUMNS] : REQUEST_COLUMNS, rows);
+  return table(hasDetails ? `${REQUEST_COLUMNS} ${DETAIL_COLUMNS}` : REQUEST_COLUMNS, rows);
 }
 
 function detailsOf({ user, info }: RequestRecord): string[] {
@@ -119,7 +83,8 @@ function timeText(ms: number | undefined): string {
 }
 
 /** Columns are separated by commas too, so that programs can read the table. */
-function table(columns: readonly string[], rows: readonly Row[]): string {
+function table(header: string, rows: readonly Row[]): string {
+  const columns = header.split(' ');
   const cells = [columns, ...rows].map((row) =>
     row.map((cell, index) => (index < row.length - 1 ? `${cell},` : String(cell))),
   );

@@ -15,7 +15,7 @@ import {
   semanticEqual,
 } from '@kubelab/api';
 import { type Attributes, shownName } from '../../admission/plugin.ts';
-import { type AccessRequest, type Authorizer, forbiddenError } from '../../authz/authorizer.ts';
+import { type AccessRequest, type Authorizer, forbiddenError, permission } from '../../authz/authorizer.ts';
 import { serviceAccountOf, type User } from '../../core/user.ts';
 import type { Lookup } from '../../registry/lookup.ts';
 
@@ -113,8 +113,7 @@ async function refusal(
   { authorizer }: Deps,
 ): Promise<string | undefined> {
   const { group, version } = resource;
-  const common = { user, isResource: true, group, version, resource: 'resourceclaims' };
-  const request: AccessRequest = { ...common, ...what, path: '', selector: undefined };
+  const request = permission(user, what.verb, { group, version, resource: 'resourceclaims', ...what });
   const { allowed, reason } = await authorizer.authorize(request);
   if (allowed) return undefined;
   const error = forbiddenError(request, reason);

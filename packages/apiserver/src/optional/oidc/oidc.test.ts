@@ -136,3 +136,8 @@ test('an AuthenticationConfiguration maps claims by expressions, and says which 
   });
   assert.equal(review.json.status.authenticated, false);
 });
+
+test('half of the flags of an issuer are refused, not passed over', async () => {
+  for (const name of ['oidc-issuer-url', 'oidc-client-id'])
+    await assert.rejects(Harness.start({ flags: { [name]: 'x' } }), /must be specified together/);
+});
