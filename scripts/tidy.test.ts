@@ -79,7 +79,7 @@ suite('tidy', () => {
   });
 
   test('no files import each other in a circle, by types either', () => {
-    const notYet = 'apiserver cli dashboard etcd-lite raft-consensus rpc sim node images supervisor';
+    const notYet = 'cli dashboard etcd-lite raft-consensus rpc sim node images supervisor';
     assert.deepEqual(except(notYet, circles(everything)), []);
   });
 
@@ -88,7 +88,7 @@ suite('tidy', () => {
   });
 
   test("a member's main file only calls runComponent(member, argv), or says what concerns the process", () => {
-    const notYet = 'apiserver cli dashboard etcd-lite node images supervisor';
+    const notYet = 'cli dashboard etcd-lite node images supervisor';
     assert.deepEqual(except(notYet, mainsThatDoMore(everything)), []);
   });
 
@@ -98,7 +98,7 @@ suite('tidy', () => {
   });
 
   test('no literal is spread', () => {
-    const notYet = 'api apiserver bench cli etcd-lite images scripts sim tests node images supervisor';
+    const notYet = 'api bench cli etcd-lite images scripts sim tests node images supervisor';
     assert.deepEqual(except(notYet, spreadsOfLiterals(everything)), []);
   });
 
