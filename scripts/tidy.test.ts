@@ -79,7 +79,7 @@ suite('tidy', () => {
   });
 
   test('no files import each other in a circle, by types either', () => {
-    const notYet = 'cli dashboard etcd-lite raft-consensus rpc sim node images supervisor';
+    const notYet = 'dashboard etcd-lite raft-consensus rpc sim';
     assert.deepEqual(except(notYet, circles(everything)), []);
   });
 
@@ -88,17 +88,17 @@ suite('tidy', () => {
   });
 
   test("a member's main file only calls runComponent(member, argv), or says what concerns the process", () => {
-    const notYet = 'cli dashboard etcd-lite node images supervisor';
+    const notYet = 'dashboard etcd-lite';
     assert.deepEqual(except(notYet, mainsThatDoMore(everything)), []);
   });
 
   test('a let at the top of a module has a comment that says why it belongs to the process or page', () => {
-    const notYet = 'api cli dashboard etcd-lite rpc node images supervisor';
+    const notYet = 'api dashboard etcd-lite rpc';
     assert.deepEqual(except(notYet, unexplainedModuleState(everything)), []);
   });
 
   test('no literal is spread', () => {
-    const notYet = 'api bench cli etcd-lite images scripts sim tests node images supervisor';
+    const notYet = 'api bench etcd-lite scripts sim tests';
     assert.deepEqual(except(notYet, spreadsOfLiterals(everything)), []);
   });
 

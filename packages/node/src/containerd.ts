@@ -3,7 +3,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 import type { EngineSettings } from '@kubelab/lab/folder/engine-config';
-import type { ChildCommand, NodeFlags } from './children.ts';
+import type { ChildCommand } from './children.ts';
+import type { NodeFlags } from './flags.ts';
 
 export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 

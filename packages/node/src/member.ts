@@ -18,10 +18,10 @@ import {
   dockerdCommand,
   ingressCommand,
   kubeletCommand,
-  nodeFlags,
   podCidrFile,
   proxyCommand,
 } from './children.ts';
+import { nodeFlags } from './flags.ts';
 import { prepareContainerd } from './containerd.ts';
 import { placeMounts, prepareNode } from './prepare.ts';
 

@@ -10,7 +10,8 @@ import {
   proxiesOfDaemon,
   withMachineSettings,
 } from '@kubelab/lab/folder/engine-config';
-import { dockerdCommand, type NodeFlags } from './children.ts';
+import { dockerdCommand } from './children.ts';
+import type { NodeFlags } from './flags.ts';
 import { registryHosts } from './containerd.ts';
 import { limitFiles } from './limits.ts';
 import { delegateUnified } from './prepare.ts';

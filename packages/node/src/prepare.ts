@@ -5,7 +5,8 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { NodeMount } from '@kubelab/lab/core/settings';
-import { MANIFESTS, type NodeFlags } from './children.ts';
+import { MANIFESTS } from './children.ts';
+import type { NodeFlags } from './flags.ts';
 import { enforceLimits } from './limits.ts';
 
 const run = promisify(execFile);

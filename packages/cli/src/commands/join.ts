@@ -7,12 +7,10 @@ import {
   freeNodeAddress,
   freeNodeName,
   JOIN_CONFIG,
-  type JoinedLab,
-  type JoinInfo,
   parseToken,
   planJoined,
 } from '@kubelab/lab/core/joining';
-import type { DriverName } from '@kubelab/lab/core/plan';
+import type { DriverName, JoinedLab, JoinInfo } from '@kubelab/lab/core/plan';
 import { driverOf } from '@kubelab/lab/drivers/index';
 import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
 import { networkNames } from '@kubelab/lab/drivers/netns/network';

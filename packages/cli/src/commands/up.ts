@@ -2,15 +2,8 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
-import {
-  apiAddress,
-  type DriverName,
-  extendPlan,
-  type LabPlan,
-  type LabRequest,
-  membersOf,
-  planLab,
-} from '@kubelab/lab/core/plan';
+import { apiAddress, type DriverName, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
+import { extendPlan, type LabRequest, planLab } from '@kubelab/lab/core/planning';
 import { driverOf } from '@kubelab/lab/drivers/index';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
 import { LabFolder } from '@kubelab/lab/folder/folder';

@@ -17,12 +17,11 @@ import {
   JOIN_CONFIG,
   JOIN_GROUP,
   JOIN_LINKS,
-  type JoinInfo,
   NODE_ACCOUNTS,
   nodeEnvironmentOf,
 } from '@kubelab/lab/core/joining';
 import { registryForward } from '@kubelab/lab/core/member-command';
-import { apiAddress, inside, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
+import { apiAddress, inside, type JoinInfo, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 
 const RBAC = 'rbac.authorization.k8s.io';

@@ -1,7 +1,6 @@
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import type { MemberKind } from '@kubelab/lab/core/plan';
-import { fromHost, membersOf } from '@kubelab/lab/core/plan';
+import { fromHost, type MemberKind, membersOf } from '@kubelab/lab/core/plan';
 import { upstreamProgram } from '@kubelab/lab/core/upstream';
 import type { MemberState } from '@kubelab/lab/drivers/driver';
 import type { OpenLab } from '@kubelab/lab/open';

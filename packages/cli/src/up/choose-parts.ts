@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
-
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type FlagSpecs, type Flags, parseFlags, UsageError } from '@kubelab/component-base';
 import { splitKubeletArg } from '../core/kubelet-args.ts';
 import { labNetworks } from '@kubelab/lab/core/ip-family';
-import type { LabPlan, LabRequest } from '@kubelab/lab/core/plan';
+import type { LabPlan } from '@kubelab/lab/core/plan';
+import type { LabRequest } from '@kubelab/lab/core/planning';
 import type { LabConfig } from '@kubelab/lab/core/settings';
 import {
   isSetByLab,
@@ -19,8 +19,8 @@ import {
   readParts,
   withArgs,
 } from '@kubelab/lab/core/upstream';
-import { requireUnusedStore } from './outside-store.ts';
 import { findProgram, isProgram } from '@kubelab/lab/tools';
+import { requireUnusedStore } from './outside-store.ts';
 
 const argFlag = (whose: string, example: string) =>
   ({

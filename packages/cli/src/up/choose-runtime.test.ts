@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extendPlan } from '@kubelab/lab/core/plan';
+import { extendPlan } from '@kubelab/lab/core/planning';
 import { SMALL_LAB, testAllocator, testPlan } from '@kubelab/lab/testing/plans';
 import { chooseRuntime } from './choose-runtime.ts';
 import { requestOf } from './request.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { LabIpFamily } from '../core/ip-family.ts';
+import type { LabIpFamily } from '../core/settings.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { apiAddress, findMember } from '../core/plan.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';

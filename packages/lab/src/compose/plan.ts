@@ -1,5 +1,6 @@
-import type { LabIpFamily } from '../core/ip-family.ts';
-import { type LabPlan, planLab } from '../core/plan.ts';
+import type { LabIpFamily } from '../core/settings.ts';
+import type { LabPlan } from '../core/plan.ts';
+import { planLab } from '../core/planning.ts';
 
 /** The name of the Compose lab, and of its folder beside `docker-compose.yml`. */
 export const COMPOSE_LAB = 'lab';

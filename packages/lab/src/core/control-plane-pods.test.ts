@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { SMALL_LAB } from '../testing/plans.ts';
 import { fixedPodCidr, hostedBy, manifestName, workerCount } from './control-plane-pods.ts';
-import { type Allocator, extendPlan, findMember, type LabRequest, planLab } from './plan.ts';
+import { findMember } from './plan.ts';
+import { type Allocator, extendPlan, type LabRequest, planLab } from './planning.ts';
 
 const request: LabRequest = { ...SMALL_LAB, nodes: 2, etcd: 3, apiservers: 2, controlPlanePods: true };
 

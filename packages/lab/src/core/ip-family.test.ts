@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { SMALL_LAB } from '../testing/plans.ts';
 import { labNetworks, memberIpv6, nodeIps, ownNodeAddresses } from './ip-family.ts';
 import { memberCommand } from './member-command.ts';
-import { type LabRequest, membersOf, planLab } from './plan.ts';
+import { membersOf } from './plan.ts';
+import { type LabRequest, planLab } from './planning.ts';
 
 let port = 20_000;
 const allocator = {

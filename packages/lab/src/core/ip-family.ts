@@ -3,11 +3,9 @@ import { UsageError } from '@kubelab/component-base';
 import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { addressAt, type IpFamily, ipFamilyOf, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { LabPlan, MemberPlan } from './plan.ts';
-import type { LabNetwork } from './settings.ts';
+import type { LabIpFamily, LabNetwork } from './settings.ts';
 
-/** kind's words. */
-export const IP_FAMILIES = ['ipv4', 'ipv6', 'dual'] as const;
-export type LabIpFamily = (typeof IP_FAMILIES)[number];
+export const IP_FAMILIES = ['ipv4', 'ipv6', 'dual'] as const satisfies readonly LabIpFamily[];
 
 const FAMILIES: Readonly<Record<LabIpFamily, readonly IpFamily[]>> = {
   ipv4: ['IPv4'],

@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import {
-  freeNodeAddress,
-  freeNodeName,
-  type JoinedLab,
-  parseLinks,
-  parseToken,
-  planJoined,
-} from './joining.ts';
+import { freeNodeAddress, freeNodeName, parseLinks, parseToken, planJoined } from './joining.ts';
+import type { JoinedLab } from './plan.ts';
 import { memberCommand } from './member-command.ts';
 
 const joined: JoinedLab = {

@@ -1,24 +1,5 @@
 import { parseIp } from '@kubelab/component-base/ip';
-import type { LabPlan, MemberPlan } from './plan.ts';
-import type { DriverName } from './plan-types.ts';
-
-/** The part of a lab's plan that applies to each of its nodes, including nodes on other machines. */
-export type NodeEnvironment = Pick<
-  LabPlan,
-  | 'runtime'
-  | 'timings'
-  | 'memberCidr'
-  | 'ipFamily'
-  | 'clusterCidr'
-  | 'serviceCidr'
-  | 'dnsIp'
-  | 'clusterDomain'
-  | 'nodeCpu'
-  | 'nodeMemory'
-  | 'featureGates'
-  | 'proxyMode'
-  | 'ipvsScheduler'
->;
+import type { DriverName, JoinedLab, LabPlan, MemberPlan, NodeEnvironment } from './plan.ts';
 
 export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
   const {
@@ -50,26 +31,6 @@ export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
     featureGates,
     ...(proxyMode === undefined ? {} : { proxyMode, ipvsScheduler }),
   };
-}
-
-/** The information that a node needs to join the lab. It is stored in the cluster, readable with a bootstrap token. */
-export interface JoinInfo extends NodeEnvironment {
-  readonly lab: string;
-  readonly nameOnMachine?: string | undefined;
-  readonly driver: DriverName;
-  /** The URL of the API within the members' network, `https://host:port`. */
-  readonly internalServer: string;
-  /** The URL of the lab's image server, and the address of its registry. */
-  readonly images?: string | undefined;
-  readonly registryForward?: string | undefined;
-}
-
-/** Part of the plan of a folder that holds a node of another lab. */
-export interface JoinedLab extends JoinInfo {
-  /** The URL of the lab's API as the node reaches it, `https://host:port`. */
-  readonly server: string;
-  /** For a node with containers on another machine than the lab: its way into the lab's network. */
-  readonly link?: { readonly vni: number; readonly remote: string } | undefined;
 }
 
 /** The lab's end of the way to a node on another machine. */

@@ -2,17 +2,8 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { memberCommand } from './member-command.ts';
 import { withoutStandby } from './standby.ts';
-import {
-  type Allocator,
-  extendPlan,
-  findMember,
-  fromHost,
-  inside,
-  type LabPlan,
-  type LabRequest,
-  membersOf,
-  planLab,
-} from './plan.ts';
+import { findMember, fromHost, inside, type LabPlan, membersOf } from './plan.ts';
+import { type Allocator, extendPlan, type LabRequest, planLab } from './planning.ts';
 
 const request: LabRequest = {
   name: 'lab',

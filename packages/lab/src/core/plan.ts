@@ -1,18 +1,17 @@
-import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
+/** A lab's plan: its members and the address of each. It is kept in the lab's state. `planning.ts` makes it. Pure. */
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
-import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
-import { type LabIpFamily, labNetworks } from './ip-family.ts';
-import type { JoinedLab } from './joining.ts';
-import type { DriverName, NodeRuntime, Timings } from './plan-types.ts';
-import type { KubeletArgs, LabNetwork, NodeSettings, RegistrySettings } from './settings.ts';
-import { isUpstream, type PartChoices } from './upstream.ts';
+import type {
+  DriverName,
+  LabIpFamily,
+  NodeRuntime,
+  NodeSettings,
+  RegistrySettings,
+  Timings,
+} from './settings.ts';
+import type { PartChoices } from './upstream.ts';
 
-export type { DriverName, NodeRuntime, Timings } from './plan-types.ts';
+export type { DriverName, NodeRuntime, Timings } from './settings.ts';
 
-/**
- * A lab's plan: its members and the address of each. It is made once, kept in the lab's state, and only ever extended. Free ports and
- * subnets are passed in. Pure.
- */
 export type MemberKind =
   | 'etcd'
   | 'apiserver'
@@ -117,247 +116,53 @@ export interface MemberPlan {
   readonly node?: NodeSettings | undefined;
 }
 
-export interface LabRequest {
-  readonly name: string;
+/** The part of a lab's plan that applies to each of its nodes, including nodes on other machines. */
+export type NodeEnvironment = Pick<
+  LabPlan,
+  | 'runtime'
+  | 'timings'
+  | 'memberCidr'
+  | 'ipFamily'
+  | 'clusterCidr'
+  | 'serviceCidr'
+  | 'dnsIp'
+  | 'clusterDomain'
+  | 'nodeCpu'
+  | 'nodeMemory'
+  | 'featureGates'
+  | 'proxyMode'
+  | 'ipvsScheduler'
+>;
+
+/** The information that a node needs to join the lab. It is stored in the cluster, readable with a bootstrap token. */
+export interface JoinInfo extends NodeEnvironment {
+  readonly lab: string;
+  readonly nameOnMachine?: string | undefined;
   readonly driver: DriverName;
-  readonly timings: Timings;
-  readonly nodes: number;
-  readonly etcd: number;
-  readonly apiservers: number;
-  readonly nodeCpu: string;
-  readonly nodeMemory: string;
-  readonly runtime?: NodeRuntime | undefined;
-  readonly proxyMode?: string | undefined;
-  readonly ipvsScheduler?: string | undefined;
-  readonly insecurePort?: number | undefined;
-  /** The loopback port of the API. */
-  readonly apiPort?: number | undefined;
-  readonly listen?: ApiListener | undefined;
-  /** The settings of `node-1`, `node-2` and so on. The list may be shorter than the number of nodes. */
-  readonly nodeSettings?: readonly NodeSettings[] | undefined;
-  /** For every node that is added. */
-  readonly kubeletExtraArgs?: KubeletArgs | undefined;
-  readonly network?: LabNetwork | undefined;
-  readonly ipFamily?: LabIpFamily | undefined;
-  readonly registries?: RegistrySettings | undefined;
-  readonly featureGates?: readonly string[] | undefined;
-  readonly runtimeConfig?: readonly string[] | undefined;
-  readonly historyMs?: number | undefined;
-  readonly keptLogs?: string | undefined;
-  /** Whether the control plane runs as static pods on nodes of its own. `nodes` then counts the other nodes. */
-  readonly controlPlanePods?: boolean | undefined;
-  /** These replace the choices of an existing lab. Absent means unchanged. */
-  readonly parts?: PartChoices | undefined;
+  /** The URL of the API within the members' network, `https://host:port`. */
+  readonly internalServer: string;
+  /** The URL of the lab's image server, and the address of its registry. */
+  readonly images?: string | undefined;
+  readonly registryForward?: string | undefined;
 }
 
-/** Provides free ports and networks of the machine. Each call returns another one. */
-export interface Allocator {
-  /** A free TCP port on loopback. */
-  port(): number;
-  /** A free port for the API: the usual one, if it is free. */
-  apiPort(): number;
-  /** A free port for the dashboard's page. */
-  pagePort(): number;
-  /** A free port for the lab's registry. Without this method the lab has no registry. */
-  registryPort?(): number;
-  /** Free ports for Ingresses, plain and over TLS. */
-  webPorts(): { readonly web: number; readonly webTls: number };
-  /** The N of a `10.89.N.0/24` that neither another lab nor a route uses. */
-  subnet(): number;
+/** Part of the plan of a folder that holds a node of another lab. */
+export interface JoinedLab extends JoinInfo {
+  /** The URL of the lab's API as the node reaches it, `https://host:port`. */
+  readonly server: string;
+  /** For a node with containers on another machine than the lab: its way into the lab's network. */
+  readonly link?: { readonly vni: number; readonly remote: string } | undefined;
 }
-
-const PORTS: Readonly<Record<MemberKind, Readonly<Record<string, number>>>> = {
-  etcd: { client: 2379, peer: 2380 },
-  apiserver: { rest: 6443, grpc: 6444 },
-  lb: { rest: 6443, web: 80, webTls: 443, metrics: 9101 },
-  images: { https: 5443, registry: 5000, metrics: 9102 },
-  node: { kubelet: 10250 },
-  scheduler: { https: 10259 },
-  'controller-manager': { https: 10257 },
-  addons: { https: 10257 },
-  dashboard: { http: 6480, metrics: 9103 },
-};
-
-/** The last byte of the first address of each kind. Nodes come last, as there may be many. */
-const ADDRESS_BASE: Readonly<Record<MemberKind, number>> = {
-  etcd: 10,
-  apiserver: 20,
-  lb: 30,
-  images: 31,
-  scheduler: 40,
-  'controller-manager': 50,
-  dashboard: 60,
-  addons: 70,
-  node: 100,
-};
 
 /** The greatest number of nodes: the members share one /24, and each node has a /24 for its pods. */
 export const NODES_MAX = 100;
 export const CONTROL_PLANE_MAX = 9;
-
-export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
-  const { clusterCidr, serviceCidr } = labNetworks(request.ipFamily ?? 'ipv4', request.network);
-  const empty: LabPlan = {
-    name: request.name,
-    driver: request.driver,
-    timings: request.timings,
-    memberCidr: `10.89.${request.driver === 'hollow' ? 0 : allocate.subnet()}.0/24`,
-    ...(request.ipFamily === undefined || request.ipFamily === 'ipv4' ? {} : { ipFamily: request.ipFamily }),
-    clusterCidr,
-    serviceCidr,
-    dnsIp: splitList(serviceCidr)
-      .map((cidr) => nthAddress(cidr, 10))
-      .join(','),
-    clusterDomain: request.network?.dnsDomain ?? DEFAULT_CLUSTER_DOMAIN,
-    nodeCpu: request.nodeCpu,
-    nodeMemory: request.nodeMemory,
-    ...(request.runtime === undefined ? {} : { runtime: request.runtime }),
-    insecurePort: request.insecurePort,
-    historyMs: request.historyMs,
-    members: [],
-  };
-  return extendPlan(empty, request, allocate);
-}
-
-/**
- * Extends the plan by the members that the request asks for.
- * PLAN-1: an existing member keeps its name, address and ports. The store's member set never changes here, because Raft has to agree to
- * that.
- */
-export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocator): LabPlan {
-  const isNew = plan.members.length === 0;
-  const hosts =
-    isNew && request.controlPlanePods === true ? controlPlaneCount(request) : controlPlaneNodes(plan).size;
-  const parts = request.parts ?? plan;
-  const wanted: Readonly<Record<MemberKind, number>> = {
-    etcd: isNew && parts.store === undefined ? request.etcd : countOf(plan, 'etcd'),
-    apiserver: request.apiservers,
-    lb: 1,
-    images: request.driver === 'hollow' ? 0 : 1,
-    scheduler: Math.min(2, request.apiservers),
-    'controller-manager': Math.min(2, request.apiservers),
-    addons: isUpstream(parts, 'controller-manager') ? 1 : 0,
-    node: hosts + request.nodes,
-    dashboard: 1,
-  };
-  const added = MEMBER_KINDS.flatMap((kind) => {
-    const have = countOf(plan, kind);
-    const missing = Math.max(0, wanted[kind] - have);
-    return freeIndexes(plan, kind, missing).map((index) => {
-      const member = planMember(plan, kind, index, allocate);
-      const host = hostOf(kind, index, hosts);
-      if (host !== undefined) return { ...member, host };
-      if (kind !== 'node') return member;
-      const node =
-        index <= hosts
-          ? controlPlaneSettings()
-          : withKubeletArgs(
-              withFreePorts(request.nodeSettings?.[index - hosts - 1], allocate),
-              request.kubeletExtraArgs,
-            );
-      return node === undefined ? member : { ...member, node };
-    });
-  });
-  return {
-    ...plan,
-    insecurePort: request.insecurePort ?? plan.insecurePort,
-    registries: request.registries ?? plan.registries,
-    historyMs: request.historyMs ?? plan.historyMs,
-    ...(request.listen === undefined ? {} : { listen: request.listen }),
-    ...(request.proxyMode === undefined
-      ? {}
-      : { proxyMode: request.proxyMode, ipvsScheduler: request.ipvsScheduler }),
-    ...(request.keptLogs === undefined ? {} : { keptLogs: request.keptLogs }),
-    ...(request.featureGates === undefined ? {} : { featureGates: request.featureGates }),
-    ...(request.runtimeConfig === undefined ? {} : { runtimeConfig: request.runtimeConfig }),
-    ...request.parts,
-    members: [...plan.members.filter(({ kind }) => kind !== 'addons' || wanted.addons > 0), ...added],
-  };
-}
-
-/** The lowest free numbers of the kind. The number of a removed member is used again. */
-function freeIndexes(plan: LabPlan, kind: MemberKind, count: number): number[] {
-  const taken = new Set(membersOf(plan, kind).map(({ index }) => index));
-  const free: number[] = [];
-  for (let index = 1; free.length < count; index++) if (!taken.has(index)) free.push(index);
-  return free;
-}
-
-/** Replaces port 0 of the node's published ports by a free port. */
-function withFreePorts(node: NodeSettings | undefined, allocate: Allocator): NodeSettings | undefined {
-  const ports = node?.ports?.map((port) =>
-    port.hostPort === 0 ? { ...port, hostPort: allocate.port() } : port,
-  );
-  return ports === undefined ? node : { ...node, ports };
-}
-
-/** A node's own arguments take precedence over those of all nodes. */
-function withKubeletArgs(
-  node: NodeSettings | undefined,
-  args: KubeletArgs | undefined,
-): NodeSettings | undefined {
-  return args === undefined ? node : { ...node, kubeletExtraArgs: { ...args, ...node?.kubeletExtraArgs } };
-}
 
 /** The n-th address of a network: `10.96.0.0/16`, 10 → `10.96.0.10`. */
 export function nthAddress(cidrs: string, n: number): string {
   const network = parseNetwork(splitList(cidrs)[0] ?? '');
   if (network === undefined) throw new Error(`"${cidrs}" is no network`);
   return addressAt(network, n);
-}
-
-function balancerPorts(allocate: Allocator) {
-  return { rest: allocate.apiPort(), ...allocate.webPorts() };
-}
-
-/** Plans one member with free ports of this machine. */
-export function planMember(plan: LabPlan, kind: MemberKind, index: number, allocate: Allocator): MemberPlan {
-  const name = `${kind}-${index}`;
-  const ports = PORTS[kind];
-  if (kind === 'dashboard' && plan.driver !== 'docker') return planLocalDashboard(plan, name, allocate);
-  switch (plan.driver) {
-    case 'hollow': {
-      // Hollow nodes do not serve Ingresses.
-      const own =
-        kind === 'lb'
-          ? { rest: allocate.apiPort(), metrics: allocate.port() }
-          : Object.fromEntries(Object.keys(ports).map((port) => [port, allocate.port()]));
-      return { name, kind, index, address: '127.0.0.1', ports: own, published: own };
-    }
-    case 'netns': {
-      const published = kind === 'lb' ? balancerPorts(allocate) : registryPort(kind, allocate);
-      return { name, kind, index, address: hostAddress(plan, ADDRESS_BASE[kind] + index), ports, published };
-    }
-    case 'docker': {
-      const published: Record<string, number> =
-        kind === 'lb' ? balancerPorts(allocate) : registryPort(kind, allocate);
-      if (kind === 'etcd') published.client = allocate.port();
-      if (kind === 'dashboard') published.http = allocate.pagePort();
-      return { name, kind, index, ports, published };
-    }
-  }
-}
-
-/** The image server is also the lab's registry, as `localhost:PORT` on the machine and on every node. */
-function registryPort(kind: MemberKind, allocate: Allocator): Record<string, number> {
-  return kind === 'images' && allocate.registryPort !== undefined
-    ? { registry: allocate.registryPort() }
-    : {};
-}
-
-/**
- * The dashboard as a process of this machine that serves its page on loopback. The lab's supervisor listens on the port `control` for it.
- */
-function planLocalDashboard(plan: LabPlan, name: string, allocate: Allocator): MemberPlan {
-  const ports = { http: allocate.pagePort(), control: allocate.port(), metrics: allocate.port() };
-  return {
-    name,
-    kind: 'dashboard',
-    index: 1,
-    address: plan.driver === 'hollow' ? '127.0.0.1' : hostAddress(plan, ADDRESS_BASE.dashboard + 1),
-    ports,
-    published: ports,
-  };
 }
 
 /** The address with this last byte in the members' network. */
@@ -371,10 +176,6 @@ export function membersOf(plan: LabPlan, kind: MemberKind): MemberPlan[] {
 
 export function findMember(plan: LabPlan, name: string): MemberPlan | undefined {
   return plan.members.find((member) => member.name === name);
-}
-
-function countOf(plan: LabPlan, kind: MemberKind): number {
-  return membersOf(plan, kind).length;
 }
 
 /** What the lab's namespaces, cgroups, containers, volumes and kubeconfig context are named after. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { registryForward } from './member-command.ts';
-import { type Allocator, type LabPlan, type LabRequest, membersOf, planLab } from './plan.ts';
+import { type LabPlan, membersOf } from './plan.ts';
+import { type Allocator, type LabRequest, planLab } from './planning.ts';
 import { relocatePlan } from './relocate-plan.ts';
 
 const request: LabRequest = {

@@ -1,4 +1,5 @@
-import { type Allocator, type LabPlan, type MemberPlan, planMember } from './plan.ts';
+import type { LabPlan, MemberPlan } from './plan.ts';
+import { type Allocator, planMember } from './planning.ts';
 
 /** The same lab under another name and with free ports of this machine. Members keep their names and settings. Pure. */
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {

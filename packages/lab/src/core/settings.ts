@@ -1,6 +1,12 @@
-import type { LabIpFamily } from './ip-family.ts';
-import type { DriverName, NodeRuntime, Timings } from './plan-types.ts';
 import type { OutsideStore, Part, PartArgs } from './upstream.ts';
+
+/** The drivers that run members, and the sets of timings. */
+export type DriverName = 'docker' | 'netns' | 'hollow';
+export type Timings = 'lab' | 'kubernetes';
+/** The container runtimes of real nodes. */
+export type NodeRuntime = 'docker' | 'containerd';
+/** The address families of a lab, in kind's words. */
+export type LabIpFamily = 'ipv4' | 'ipv6' | 'dual';
 
 /** Settings of single nodes, of the lab's networks and of its access to registries. They are kept in the plan. */
 export interface NodeSettings {

@@ -2,7 +2,8 @@ import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
-import { type Allocator, type LabPlan, type LabRequest, MEMBER_KINDS } from '../core/plan.ts';
+import { type LabPlan, MEMBER_KINDS } from '../core/plan.ts';
+import type { Allocator, LabRequest } from '../core/planning.ts';
 import {
   type Claim,
   claimOf,

@@ -3,7 +3,8 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
-import { extendPlan, type LabPlan, type LabRequest, machineName, planLab } from '../core/plan.ts';
+import { type LabPlan, machineName } from '../core/plan.ts';
+import { extendPlan, type LabRequest, planLab } from '../core/planning.ts';
 import { claimPlan } from './allocate.ts';
 import { claimOf, withdrawClaim } from './claims.ts';
 import { LabFolder } from './folder.ts';

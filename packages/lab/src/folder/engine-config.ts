@@ -1,5 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { readText } from '@kubelab/component-base/text';
 import {
   hasProxy,
   type Proxies,
@@ -9,7 +10,6 @@ import {
   withoutLoopback,
 } from '../core/proxies.ts';
 import type { NodeMount } from '../core/settings.ts';
-import { readText } from '@kubelab/component-base/text';
 
 /** The content of `node.json` beside a node's certificates: the engine's access to registries, and folders of the machine. */
 export interface EngineSettings {

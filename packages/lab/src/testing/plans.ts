@@ -1,4 +1,5 @@
-import { type Allocator, type LabPlan, type LabRequest, planLab } from '../core/plan.ts';
+import type { LabPlan } from '../core/plan.ts';
+import { type Allocator, type LabRequest, planLab } from '../core/planning.ts';
 
 /** The smallest lab. */
 export const SMALL_LAB: LabRequest = {

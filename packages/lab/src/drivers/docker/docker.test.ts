@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { type Allocator, findMember, type LabRequest, planLab } from '../../core/plan.ts';
+import { findMember } from '../../core/plan.ts';
+import { type Allocator, type LabRequest, planLab } from '../../core/planning.ts';
 import { relocatePlan } from '../../core/relocate-plan.ts';
 import { CommandError } from '../../run.ts';
 import { type ContainerContext, containerSpec } from './containers.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Allocator, membersOf, planLab } from '../../core/plan.ts';
+import { membersOf } from '../../core/plan.ts';
+import { type Allocator, planLab } from '../../core/planning.ts';
 import { routeNode } from './host-routes.ts';
 import { forwardRules, routeCommands } from './network.ts';
 

@@ -1,0 +1,118 @@
+import type { FlagSpecs, Flags } from '@kubelab/component-base';
+import {
+  DEFAULT_CLUSTER_DNS,
+  DEFAULT_CLUSTER_DOMAIN,
+  DEFAULT_POD_CIDRS,
+  DEFAULT_SERVICE_CIDRS,
+} from '@kubelab/component-base/default-networks';
+import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+
+/** The flags of `kubelab node`, the process that starts a node's other processes. */
+export const nodeFlags = {
+  name: {
+    type: 'string',
+    required: true,
+    description: 'the name of the Node object, which its certificates have too',
+  },
+  runtime: {
+    type: 'string',
+    default: 'docker',
+    description: 'the container runtime: docker, containerd, or hollow for a node without containers',
+  },
+  'config-dir': {
+    type: 'string',
+    required: true,
+    description:
+      'the folder with pki/ and the kubeconfigs kubelet.conf, kube-proxy.conf, dns.conf and ingress.conf',
+  },
+  'data-dir': {
+    type: 'string',
+    required: true,
+    description: 'the folder for the images, containers and volumes of the node',
+  },
+  master: { type: 'string', required: true, description: 'the URLs of the API servers' },
+  'node-ip': {
+    type: 'string',
+    description:
+      'the address of the node, or one of each IP family; default: its first address of each family of the cluster',
+  },
+  'listen-ips': {
+    type: 'string',
+    description: 'the addresses on which DNS and Ingresses are served; default: --node-ip',
+  },
+  'kubelet-port': { type: 'number', default: 10250, description: "the kubelet's port" },
+  'cluster-cidr': {
+    type: 'string',
+    default: DEFAULT_POD_CIDRS.IPv4,
+    description: 'the range of all pod addresses',
+  },
+  'service-cluster-ip-range': {
+    type: 'string',
+    default: DEFAULT_SERVICE_CIDRS.IPv4,
+    description: 'the range of ClusterIPs',
+  },
+  'cluster-dns': { type: 'string', default: DEFAULT_CLUSTER_DNS, description: 'the ClusterIP of kube-dns' },
+  'cluster-domain': {
+    type: 'string',
+    default: DEFAULT_CLUSTER_DOMAIN,
+    description: 'the DNS domain of the cluster',
+  },
+  'proxy-mode': {
+    type: 'string',
+    default: '',
+    description: "kube-proxy's mode; by default it chooses one itself",
+  },
+  'ipvs-scheduler': {
+    type: 'string',
+    default: 'rr',
+    description: "how kube-proxy's mode ipvs chooses an endpoint",
+  },
+  'node-capacity': {
+    type: 'string',
+    default: 'cpu=4,memory=4Gi,pods=110',
+    description: 'the capacity that the Node object declares',
+  },
+  'node-lease-duration-seconds': {
+    type: 'number',
+    default: 40,
+    description: 'the duration of the Lease of the node, which the kubelet renews four times as often',
+  },
+  'node-status-update-frequency': {
+    type: 'duration',
+    default: 10_000,
+    description: 'how often the kubelet computes the status of the node',
+  },
+  'images-endpoint': { type: 'string', description: "the URL of the lab's image server" },
+  'published-web-ports': {
+    type: 'string',
+    description: 'the ports of the machine that lead to ports 80 and 443 of the node, such as 6080:6043',
+  },
+  'registry-forward': {
+    type: 'string',
+    description:
+      "forwards addresses on the node to the lab's registry: host:port,…=host:port, with the registry after the equals sign",
+  },
+  'bootstrap-kubeconfig': {
+    type: 'string',
+    description: 'the kubeconfig with the bootstrap token, for a node that joins',
+  },
+  'pod-cidr': {
+    type: 'string',
+    description: 'the pod CIDR, for a node that starts before an API server can assign one',
+  },
+  'removed-pod-logs-max': {
+    type: 'string',
+    description: 'how much log data of deleted pods is kept',
+  },
+  'cgroup-parent': { type: 'string', description: 'the cgroup for the containers of this node' },
+  'kubelet-arg': {
+    type: 'list',
+    keepsCommas: true,
+    default: [],
+    description:
+      'a flag for the kubelet as name=value, which overrides the value that it would get; may be repeated',
+  },
+  ...featureGatesFlag,
+} as const satisfies FlagSpecs;
+
+export type NodeFlags = Flags<typeof nodeFlags>;
