@@ -16,7 +16,7 @@ const AFTER_KILL_MS = 10_000;
 const browserPath = findBrowser();
 if (browserPath === undefined) throw new Error('no Chromium on PATH; KUBELAB_BROWSER names another browser');
 await mkdir(TARGET, { recursive: true });
-const lab = new TestLab('lab');
+const lab = new TestLab('screenshots', 'lab');
 const browser = await launchBrowser(browserPath);
 try {
   await lab.ok(['up', '--driver', 'hollow']);

@@ -81,7 +81,10 @@ suite('what a lab holds is taken along', {
     await first.kubectlOk(established);
     await first.kubectlOk(['apply', '-f', '-'], { input: OBJECTS });
     const folder = join(first.home, 'export');
-    assert.match(await first.ok(['export', folder]), /6 objects of lab "first"[\s\S]*1 Secrets are left out/);
+    assert.match(
+      await first.ok(['export', folder]),
+      new RegExp(`6 objects of lab "${first.name}"[^]*1 Secrets are left out`),
+    );
     const again = await first.kubelab(['export', folder]);
     assert.equal(again.code, 2);
     assert.match(again.stderr, /is not empty/);

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdtempSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
-import { freePort } from '../packages/lab/src/folder/allocate.ts';
-import { engineUnavailable, startEngine } from './support/engine.ts';
-import { execute, installedKubectls, must, ROOT } from './support/lab.ts';
+import { eventually, freePort } from '@kubelab/component-base/testing';
+import { reserveEngine, startEngine } from './support/engine.ts';
+import { folderForLogs } from './support/kept-logs.ts';
+import { execute, installedKubectls, must, ownName, ROOT } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Compose labs with the files that add IPv6 to `docker-compose.yml`. */
@@ -19,8 +19,9 @@ const skip =
   (kubectlPath === undefined && 'no kubectl is installed') ||
   (busybox === undefined && 'no static busybox is installed') ||
   (!hasCompose && `${program} is not installed`) ||
-  (await engineUnavailable());
+  (await reserveEngine());
 
+const PROJECT = ownName('kubelabipv6');
 const BASE = 'docker-compose.yml';
 const CASES = [
   { overlay: 'docker-compose.dual.yml', policy: 'RequireDualStack', addresses: [/^10\./, /^fd00:/] },
@@ -35,7 +36,7 @@ for (const { overlay, policy, addresses } of CASES) {
     const run = async (command: string, args: readonly string[], input = '') =>
       must(`${command} ${args.join(' ')}`, await execute(command, args, { env, input, timeoutMs: 900_000 }));
     const files = [BASE, overlay].flatMap((file) => ['-f', join(folder, file)]);
-    const compose = (...args: string[]) => run(program, [...words, '-p', 'kubelabipv6', ...files, ...args]);
+    const compose = (...args: string[]) => run(program, [...words, '-p', PROJECT, ...files, ...args]);
     const kubectl = (args: readonly string[], input = '') =>
       run(kubectlPath ?? '', ['--kubeconfig', join(folder, 'lab/kubeconfig'), ...args], input);
 
@@ -52,6 +53,7 @@ for (const { overlay, policy, addresses } of CASES) {
       await run('docker', ['load', '--input', join(folder, 'web.tar')]);
     });
     after(async () => {
+      await writeFile(join(folderForLogs(PROJECT), 'compose.log'), await compose('logs').catch(String));
       await compose('down', '-v').catch(() => undefined);
       await execute('docker', ['rmi', TEST_IMAGE]);
       await stopEngine();

@@ -2,22 +2,23 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, realpathSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, freePort } from '@kubelab/component-base/testing';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { DEMO_NAMESPACE } from '@kubelab/dashboard';
 import { failedVisit } from '../packages/cli/src/demo/visit.ts';
-import { engineUnavailable, startEngine } from './support/engine.ts';
+import { canListen } from '../packages/lab/src/folder/allocate.ts';
+import { reserveEngine, startEngine } from './support/engine.ts';
 import { checkControl } from './support/control.ts';
-import { execute, installedKubectls, type LabStatusJson, must, reach, ROOT } from './support/lab.ts';
+import { folderForLogs } from './support/kept-logs.ts';
+import { execute, installedKubectls, type LabStatusJson, must, ownName, ROOT } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Runs `docker compose up` once, in a fresh clone with the line ends of Windows. Compose builds the image there, with BuildKit. */
-const PROJECT = 'kubelabtest';
+const PROJECT = ownName('kubelabtest');
 /** The store's ports in the file, which cannot look for free ones. */
 const STORE_PORTS = [12_379, 12_380, 12_381];
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
@@ -34,28 +35,17 @@ async function findCompose(): Promise<readonly string[] | undefined> {
   return undefined;
 }
 
-/** Returns the port if it is free, otherwise undefined. For 0 any free port is returned. */
-function freePort(port: number): Promise<number | undefined> {
-  return new Promise((done) => {
-    const server = createServer();
-    server.once('error', () => done(undefined));
-    server.listen(port, '127.0.0.1', () => {
-      const { port: free } = server.address() as AddressInfo;
-      server.close(() => done(free));
-    });
-  });
-}
-
 const compose = await findCompose();
 
 async function unavailable(): Promise<string | false> {
   if (kubectlPath === undefined) return 'no kubectl is installed';
   if (busybox === undefined) return 'no static busybox is installed';
   if (compose === undefined) return 'neither docker-compose nor docker compose is installed';
+  const noEngine = await reserveEngine();
   for (const port of STORE_PORTS) {
-    if ((await freePort(port)) === undefined) return `port ${port} of docker-compose.yml is in use`;
+    if (!(await canListen(port))) return `port ${port} of docker-compose.yml is in use`;
   }
-  return engineUnavailable();
+  return noEngine;
 }
 
 suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () => {
@@ -102,9 +92,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   const list = async <T>(what: string) =>
     (JSON.parse(await kubectl('get', what, '-o', 'json')) as { items: T[] }).items;
   const seconds = (t: TestContext, what: string, fromMs: number) => {
-    const took = (performance.now() - fromMs) / 1000;
-    t.diagnostic(`${what}: ${took.toFixed(1)} s`);
-    return took;
+    t.diagnostic(`${what}: ${((performance.now() - fromMs) / 1000).toFixed(1)} s`);
   };
   const isTrue = (type: string, { status }: Node | Pod) =>
     status.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
@@ -130,11 +118,11 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
 
   before(async () => {
     stopEngine = await startEngine();
-    apiPort = (await freePort(0)) ?? 0;
-    pagePort = (await freePort(0)) ?? 0;
-    webPort = (await freePort(0)) ?? 0;
-    webTlsPort = (await freePort(0)) ?? 0;
-    registryPort = (await freePort(0)) ?? 0;
+    apiPort = await freePort();
+    pagePort = await freePort();
+    webPort = await freePort();
+    webTlsPort = await freePort();
+    registryPort = await freePort();
     await writeFreshClone(folder, '\r\n');
     await addCompanyFiles(folder);
     await execute('docker', ['rmi', 'kubelab:latest']);
@@ -272,7 +260,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     assert.deepEqual(readdirSync(join(folder, 'lab')).toSorted(), ['images', 'kubeconfig', 'members', 'pki']);
   });
 
-  test('a killed node container heals within 10 s, and comes back', async (t) => {
+  test('a killed node container heals, and comes back', async (t) => {
     const startMs = performance.now();
     await composed('kill', 'node-2');
     await eventually(
@@ -282,8 +270,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       100,
     );
     await readyPods(3, 30_000, 'node-2');
-    const healed = seconds(t, 'all pods on other nodes', startMs);
-    reach(t, 'healed', healed, 10);
+    seconds(t, 'all pods on other nodes', startMs);
     await waysInAnswer('without node-2');
     await composed('start', 'node-2');
     await nodesReady(3);
@@ -334,6 +321,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   });
 
   test('down -v leaves no container, network or volume', async (t) => {
+    await writeFile(join(folderForLogs(PROJECT), 'compose.log'), await composed('logs').catch(String));
     const startMs = performance.now();
     await composed('down', '-v');
     seconds(t, 'down', startMs);

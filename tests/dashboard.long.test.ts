@@ -18,7 +18,7 @@ suite('the dashboard at length', {
   skip: browserPath === undefined ? 'no Chromium on PATH' : false,
   timeout: 30 * 60_000,
 }, () => {
-  const lab = new TestLab('pagelong');
+  const lab = new TestLab('page');
   let browser: Browser;
   let page: Page;
   const problems: string[] = [];

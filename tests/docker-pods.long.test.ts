@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { engineUnavailable, startEngine } from './support/engine.ts';
+import { reserveEngine, startEngine } from './support/engine.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 
@@ -11,7 +11,7 @@ const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()
 const SMALL = ['--driver', 'docker', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 
 suite('a control plane of pods in containers', {
-  skip: kubectl === undefined ? 'no kubectl is installed' : await engineUnavailable(),
+  skip: kubectl === undefined ? 'no kubectl is installed' : await reserveEngine(),
   timeout: 900_000,
 }, () => {
   const lab = new TestLab('podstest');

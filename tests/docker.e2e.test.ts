@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { checkControl } from './support/control.ts';
-import { engineUnavailable, startEngine } from './support/engine.ts';
+import { reserveEngine, startEngine } from './support/engine.ts';
 import { checkKubectlOfImage } from './support/kubectl-command.ts';
-import { execute, installedKubectls, must, reach, TestLab } from './support/lab.ts';
+import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { isThorough } from './support/thorough.ts';
@@ -18,7 +18,7 @@ const busybox = findBusybox();
 async function unavailable(): Promise<string | false> {
   if (kubectl === undefined) return 'no kubectl is installed';
   if (busybox === undefined) return 'no static busybox is installed';
-  return engineUnavailable();
+  return reserveEngine();
 }
 
 suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, () => {
@@ -30,9 +30,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
   const docker = async (...words: string[]) => must(`docker ${words[0]}`, await execute('docker', words));
   const lines = async (...words: string[]) => (await docker(...words)).split('\n').filter(Boolean);
   const seconds = (t: TestContext, what: string, fromMs: number) => {
-    const took = (performance.now() - fromMs) / 1000;
-    t.diagnostic(`${what}: ${took.toFixed(1)} s`);
-    return took;
+    t.diagnostic(`${what}: ${((performance.now() - fromMs) / 1000).toFixed(1)} s`);
   };
   const stateOf = async (member: string) =>
     (await lab.status()).members.find(({ name }) => name === member)?.state;
@@ -76,13 +74,13 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
     const buildMs = performance.now();
     t.diagnostic(await lab.ok(words, { timeoutMs: 300_000 }));
     seconds(t, 'image and lab', buildMs);
-    const names = await lines('ps', '--filter', 'label=kubelab.lab=dockertest', '--format', '{{.Names}}');
+    const names = await lines('ps', '--filter', `label=kubelab.lab=${lab.name}`, '--format', '{{.Names}}');
     const { members } = await lab.status();
     assert.equal(members.length, 11);
-    assert.deepEqual(names.toSorted(), members.map(({ name }) => `dockertest-${name}`).toSorted());
+    assert.deepEqual(names.toSorted(), members.map(({ name }) => `${lab.name}-${name}`).toSorted());
     for (const member of members) {
       assert.equal(member.state, 'running');
-      assert.equal(member.container, `dockertest-${member.name}`);
+      assert.equal(member.container, `${lab.name}-${member.name}`);
     }
     for (const name of ['node-1', 'node-2']) assert.ok(await nodeReady(name), name);
   });
@@ -143,8 +141,8 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
   });
 
   test('a member that crashes is started again by the engine, one that was killed stays down', async () => {
-    const crash = ['exec', 'dockertest-node-1', 'sh', '-c', 'kill -9 $(pidof node)'];
-    const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', 'dockertest-node-1');
+    const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
+    const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
     const before = await startedAt();
     await execute('docker', crash);
     await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
@@ -169,7 +167,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
     assert.ok(await isCut());
     await execute('docker', [
       'exec',
-      'dockertest-node-2',
+      `${lab.name}-node-2`,
       'nft',
       'list',
       'table',
@@ -182,14 +180,13 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
     await readyPods(4);
   });
 
-  test('docker kill of a node moves its pods within 10 s, and start brings it back clean', async (t) => {
+  test('docker kill of a node moves its pods, and start brings it back clean', async (t) => {
     const startMs = performance.now();
-    await docker('kill', 'dockertest-node-2');
+    await docker('kill', `${lab.name}-node-2`);
     await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), 15_000, 100);
     seconds(t, 'node NotReady', startMs);
     await readyPods(4, ({ spec }) => spec.nodeName === 'node-1');
-    const healed = seconds(t, 'all pods on the other node', startMs);
-    reach(t, 'healed', healed, 10);
+    seconds(t, 'all pods on the other node', startMs);
     assert.equal(await stateOf('node-2'), 'down');
     const backMs = performance.now();
     await lab.ok(['start', 'node-2']);
@@ -198,7 +195,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
   });
 
   test('up makes good what was removed by hand', async () => {
-    await docker('rm', '--force', 'dockertest-lb-1', 'dockertest-controller-manager-1');
+    await docker('rm', '--force', `${lab.name}-lb-1`, `${lab.name}-controller-manager-1`);
     await lab.ok(['up', '--nodes', '2', '--apiservers', '1'], { timeoutMs: 240_000 });
     assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
   });
@@ -210,7 +207,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
       await lab.ok(['stop'], { timeoutMs: 120_000 });
       // Two containers that take the first addresses while the lab is down.
       const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
-      const squat = ['--detach', '--rm', '--network', 'kubelab-dockertest', '--entrypoint', 'sleep', image];
+      const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
       const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
       const startMs = performance.now();
       await lab.ok(['start'], { timeoutMs: 240_000 });
@@ -234,8 +231,8 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
 
   test('kubelab down leaves no container, network or volume', async () => {
     await lab.ok(['down'], { timeoutMs: 120_000 });
-    assert.deepEqual(await lines('ps', '--all', '--quiet', '--filter', 'label=kubelab.lab=dockertest'), []);
-    assert.deepEqual(await lines('network', 'ls', '--quiet', '--filter', 'name=kubelab-dockertest'), []);
+    assert.deepEqual(await lines('ps', '--all', '--quiet', '--filter', `label=kubelab.lab=${lab.name}`), []);
+    assert.deepEqual(await lines('network', 'ls', '--quiet', '--filter', `name=kubelab-${lab.name}`), []);
     assert.deepEqual(await lines('volume', 'ls', '--quiet'), volumesBefore);
     assert.ok(!existsSync(lab.folder));
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { engineUnavailable, startEngine } from './support/engine.ts';
+import { reserveEngine, startEngine } from './support/engine.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
@@ -43,7 +43,7 @@ spec:
   ports: [{port: 80, targetPort: 8080}]
 `;
 
-const noEngine = await engineUnavailable();
+const noEngine = await reserveEngine();
 const FAMILIES = [
   { family: 'dual', policy: 'RequireDualStack', addresses: [/^10\./, /^fd00:/] },
   { family: 'ipv6', policy: 'SingleStack', addresses: [/^fd00:/] },

@@ -4,12 +4,12 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, freePort } from '@kubelab/component-base/testing';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import { findProgram } from '../packages/lab/src/tools.ts';
 import { Operator, testClientPrograms } from './support/clients.ts';
 import { checkFetchedKubectl, checkInstalledKubectl } from './support/kubectl-command.ts';
-import { installedKubectls, TestLab } from './support/lab.ts';
+import { installedKubectls, ownName, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 import { labTraces } from './support/traces.ts';
 import { repeatSession, sessionsOf } from './support/transcript.ts';
@@ -19,11 +19,11 @@ const kubectls = installedKubectls(['1.33', '1.32', '1.31', '1.30', '1.29', '1.2
 const kubectl = [...kubectls.values()][0];
 
 const isOnPath = (await findProgram('kubectl')) !== undefined;
+const port = await freePort();
 
 suite('a hollow lab', { timeout: 540_000 }, () => {
   const lab = new TestLab('hollow');
   lab.kubectlPath = kubectl ?? 'kubectl';
-  const port = 20_000 + (process.pid % 10_000);
   after(() => lab.remove());
   const state = async (member: string) =>
     (await lab.status()).members.find(({ name }) => name === member)?.state;
@@ -35,7 +35,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
       [['up', '--nodes', '0'], /whole number from 1 to/],
       [['up', '--driver', 'vm'], /docker, netns or hollow/],
       [['kill'], /an argument is missing/],
-      [['status'], /no lab "hollow"/],
+      [['status'], new RegExp(`no lab "${lab.name}"`)],
       [['etcd-lite', '--data-dri', 'x'], /not defined: -data-dri \(did you mean --data-dir\?\)/],
     ];
     for (const [words, message] of cases) {
@@ -155,13 +155,14 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
 
   test('a node of another folder joins with a token, and leaves', async () => {
     const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
-    const { stdout, stderr } = await lab.bare([...command, '--node-name', 'guest']);
+    const guest = ownName('guest');
+    const { stdout, stderr } = await lab.bare([...command, '--node-name', guest]);
     // The message appears once the node is Ready.
-    assert.match(stdout, /guest has joined lab "hollow"/, stderr);
+    assert.match(stdout, new RegExp(`${guest} has joined lab "${lab.name}"`), stderr);
     const forged = command.map((word) => word.replace(/^sha256:../, 'sha256:00'));
     assert.match((await lab.bare(forged)).stderr, /the CA of the cluster .* is another one/);
-    assert.match(await lab.ok(['remove', 'guest']), /guest removed/);
-    assert.equal((await lab.bare(['down', '--name', 'guest'])).code, 0);
+    assert.match(await lab.ok(['remove', guest]), new RegExp(`${guest} removed`));
+    assert.equal((await lab.bare(['down', '--name', guest])).code, 0);
   });
 
   test('a paused member answers nothing and goes on when it is resumed', async () => {
@@ -258,7 +259,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
       90_000,
     );
     assert.deepEqual(
-      (await labTraces('hollow')).filter((trace) => trace.includes('/members/node-2/')),
+      (await labTraces(lab.name)).filter((trace) => trace.includes('/members/node-2/')),
       [],
     );
     await lab.ok(['start', 'node-2']);
@@ -313,7 +314,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
   });
 
   test('with its supervisor killed the lab says so, and start repairs it', async () => {
-    const supervisor = (await labTraces('hollow')).find((trace) =>
+    const supervisor = (await labTraces(lab.name)).find((trace) =>
       /supervisor(\/src\/main\.ts|\.js)/.test(trace),
     );
     process.kill(Number(/process (\d+)/.exec(supervisor ?? '')?.[1]), 'SIGKILL');
@@ -321,7 +322,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.equal(refused.code, 1);
     assert.match(
       refused.stderr,
-      /the supervisor of lab "hollow" does not run: "\.\/kubelab start --name hollow"/,
+      new RegExp(`the supervisor of lab "${lab.name}" does not run: "\\./kubelab start --name ${lab.name}"`),
     );
     await lab.ok(['start'], { timeoutMs: 120_000 });
     assert.ok((await lab.status()).members.every(({ state: each }) => each === 'running'));
@@ -350,10 +351,10 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.equal(refused.code, 1);
     assert.match(
       refused.stderr,
-      /lab\.json is damaged or of another version: run "\.\/kubelab down --name hollow"/,
+      new RegExp(`lab\\.json is damaged or of another version: run "\\./kubelab down --name ${lab.name}"`),
     );
     await lab.ok(['down']);
     assert.ok(!existsSync(lab.folder));
-    assert.deepEqual(await labTraces('hollow'), []);
+    assert.deepEqual(await labTraces(lab.name), []);
   });
 });

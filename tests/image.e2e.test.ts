@@ -8,7 +8,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { baseImage } from '../images/base.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
-import { engineUnavailable, startEngine } from './support/engine.ts';
+import { reserveEngine, startEngine } from './support/engine.ts';
 import { execute, must, TestLab } from './support/lab.ts';
 import {
   addressForContainers,
@@ -21,7 +21,7 @@ import { isThorough } from './support/thorough.ts';
 
 /** The members' image in a company's network: its build, and the pulls of its nodes. `compose.e2e.test.ts` builds it in a fresh clone. */
 const busybox = findBusybox();
-const skip = busybox === undefined ? 'no static busybox is installed' : await engineUnavailable();
+const skip = busybox === undefined ? 'no static busybox is installed' : await reserveEngine();
 
 suite("the members' image", { skip, timeout: 1_800_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-image-'));

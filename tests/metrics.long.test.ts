@@ -4,12 +4,12 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, freePort } from '@kubelab/component-base/testing';
 import { execute, TestLab } from './support/lab.ts';
 
 /** Debian's Prometheus, with a service account's token, and every process of a lab. */
 const PROMETHEUS = '/usr/bin/prometheus';
-const PORT = 19_090;
+const PORT = await freePort();
 const ROLE = `
 apiVersion: v1
 kind: ServiceAccount

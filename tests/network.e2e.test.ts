@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, ownNumber } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
@@ -47,9 +47,15 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
   const quietly = (ask: Promise<string>) => ask.catch(() => undefined);
 
   test('a Service of type LoadBalancer has an address that answers on this machine', async () => {
-    await lab.ok(['up', '--driver', 'netns', '--nodes', '2', '--etcd', '1', '--apiservers', '1'], {
-      timeoutMs: 240_000,
-    });
+    // Of several labs with the same network for Services, the machine reaches only the first.
+    const config = join(lab.home, 'lab.yaml');
+    await writeFile(config, `network: {serviceSubnet: 10.97.${await ownNumber()}.0/24}`);
+    await lab.ok(
+      ['up', '--config', config, '--driver', 'netns', '--nodes', '2', '--etcd', '1', '--apiservers', '1'],
+      {
+        timeoutMs: 240_000,
+      },
+    );
     const archive = join(lab.home, 'web.tar');
     await writeTestImage(archive, busybox ?? '');
     await lab.ok(['load', archive]);

@@ -4,8 +4,8 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
-import { execute, installedKubectls, type Outcome, ROOT, TestLab } from './support/lab.ts';
+import { eventually, ownNumber } from '@kubelab/component-base/testing';
+import { execute, installedKubectls, type Outcome, ownName, ROOT, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { labTraces } from './support/traces.ts';
@@ -13,9 +13,12 @@ import { labTraces } from './support/traces.ts';
 /** A node with containers joins from another machine: a network namespace that shares only a cable with this one. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
-const MACHINE = 'kubelab-test-machine';
+const MACHINE = ownName('kubelab-test-machine');
+const CABLE = ownName('cable');
+const FAR = ownName('far');
+const NETWORK = 4 * (await ownNumber());
 /** Addresses for documentation, which no network uses. */
-const [HERE, THERE] = ['198.51.100.21', '198.51.100.22'];
+const [HERE, THERE] = [`198.51.100.${NETWORK + 1}`, `198.51.100.${NETWORK + 2}`];
 
 function unavailable(): string | false {
   if (process.getuid?.() !== 0) return 'nodes in namespaces need root';
@@ -52,9 +55,9 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
 
   before(async () => {
     await ip(`netns add ${MACHINE}`);
-    await ip(`link add testcable type veth peer name eth0 netns ${MACHINE}`);
-    await ip(`address add ${HERE}/30 dev testcable`);
-    await ip('link set testcable up');
+    await ip(`link add ${CABLE} type veth peer name eth0 netns ${MACHINE}`);
+    await ip(`address add ${HERE}/30 dev ${CABLE}`);
+    await ip(`link set ${CABLE} up`);
     await ip(`-n ${MACHINE} address add ${THERE}/30 dev eth0`);
     await ip(`-n ${MACHINE} link set eth0 up`);
     const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1', '--listen', HERE];
@@ -64,9 +67,9 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await lab.ok(['load', archive]);
   });
   after(async () => {
-    await there(['down', '--name', 'far']);
+    await there(['down', '--name', FAR]);
     await lab.remove();
-    await execute('ip', ['link', 'delete', 'testcable']);
+    await execute('ip', ['link', 'delete', CABLE]);
     await execute('ip', ['netns', 'delete', MACHINE]);
     await rm(home, { recursive: true, force: true });
   });
@@ -74,9 +77,9 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
   test('joins with the printed command, and runs pods from the images of the lab', async () => {
     const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
     assert.equal(command[1]?.startsWith(HERE), true);
-    const joined = await there([...command, '--node-name', 'far']);
-    assert.match(joined.stdout, /far has joined lab "wide"/, joined.stderr);
-    const items = [webOn('near-web', 'node-1'), webOn('far-web', 'far')];
+    const joined = await there([...command, '--node-name', FAR]);
+    assert.match(joined.stdout, new RegExp(`${FAR} has joined lab "${lab.name}"`), joined.stderr);
+    const items = [webOn('near-web', 'node-1'), webOn('far-web', FAR)];
     const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
     await lab.kubectlOk(['apply', '-f', '-'], { input });
     await lab.kubectlOk(['wait', '--for=condition=Ready', 'pod', '-l', 'app=web', '--timeout=120s']);
@@ -111,7 +114,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     const image = `--image=${TEST_IMAGE}`;
     await lab.kubectlOk(['create', 'deployment', 'moving', image, '--replicas=4']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/moving', '--timeout=120s']);
-    assert.equal((await there(['kill', 'far', '--name', 'far'])).code, 0);
+    assert.equal((await there(['kill', FAR, '--name', FAR])).code, 0);
     await eventually(
       'all of them run in the lab',
       async () => {
@@ -125,18 +128,18 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
       },
       120_000,
     );
-    assert.equal((await there(['start', 'far', '--name', 'far'])).code, 0);
-    await eventually('it is Ready again', async () => (await readiness('far')) === 'True', 120_000);
+    assert.equal((await there(['start', FAR, '--name', FAR])).code, 0);
+    await eventually('it is Ready again', async () => (await readiness(FAR)) === 'True', 120_000);
   });
 
   test('it is removed from the lab, and leaves nothing on its machine', async () => {
-    await lab.ok(['remove', 'far']);
-    assert.equal((await lab.kubectl(['get', 'node', 'far'])).code, 1);
+    await lab.ok(['remove', FAR]);
+    assert.equal((await lab.kubectl(['get', 'node', FAR])).code, 1);
     await eventually('the lab has ended the link', async () => {
-      const { stdout } = await execute('ip', ['-n', 'kubelab-wide', 'link', 'show', 'type', 'vxlan']);
+      const { stdout } = await execute('ip', ['-n', `kubelab-${lab.name}`, 'link', 'show', 'type', 'vxlan']);
       return stdout.trim() === '';
     });
-    assert.equal((await there(['down', '--name', 'far'])).code, 0);
-    assert.deepEqual(await labTraces('far'), []);
+    assert.equal((await there(['down', '--name', FAR])).code, 0);
+    assert.deepEqual(await labTraces(FAR), []);
   });
 });

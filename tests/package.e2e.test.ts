@@ -3,11 +3,15 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { waitForTurn } from '@kubelab/component-base/testing';
 import { MACHINE_PATH } from './support/clone.ts';
 import { execute, must, ROOT } from './support/lab.ts';
 
 /** Installs the published package into an empty folder, without access to the checkout. */
 const INSTALL_MS = 400_000;
+
+// `npm pack` builds into the checkout's `dist`.
+await waitForTurn('built package');
 
 suite('the installed package', { timeout: 600_000 }, () => {
   let folder = '';

@@ -7,19 +7,19 @@ import { DEMO_NAMESPACE } from '@kubelab/dashboard';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { checkControl } from './support/control.ts';
-import { engineUnavailable, startEngine } from './support/engine.ts';
-import { execute, must } from './support/lab.ts';
+import { reserveEngine, startEngine } from './support/engine.ts';
+import { execute, must, ownName } from './support/lab.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
 /** Every command as people run it: at a terminal, by a user who is not root, in folders with spaces, on a small lab of containers. */
-const LAB = 'terminaltest';
-const JOINED = 'terminaltest-joined';
+const LAB = ownName('terminal');
+const JOINED = ownName('joined');
 const busybox = findBusybox();
 const skip =
   (busybox === undefined && 'no static busybox is installed') ||
   (await userUnavailable()) ||
-  (await engineUnavailable());
+  (await reserveEngine());
 
 let user: TestUser;
 /** What `up`, `open` and `token` have printed, for later steps. */
@@ -55,7 +55,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   labs: () => typed('./kubelab labs', new RegExp(`${LAB} +docker +running`)),
   async status() {
     await typed('lab status', /node-1.*Ready/);
-    await typed('lab status --watch | head -n 1', /Lab terminaltest/);
+    await typed('lab status --watch | head -n 1', new RegExp(`Lab ${LAB}`));
   },
   kubeconfig: () => typed('test -r "$(lab kubeconfig)" && lab kubeconfig', /kubeconfig\n$/),
   env: () => typed('eval "$(lab env)" && test -r "$KUBECONFIG" && lab env', /ETCDCTL_KEY/),

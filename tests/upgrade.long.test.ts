@@ -4,9 +4,9 @@ import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
-import { engineUnavailable, startEngine } from './support/engine.ts';
-import { execute, must, ROOT, TestLab } from './support/lab.ts';
+import { eventually, freePort } from '@kubelab/component-base/testing';
+import { reserveEngine, startEngine } from './support/engine.ts';
+import { execute, must, ownName, ROOT, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Labs of containers that a released version has made, with its image of Debian 12's engine, go on with today's image. */
@@ -41,7 +41,7 @@ async function unavailable(): Promise<string | false> {
   if (busybox === undefined) return 'no static busybox is installed';
   if ((await execute('git', ['-C', ROOT, 'cat-file', '-e', RELEASED])).code !== 0)
     return `this clone does not have the commit ${RELEASED}`;
-  return engineUnavailable();
+  return reserveEngine();
 }
 
 /** Runs kubectl against one lab, and returns what it prints. */
@@ -127,16 +127,16 @@ suite(`a lab that ${RELEASED} has made`, { skip: await unavailable(), timeout: 3
 
   test('by Compose keeps its objects, claims and loaded images', async (t) => {
     const socket = process.env.DOCKER_HOST?.replace('unix://', '') ?? '/var/run/docker.sock';
+    const env: Record<string, string> = { DOCKER_SOCKET: socket };
+    // Another lab of this machine may have the usual ports.
+    for (const name of ['PORT', 'DASHBOARD_PORT', 'WEB_PORT', 'WEB_TLS_PORT', 'REGISTRY_PORT'])
+      env[`KUBELAB_${name}`] = String(await freePort());
     const compose = (...words: string[]) =>
-      run('docker', ['compose', '-p', 'kubelabupgrade', '-f', join(old, 'docker-compose.yml'), ...words], {
-        DOCKER_SOCKET: socket,
-        // Another lab of this machine may have the usual ports.
-        KUBELAB_PORT: '16443',
-        KUBELAB_DASHBOARD_PORT: '16480',
-        KUBELAB_REGISTRY_PORT: '15001',
-        KUBELAB_WEB_PORT: '16080',
-        KUBELAB_WEB_TLS_PORT: '16043',
-      });
+      run(
+        'docker',
+        ['compose', '-p', ownName('kubelabupgrade'), '-f', join(old, 'docker-compose.yml'), ...words],
+        env,
+      );
     t.after(() => compose('down', '--volumes'));
     await run('npm', ['--prefix', old, 'run', 'images']);
     await compose('up', '--detach');

@@ -51,7 +51,7 @@ async function reasonAgainst(context: BenchContext, driver: DriverName): Promise
 async function rounds(context: BenchContext, driver: DriverName): Promise<number[]> {
   const samples: number[] = [];
   for (let round = 1; round <= ROUNDS; round++) {
-    const lab = new TestLab(`bench-${process.pid}`);
+    const lab = new TestLab('bench');
     context.defer(() => lab.remove());
     const startMs = performance.now();
     await lab.ok(['up', '--driver', driver], { timeoutMs: UP_MS });

@@ -30,7 +30,7 @@ export async function startLab(
   words: readonly string[] = [],
 ): Promise<BenchLab> {
   // Two benchmarks on one machine must not share a lab's namespaces.
-  const lab = new TestLab(`bench-${process.pid}`);
+  const lab = new TestLab('bench');
   context.defer(() => lab.remove());
   const startMs = performance.now();
   await lab.ok(['up', '--driver', driver, ...words], { timeoutMs: UP_MS });

@@ -17,7 +17,7 @@ function found(rule: typeof circles, texts: Readonly<Record<string, string>>): s
 }
 
 /** Written in two pieces, so that the house rules do not take it for an import of this file. */
-const lazily = (path: string) => `await import${`('${path}')`};`;
+const lazily = (path: string) => ['await import', `('${path}');`].join('');
 
 test('a circle is found once, also through types and lazy imports', () => {
   const texts = {

@@ -3,7 +3,8 @@ import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, waitForTurn } from '@kubelab/component-base/testing';
+import { otherClaims } from '../../packages/lab/src/folder/claims.ts';
 import { execute } from './lab.ts';
 
 const IP_FORWARD = '/proc/sys/net/ipv4/ip_forward';
@@ -16,6 +17,15 @@ export async function engineUnavailable(): Promise<string | false> {
   if (!(await runs('dockerd', ['--version'])))
     return 'no Docker engine answers, and dockerd is not installed';
   return false;
+}
+
+/**
+ * Like `engineUnavailable`, but first waits until no other test file uses the engine. Its tags, its volumes and the ports in
+ * `docker-compose.yml` exist once on a machine, and so does the bridge of an engine that a test starts.
+ */
+export async function reserveEngine(): Promise<string | false> {
+  await waitForTurn('engine');
+  return engineUnavailable();
 }
 
 /**
@@ -43,7 +53,8 @@ export async function startEngine(): Promise<() => Promise<void>> {
     await rm(folder, { recursive: true, force: true });
     if (!hadBridge) await execute('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
     await restoreFirewall(firewall);
-    writeFileSync(IP_FORWARD, forward);
+    // The labs of another run of the tests may need it meanwhile.
+    if ((await otherClaims('')).every(({ subnet }) => subnet === 0)) writeFileSync(IP_FORWARD, forward);
   };
   try {
     await eventually('the engine answers', () => runs('docker', ['version']), 30_000, 100);

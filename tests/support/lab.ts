@@ -1,11 +1,9 @@
-import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
-import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { existsSync, mkdtempSync } from 'node:fs';
+import { cp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { TestContext } from 'node:test';
+import { folderForLogs } from './kept-logs.ts';
 
 export const ROOT = resolve(import.meta.dirname, '../..');
 
@@ -44,13 +42,18 @@ export function execute(
   });
 }
 
+/** A name that only this process uses. Namespaces, cgroups and containers are named after their lab, and other tests may run meanwhile. */
+export function ownName(name: string): string {
+  return `${name}-${process.pid.toString(36).padStart(5, '0')}`;
+}
+
 /** A lab for one test file, with its own home, name and ports. */
 export class TestLab {
   readonly name: string;
   readonly home: string;
   kubectlPath = 'kubectl';
 
-  constructor(name: string) {
+  constructor(purpose: string, name = ownName(purpose)) {
     this.name = name;
     this.home = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
   }
@@ -63,7 +66,8 @@ export class TestLab {
   }
 
   /** Runs `kubelab <words> --name <this lab>`. */
-  kubelab(words: readonly string[], options: RunOptions = {}): Promise<Outcome> {
+  async kubelab(words: readonly string[], options: RunOptions = {}): Promise<Outcome> {
+    if (words[0] === 'down') await this.#saveLogs();
     const separator = words.indexOf('--');
     const own =
       separator < 0
@@ -108,6 +112,16 @@ export class TestLab {
     await this.kubelab(['down']);
     await rm(this.home, { recursive: true, force: true });
   }
+
+  /** Processes log into the lab's folder. The logs of containers have to be asked for. */
+  async #saveLogs(): Promise<void> {
+    if (!existsSync(this.folder)) return;
+    const [logs, target] = [join(this.folder, 'logs'), folderForLogs(this.name)];
+    const files = await readdir(logs).catch(() => []);
+    if (files.length === 0) await this.kubelab(['export-logs', target], { timeoutMs: 30_000 });
+    // A log may be rotated during the copy, and that must not keep the lab from being removed.
+    else await cp(logs, target, { recursive: true }).catch(() => undefined);
+  }
 }
 
 export interface LabStatusJson {
@@ -146,14 +160,4 @@ export function installedKubectls(versions: readonly string[]): Map<string, stri
       .find(existsSync);
   if (found.size === 0 && given !== undefined) found.set('installed', given);
   return found;
-}
-
-/** A busy machine may take this many times the target. Whether a quiet machine reaches it is for the benchmark to judge. */
-const SLACK = 5;
-
-/** Compares a time with its target. A missed target is reported, and only fails the test if it is missed by far. */
-export function reach(t: TestContext, what: string, seconds: number, figure: number): void {
-  const verdict = seconds <= figure ? 'met' : 'missed';
-  t.diagnostic(`${what}: ${seconds.toFixed(1)} s, figure ${figure} s: ${verdict}`);
-  assert.ok(seconds <= figure * SLACK, `${what} took ${seconds} s; the figure is ${figure} s`);
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, waitForTurn } from '@kubelab/component-base/testing';
 import { onOneCore, startHog } from './hog.ts';
 import { execute, must, ROOT, TestLab } from './lab.ts';
 import type { Pod } from './objects.ts';
@@ -21,6 +21,9 @@ const PODS_PER_NODE = 2;
 /** Time limit for noticing the dead node while the machine is slow. */
 const HEAL_MS_MAX = 120_000;
 
+// Two such labs on one core would have twice the load.
+await waitForTurn('starved core');
+
 /** A lab whose members share one core with processes that only compute. No pod may be evicted except from the dead node. */
 export function starvedLab({ name, driver, nodes, busyMs }: StarvedLabOptions): void {
   suite(`a starved lab of ${nodes} ${driver} nodes`, { timeout: busyMs + 10 * 60_000 }, () => {
@@ -36,7 +39,7 @@ export function starvedLab({ name, driver, nodes, busyMs }: StarvedLabOptions): 
     const replicas = nodes * PODS_PER_NODE;
 
     test('keeps its pods, and still replaces those of a node that dies', async () => {
-      const up = ['up', '--driver', driver, '--nodes', String(nodes), '--name', name];
+      const up = ['up', '--driver', driver, '--nodes', String(nodes), '--name', lab.name];
       const [command = '', ...rest] = [...onOneCore, join(ROOT, 'kubelab'), ...up];
       must('up', await execute(command, rest, { env: { KUBELAB_HOME: lab.home }, timeoutMs: 300_000 }));
       const image = driver === 'hollow' ? 'any' : TEST_IMAGE;

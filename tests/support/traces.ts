@@ -8,7 +8,7 @@ export async function labTraces(name: string): Promise<string[]> {
     const { stdout } = await execute(command, args).catch(() => ({ stdout: '' }));
     for (const line of stdout.split('\n')) if (pattern.test(line)) traces.push(`${what}: ${line.trim()}`);
   };
-  const mark = new RegExp(`kubelab[-_]${name}\\b`);
+  const mark = new RegExp(`kubelab[-_]${name.replaceAll('-', '[-_]')}\\b`);
   await find('namespace', 'ip', ['netns', 'list'], mark);
   await find('rule', 'nft', ['list', 'tables'], mark);
   await find('rule', 'iptables', ['-S'], mark);

@@ -21,7 +21,7 @@ export class TestUser {
   async create(): Promise<void> {
     mkdirSync(this.checkout, { recursive: true });
     const sources = readdirSync(ROOT).filter(
-      (name) => !['.git', '.cache', 'lab', 'node_modules'].includes(name),
+      (name) => !['.git', '.cache', 'dist', 'lab', 'node_modules'].includes(name),
     );
     must('cp', await execute('cp', ['-a', ...sources.map((name) => join(ROOT, name)), this.checkout]));
     // Hard links save copying half a gigabyte, where the file system is the same.

@@ -1,18 +1,10 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
-import { createServer, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { metricsText, realClock, silentLogger, Tally } from '@kubelab/component-base';
+import { freePort } from '@kubelab/component-base/testing';
 import { FakeKubeClient } from '../testing/index.ts';
 import { health, serveSecurely } from './secure-serving.ts';
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await new Promise((resolve) => server.once('listening', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 function get(port: number, path: string, token?: string): Promise<{ code: number; text: string }> {
   return new Promise((resolve, reject) => {

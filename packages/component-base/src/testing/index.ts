@@ -1,2 +1,3 @@
 export { eventually } from './eventually.ts';
 export { FakeClock, settle } from './fake-clock.ts';
+export { freePort, ownNumber, waitForTurn } from './ports.ts';

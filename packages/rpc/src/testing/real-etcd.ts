@@ -1,29 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, freePort } from '@kubelab/component-base/testing';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { EtcdClient } from '../etcd/client.ts';
 
 export interface TestStore {
   readonly endpoints: readonly string[];
   stop(): Promise<void>;
-}
-
-const givenPorts = new Set<number>();
-
-/** Returns a port that is free and was not returned before, because an earlier caller may not listen on its port yet. */
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  if (givenPorts.has(address.port)) return freePort();
-  givenPorts.add(address.port);
-  return address.port;
 }
 
 /** Starts the etcd that is installed on this machine, with one member, in a folder of its own. */

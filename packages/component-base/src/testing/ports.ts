@@ -1,0 +1,65 @@
+import { randomInt } from 'node:crypto';
+import { createServer, type Server } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+
+/**
+ * Test processes share a machine by listening on agreed ports of loopback, because the kernel gives a port to one process only and takes
+ * it back however that process ends. These ports lie below those of labs (from 20000) and those that the kernel hands out.
+ */
+const TURN_PORTS = { engine: 13_997, 'starved core': 13_998, 'built package': 13_999 };
+const FIRST_BLOCK_PORT = 14_000;
+const PORTS_PER_BLOCK = 100;
+const BLOCKS = 60;
+
+function tryListen(port: number): Promise<Server | undefined> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy()).unref();
+    server.once('error', () => resolve(undefined));
+    server.listen(port, '127.0.0.1', () => resolve(server));
+  });
+}
+
+/** A number below 60 that no other test process has until this one ends: for a network or a block of ports. */
+export async function ownNumber(): Promise<number> {
+  const first = randomInt(BLOCKS);
+  for (let step = 0; step < BLOCKS; step++) {
+    const block = (first + step) % BLOCKS;
+    if ((await tryListen(FIRST_BLOCK_PORT + block * PORTS_PER_BLOCK)) !== undefined) return block;
+  }
+  throw new Error(`other tests hold all ${BLOCKS} blocks of ports from ${FIRST_BLOCK_PORT}`);
+}
+
+async function* ownPorts(): AsyncGenerator<number, never> {
+  for (;;) {
+    const guard = FIRST_BLOCK_PORT + (await ownNumber()) * PORTS_PER_BLOCK;
+    for (let port = guard + 1; port < guard + PORTS_PER_BLOCK; port++) {
+      const server = await tryListen(port);
+      if (server === undefined) continue;
+      await new Promise((resolve) => server.close(resolve));
+      yield port;
+    }
+  }
+}
+
+const ports = ownPorts();
+
+/** A free port that no test is given again while this process runs, so it is still free when a member starts late or again. */
+export async function freePort(): Promise<number> {
+  return (await ports.next()).value;
+}
+
+const turns = new Set<keyof typeof TURN_PORTS>();
+
+/**
+ * Waits until no other test process uses a thing that the machine has only once, and keeps it until this process ends. At the top of a
+ * test file the wait counts against no time limit.
+ */
+export async function waitForTurn(thing: keyof typeof TURN_PORTS): Promise<void> {
+  const port = TURN_PORTS[thing];
+  for (let tries = 0; !turns.has(thing); tries++) {
+    if ((await tryListen(port)) !== undefined) turns.add(thing);
+    else if (tries === 0)
+      process.stderr.write(`waiting for the ${thing}: the test that listens on port ${port} has it\n`);
+    else await delay(100);
+  }
+}
