@@ -35,10 +35,9 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
     );
 
   test('have the role and the taint, and only members run there', async () => {
-    const planes = await lab.kubectlOk([
-      ...['get', 'nodes', '-l', 'node-role.kubernetes.io/control-plane'],
-      ...['-o', 'jsonpath={range .items[*]}{.metadata.name} {.spec.taints[*].effect}{"\\n"}{end}'],
-    ]);
+    const taints = 'jsonpath={range .items[*]}{.metadata.name} {.spec.taints[*].effect}{"\\n"}{end}';
+    const role = 'node-role.kubernetes.io/control-plane';
+    const planes = await lab.kubectlOk(['get', 'nodes', '-l', role, '-o', taints]);
     assert.equal(
       planes.trim(),
       ['node-1', 'node-2', 'node-3'].map((name) => `${name} NoSchedule`).join('\n'),

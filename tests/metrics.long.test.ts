@@ -77,11 +77,9 @@ suite('Prometheus', { skip: unavailable(), timeout: 600_000 }, () => {
       60_000,
       500,
     );
-    const expected = [
-      ...['apiserver', 'cadvisor', 'controller-manager', 'dashboard', 'dns', 'etcd', 'images', 'ingress'],
-      ...['kube-proxy', 'kubelet', 'lb', 'scheduler'],
-    ];
-    assert.deepEqual([...new Set(jobs)].toSorted(), expected);
+    const expected =
+      'apiserver cadvisor controller-manager dashboard dns etcd images ingress kube-proxy kubelet lb scheduler';
+    assert.deepEqual([...new Set(jobs)].toSorted(), expected.split(' '));
 
     const stranger = (await lab.kubectlOk(['create', 'token', 'default'])).trim();
     for (const { labels } of (await targets()).filter(({ labels }) => labels.job !== 'etcd')) {

@@ -49,7 +49,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
   const inPod = (pod: string, command: string) => lab.kubectlOk(['exec', pod, '--', 'sh', '-c', command]);
   const readiness = (node: string) =>
     lab.kubectlOk([
-      ...['get', 'node', node, '-o'],
+      'get', 'node', node, '-o',
       'jsonpath={.status.conditions[?(@.type=="Ready")].status}',
     ]);
 

@@ -15,8 +15,8 @@ const busybox = findBusybox();
 const IMAGE: DebianImage = {
   name: 'kubelab-test/debian:1',
   packages: [
-    ...['dash', 'coreutils', 'sed', 'grep', 'gawk'],
-    ...['mariadb-server-core', 'mariadb-client-core', 'redis-server', 'php-cli', 'php-mysql', 'php-redis'],
+    'dash', 'coreutils', 'sed', 'grep', 'gawk',
+    'mariadb-server-core', 'mariadb-client-core', 'redis-server', 'php-cli', 'php-mysql', 'php-redis',
   ],
   files: { 'etc/passwd': 'root:x:0:0:root:/root:/bin/sh\n', 'run/.keep': '', 'tmp/.keep': '' },
   command: ['sleep', 'infinity'],
@@ -433,9 +433,9 @@ spec:
     const ask = (name: string, label: string) =>
       lab.kubectl(
         [
-          ...['run', name, `--image=${IMAGE.name}`, '--restart=Never', '--rm', '-i', `--labels=${label}`],
+          'run', name, `--image=${IMAGE.name}`, '--restart=Never', '--rm', '-i', `--labels=${label}`,
           // Waits a moment, because nodes only learn a pod's address when it runs.
-          ...['--command', '--', 'sh', '-c', `sleep 2; exec ${PHP} -r '${ASK}'`],
+          '--command', '--', 'sh', '-c', `sleep 2; exec ${PHP} -r '${ASK}'`,
         ],
         { timeoutMs: 100_000 },
       );

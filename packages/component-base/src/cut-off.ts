@@ -6,6 +6,8 @@ import type { Logger } from './log.ts';
  * Cuts a member off from the others, for labs whose members share one machine and so have no cable to pull. While the file exists, the
  * process has no TCP connections: open ones are closed, and new ones fail as they do without a route. Unix sockets keep working. SIGUSR2
  * tells the process that the file was created or removed.
+ *
+ * It acts on the whole process, because Node's sockets do not say which member opened them. So only `runComponent` calls it.
  */
 export function followCutFile(path: string | undefined, log: Logger): void {
   if (path === undefined) return;

@@ -125,7 +125,7 @@ function realFile(handle: FileHandle, path: string): DiskFile {
  * busy one, where quick disks seem slower too.
  */
 const QUICK_WRITE_MS = 0.5;
-/** Shared by all files, because they are mostly on the same disk. */
+/** Shared by the whole process: a write that blocks holds up all its members, and their files are mostly on the same disk. */
 const adaptiveWait = new AdaptiveWait(QUICK_WRITE_MS);
 
 function writeNow(fd: number, data: Uint8Array, position: number): void {

@@ -26,6 +26,7 @@ export function sharedLookup(lookup: LookupFunction): LookupFunction {
   };
 }
 
+/** One for the process, because its members share those threads. */
 export const lookupOnce = sharedLookup((hostname, options, callback) =>
   dns.lookup(hostname, options, callback),
 );

@@ -5,7 +5,7 @@ export {
   isAnotherIncarnation as isAnotherLife,
   type MemberRecord,
 } from './core/members/replicated-members.ts';
-export type { KeyVersion } from './core/mvcc/key-history.ts';
+export type { KeyVersion } from './core/mvcc/key-version.ts';
 export { MvccStore } from './core/mvcc/mvcc-store.ts';
 export { WatchHub } from './core/mvcc/watch-hub.ts';
 export { StateMachine } from './core/state-machine.ts';
@@ -36,7 +36,8 @@ export {
   /** Deprecated: the former name of `PeerListener`. */
   PeerListener as PeerDoor,
 } from './transport/peer-listener.ts';
-export { type PeerServiceOptions, receiveSnapshot } from './transport/peer-service.ts';
+export { receiveSnapshot } from './transport/peer-service.ts';
+export type { PeerServiceOptions } from './transport/peer-types.ts';
 export type { PeersOptions, PeerTransport } from './transport/peers.ts';
 export { Wal } from './wal/wal.ts';
 export { type JoinRequest, raftMessageCodec, type SnapshotChunk } from './wire.ts';

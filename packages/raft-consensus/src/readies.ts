@@ -8,7 +8,8 @@ import { recordVote } from './election.ts';
 import { flush, ownLogWritten } from './leader.ts';
 import { leaveJointWhenDue } from './leader-conf.ts';
 import type { LogWrite } from './log.ts';
-import type { HardState, Ready, SoftState } from './types.ts';
+import type { HardState, SoftState } from './types.ts';
+import type { Ready } from './ready.ts';
 
 interface Outstanding {
   readonly ready: Ready;

@@ -14,7 +14,7 @@ export interface Proto {
   service(name: string): ServiceDefinition;
 }
 
-/** Shared by all files, so that what several of them import is loaded once. */
+/** The definitions are the same for all members of a process, and what several files import is loaded once. */
 const root = newRoot();
 const loaded = new Map<string, Proto>();
 const codecs = new Map<protobuf.Type, Codec<unknown>>();

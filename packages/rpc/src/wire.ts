@@ -80,7 +80,7 @@ longWriters.uint64 = longWriters.int64 = function writeInt64(this: WireWriter, v
   return this;
 };
 
-/** Shared by all messages, because encoding is synchronous: each would otherwise have to grow a buffer of its own. */
+/** Shared by the whole process, because encoding is synchronous: each message would otherwise grow a buffer of its own. */
 let writer = new WireWriter();
 const WRITER_BYTES_MAX = 2 * 1024 * 1024;
 

@@ -24,7 +24,9 @@ const TUNNEL_PROTOCOL = `SPDY/3.1+${PORT_FORWARD_PROTOCOL}`;
 const CHANNEL_PORT_FORWARD_PROTOCOLS = ['v4.channel.k8s.io', PORT_FORWARD_PROTOCOL];
 const PROTOCOL_HEADER = 'sec-websocket-protocol';
 
+/** It only does handshakes and keeps no connection, so all members of a process can share it. */
 const sockets = new WebSocketServer({
+  clientTracking: false,
   noServer: true,
   maxPayload: MESSAGE_BYTES_MAX,
   perMessageDeflate: false,

@@ -2,6 +2,7 @@
 const SHARED_BYTES_MAX = 32 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
+// One allocator serves the whole process, as Node's own pool does: no byte is handed out twice.
 let chunk = Buffer.alloc(0);
 let used = 0;
 

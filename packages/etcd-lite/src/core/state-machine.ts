@@ -15,7 +15,7 @@ import { checkRequest } from './auth/check-access.ts';
 import { EtcdError } from './errors.ts';
 import { Lessor } from './lessor.ts';
 import { ReplicatedMembers } from './members/replicated-members.ts';
-import type { KeyVersion } from './mvcc/key-history.ts';
+import type { KeyVersion } from './mvcc/key-version.ts';
 import { MvccStore } from './mvcc/mvcc-store.ts';
 import { deleteRange, put, txn } from './write.ts';
 

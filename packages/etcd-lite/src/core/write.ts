@@ -14,8 +14,7 @@ import { holds } from './compare.ts';
 import { EtcdError } from './errors.ts';
 import type { Lessor } from './lessor.ts';
 import { keyRange, keyText } from './mvcc/keys.ts';
-import type { MvccStore } from './mvcc/mvcc-store.ts';
-import type { MvccTxn } from './mvcc/mvcc-txn.ts';
+import type { MvccStore, MvccTxn } from './mvcc/mvcc-store.ts';
 import { executeRange, type RangeSource } from './mvcc/range.ts';
 
 // Each of these functions gets a new transaction, checks everything first, and cannot fail after that: a request is

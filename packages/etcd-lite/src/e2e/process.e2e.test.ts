@@ -58,13 +58,12 @@ suite('the process', { concurrency: false }, () => {
   test('starts by the words of a script for etcd, wherever it is', async () => {
     const [client, peer] = [await freePort(), await freePort()];
     const url = `http://127.0.0.1:${client}`;
-    const child = start([
-      ...[KUBELAB, 'etcd-lite', '--name', 'm1', '--data-dir', 'd', '--listen-client-urls', url],
-      ...['--advertise-client-urls', url, '--listen-peer-urls', `http://127.0.0.1:${peer}`],
-      ...['--initial-advertise-peer-urls', `http://127.0.0.1:${peer}`],
-      ...['--initial-cluster', `m1=http://127.0.0.1:${peer}`, '--initial-cluster-state', 'new'],
-      ...['-initial-cluster-token', 'tkn', '-snapshot-count', '10000', '-logger', 'zap', '-enable-v2=false'],
-    ]);
+    const peerUrl = `http://127.0.0.1:${peer}`;
+    const flags = `--name m1 --data-dir d --listen-client-urls ${url} --advertise-client-urls ${url}
+      --listen-peer-urls ${peerUrl} --initial-advertise-peer-urls ${peerUrl}
+      --initial-cluster m1=${peerUrl} --initial-cluster-state new
+      -initial-cluster-token tkn -snapshot-count 10000 -logger zap -enable-v2=false`;
+    const child = start([KUBELAB, 'etcd-lite', ...flags.split(/\s+/)]);
     await healthy(url);
     assert.ok(existsSync(join(folder, 'd', 'member', 'wal')));
     await endProcess(child);
@@ -153,9 +152,9 @@ suite('the process', { concurrency: false }, () => {
   test('counts what it does, under etcd’s names, over HTTP/1.1 and HTTP/2', async () => {
     const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
     start([
-      ...[MAIN, '--name=m3', `--data-dir=${join(folder, 'm3')}`, '--metrics=extensive'],
-      ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-      ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
+      MAIN, '--name=m3', `--data-dir=${join(folder, 'm3')}`, '--metrics=extensive',
+      `--listen-client-urls=${client}`, `--advertise-client-urls=${client}`,
+      `--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`,
     ]);
     await healthy(client);
     const key = '"key":"Zm9v"';

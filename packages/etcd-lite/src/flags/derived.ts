@@ -1,13 +1,11 @@
 import type { ServerOptions } from '@kubelab/rpc';
 import type { authOptions } from '../auth/index.ts';
 import type { SiteOptions } from '../http/site.ts';
-import type { Tuning } from '../shell/limits.ts';
+import { NO_QUOTA_BYTES, type Tuning } from '../shell/limits.ts';
 import type { MemberOptions } from '../shell/member.ts';
 import type { EtcdFlags } from './check.ts';
 
 const QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
-/** An unlimited quota, as a number that can still be sent in messages. */
-export const NO_QUOTA_BYTES = Number.MAX_SAFE_INTEGER;
 /** The overhead that etcd adds to the size limit of requests for gRPC. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 

@@ -16,7 +16,7 @@ import { EtcdError } from '../core/errors.ts';
 import { LEASE_TTL_MAX } from '../core/lessor.ts';
 import { keyBytes, keyRange } from '../core/mvcc/keys.ts';
 import type { Member } from '../shell/member.ts';
-import type { PeerQuestion } from '../transport/peers.ts';
+import type { PeerQuestion } from '../transport/peer-types.ts';
 import { header, withHeader } from './header.ts';
 
 /** etcd's Lease service. Only the leader knows the remaining time of a lease, so the other members ask it. */

@@ -3,7 +3,7 @@ import type { Init } from '@kubelab/rpc';
 import { AlarmAction, AlarmType, type HashKVResponse } from '@kubelab/rpc/etcd';
 import type { KeyValueHash } from '../core/mvcc/hash-kv.ts';
 import type { EtcdFlags } from '../flags/check.ts';
-import type { PeerServiceOptions } from '../transport/peer-service.ts';
+import type { PeerServiceOptions } from '../transport/peer-types.ts';
 import type { Member } from './member.ts';
 
 /** The hash of a member's history up to a revision, and the member's revision at that time. */

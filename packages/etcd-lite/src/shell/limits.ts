@@ -23,3 +23,6 @@ export const DEFAULT_TUNING: Tuning = {
   fragmentBytesMax: 2 * 1024 * 1024,
   preVote: true,
 };
+
+/** An unlimited quota, as a number that can still be sent in messages. */
+export const NO_QUOTA_BYTES = Number.MAX_SAFE_INTEGER;

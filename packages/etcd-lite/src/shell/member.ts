@@ -5,7 +5,7 @@ import { AuthGate, type AuthOptions, authOptions } from '../auth/index.ts';
 import { EtcdError } from '../core/errors.ts';
 import { WatchHub } from '../core/mvcc/watch-hub.ts';
 import { needsSpace, StateMachine } from '../core/state-machine.ts';
-import type { PeerServiceOptions } from '../transport/peer-service.ts';
+import type { PeerServiceOptions } from '../transport/peer-types.ts';
 import { Peers, type PeersOptions, type PeerTransport } from '../transport/peers.ts';
 import type { SpinWait } from '../tuning/spin-wait.ts';
 import type { Wal } from '../wal/wal.ts';

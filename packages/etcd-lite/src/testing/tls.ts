@@ -20,13 +20,11 @@ export async function loopbackTls(
   await writeFile(cert, own.cert);
   await writeFile(key, own.key);
   const flags = [
-    ...[`--cert-file=${cert}`, `--key-file=${key}`, `--trusted-ca-file=${ca}`, '--client-cert-auth'],
-    ...[
-      `--peer-cert-file=${cert}`,
+    `--cert-file=${cert}`, `--key-file=${key}`, `--trusted-ca-file=${ca}`, '--client-cert-auth',
+    `--peer-cert-file=${cert}`,
       `--peer-key-file=${key}`,
       `--peer-trusted-ca-file=${ca}`,
       '--peer-client-cert-auth',
-    ],
   ];
   return { flags, ca, cert, key };
 }

@@ -1,7 +1,7 @@
 import { type CallInfo, RpcError, StatusCode } from '@kubelab/rpc';
 import { isAnotherIncarnation } from '../core/members/replicated-members.ts';
 import { isUrl } from '../flags/urls.ts';
-import type { PeerServiceOptions } from './peer-service.ts';
+import type { PeerServiceOptions } from './peer-types.ts';
 
 /** etcd's text for a member that does not belong to the cluster any more. */
 export const REMOVED_TEXT = 'the member has been permanently removed from the cluster';

@@ -6,7 +6,7 @@ import { Histogram } from '../core/histogram.ts';
 import { peerService, raftMessagesCodec, type SnapshotChunk, type WireMessage } from '../wire.ts';
 import { DATA_LOST_TEXT, REMOVED_TEXT } from './caller.ts';
 import { openChannel } from './open-channel.ts';
-import type { Incarnations, PeerQuestion } from './peers.ts';
+import type { Incarnations, PeerQuestion } from './peer-types.ts';
 
 export interface PeerLinkOptions {
   /** Raft id of the other member, and of this one. */

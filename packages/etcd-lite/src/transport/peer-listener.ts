@@ -1,5 +1,5 @@
 import type { ClusterDescription } from '../wire.ts';
-import type { PeerServiceOptions } from './peer-service.ts';
+import type { PeerServiceOptions } from './peer-types.ts';
 
 /**
  * Answers the other members. It is created before the member has started, so that members without data can find each other. Calls that need

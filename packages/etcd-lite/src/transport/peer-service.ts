@@ -1,53 +1,12 @@
-import type { Disk, Logger } from '@kubelab/component-base';
-import type { Init } from '@kubelab/rpc';
 import { type CallInfo, type GrpcServer, RpcError, type ServerStream, StatusCode } from '@kubelab/rpc';
-import type {
-  HashKVRequest,
-  HashKVResponse,
-  LeaseId,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
-} from '@kubelab/rpc/etcd';
+import type { HashKVRequest, LeaseId, LeaseTimeToLiveRequest } from '@kubelab/rpc/etcd';
 import type { Message } from 'raft-consensus';
 import { CheckpointWriter } from '../checkpoint/checkpoint-file.ts';
-import {
-  type ClusterDescription,
-  type JoinRequest,
-  type JoinResponse,
-  peerService,
-  type SnapshotChunk,
-} from '../wire.ts';
+import { type JoinRequest, peerService, type SnapshotChunk } from '../wire.ts';
 import { callerOf } from './caller.ts';
 import { messageFromWire } from './message-codec.ts';
 import type { PeerListener } from './peer-listener.ts';
-import type { Incarnations } from './peers.ts';
-
-export interface PeerServiceOptions {
-  readonly clusterId: string;
-  /** This member's own id. */
-  readonly raftId: string;
-  readonly describe: () => ClusterDescription;
-  readonly join: (request: JoinRequest) => Promise<JoinResponse>;
-  /** `change` is JSON. */
-  readonly changeMembers: (change: string) => Promise<object>;
-  readonly isRemoved: (raftId: string) => boolean;
-  readonly incarnations: Incarnations;
-  /** Called when the caller knows an earlier incarnation of this member. */
-  readonly onDataLossDetected: () => void;
-  /** Reports the URLs at which the caller can be reached. */
-  readonly onMet: (raftId: string, urls: readonly string[]) => void;
-  /** Called once with a function that ignores a member's messages until it opens a new stream. */
-  readonly onStreams: (forget: (raftId: string) => void) => void;
-  readonly disk: Disk;
-  readonly snapshotFolder: string;
-  readonly log: Logger;
-  readonly onMessages: (messages: readonly Message[]) => void;
-  /** Called when the stream of another member has ended, which probably means that it has stopped. */
-  readonly onPeerDisconnected: (id: string) => void;
-  readonly leaseRenew: (id: LeaseId) => Promise<number>;
-  readonly hashKv: (request: HashKVRequest) => Promise<Init<HashKVResponse>>;
-  readonly leaseTimeToLive: (request: LeaseTimeToLiveRequest) => Promise<Init<LeaseTimeToLiveResponse>>;
-}
+import type { PeerServiceOptions } from './peer-types.ts';
 
 /** Serves the other members' calls. Calls wait until this member has started. */
 export function addPeerService(server: GrpcServer, peerListener: PeerListener): void {

@@ -7,7 +7,7 @@ import { GrpcServer } from '@kubelab/rpc';
 import type { Message } from 'raft-consensus';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import { PeerListener } from './peer-listener.ts';
-import type { PeerServiceOptions } from './peer-service.ts';
+import type { PeerServiceOptions } from './peer-types.ts';
 import { PeerStreams } from './peer-streams.ts';
 import { Peers, type PeersOptions } from './peers.ts';
 

@@ -6,6 +6,7 @@ import { EtcdError } from '../core/errors.ts';
 import type { SnapshotChunk, WireMessage } from '../wire.ts';
 import { messageToWire } from './message-codec.ts';
 import { PeerLink, type SnapshotStream } from './peer-link.ts';
+import type { Incarnations, PeerQuestion } from './peer-types.ts';
 
 /** The newest checkpoint, which is sent to a member that is far behind. */
 export interface SnapshotSource {
@@ -38,17 +39,8 @@ export interface PeersOptions {
 /** Raft id → the URLs at which that member may be reached, most likely first. */
 export type PeerUrls = ReadonlyMap<string, readonly string[]>;
 
-/** The incarnations of the members (`MemberRecord.incarnation`); an empty text if one is not known. */
-export interface Incarnations {
-  readonly own: string;
-  readonly of: (raftId: string) => string;
-}
-
 /** Counters of the traffic to one other member. */
 export type PeerTraffic = Pick<PeerLink, 'sentBytes' | 'sendFailures' | 'roundTrips'>;
-
-/** Requests between members that are not part of Raft. */
-export type PeerQuestion = 'LeaseRenew' | 'LeaseTimeToLive' | 'ChangeMembers' | 'HashKV';
 
 /** The connections to the other members. */
 export interface PeerTransport {

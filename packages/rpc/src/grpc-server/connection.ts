@@ -1,24 +1,12 @@
 import type { X509Certificate } from 'node:crypto';
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import {
-  constants,
-  Http2ServerRequest,
-  Http2ServerResponse,
-  type IncomingHttpHeaders,
-  type ServerHttp2Session,
-  type ServerHttp2Stream,
-} from 'node:http2';
+import type { RequestListener } from 'node:http';
+import { constants, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import { realClock } from '@kubelab/component-base';
-import { rpcErrorFrom } from '../status.ts';
-import { answerWithoutMessages } from './answer.ts';
-import { isGrpc, trailersOf } from './headers.ts';
 import { type Identity, identityOf } from './identity.ts';
 import type { Methods } from './methods.ts';
 import { replaceStreamTables } from './node-internals/stream-tables.ts';
 import type { Outbox } from './outbox.ts';
 import { PingGuard } from './ping-guard.ts';
-import { StreamCall } from './stream-call.ts';
-import { UnaryCall } from './unary-call.ts';
 
 export interface ConnectionOptions {
   readonly methods: Methods;
@@ -29,6 +17,8 @@ export interface ConnectionOptions {
   /** Answers requests that are not gRPC. */
   readonly onHttp: RequestListener | undefined;
 }
+
+type Serve = (connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: readonly string[]) => void;
 
 /** Flow-control window for the uploads of all calls of a client together. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
@@ -53,7 +43,7 @@ export class Connection {
   #lingeredLong = new Set<ServerHttp2Stream>();
   #pingTimer: NodeJS.Timeout | undefined;
 
-  constructor(session: ServerHttp2Session, options: ConnectionOptions) {
+  constructor(session: ServerHttp2Session, options: ConnectionOptions, serve: Serve) {
     this.options = options;
     this.#session = session;
     this.#identity = identityOf(session.socket);
@@ -67,7 +57,7 @@ export class Connection {
     });
     session.on('stream', (stream, headers, _flags, rawHeaders: readonly string[]) => {
       stream.on('error', ignore);
-      this.whenRead(() => this.#serve(stream, headers, rawHeaders));
+      this.whenRead(() => serve(this, stream, headers, rawHeaders));
     });
   }
 
@@ -87,6 +77,10 @@ export class Connection {
   whenRead(run: () => void): void {
     if (this.#unreadBytes <= UNREAD_BYTES_MAX) run();
     else this.#waiting.push(run);
+  }
+
+  callOpened(): void {
+    this.#callCount++;
   }
 
   /** To be called whenever a call has ended, for whatever reason. */
@@ -151,38 +145,6 @@ export class Connection {
     if (!this.#pings.pinged(realClock.monotonic(), this.#callCount > 0)) return;
     this.#session.goaway(constants.NGHTTP2_ENHANCE_YOUR_CALM, 0, Buffer.from('too_many_pings'));
     this.#session.destroy();
-  }
-
-  #serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: readonly string[]): void {
-    if (stream.destroyed) return;
-    if (!isGrpc(headers['content-type'])) return this.#serveHttp(stream, headers, rawHeaders);
-    if (headers[':method'] !== 'POST') return stream.respond({ ':status': 405 }, { endStream: true });
-    try {
-      const method = this.options.methods.find(headers[':path'] ?? '');
-      const call =
-        method.kind === 'unary'
-          ? new UnaryCall(this, stream, rawHeaders, method)
-          : new StreamCall(this, stream, rawHeaders, method);
-      this.#callCount++;
-      call.begin();
-    } catch (error) {
-      answerWithoutMessages(stream, trailersOf(rpcErrorFrom(error)));
-      stream.on('close', () => this.lingered(stream)).resume();
-      this.linger(stream);
-    }
-  }
-
-  #serveHttp(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: readonly string[]): void {
-    const { onHttp } = this.options;
-    if (onHttp === undefined) {
-      const text = `invalid gRPC request content-type ${JSON.stringify(headers['content-type'] ?? '')}`;
-      stream.respond({ ':status': 415, ...trailersOf({ code: 3, details: text }) }, { endStream: true });
-      return;
-    }
-    // The request and response classes of Node's compatibility layer have the same methods as those of HTTP/1.1.
-    const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
-    const response = new Http2ServerResponse(stream);
-    onHttp(request as unknown as IncomingMessage, response as unknown as ServerResponse);
   }
 }
 

@@ -9,6 +9,7 @@ import { Connection, type ConnectionOptions } from './connection.ts';
 import { Listener } from './listener.ts';
 import { Methods } from './methods.ts';
 import { Outbox } from './outbox.ts';
+import { serveStream } from './serve-stream.ts';
 
 /**
  * An `import` would load everything that `node:http` exports, the WebSocket client included, which takes time and
@@ -171,7 +172,7 @@ export class GrpcServer {
   }
 
   #connected(session: http2.ServerHttp2Session): void {
-    const connection = new Connection(session, this.#options);
+    const connection = new Connection(session, this.#options, serveStream);
     this.#connections.add(connection);
     session.on('close', () => {
       this.#connections.delete(connection);

@@ -99,7 +99,7 @@ export class RaftSafety {
     this.#leaderOf.set(status.term, status.id);
     require(other === status.id, 'one-leader', () =>
       `term ${status.term} is led by ${this.#names(other)} and ${name}`);
-    const termMax = Math.max(...[...this.#leaderOf.keys()]);
+    const termMax = Math.max(...this.#leaderOf.keys());
     // A candidate of an earlier term may learn of its victory after later terms have begun.
     if (status.term < termMax) return;
     for (let index = status.firstIndex; index <= this.committedIndex; index++) {

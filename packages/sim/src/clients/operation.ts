@@ -79,3 +79,11 @@ export function describeRequest(request: Request | RichRequest): string {
       return describeRich(request);
   }
 }
+
+/** State shared by the clients of one store: leases to attach keys to, and the newest revision that one of them has seen. */
+export interface Shared {
+  readonly leases: number[];
+  revision: number;
+  /** The largest revision for which a compaction was requested. */
+  compactedMax: number;
+}

@@ -1,15 +1,7 @@
 import type { Random } from '@kubelab/component-base';
-import type { Request } from './operation.ts';
+import type { Request, Shared } from './operation.ts';
 import type { RichRequest } from './rich-request.ts';
 import { RichRequests } from './rich-requests.ts';
-
-/** State shared by the clients of one store: leases to attach keys to, and the newest revision that one of them has seen. */
-export interface Shared {
-  readonly leases: number[];
-  revision: number;
-  /** The largest revision for which a compaction was requested. */
-  compactedMax: number;
-}
 
 export interface RequestSettings {
   /** TTL of leases; default 1. */

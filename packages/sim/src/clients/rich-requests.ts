@@ -1,6 +1,5 @@
 import type { Random } from '@kubelab/component-base';
-import type { Request } from './operation.ts';
-import type { Shared } from './requests.ts';
+import type { Request, Shared } from './operation.ts';
 import type {
   CompareSpec,
   DeleteSpec,

@@ -2,8 +2,8 @@ import type { Clock, Random } from '@kubelab/component-base';
 import { isRpcError, StatusCode } from '@kubelab/rpc';
 import type { EtcdClient } from '@kubelab/rpc/client';
 import { call, type Store } from '../clients/call.ts';
-import type { Operation, Request } from '../clients/operation.ts';
-import { type RequestSettings, Requests, type Shared } from '../clients/requests.ts';
+import type { Operation, Request, Shared } from '../clients/operation.ts';
+import { type RequestSettings, Requests } from '../clients/requests.ts';
 import { callRich, isRichAsked, type RichAsked, readsBefore } from './rich-real.ts';
 
 export interface RealClientOptions {

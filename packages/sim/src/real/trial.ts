@@ -4,8 +4,7 @@ import { ProcessCluster, type ProcessClusterOptions } from '@kubelab/etcd-lite/t
 import type { EtcdClient } from '@kubelab/rpc/client';
 import { bytesOf, FROM_KEY, textOf } from '@kubelab/rpc/etcd';
 import { require } from '../checks/violation.ts';
-import type { Operation, Seen } from '../clients/operation.ts';
-import type { Shared } from '../clients/requests.ts';
+import type { Operation, Seen, Shared } from '../clients/operation.ts';
 import { accountsOf, type Sums } from './accounts.ts';
 import { ReportedHistory } from './reported-history.ts';
 import { ProxiedNetwork } from './network.ts';

@@ -41,6 +41,8 @@ export const lab = new Store<Lab | undefined>(undefined);
 const CALM_MS = 1000;
 /** Polling interval while a stopwatch runs. */
 const CLOSE_MS = 250;
+
+// The page polls the lab once for all its views.
 let intervalMs = CALM_MS;
 let last = '';
 

@@ -3,8 +3,7 @@ import { kube } from '../api/http.ts';
 import { attempt, notify } from '../shell/notices.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { link } from '../shell/route.ts';
-import { type Kind, kindParts, objectPath } from './kinds.ts';
-import type { AnyObject } from './object-page.tsx';
+import { type AnyObject, type Kind, kindParts, objectPath } from './kinds.ts';
 
 interface Props {
   readonly kind: Kind;

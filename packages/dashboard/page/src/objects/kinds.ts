@@ -1,5 +1,12 @@
+import type { Condition } from '../../../src/core/objects.ts';
 import { kube } from '../api/http.ts';
+import type { KubeObject } from '../api/live-list.ts';
 import { Store } from '../api/store.ts';
+
+export type AnyObject = KubeObject & {
+  readonly spec?: Readonly<Record<string, unknown>>;
+  readonly status?: { readonly conditions?: readonly Condition[] } & Readonly<Record<string, unknown>>;
+};
 
 /** A kind of object, as the server's discovery describes it. */
 export interface Kind {

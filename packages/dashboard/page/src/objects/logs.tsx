@@ -5,8 +5,7 @@ import { selects } from '../../../src/core/workloads.ts';
 import { channel } from '../api/channel.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { useObjects } from '../api/use-objects.ts';
-import type { Kind } from './kinds.ts';
-import type { AnyObject } from './object-page.tsx';
+import type { AnyObject, Kind } from './kinds.ts';
 
 interface Line {
   readonly id: number;

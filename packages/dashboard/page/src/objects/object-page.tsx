@@ -1,25 +1,18 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { type Condition } from '../../../src/core/objects.ts';
 import { plainText } from '../../../src/core/plain-text.ts';
 import { kube, sentenceOf } from '../api/http.ts';
-import { type KubeObject } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { link, route } from '../shell/route.ts';
 import { ObjectActions } from './actions.tsx';
 import { Events } from './events.tsx';
-import { type Kind, kindParts, objectParts, objectPath } from './kinds.ts';
+import { type AnyObject, type Kind, kindParts, objectParts, objectPath } from './kinds.ts';
 import { Logs } from './logs.tsx';
 import { Owners } from './owners.tsx';
 import { Terminal } from './terminal.tsx';
 import { Usage } from './usage.tsx';
 import { Why } from './why.tsx';
 import { YamlEditor } from './yaml-editor.tsx';
-
-export type AnyObject = KubeObject & {
-  readonly spec?: Readonly<Record<string, unknown>>;
-  readonly status?: { readonly conditions?: readonly Condition[] } & Readonly<Record<string, unknown>>;
-};
 
 interface Props {
   readonly kind: Kind;

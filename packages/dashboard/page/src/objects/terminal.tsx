@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '../../../src/core/plain-text.ts';
 import { channel } from '../api/channel.ts';
-import type { AnyObject } from './object-page.tsx';
+import type { AnyObject } from './kinds.ts';
 
 /** Starts a shell in a container: bash, or sh if the image has no bash. */
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null 2>&1 && exec bash || exec sh'];

@@ -2,8 +2,7 @@ import { quantityValue } from '@kubelab/api/quantity';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type UPlot from 'uplot';
 import { ApiError, kube, sentenceOf } from '../api/http.ts';
-import type { Kind } from './kinds.ts';
-import type { AnyObject } from './object-page.tsx';
+import type { AnyObject, Kind } from './kinds.ts';
 
 interface Metrics {
   readonly usage?: Usage;

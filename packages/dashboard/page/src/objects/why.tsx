@@ -8,7 +8,7 @@ import {
   rulesOf,
 } from '../../../src/core/placement.ts';
 import { ApiError, kube, sentenceOf } from '../api/http.ts';
-import type { AnyObject } from './object-page.tsx';
+import type { AnyObject } from './kinds.ts';
 
 /** The scheduler's table for a pod: for each node, the filter that rejected it or the scores that it got. */
 export function Why({ pod }: { pod: AnyObject }) {

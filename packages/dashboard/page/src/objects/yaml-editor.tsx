@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '../../../src/core/plain-text.ts';
 import { ApiError, sentenceOf, type Status } from '../api/http.ts';
-import type { AnyObject } from './object-page.tsx';
+import type { AnyObject } from './kinds.ts';
 import { type Clash, readText, saveEdit } from './save-edit.ts';
 
 interface Problem {

@@ -25,6 +25,7 @@ const TABS = [
   ['store', 'Store'],
 ] as const;
 
+/** The page follows the lab once, however often it is drawn. */
 let isFollowing = false;
 const RETRY_MS = 1500;
 

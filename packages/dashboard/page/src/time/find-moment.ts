@@ -13,7 +13,7 @@ const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
 /** Known pairs of time and revision. They never change, so they are kept while the page is open. */
 let marks: readonly Known[] = [];
-/** The oldest revision that the store is known to have still. */
+/** The oldest revision that the store still has, as far as the page knows. */
 let floor = 1;
 
 interface Leases {

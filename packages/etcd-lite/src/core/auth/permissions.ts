@@ -1,6 +1,5 @@
-import { PermissionType } from '@kubelab/rpc/etcd';
+import { type Permission, PermissionType } from '@kubelab/rpc/etcd';
 import { BEYOND_ALL_KEYS, type KeyRange, type KeyText, keyRange } from '../mvcc/keys.ts';
-import type { Role } from './auth-store.ts';
 
 /** `start <= key < end` */
 interface Interval {
@@ -17,7 +16,7 @@ export interface MergedPermissions {
   readonly write: MergedRanges;
 }
 
-export function mergePermissions(roles: Iterable<Role>): MergedPermissions {
+export function mergePermissions(roles: Iterable<{ readonly permissions: readonly Permission[] }>): MergedPermissions {
   const read: KeyRange[] = [];
   const write: KeyRange[] = [];
   for (const { permissions } of roles) {

@@ -1,5 +1,4 @@
-import type { KeyHistory } from './key-history.ts';
-import type { KeyVersion } from './key-version.ts';
+import type { KeyHistory, KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
 
 /**

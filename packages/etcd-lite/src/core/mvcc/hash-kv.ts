@@ -2,8 +2,7 @@ import { crc32c } from '../../wal/crc32c.ts';
 import { EtcdError } from '../errors.ts';
 import { entryKeySize, entryValueSize, writeEntry } from './backend-entry.ts';
 import { sortByRevision, versionsByRevision } from './by-revision.ts';
-import type { KeyHistory } from './key-history.ts';
-import { isTombstone, type KeyVersion } from './key-version.ts';
+import { isTombstone, type KeyHistory, type KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
 import { RunningHash } from './running-hash.ts';
 

@@ -6,7 +6,7 @@ import {
   SortOrder,
   SortTarget,
 } from '@kubelab/rpc/etcd';
-import type { KeyVersion } from './key-history.ts';
+import type { KeyVersion } from './key-version.ts';
 import { type KeyRange, keyRange } from './keys.ts';
 import type { RangeResult } from './mvcc-store.ts';
 

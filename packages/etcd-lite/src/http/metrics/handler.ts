@@ -1,18 +1,8 @@
 import type { Metric, Registry } from 'prom-client';
-import type { Member } from '../../shell/member.ts';
-import type { HealthCounts } from '../health.ts';
 import { type HttpHandler, refuseMethod } from '../message.ts';
-import type { RpcTable } from '../rpc-table.ts';
-import type { Family } from './family.ts';
+import type { Family, MetricsSource } from './family.ts';
 import { serverFamilies } from './server-families.ts';
 import { storeFamilies } from './store-families.ts';
-
-/** The member and its counters. */
-export interface MetricsSource {
-  readonly member: Member;
-  readonly rpcs: RpcTable;
-  readonly health: HealthCounts;
-}
 
 /** `/metrics`: etcd's names for what etcd counts too, and Node's own metrics. */
 export function metricsHandler(source: MetricsSource): HttpHandler {

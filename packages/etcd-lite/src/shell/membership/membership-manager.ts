@@ -4,8 +4,8 @@ import type { Raft } from 'raft-consensus';
 import { EtcdError } from '../../core/errors.ts';
 import { type MemberChange, type ReplicatedMembers } from '../../core/members/replicated-members.ts';
 import { REMOVED_TEXT } from '../../transport/caller.ts';
-import type { PeerServiceOptions } from '../../transport/peer-service.ts';
-import type { Incarnations, PeerTransport } from '../../transport/peers.ts';
+import type { PeerTransport } from '../../transport/peers.ts';
+import type { Incarnations, PeerServiceOptions } from '../../transport/peer-types.ts';
 import type { ClusterDescription, InternalRequest } from '../../wire.ts';
 import { Handover } from '../replication/handover.ts';
 import type { Leadership } from '../replication/leadership.ts';
@@ -80,21 +80,22 @@ export class MembershipManager {
     });
     this.clusterView = clusterView;
     const onOver = (): void => host.proposeAgain();
+    const surroundings = { clock, log };
+    const consensus = { raft, leadership, clusterView };
     this.handover = new Handover({ raft, leadership, peers, clock, log, electionMs, wake, onOver });
     this.changes = new MemberChanges({
-      ...{ clusterView, leadership, raft, peers, wake, clock, heartbeatMs },
+      ...consensus, peers, wake, clock, heartbeatMs,
       timeoutMs: REQUEST_TIMEOUT_MS + 2 * electionMs,
       isStrict: options.strictReconfig ?? true,
       handOver: () => this.handover.toTransferee(),
     });
     const { changes, learnersMax } = this;
-    const isForAll = options.autoPromote ?? false;
     this.#promotion = new AutoPromotion({
-      ...{ clock, log, clusterView, raft, changes, isForAll },
+      ...surroundings, ...consensus, changes, isForAll: options.autoPromote ?? false,
       intervalMs: 2 * heartbeatMs,
     });
     this.#joinRequests = new JoinRequests({
-      ...{ clock, log, clusterView, leadership, raft, changes, learnersMax },
+      ...surroundings, ...consensus, changes, learnersMax,
       confirmLeadership: () => host.linearize(),
       isConnected: (raftId) => peers().activeSinceMs(raftId) !== undefined,
       forgetStreams: (raftId) => this.#forgetStreams(raftId),
@@ -163,7 +164,7 @@ export class MembershipManager {
     const { members, raftId, clusterId } = this.clusterView;
     const { lastIndex, term } = raft.status();
     return {
-      ...{ clusterId, raftId, term },
+      clusterId, raftId, term,
       isFresh: founding.isFounder && lastIndex <= founding.first.index,
       leader: leadership.leader ?? '',
       members: members.all(),

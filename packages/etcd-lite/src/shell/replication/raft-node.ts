@@ -109,7 +109,7 @@ export class RaftNode {
     else this.wake();
   }
 
-  /** Runs a round at once; see `Rounds.hurry`. */
+  /** Runs a round at once; see `Rounds.runSoon`. */
   runSoon(): void {
     this.#rounds.runSoon();
   }

@@ -32,7 +32,7 @@ function sendAtOnce(stream: ServerHttp2Stream): boolean {
   return handle.trailers(OK_LIST) >= 0;
 }
 
-/** The symbol is the same for all streams, so it is looked up once. */
+/** The symbol is the same for all streams of the process, so it is looked up once. */
 let handleKey: symbol | undefined;
 
 function handleOf(stream: ServerHttp2Stream): Handle | undefined {
