@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
+import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
 import {
   circles,
@@ -208,6 +209,21 @@ suite('tidy', () => {
           wrong.push(`${pkg}: ${id} is in no test's title`);
       }
     }
+    assert.deepEqual(wrong, []);
+  });
+
+  test('the feature gates that are said to have an effect are those that the code asks for', () => {
+    // A gate is asked for by a call, by the field `feature`, or as a key of a table in a file that uses the type `Feature`.
+    const asked = sources
+      .filter(({ pkg }) => pkg !== 'component-base')
+      .flatMap(({ text }) => [
+        ...text.matchAll(/(?:\benabled\(\s*|\bfeature: )'(\w+)'/g),
+        ...(/\bFeature\b/.test(text) ? text.matchAll(/^ +(\w+): [[{]/gm) : []),
+      ])
+      .map(([, name]) => name);
+    const wrong = Object.entries(KNOWN_FEATURES)
+      .filter(([name, { switches }]) => asked.includes(name) !== (switches !== undefined))
+      .map(([name]) => `${name} ${asked.includes(name) ? 'has no text' : 'is never asked for'}`);
     assert.deepEqual(wrong, []);
   });
 

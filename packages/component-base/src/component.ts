@@ -1,7 +1,7 @@
 import { followCutFile } from './cut-off.ts';
-import { type FlagSpecs, helpText, UsageError } from './flags.ts';
+import { type FlagSpecs, UsageError } from './flags.ts';
 import { errorMessage } from './log.ts';
-import { COMMON_FLAGS, type ComponentOptions, type PreparedMember, prepareMember } from './member.ts';
+import { type ComponentOptions, prepareMember } from './member.ts';
 
 const STOP_TIMEOUT_MS = 30_000;
 
@@ -13,21 +13,14 @@ export async function runComponent<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
   argv: readonly string[],
 ): Promise<void> {
-  if (argv.includes('--help') || argv.includes('-h')) {
-    const specs = { ...COMMON_FLAGS, ...member.flags };
-    process.stdout.write(helpText(`kubelab ${member.name} [flags]`, member.summary, specs));
-    return;
-  }
   const fatal = (msg: string, err?: unknown): never => {
     log.error(msg, { err });
     process.exit(1);
   };
-  let prepared: PreparedMember<S>;
-  try {
-    prepared = prepareMember(member, argv, { fatal });
-  } catch (error) {
-    exitForUsage(member.name, error);
-  }
+  const prepared = await prepareMember(member, argv, { fatal }).catch((error: unknown) =>
+    exitWithLine(member.name, error, error instanceof UsageError ? 2 : 1),
+  );
+  if (typeof prepared === 'string') return void process.stdout.write(prepared);
   const { flags, log, signal, env } = prepared.context;
   const stop = (): void => void prepared.stop().then(() => process.exit(0));
   signal.addEventListener('abort', () => setTimeout(() => process.exit(1), STOP_TIMEOUT_MS).unref());
@@ -37,11 +30,11 @@ export async function runComponent<const S extends FlagSpecs>(
   process.on('SIGINT', stop);
   followCutFile(env['KUBELAB_CUT_FILE'], log);
   try {
-    await member.start({ ...prepared.context, stop });
+    await member.start({ ...prepared.context, stop, hasOwnProcess: true });
   } catch (err) {
     if (signal.aborted) return;
     const wrong = wrongFlag(err, flags);
-    if (wrong !== undefined) exitForUsage(member.name, wrong);
+    if (wrong !== undefined) exitWithLine(member.name, wrong, 2);
     log.error('start failed', { err });
     // People at a terminal get a sentence instead of a line of JSON.
     if (process.stderr.isTTY) process.stderr.write(`Error: ${errorMessage(err)}\n`);
@@ -68,7 +61,7 @@ export function usageLine(name: string, error: unknown): string {
     .replaceAll(/\s*\n\s*/g, ' ')} (${hint})\n`;
 }
 
-function exitForUsage(name: string, error: unknown): never {
+function exitWithLine(name: string, error: unknown, code: number): never {
   process.stderr.write(usageLine(name, error));
-  process.exit(2);
+  process.exit(code);
 }

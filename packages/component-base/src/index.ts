@@ -6,9 +6,11 @@ export * from './disk.ts';
 export * from './flags.ts';
 export * from './log.ts';
 export {
+  type Arguments,
   type ComponentContext,
   type ComponentOptions,
   type ConfigFile,
+  type Notice,
   type RunningMember,
   startMember,
   type Surroundings,

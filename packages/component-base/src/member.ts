@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Clock } from './clock.ts';
-import { type Flags, type FlagSpecs, parseFlags, UsageError } from './flags.ts';
-import { createLogger, errorMessage, type Logger } from './log.ts';
+import { type Flags, type FlagSpecs, helpText, parseFlags, UsageError } from './flags.ts';
+import { createLogger, errorMessage, type LogFields, type Logger } from './log.ts';
 import type { Random } from './random.ts';
 import { realClock } from './real-clock.ts';
 import { realRandom } from './real-random.ts';
@@ -31,6 +31,8 @@ export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
   readonly beforeStop: (prepare: () => Promise<void>) => void;
   /** Begins an orderly stop, as SIGTERM does. */
   readonly stop: () => void;
+  /** False if other members may share the process. Then its priority and V8's flags are not this member's to change. */
+  readonly hasOwnProcess: boolean;
 }
 
 /** A member of a lab. It keeps no state in its modules, so one process can hold several. */
@@ -43,8 +45,20 @@ export interface ComponentOptions<S extends FlagSpecs> {
   logger?(flags: Flags<S>): Logger;
   /** Reads the text of `--config`; default: JSON with the flags' names as keys. */
   readonly readConfig?: (text: string) => ConfigFile;
+  /** For a member whose arguments follow other rules than Kubernetes' do, as etcd's. */
+  readArguments?(argv: readonly string[], env: Surroundings['env']): Promise<Arguments>;
   /** Resolves once the member runs; it goes on until the signal. */
   start(context: ComponentContext<S>): Promise<void>;
+}
+
+/** Either plain flags to start with, or a text to print instead, such as the help. */
+export type Arguments = { readonly argv: readonly string[]; readonly notices: readonly Notice[] } | string;
+
+/** Something to log as soon as there is a logger. */
+export interface Notice {
+  readonly level: 'info' | 'warn';
+  readonly msg: string;
+  readonly fields: LogFields;
 }
 
 export interface RunningMember {
@@ -59,7 +73,7 @@ export interface ConfigFile {
   readonly ignored: readonly string[];
 }
 
-export const COMMON_FLAGS = {
+const COMMON_FLAGS = {
   v: { type: 'number', default: 2, description: 'the verbosity of the log; 4 and above include debug lines' },
   config: { type: 'string', description: 'a JSON file with the names of flags as keys' },
 } as const satisfies FlagSpecs;
@@ -73,7 +87,9 @@ export async function startMember<const S extends FlagSpecs>(
   argv: readonly string[],
   surroundings: Partial<Surroundings> = {},
 ): Promise<RunningMember> {
-  const { context, stop, stopParts } = prepareMember(member, argv, surroundings);
+  const prepared = await prepareMember(member, argv, surroundings);
+  if (typeof prepared === 'string') throw new UsageError('these arguments only ask for a text', prepared);
+  const { context, stop, stopParts } = prepared;
   try {
     await member.start(context);
     context.signal.throwIfAborted();
@@ -91,16 +107,19 @@ export interface PreparedMember<S extends FlagSpecs> {
   readonly stopParts: (reason: unknown) => Promise<void>;
 }
 
-/** Parses the flags and builds the context of a member's `start`. */
-export function prepareMember<S extends FlagSpecs>(
+/** Parses the flags and builds the context of a member's `start`, unless the arguments only ask for a text. */
+export async function prepareMember<S extends FlagSpecs>(
   member: ComponentOptions<S>,
   argv: readonly string[],
   given: Partial<Surroundings>,
-): PreparedMember<S> {
+): Promise<PreparedMember<S> | string> {
   const { clock = realClock, random = realRandom, env = process.env } = given;
-  const { flags, ignored } = readFlags(member, argv, env);
+  const asked = await (member.readArguments?.(argv, env) ?? usualArguments(member, argv));
+  if (typeof asked === 'string') return asked;
+  const { flags, ignored } = readFlags(member, asked.argv, env);
   const log =
     given.log ?? member.logger?.(flags) ?? createLogger(member.name, Number(flags.v) >= 4 ? 'debug' : 'info');
+  for (const { level, msg, fields } of asked.notices) log[level](msg, fields);
   if (ignored.length > 0) log.warn('fields of the configuration file have no effect', { fields: ignored });
 
   const stopper = new AbortController();
@@ -141,8 +160,14 @@ export function prepareMember<S extends FlagSpecs>(
     onStop: (stopPart) => void parts.push(stopPart),
     beforeStop: (prepare) => void preparations.push(prepare),
     stop: () => void stop(),
+    hasOwnProcess: false,
   };
   return { context, stop, stopParts };
+}
+
+function usualArguments<S extends FlagSpecs>({ name, summary, flags }: ComponentOptions<S>, argv: readonly string[]): Arguments {
+  if (!argv.includes('--help') && !argv.includes('-h')) return { argv, notices: [] };
+  return helpText(`kubelab ${name} [flags]`, summary, { ...COMMON_FLAGS, ...flags });
 }
 
 function readFlags<S extends FlagSpecs>(

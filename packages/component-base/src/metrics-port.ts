@@ -11,12 +11,12 @@ import { type MetricFamily, METRICS_CONTENT_TYPE, metricsText, processMetrics } 
 export const metricsPortFlags = {
   'metrics-bind-address': {
     type: 'string',
-    description: 'host:port on which metrics are served over TLS; without it they are not',
+    description: 'host:port on which metrics are served over HTTPS; by default they are not served',
   },
   'metrics-access-servers': {
     type: 'list',
     default: [],
-    description: 'API servers, https://host:port, that are asked whether a token may read the metrics',
+    description: 'URLs of the API servers that decide whether a token may read the metrics',
   },
 } as const satisfies FlagSpecs;
 

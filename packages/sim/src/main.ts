@@ -21,8 +21,8 @@ export async function main(argv: readonly string[]): Promise<void> {
 
 const FLAGS = {
   seed: { type: 'number', default: 1, description: 'the seed to replay' },
-  seeds: { type: 'string', description: 'first-last: search these for one that fails' },
-  events: { type: 'number', default: 1500, description: 'events before the world is healed' },
+  seeds: { type: 'string', description: 'a range of seeds, first-last, to search for one that fails' },
+  events: { type: 'number', default: 1500, description: 'number of events before all faults are repaired' },
   all: { type: 'boolean', default: false, description: 'print disk operations and timers too' },
 } as const;
 

@@ -43,13 +43,13 @@ export async function main(argv: readonly string[]): Promise<void> {
 }
 
 const FLAGS = {
-  seed: { type: 'number', default: 1, description: 'decides who is struck when, and what clients ask' },
-  kills: { type: 'number', default: 1000, description: 'how many kill -9 in all' },
-  'per-chapter': { type: 'number', default: 25, description: 'kills between two accounts' },
+  seed: { type: 'number', default: 1, description: 'the seed for the faults and for the requests of the clients' },
+  kills: { type: 'number', default: 1000, description: 'total number of times that a member is killed' },
+  'per-chapter': { type: 'number', default: 25, description: 'number of kills after which the results are checked: one chapter' },
   'outages-every': {
     type: 'number',
     default: 5,
-    description: 'chapters between pauses and network troubles',
+    description: 'number of chapters between those with pauses and network faults',
   },
   program: { type: 'string', description: "another store with etcd's flags, e.g. etcd; default: etcd-lite" },
 } as const;

@@ -8,15 +8,15 @@ import type { ReviewClients } from './delegated-auth.ts';
 export const delegationFlags = {
   'authentication-kubeconfig': {
     type: 'string',
-    description: 'kubeconfig with which tokens are reviewed; default: --kubeconfig',
+    description: 'kubeconfig for the TokenReviews that authenticate callers; default: --kubeconfig',
   },
   'authorization-kubeconfig': {
     type: 'string',
-    description: 'kubeconfig with which access is reviewed; default: --kubeconfig',
+    description: 'kubeconfig for the SubjectAccessReviews that authorize callers; default: --kubeconfig',
   },
   'requestheader-client-ca-file': {
     type: 'string',
-    description: 'has no effect: the port believes no user that a proxy names in headers',
+    description: 'has no effect: users that a proxy names in headers are never accepted',
   },
 } as const satisfies FlagSpecs;
 

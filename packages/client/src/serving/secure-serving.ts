@@ -27,16 +27,16 @@ export const servingFlags = (port: number) =>
     'secure-port': {
       type: 'number',
       default: port,
-      description: 'port of health and metrics, over TLS; 0: none',
+      description: 'HTTPS port for health and metrics; 0 turns it off',
     },
     'tls-cert-file': {
       type: 'string',
-      description: 'serving certificate; without one the process signs its own when somebody first asks',
+      description: 'serving certificate; without it a self-signed one is generated at the first request',
     },
     'tls-private-key-file': { type: 'string', description: 'key of the serving certificate' },
     'client-ca-file': {
       type: 'string',
-      description: 'CA of client certificates that are believed, beside tokens',
+      description: 'CA whose client certificates are accepted, in addition to tokens',
     },
   }) as const satisfies FlagSpecs;
 

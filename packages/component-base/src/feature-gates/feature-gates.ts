@@ -64,7 +64,7 @@ export const featureGatesFlag = {
   'feature-gates': {
     type: 'list',
     default: [],
-    description: 'features to turn on or off: Name=true,Other=false; AllAlpha and AllBeta stand for many',
+    description: 'features to turn on or off: Name=true,Other=false; AllAlpha and AllBeta set a whole stage',
     check(settings) {
       try {
         new FeatureGates(settings);

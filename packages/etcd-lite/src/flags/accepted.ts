@@ -5,22 +5,22 @@ import type { FlagSpec, FlagSpecs, FlagType } from '@kubelab/component-base';
  * reason is logged at the start.
  */
 const REASONS = {
-  bbolt: 'there is no bbolt file under way',
+  bbolt: 'the running store uses no bbolt file',
   fsync: 'what is acknowledged is always on disk first',
   gateway: 'the gateway needs no certificate: it calls the services directly',
   gates: 'there are no feature gates',
-  downgrade: 'members of several versions are not watched',
+  downgrade: 'members of different versions are not supported',
   files: 'files are removed as soon as nothing needs them',
   v2: 'there is no v2 API, and no proxy for it',
-  always: 'this is so whether or not it is asked for',
+  always: 'this is always on',
   election: 'a member without a leader finds one within some tens of milliseconds',
   discovery: 'it needs discovery, which is not offered',
-  rafthttp: 'members talk over gRPC, which has clocks of its own',
+  rafthttp: 'members talk over gRPC, which has its own time limits',
   go: 'it is about the Go runtime',
   tracing: 'there is no tracing',
   sockets: 'a port that is taken is an error',
-  slow: 'nothing here takes long enough to be cut into pieces by hand',
-  rotation: 'logs are rotated by whoever keeps them',
+  slow: 'long work is split into short steps automatically',
+  rotation: 'logs have to be rotated by another program',
   old: 'later releases of etcd ignore it too, or have dropped it',
 } as const;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { parseInitialCluster } from '../shell/membership/initial-cluster.ts';
 import { checkBootstrap } from './bootstrap.ts';
-import { ConfigError } from './notice.ts';
+import { ConfigError } from './config-error.ts';
 
 const resolve = (host: string): Promise<string> =>
   host === 'm1.example' ? Promise.resolve('10.0.0.1') : Promise.resolve(host);

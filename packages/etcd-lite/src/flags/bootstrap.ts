@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import type { InitialCluster } from '../shell/membership/initial-cluster.ts';
 import type { EtcdFlags } from './check.ts';
-import { ConfigError } from './notice.ts';
+import { ConfigError } from './config-error.ts';
 import { hostOf } from './urls.ts';
 
 /** Resolves a host name to an address. */

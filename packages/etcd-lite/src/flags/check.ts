@@ -1,6 +1,6 @@
 import { type Flags, parseDuration } from '@kubelab/component-base';
 import type { etcdFlags } from '../flags.ts';
-import { ConfigError } from './notice.ts';
+import { ConfigError } from './config-error.ts';
 import { checkBindUrls, checkHostUrls, requireUrl } from './urls.ts';
 
 export type EtcdFlags = Flags<typeof etcdFlags>;

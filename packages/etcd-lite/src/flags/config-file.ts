@@ -1,6 +1,6 @@
-import type { FlagSpec, FlagSpecs } from '@kubelab/component-base';
+import type { FlagSpec, FlagSpecs, Notice } from '@kubelab/component-base';
 import { canonical, type Given } from './go-flags.ts';
-import { ConfigError, type Notice } from './notice.ts';
+import { ConfigError } from './config-error.ts';
 
 /** The sections of the file, with the flag for each of their keys. */
 const SECTIONS: Readonly<

@@ -1,6 +1,6 @@
-import type { FlagSpecs } from '@kubelab/component-base';
+import type { FlagSpecs, Notice } from '@kubelab/component-base';
 import { canonical, type Given } from './go-flags.ts';
-import { ConfigError, type Notice } from './notice.ts';
+import { ConfigError } from './config-error.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

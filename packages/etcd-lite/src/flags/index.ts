@@ -1,38 +1,21 @@
 import { readFileSync } from 'node:fs';
-import { createLogger, type Logger, type LogLevel, UsageError, usageLine } from '@kubelab/component-base';
+import { type Arguments, createLogger, type Logger, type LogLevel, type Surroundings } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { ETCD_VERSION } from '../services/maintenance.ts';
 import { TOOLS, toolsHelp } from '../tools/index.ts';
 import type { EtcdFlags } from './check.ts';
-import type { Notice } from './notice.ts';
 import { readSettings, settingsHelp } from './settings.ts';
 
 export { type AutoCompaction, autoCompactionOf, type EtcdFlags } from './check.ts';
 
-const SUMMARY = "A replicated key-value store that speaks etcd's v3 API.";
+export const SUMMARY = "A replicated key-value store that speaks etcd's v3 API.";
 
-/**
- * The settings of this process as plain flags; undefined if no member is to run. In that case help, the version or an error was printed,
- * with etcd's exit codes (2: unknown flag or invalid value, 1: settings that do not fit together).
- */
-export async function settingsOf(
-  argv: readonly string[],
-): Promise<{ readonly argv: readonly string[]; readonly notices: readonly Notice[] } | undefined> {
-  try {
-    const settings = await readSettings({
-      argv,
-      env: process.env,
-      readFile: (path) => decodeText(readFileSync(path), path),
-    });
-    if (settings.kind === 'run') return settings;
-    process.stdout.write(
-      settings.kind === 'version' ? versionText() : settingsHelp(`${SUMMARY}${toolsHelp(TOOLS)}`),
-    );
-  } catch (error) {
-    process.stderr.write(usageLine('etcd-lite', error));
-    process.exitCode = error instanceof UsageError ? 2 : 1;
-  }
-  return undefined;
+/** Turns what etcd would read (Go's flags, `ETCD_…`, `--config-file`) into plain flags, or into the help or the version. */
+export async function readEtcdArguments(argv: readonly string[], env: Surroundings['env']): Promise<Arguments> {
+  const readFile = (path: string) => decodeText(readFileSync(path), path);
+  const settings = await readSettings({ argv, env, readFile });
+  if (settings.kind === 'run') return settings;
+  return settings.kind === 'version' ? versionText() : settingsHelp(`${SUMMARY}${toolsHelp(TOOLS)}`);
 }
 
 /** Makes the logger for `--log-level` and `--log-outputs`. */

@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import { parseFlags, UsageError } from '@kubelab/component-base';
 import { etcdFlags } from '../flags.ts';
 import { autoCompactionOf, type EtcdFlags } from './check.ts';
-import { ConfigError } from './notice.ts';
+import { ConfigError } from './config-error.ts';
 import { readSettings, type Sources, settingsHelp } from './settings.ts';
 
 const NAMED = ['--name', 'm1'];

@@ -1,11 +1,11 @@
-import { type FlagSpecs, helpText, must, parseFlags } from '@kubelab/component-base';
+import { type FlagSpecs, helpText, must, type Notice, parseFlags } from '@kubelab/component-base';
 import { etcdFlags } from '../flags.ts';
 import { ALIASES, acceptedFlags, REFUSED } from './accepted.ts';
 import { checkFlags } from './check.ts';
 import { readConfigFile } from './config-file.ts';
 import { type Environment, readEnvironment } from './environment.ts';
 import { type Given, readCommandLine } from './go-flags.ts';
-import { ConfigError, type Notice } from './notice.ts';
+import { ConfigError } from './config-error.ts';
 
 /** The sources of the settings, as parameters so that tests can replace them. */
 export interface Sources {
@@ -28,7 +28,7 @@ const OWN: FlagSpecs = {
     type: 'string',
     description: 'YAML file with etcd’s keys; all other flags and variables are then ignored',
   },
-  version: { type: 'boolean', description: 'print the version and end' },
+  version: { type: 'boolean', description: 'print the version and exit' },
 };
 const REFUSED_SPECS: FlagSpecs = Object.fromEntries(
   Object.entries(REFUSED).map(([name, { type, why }]) => [name, { type, description: why }]),

@@ -1,6 +1,6 @@
 import { access, constants, mkdir, stat } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { ConfigError } from '../flags/notice.ts';
+import { ConfigError } from '../flags/config-error.ts';
 
 /**
  * Creates the data directory if necessary, readable by its owner only, and locks it against other processes on this machine, because two

@@ -4,7 +4,7 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import type { Logger } from '@kubelab/component-base';
 import { type ClientTls, isSecure, type ServerTls } from '@kubelab/rpc';
 import type { EtcdFlags } from '../flags/check.ts';
-import { ConfigError } from '../flags/notice.ts';
+import { ConfigError } from '../flags/config-error.ts';
 import { ciphersOf } from './cipher-suites.ts';
 import { freshFiles } from './fresh-files.ts';
 import { selfSigned } from './self-signed.ts';

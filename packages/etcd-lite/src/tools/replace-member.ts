@@ -10,24 +10,24 @@ const USAGE = {
   summary: `Replaces a member that is dead. In one step of the cluster it is removed, and the new one is added as a learner:
 that costs the cluster no vote that it still has. The leader makes it a voter as soon as it keeps up.`,
   flags: {
-    endpoints: { type: 'list', default: ['127.0.0.1:2379'], description: 'of members that live' },
+    endpoints: { type: 'list', default: ['127.0.0.1:2379'], description: 'client addresses of running members' },
     name: { type: 'string', description: 'name of the dead member' },
-    id: { type: 'string', description: 'or its id, as etcdctl member list shows it' },
-    'new-name': { type: 'string', description: 'name of the new member; default: that of the old one' },
+    id: { type: 'string', description: 'id of the dead member as etcdctl member list shows it, instead of --name' },
+    'new-name': { type: 'string', description: 'name of the new member; default: the name of the dead one' },
     'peer-urls': {
       type: 'list',
-      description: 'where the others reach the new member; default: as the old one',
+      description: 'peer URLs of the new member; default: those of the dead one',
     },
-    'client-urls': { type: 'list', description: 'where clients reach it; default: as the old one' },
+    'client-urls': { type: 'list', description: 'client URLs of the new member; default: those of the dead one' },
     wait: {
       type: 'duration',
       default: 300_000,
-      description: 'for the new member to become a voter; 0: do not',
+      description: 'how long to wait until the new member is a voter; 0 does not wait',
     },
-    cacert: { type: 'string', description: 'CA of the members’ certificates' },
-    cert: { type: 'string', description: 'certificate to show' },
-    key: { type: 'string', description: 'its key' },
-    user: { type: 'string', description: 'name:password' },
+    cacert: { type: 'string', description: 'CA that signs the certificates of the members' },
+    cert: { type: 'string', description: 'client certificate' },
+    key: { type: 'string', description: 'private key of --cert' },
+    user: { type: 'string', description: 'user to log in as, in the form name:password' },
   },
 } as const;
 

@@ -9,41 +9,40 @@ const USAGE = {
   summary:
     "Restores a snapshot, a real etcd's or this one's, as the data directory of a new cluster's member",
   flags: {
-    'data-dir': { type: 'string', description: 'Path to the output data directory; default <name>.etcd' },
+    'data-dir': { type: 'string', description: 'the data directory to create; default <name>.etcd' },
     'initial-cluster': {
       type: 'list',
       default: ['default=http://localhost:2380'],
-      description: 'Initial cluster configuration for restore bootstrap',
+      description: 'all members of the new cluster, as name=peer-url,…',
     },
     'initial-cluster-token': {
       type: 'string',
       default: 'etcd-cluster',
-      description: 'Initial cluster token for the etcd cluster during restore bootstrap',
+      description: 'a name that distinguishes the new cluster from others with the same addresses',
     },
     'initial-advertise-peer-urls': {
       type: 'list',
       default: ['http://localhost:2380'],
-      description: "List of this member's peer URLs to advertise to the rest of the cluster",
+      description: 'URLs at which the other members can reach this one',
     },
-    name: { type: 'string', default: 'default', description: 'Human-readable name for this member' },
+    name: { type: 'string', default: 'default', description: 'name of this member' },
     'skip-hash-check': {
       type: 'boolean',
       default: false,
-      description: 'Ignore snapshot integrity hash value (required if copied from data directory)',
+      description: 'accept a snapshot without a checksum, such as a file copied from a data directory',
     },
     'bump-revision': {
       type: 'number',
       default: 0,
-      description: 'How much to increase the latest revision after restore',
+      description: 'raise the revision of the restored store by this much',
     },
     'mark-compacted': {
       type: 'boolean',
       default: false,
       description:
-        'Mark the latest revision after restore as the point of scheduled compaction ' +
-        '(required if --bump-revision > 0, disallowed otherwise)',
+        'treat all earlier revisions as compacted; goes together with --bump-revision',
     },
-    'wal-dir': { type: 'string', description: 'Not offered: the log is in the data directory' },
+    'wal-dir': { type: 'string', description: 'not supported: the write-ahead log is put into the data directory' },
   },
 } as const;
 

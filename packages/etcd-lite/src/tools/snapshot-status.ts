@@ -7,11 +7,11 @@ const USAGE = {
   usage: 'snapshot-status <filename> [options]',
   summary: 'Shows what a snapshot holds: hash, revision, total keys, total size, version of the schema',
   flags: {
-    'write-out': { type: 'string', default: 'simple', description: 'simple, json or table' },
+    'write-out': { type: 'string', default: 'simple', description: 'output format: simple, json or table' },
     'skip-hash-check': {
       type: 'boolean',
       default: false,
-      description: 'Ignore the checksum at the end (required if copied from data directory)',
+      description: 'accept a snapshot without a checksum, such as a file copied from a data directory',
     },
   },
   short: { w: 'write-out' },

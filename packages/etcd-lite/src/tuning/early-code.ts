@@ -13,7 +13,7 @@ const FLAGS = [
  * The benefit: a member is quicker in the first seconds after its start. This is meant for a cluster of one member. Where there are
  * several, a new leader would pause for the compilers while all clients wait for it.
  *
- * To turn this off, leave out the call in `main.ts`.
+ * To turn this off, leave out the call in `../member.ts`.
  */
 export function compileEarly(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);

@@ -23,7 +23,7 @@ const TURNS_MAX = 1000;
  *
  * The benefit: a short first election. All clients wait for it, and code that runs for the first time is several times slower.
  *
- * To turn this off, leave out `keepElectionsWarm` in `main.ts`.
+ * To turn this off, leave out `keepElectionsWarm` in `../member.ts`.
  */
 export function keepElectionsWarm(clock: Pick<Clock, 'setTimer'>, isNeeded: () => boolean): () => void {
   const warmUp = (count: number): void => {

@@ -9,7 +9,7 @@ const CYCLE_MS = 2;
  * Keeps the event loop turning for a moment after an answer, because the next request of a lone client is about to come.
  *
  * The benefit: the request is read at once, while a sleeping process would be woken late and start with cold caches. The cost: a little CPU
- * time. If the wait was often in vain, it is tried less often. To turn this off, leave out `spinWait` in `main.ts`.
+ * time. If the wait was often in vain, it is tried less often. To turn this off, leave out `spinWait` in `../member.ts`.
  */
 export class SpinWait {
   readonly #adaptiveWait = new AdaptiveWait(TURNAROUND_MS);

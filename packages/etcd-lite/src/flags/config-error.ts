@@ -1,12 +1,3 @@
-import type { LogFields } from '@kubelab/component-base';
-
-/** Something to log as soon as there is a logger. */
-export interface Notice {
-  readonly level: 'info' | 'warn';
-  readonly msg: string;
-  readonly fields: LogFields;
-}
-
 /** Settings that are valid by themselves but do not fit together, or refer to something that does not exist. The process exits with 1. */
 export class ConfigError extends Error {
   constructor(message: string) {
