@@ -132,8 +132,9 @@ suite('tidy', () => {
   test('core folders do no I/O and read no clock', () => {
     const banned =
       /from 'node:(fs|net|http|https|http2|tls|dgram|child_process|dns|worker_threads)|Date\.now\(|Math\.random\(|performance\.now\(|setTimeout\(|setInterval\(|process\.(env|argv)/;
+    // `kinds/core` is the API group of that name.
     const wrong = sources
-      .filter(({ path, text }) => path.includes('/core/') && banned.test(text))
+      .filter(({ path, text }) => /(?<!kinds)\/core\//.test(path) && banned.test(text))
       .map(({ path }) => path);
     assert.deepEqual(wrong, []);
   });

@@ -1,1 +1,1 @@
-import './docker.e2e.test.ts';
+await import('./docker.e2e.test.ts');

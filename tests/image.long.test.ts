@@ -1,1 +1,1 @@
-import './image.e2e.test.ts';
+await import('./image.e2e.test.ts');

@@ -383,9 +383,9 @@ spec:
   test('with the store leader killed writes resume and no acknowledged write is lost', async (t) => {
     const acknowledged: string[] = [];
     const gaps: number[] = [];
-    let isWriting = true;
+    const writing = new AbortController();
     const writer = (async () => {
-      for (let i = 0; isWriting; i++) {
+      for (let i = 0; !writing.signal.aborted; i++) {
         const startMs = performance.now();
         const name = `write-${i}`;
         const body = JSON.stringify({
@@ -407,7 +407,7 @@ spec:
     await eventually('writes go on', () => acknowledged.length > count + 1, 20_000, 20);
     seconds(t, 'leader killed to next acknowledged writes (with kubectl start-up)', startMs);
     await delay(1000);
-    isWriting = false;
+    writing.abort();
     await writer;
     t.diagnostic(`longest write: ${(Math.max(...gaps) / 1000).toFixed(2)} s of ${gaps.length}`);
     const stored = await lab.json<{ items: { metadata: { name: string } }[] }>([

@@ -1,1 +1,1 @@
-import './lab.e2e.test.ts';
+await import('./lab.e2e.test.ts');

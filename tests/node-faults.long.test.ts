@@ -45,13 +45,18 @@ for (const { runtime, engineWords } of RUNTIMES) {
     /** Sends `SIGKILL` to the first process of the node whose command line contains these words. */
     const kill = (words: string) =>
       lab.ok([
-        'shell', 'node-1', '--', 'sh', '-c',
+        'shell',
+        'node-1',
+        '--',
+        'sh',
+        '-c',
         `for p in /proc/[0-9]*; do
          line=$(tr '\\0' ' ' < "$p/cmdline" 2>/dev/null)
          case "$line" in *"$1"*) [ "\${p#/proc/}" = $$ ] || { kill -9 "\${p#/proc/}"; exit 0; } ;; esac
        done; exit 1`,
         // The words are passed as an argument, so that this shell's own command line does not contain the whole text.
-        'sh', words,
+        'sh',
+        words,
       ]);
     const containers = async (deployment: string) =>
       (await lab.ok(['docker', 'node-1', '--', 'ps', '--format', '{{.Names}} {{.ID}}']))

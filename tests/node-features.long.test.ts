@@ -111,7 +111,8 @@ suite('nodes as tutorials use them', { skip: unavailable(), timeout: 1_800_000 }
     const large = { requests: { cpu: '64' } };
     const items = [
       pod('server', {
-        ...onNode, hostNetwork: true,
+        ...onNode,
+        hostNetwork: true,
         containers: [container('c', { command: ['sh', '-c', serve] })],
       }),
       pod('too-large', { ...onNode, containers: [container('c', { resources: large })] }),

@@ -1,1 +1,1 @@
-import './npm-start.e2e.test.ts';
+await import('./npm-start.e2e.test.ts');

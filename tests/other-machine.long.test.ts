@@ -48,10 +48,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
   };
   const inPod = (pod: string, command: string) => lab.kubectlOk(['exec', pod, '--', 'sh', '-c', command]);
   const readiness = (node: string) =>
-    lab.kubectlOk([
-      'get', 'node', node, '-o',
-      'jsonpath={.status.conditions[?(@.type=="Ready")].status}',
-    ]);
+    lab.kubectlOk(['get', 'node', node, '-o', 'jsonpath={.status.conditions[?(@.type=="Ready")].status}']);
 
   before(async () => {
     await ip(`netns add ${MACHINE}`);

@@ -129,8 +129,10 @@ suite('a lab on an etcd cluster that exists', { skip: withoutUpstream }, () => {
     const variables = await owner.ok(['env']);
     const value = (name: string) => new RegExp(`ETCDCTL_${name}='?([^'\n]+)`).exec(variables)?.[1];
     const store = [
-      `--store=${value('ENDPOINTS')}`, `--store-ca-file=${value('CACERT')}`,
-      `--store-cert-file=${value('CERT')}`, `--store-key-file=${value('KEY')}`,
+      `--store=${value('ENDPOINTS')}`,
+      `--store-ca-file=${value('CACERT')}`,
+      `--store-cert-file=${value('CERT')}`,
+      `--store-key-file=${value('KEY')}`,
     ];
     await refuses(guest, [...hollow, ...store], /in use by the API servers of another cluster/);
     for (const member of ['node-1', 'scheduler-1', 'controller-manager-1', 'apiserver-1'])

@@ -15,8 +15,17 @@ const busybox = findBusybox();
 const IMAGE: DebianImage = {
   name: 'kubelab-test/debian:1',
   packages: [
-    'dash', 'coreutils', 'sed', 'grep', 'gawk',
-    'mariadb-server-core', 'mariadb-client-core', 'redis-server', 'php-cli', 'php-mysql', 'php-redis',
+    'dash',
+    'coreutils',
+    'sed',
+    'grep',
+    'gawk',
+    'mariadb-server-core',
+    'mariadb-client-core',
+    'redis-server',
+    'php-cli',
+    'php-mysql',
+    'php-redis',
   ],
   files: { 'etc/passwd': 'root:x:0:0:root:/root:/bin/sh\n', 'run/.keep': '', 'tmp/.keep': '' },
   command: ['sleep', 'infinity'],
@@ -409,14 +418,14 @@ spec:
     const address = await addressOf('busy');
     const replicas = async () =>
       (await lab.json<{ spec: { replicas: number } }>(['get', 'deployment', 'busy'])).spec.replicas;
-    let isLoaded = true;
+    const loading = new AbortController();
     const clients = Array.from({ length: 3 }, async () => {
-      while (isLoaded) await visit(address).catch(() => undefined);
+      while (!loading.signal.aborted) await visit(address).catch(() => undefined);
     });
     try {
       await eventually('three pods share the load', async () => (await replicas()) === 3, 180_000, 1000);
     } finally {
-      isLoaded = false;
+      loading.abort();
       await Promise.all(clients);
     }
     await eventually('one pod is left', async () => (await replicas()) === 1, 240_000, 1000);
@@ -433,9 +442,19 @@ spec:
     const ask = (name: string, label: string) =>
       lab.kubectl(
         [
-          'run', name, `--image=${IMAGE.name}`, '--restart=Never', '--rm', '-i', `--labels=${label}`,
+          'run',
+          name,
+          `--image=${IMAGE.name}`,
+          '--restart=Never',
+          '--rm',
+          '-i',
+          `--labels=${label}`,
           // Waits a moment, because nodes only learn a pod's address when it runs.
-          '--command', '--', 'sh', '-c', `sleep 2; exec ${PHP} -r '${ASK}'`,
+          '--command',
+          '--',
+          'sh',
+          '-c',
+          `sleep 2; exec ${PHP} -r '${ASK}'`,
         ],
         { timeoutMs: 100_000 },
       );

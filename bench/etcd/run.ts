@@ -35,7 +35,12 @@ export async function runFigures(options: RunOptions): Promise<readonly Result[]
       const attempt = attempter(results);
       const wants = (id: FigureId) => wanted.includes(id);
       const bench: Bench = {
-        client, scale, results, wants, attempt, tell,
+        client,
+        scale,
+        results,
+        wants,
+        attempt,
+        tell,
         defer: (cleanup) => cleanups.push(cleanup),
       };
       await attempt(wanted, () => scenario.run(bench));

@@ -40,7 +40,8 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   });
   await rm(target, { recursive: true, force: true });
   const { output } = await build.write({
-    dir: target, format: 'esm',
+    dir: target,
+    format: 'esm',
     chunkFileNames: 'shared/[name]-[hash].js',
   });
   await build.close();

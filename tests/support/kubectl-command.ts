@@ -18,8 +18,12 @@ export async function onBareMachine(lab: TestLab, programs: readonly string[], m
   const folder = await mkdtemp(join(lab.home, 'machine-'));
   for (const name of programs) await symlink((await findProgram(name)) ?? '', join(folder, name));
   const env = {
-    PATH: folder, HOME: folder, XDG_CACHE_HOME: folder, KUBELAB_HOME: lab.home,
-    KUBELAB_KUBECTL_MIRROR: mirror, no_proxy: '127.0.0.1',
+    PATH: folder,
+    HOME: folder,
+    XDG_CACHE_HOME: folder,
+    KUBELAB_HOME: lab.home,
+    KUBELAB_KUBECTL_MIRROR: mirror,
+    no_proxy: '127.0.0.1',
   };
   const words = (more: readonly string[]) => [MAIN, 'kubectl', '--name', lab.name, ...more];
   return {

@@ -72,7 +72,9 @@ export class Results {
     const foreign = [...ours.samples, ...etcd.samples].flatMap(({ foreignCores }) => foreignCores ?? []);
     return {
       ...told,
-      ours, etcd, ratio,
+      ours,
+      etcd,
+      ratio,
       ...judge(spec, spec.compare === 'ratio' ? ratio : ours.value),
       ...(foreign.length === 0 ? {} : { foreignCores: Math.max(...foreign) }),
     };

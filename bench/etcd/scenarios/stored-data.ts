@@ -38,8 +38,15 @@ async function fill(bench: Bench, store: StoreCluster): Promise<LoadReport> {
   const { endpoint } = await store.leader();
   const { dataKeys } = bench.scale;
   return bench.client.run('put', {
-    endpoints: [endpoint], pids: store.pids, connections: 8, streams: 32,
-    count: dataKeys, keys: dataKeys, valueBytes: VALUE_BYTES, prefix: PREFIX, seconds: READY_MAX_S,
+    endpoints: [endpoint],
+    pids: store.pids,
+    connections: 8,
+    streams: 32,
+    count: dataKeys,
+    keys: dataKeys,
+    valueBytes: VALUE_BYTES,
+    prefix: PREFIX,
+    seconds: READY_MAX_S,
   });
 }
 
@@ -65,7 +72,9 @@ async function restarts(bench: Bench, store: StoreCluster): Promise<void> {
       const startMs = Number(process.hrtime.bigint()) / 1e6;
       store.startMember(member);
       const { answeredAtMs } = await bench.client.run('ready', {
-        endpoints: [member.endpoint], prefix: PREFIX, seconds: READY_MAX_S,
+        endpoints: [member.endpoint],
+        prefix: PREFIX,
+        seconds: READY_MAX_S,
       });
       bench.results.record(id, store.program, { value: (answeredAtMs - startMs) / 1000 });
       if (id === 'restart') await recordMemory(bench, store, 'rss-restart');

@@ -165,7 +165,10 @@ export async function prepareMember<S extends FlagSpecs>(
   return { context, stop, stopParts };
 }
 
-function usualArguments<S extends FlagSpecs>({ name, summary, flags }: ComponentOptions<S>, argv: readonly string[]): Arguments {
+function usualArguments<S extends FlagSpecs>(
+  { name, summary, flags }: ComponentOptions<S>,
+  argv: readonly string[],
+): Arguments {
   if (!argv.includes('--help') && !argv.includes('-h')) return { argv, notices: [] };
   return helpText(`kubelab ${name} [flags]`, summary, { ...COMMON_FLAGS, ...flags });
 }

@@ -13,14 +13,26 @@ async function start(t: TestContext, lab: string) {
   // No API server is asked here, so any text does as a certificate or a key.
   const file = join(folder, 'pem');
   await writeFile(file, `the key of ${lab}`);
-  const files = ['certificate-authority', 'client-certificate', 'client-key'].map((flag) => `--${flag}=${file}`);
+  const files = ['certificate-authority', 'client-certificate', 'client-key'].map(
+    (flag) => `--${flag}=${file}`,
+  );
   const address = `127.0.0.1:${await freePort()}`;
   const own = [`--lab=${lab}`, `--listen=${address}`, `--servers=https://127.0.0.1:${await freePort()}`];
   let pathWithKey = '';
-  const log: Logger = { ...silentLogger, info: (_msg, fields) => void (pathWithKey = fields?.['url'] as string) };
-  const running = await startMember(dashboard, [...own, ...files, '--print-url='], { log, clock: new FakeClock() });
+  const log: Logger = {
+    ...silentLogger,
+    info: (_msg, fields) => void (pathWithKey = fields?.['url'] as string),
+  };
+  const running = await startMember(dashboard, [...own, ...files, '--print-url='], {
+    log,
+    clock: new FakeClock(),
+  });
   t.after(() => running.stop());
-  return { running, pathWithKey, status: async (path: string) => (await fetch(`http://${address}${path}`)).status };
+  return {
+    running,
+    pathWithKey,
+    status: async (path: string) => (await fetch(`http://${address}${path}`)).status,
+  };
 }
 
 test('two dashboards in one process take only their own keys, and stop apart', async (t) => {

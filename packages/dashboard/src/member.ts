@@ -15,8 +15,16 @@ const flags = {
   listen: { type: 'string', default: '127.0.0.1:6480', description: 'host:port on which the page is served' },
   lab: { type: 'string', default: 'lab', description: 'name of the lab, which the page shows' },
   servers: { type: 'list', required: true, description: 'URLs of the API servers, as https://host:port' },
-  'certificate-authority': { type: 'string', required: true, description: 'CA that signs the certificates of the API servers' },
-  'client-certificate': { type: 'string', required: true, description: 'client certificate with which the dashboard calls the API' },
+  'certificate-authority': {
+    type: 'string',
+    required: true,
+    description: 'CA that signs the certificates of the API servers',
+  },
+  'client-certificate': {
+    type: 'string',
+    required: true,
+    description: 'client certificate with which the dashboard calls the API',
+  },
   'client-key': { type: 'string', required: true, description: 'private key of --client-certificate' },
   control: {
     type: 'string',
@@ -38,53 +46,52 @@ const BUILD_DELAY_MS = 5000;
 
 /** The dashboard, a member of the lab with an identity of its own. */
 export const dashboard: ComponentOptions<typeof flags> = {
-      name: 'dashboard',
-      summary: 'Serves the page that shows the lab live: nodes, pods, members, objects.',
-      flags,
-      async start({ flags, log, clock, onStop }) {
-        const [, host, port] = /^(.+):(\d+)$/.exec(flags.listen) ?? [];
-        if (host === undefined) throw new UsageError(`"${flags.listen}" is not host:port`);
-        const [ca = '', cert = '', key = ''] = await Promise.all(
-          [flags['certificate-authority'], flags['client-certificate'], flags['client-key']].map((path) =>
-            readFile(path, 'utf8'),
-          ),
-        );
-        const build = new PageBuild();
-        const server = createDashboardServer({
-          lab: flags.lab,
-          secret: visitSecret(key),
-          api: new Api({ servers: flags.servers, ca, cert, key, serverName: 'kubernetes' }),
-          control:
-            flags.control === undefined ? undefined : new Control({ url: flags.control, ca, cert, key }),
-          site: new Site(build, () => randomBytes(16).toString('base64url')),
-          webPort: flags['published-web-ports']?.split(':')[0],
-          clock,
-          log,
-          randomBytes,
-        });
-        // The server itself does not close the connections that became WebSockets.
-        const sockets = new Set<Socket>();
-        server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
-        await new Promise<void>((resolve, reject) => {
-          server.once('error', reject);
-          server.listen(Number(port), host, resolve);
-        });
-        const buildTimer = clock.setTimer(BUILD_DELAY_MS, () => void build.state());
-        onStop(() => {
-buildTimer.cancel();
-server.close();
-for (const socket of sockets) socket.destroy();
-});
-        const pki = dirname(flags['certificate-authority']);
-        const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
-        await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
-          log.error('metrics are not served', { err }),
-        );
-        log.info('serving the page', { listen: flags.listen });
-        const start = flags['print-url'];
-        if (start !== undefined) {
-          const url = `${start}/?key=${makeKey(visitSecret(key), clock.now())}`;
-          log.info('open this address in a browser', { url });
-        }
-      },
+  name: 'dashboard',
+  summary: 'Serves the page that shows the lab live: nodes, pods, members, objects.',
+  flags,
+  async start({ flags, log, clock, onStop }) {
+    const [, host, port] = /^(.+):(\d+)$/.exec(flags.listen) ?? [];
+    if (host === undefined) throw new UsageError(`"${flags.listen}" is not host:port`);
+    const [ca = '', cert = '', key = ''] = await Promise.all(
+      [flags['certificate-authority'], flags['client-certificate'], flags['client-key']].map((path) =>
+        readFile(path, 'utf8'),
+      ),
+    );
+    const build = new PageBuild();
+    const server = createDashboardServer({
+      lab: flags.lab,
+      secret: visitSecret(key),
+      api: new Api({ servers: flags.servers, ca, cert, key, serverName: 'kubernetes' }),
+      control: flags.control === undefined ? undefined : new Control({ url: flags.control, ca, cert, key }),
+      site: new Site(build, () => randomBytes(16).toString('base64url')),
+      webPort: flags['published-web-ports']?.split(':')[0],
+      clock,
+      log,
+      randomBytes,
+    });
+    // The server itself does not close the connections that became WebSockets.
+    const sockets = new Set<Socket>();
+    server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject);
+      server.listen(Number(port), host, resolve);
+    });
+    const buildTimer = clock.setTimer(BUILD_DELAY_MS, () => void build.state());
+    onStop(() => {
+      buildTimer.cancel();
+      server.close();
+      for (const socket of sockets) socket.destroy();
+    });
+    const pki = dirname(flags['certificate-authority']);
+    const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
+    await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
+      log.error('metrics are not served', { err }),
+    );
+    log.info('serving the page', { listen: flags.listen });
+    const start = flags['print-url'];
+    if (start !== undefined) {
+      const url = `${start}/?key=${makeKey(visitSecret(key), clock.now())}`;
+      log.info('open this address in a browser', { url });
+    }
+  },
 };

@@ -8,14 +8,25 @@ export const etcdFlags = {
   // ---- this member ----
   name: { type: 'string', default: 'default', description: 'name of this member' },
   'data-dir': { type: 'string', description: "folder for the member's data; default <name>.etcd" },
-  'wal-dir': { type: 'string', description: 'separate folder for the write-ahead log; default <data-dir>/member/wal' },
-  'snapshot-count': { type: 'number', default: 5000, description: 'number of applied entries between two checkpoints' },
+  'wal-dir': {
+    type: 'string',
+    description: 'separate folder for the write-ahead log; default <data-dir>/member/wal',
+  },
+  'snapshot-count': {
+    type: 'number',
+    default: 5000,
+    description: 'number of applied entries between two checkpoints',
+  },
   'experimental-snapshot-catchup-entries': {
     type: 'number',
     default: 1000,
     description: 'number of entries kept after a checkpoint, so that slow members can catch up',
   },
-  'heartbeat-interval': { type: 'number', default: 100, description: "milliseconds between the leader's heartbeats" },
+  'heartbeat-interval': {
+    type: 'number',
+    default: 100,
+    description: "milliseconds between the leader's heartbeats",
+  },
   'election-timeout': {
     type: 'number',
     default: 1000,
@@ -26,7 +37,11 @@ export const etcdFlags = {
     default: 0,
     description: 'size of keys and values at which writes are refused; 0 means 2 GiB, negative no limit',
   },
-  'max-txn-ops': { type: 'number', default: 128, description: 'maximum number of operations in a transaction' },
+  'max-txn-ops': {
+    type: 'number',
+    default: 128,
+    description: 'maximum number of operations in a transaction',
+  },
   'max-request-bytes': { type: 'number', default: 1_572_864, description: 'maximum size of a request' },
   'max-concurrent-streams': {
     type: 'number',
@@ -85,7 +100,10 @@ export const etcdFlags = {
     type: 'list',
     description: 'URLs on which to serve health, metrics and JSON; the client URLs then serve only gRPC',
   },
-  'listen-metrics-urls': { type: 'list', description: 'further URLs on which to serve only metrics and health' },
+  'listen-metrics-urls': {
+    type: 'list',
+    description: 'further URLs on which to serve only metrics and health',
+  },
   'listen-peer-urls': {
     type: 'list',
     default: ['http://localhost:2380'],
@@ -123,7 +141,11 @@ export const etcdFlags = {
     description: 'accepted values of the Host header in unencrypted HTTP requests',
   },
   'enable-grpc-gateway': { type: 'boolean', default: true, description: 'serve the JSON gateway below /v3/' },
-  metrics: { type: 'string', default: 'basic', description: 'basic, or extensive to add histograms of the duration of calls' },
+  metrics: {
+    type: 'string',
+    default: 'basic',
+    description: 'basic, or extensive to add histograms of the duration of calls',
+  },
 
   // ---- the cluster ----
   'initial-cluster': {
@@ -131,7 +153,11 @@ export const etcdFlags = {
     default: ['default=http://localhost:2380'],
     description: 'all members of the cluster, as name=peer-url,…',
   },
-  'initial-cluster-state': { type: 'string', default: 'new', description: 'new to found a cluster, existing to join one' },
+  'initial-cluster-state': {
+    type: 'string',
+    default: 'new',
+    description: 'new to found a cluster, existing to join one',
+  },
   'initial-cluster-token': {
     type: 'string',
     default: 'etcd-cluster',
@@ -153,44 +179,70 @@ export const etcdFlags = {
     default: false,
     description: 'start a new cluster of one member from the data in --data-dir',
   },
-  'pre-vote': { type: 'boolean', default: true, description: 'start an election only after a majority has said that it would vote' },
+  'pre-vote': {
+    type: 'boolean',
+    default: true,
+    description: 'start an election only after a majority has said that it would vote',
+  },
 
   // ---- certificates ----
   'cert-file': { type: 'string', description: 'TLS certificate for client connections' },
   'key-file': { type: 'string', description: 'private key of --cert-file' },
   'trusted-ca-file': { type: 'string', description: 'CA that signs the certificates of clients' },
-  'client-cert-auth': { type: 'boolean', default: false, description: 'require clients to present a certificate' },
+  'client-cert-auth': {
+    type: 'boolean',
+    default: false,
+    description: 'require clients to present a certificate',
+  },
   'client-crl-file': { type: 'string', description: 'list of revoked client certificates' },
   'client-cert-allowed-hostname': {
     type: 'list',
     description: 'accept only client certificates for one of these host names',
   },
-  'auto-tls': { type: 'boolean', default: false, description: 'generate a self-signed certificate for client connections' },
+  'auto-tls': {
+    type: 'boolean',
+    default: false,
+    description: 'generate a self-signed certificate for client connections',
+  },
   'peer-cert-file': {
     type: 'string',
     description: 'TLS certificate for connections to and from other members',
   },
   'peer-key-file': { type: 'string', description: 'private key of --peer-cert-file' },
-  'peer-trusted-ca-file': { type: 'string', description: 'CA that signs the certificates of the other members' },
+  'peer-trusted-ca-file': {
+    type: 'string',
+    description: 'CA that signs the certificates of the other members',
+  },
   'peer-client-cert-auth': {
     type: 'boolean',
     default: false,
     description: 'require other members to present a certificate',
   },
   'peer-crl-file': { type: 'string', description: 'list of revoked certificates of members' },
-  'peer-cert-allowed-cn': { type: 'list', description: 'accept only certificates of members with one of these common names' },
+  'peer-cert-allowed-cn': {
+    type: 'list',
+    description: 'accept only certificates of members with one of these common names',
+  },
   'peer-cert-allowed-hostname': {
     type: 'list',
     description: 'accept only certificates of members for one of these host names',
   },
-  'peer-auto-tls': { type: 'boolean', default: false, description: 'generate a self-signed certificate for connections between members' },
+  'peer-auto-tls': {
+    type: 'boolean',
+    default: false,
+    description: 'generate a self-signed certificate for connections between members',
+  },
   'self-signed-cert-validity': {
     type: 'number',
     default: 1,
     description: 'years for which generated certificates are valid',
   },
   'cipher-suites': { type: 'list', description: 'allowed cipher suites of TLS 1.2, by their names in Go' },
-  'tls-min-version': { type: 'string', default: 'TLS1.2', description: 'oldest allowed version: TLS1.2 or TLS1.3' },
+  'tls-min-version': {
+    type: 'string',
+    default: 'TLS1.2',
+    description: 'oldest allowed version: TLS1.2 or TLS1.3',
+  },
   'tls-max-version': { type: 'string', default: '', description: 'newest allowed version: TLS1.2 or TLS1.3' },
 
   // ---- users ----
@@ -200,10 +252,18 @@ export const etcdFlags = {
     description: 'kind of login tokens: simple, or jwt,pub-key=…,priv-key=…,sign-method=…,ttl=…',
   },
   'bcrypt-cost': { type: 'number', default: 10, description: 'cost of hashing a password, 4 to 31' },
-  'auth-token-ttl': { type: 'number', default: 300, description: 'seconds after which an unused token expires' },
+  'auth-token-ttl': {
+    type: 'number',
+    default: 300,
+    description: 'seconds after which an unused token expires',
+  },
 
   // ---- its log ----
-  logger: { type: 'string', default: 'zap', description: 'log format; the only one is zap, with one JSON object on each line' },
+  logger: {
+    type: 'string',
+    default: 'zap',
+    description: 'log format; the only one is zap, with one JSON object on each line',
+  },
   'log-level': {
     type: 'string',
     default: 'info',

@@ -19,7 +19,11 @@ async function storeIn(folder: string, name: string) {
   ];
   const ask = async (verb: string, request: object) => {
     const body = JSON.stringify({ key: btoa('k'), ...request });
-    const answer = await fetch(`${client}/v3/kv/${verb}`, { method: 'POST', headers: { connection: 'close' }, body });
+    const answer = await fetch(`${client}/v3/kv/${verb}`, {
+      method: 'POST',
+      headers: { connection: 'close' },
+      body,
+    });
     return (await answer.json()) as { kvs?: { value: string }[] };
   };
   const env = { ETCD_NAME: name, ETCD_DATA_DIR: join(folder, name) };

@@ -35,80 +35,75 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
   readArguments: readEtcdArguments,
   logger: loggerOf,
   async start({ flags, log, clock, random, signal, onStop, stop, fatal, hasOwnProcess }) {
-        // 1. This member and its cluster, according to the flags.
-        const cluster = parseInitialCluster(
-          flags['initial-cluster'],
-          flags.name,
-          flags['initial-cluster-token'],
-        );
-        if (isTuned && hasOwnProcess && cluster.members.length === 1) compileEarly();
-        const dataDir = flags['data-dir'] ?? `${flags.name}.etcd`;
-        onStop(await takeDataFolder(dataDir));
-        const clientSecurity = await clientListenerSecurity(flags, { dataDir, nowMs: clock.now(), log });
-        const peerSecurity = await peerListenerSecurity(flags, { dataDir, nowMs: clock.now(), log });
-        // 2. The listener for the other members, by which members that start for the first time find each other.
-        const peerListener = new PeerListener();
-        const peerServer = new GrpcServer({
-          onUpgrade: new PeerStreams(peerListener).onUpgrade,
-        });
-        addPeerService(peerServer, peerListener);
-        // This is for a start that fails. A running member closes the listener earlier, in step 5.
-        onStop(() => peerServer.stop(0));
-        for (const url of flags['listen-peer-urls'])
-          await peerServer.listen(hostPort(url), peerSecurity.at(url));
-        // 3. The data on disk, and Raft on top of it.
-        const leave = (): void => void setImmediate(stop);
-        const isNew = flags['initial-cluster-state'] !== 'existing';
-        const join = makeJoin({
-          isNew,
-          cluster,
-          call: peerCalls(peerSecurity.outgoing),
-          clock,
-          log,
-          onFresh: () => peerListener.isFresh(cluster.id),
-          hasAsked: (raftId) => peerListener.hasAsked(raftId),
-          onRemoved: leave,
-        });
-        const member = await Member.start({
-          cluster,
-          dataDir,
-          ...memberOptionsOf(flags),
-          peerTls: peerSecurity.outgoing,
-          join: async () => {
-            if (isNew) await checkBootstrap(flags, cluster);
-            // The join of a member that was removed never ends.
-            return Promise.race([join(), once(signal, 'abort').then(() => Promise.reject(signal.reason))]);
-          },
-          onRemoved: leave,
-          auth: authOptions({ clock, random, ...authFlagsOf(flags) }),
-          ...(isTuned && { spinWait: new SpinWait() }),
-          clock,
-          random,
-          disk: realDisk,
-          log,
-          fatal,
-        });
-        onStop(() => member.stop());
-        onStop(startAutoCompaction(member, flags));
-        // 4. The services: for the other members, then for clients, by gRPC and by HTTP.
-        const { hashKv } = snapshotService(member);
-        const rpcs = new RpcTable({ clock, isTimed: flags.metrics === 'extensive' });
-        const lease = bindServices(rpcs, member, {
-          progressIntervalMs: flags['experimental-watch-progress-notify-interval'],
-        });
-        const answers = { leaseRenew: lease.renew, leaseTimeToLive: lease.askTimeToLive, hashKv };
-        peerListener.open(member.peerServiceOptions(answers));
-        onStop(await startCorruptionCheck(member, hashKv, flags));
-        member.leadership.findLeader();
-        const clients = new ClientListeners(member, rpcs, flags, clientSecurity);
-        // 5. The stop, in reverse order: hand over leadership, yield the cores to the other members, then close clients, peers and disk.
-        onStop(() => peerServer.stop(STOP_GRACE_MS));
-        onStop(() => clients.close(STOP_GRACE_MS));
-        await clients.open();
-        const isOneOfSeveral = (): boolean => member.clusterView.others().size > 0;
-        onStop(() => (hasOwnProcess && isOneOfSeveral() ? stepBack() : undefined));
-        onStop(() => member.membershipManager.handover.toTransferee());
-        if (isTuned) onStop(keepElectionsWarm(clock, isOneOfSeveral));
-        log.info('serving clients', { urls: flags['listen-client-urls'], member: member.clusterView.raftId });
+    // 1. This member and its cluster, according to the flags.
+    const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
+    if (isTuned && hasOwnProcess && cluster.members.length === 1) compileEarly();
+    const dataDir = flags['data-dir'] ?? `${flags.name}.etcd`;
+    onStop(await takeDataFolder(dataDir));
+    const clientSecurity = await clientListenerSecurity(flags, { dataDir, nowMs: clock.now(), log });
+    const peerSecurity = await peerListenerSecurity(flags, { dataDir, nowMs: clock.now(), log });
+    // 2. The listener for the other members, by which members that start for the first time find each other.
+    const peerListener = new PeerListener();
+    const peerServer = new GrpcServer({
+      onUpgrade: new PeerStreams(peerListener).onUpgrade,
+    });
+    addPeerService(peerServer, peerListener);
+    // This is for a start that fails. A running member closes the listener earlier, in step 5.
+    onStop(() => peerServer.stop(0));
+    for (const url of flags['listen-peer-urls']) await peerServer.listen(hostPort(url), peerSecurity.at(url));
+    // 3. The data on disk, and Raft on top of it.
+    const leave = (): void => void setImmediate(stop);
+    const isNew = flags['initial-cluster-state'] !== 'existing';
+    const join = makeJoin({
+      isNew,
+      cluster,
+      call: peerCalls(peerSecurity.outgoing),
+      clock,
+      log,
+      onFresh: () => peerListener.isFresh(cluster.id),
+      hasAsked: (raftId) => peerListener.hasAsked(raftId),
+      onRemoved: leave,
+    });
+    const member = await Member.start({
+      cluster,
+      dataDir,
+      ...memberOptionsOf(flags),
+      peerTls: peerSecurity.outgoing,
+      join: async () => {
+        if (isNew) await checkBootstrap(flags, cluster);
+        // The join of a member that was removed never ends.
+        return Promise.race([join(), once(signal, 'abort').then(() => Promise.reject(signal.reason))]);
+      },
+      onRemoved: leave,
+      auth: authOptions({ clock, random, ...authFlagsOf(flags) }),
+      ...(isTuned && { spinWait: new SpinWait() }),
+      clock,
+      random,
+      disk: realDisk,
+      log,
+      fatal,
+    });
+    onStop(() => member.stop());
+    onStop(startAutoCompaction(member, flags));
+    // 4. The services: for the other members, then for clients, by gRPC and by HTTP.
+    const { hashKv } = snapshotService(member);
+    const rpcs = new RpcTable({ clock, isTimed: flags.metrics === 'extensive' });
+    const lease = bindServices(rpcs, member, {
+      progressIntervalMs: flags['experimental-watch-progress-notify-interval'],
+    });
+    const answers = { leaseRenew: lease.renew, leaseTimeToLive: lease.askTimeToLive, hashKv };
+    peerListener.open(member.peerServiceOptions(answers));
+    onStop(await startCorruptionCheck(member, hashKv, flags));
+    member.leadership.findLeader();
+    const clients = new ClientListeners(member, rpcs, flags, clientSecurity);
+    // 5. The stop, in reverse order: hand over leadership, yield the cores to the other members, then close clients, peers and disk.
+    onStop(() => peerServer.stop(STOP_GRACE_MS));
+    onStop(() => clients.close(STOP_GRACE_MS));
+    await clients.open();
+    const isOneOfSeveral = (): boolean => member.clusterView.others().size > 0;
+    onStop(() => (hasOwnProcess && isOneOfSeveral() ? stepBack() : undefined));
+    onStop(() => member.membershipManager.handover.toTransferee());
+    if (isTuned) onStop(keepElectionsWarm(clock, isOneOfSeveral));
+    log.info('serving clients', { urls: flags['listen-client-urls'], member: member.clusterView.raftId });
   },
 };

@@ -1,4 +1,5 @@
-import 'reflect-metadata';
+// @peculiar/x509 needs this addition to `Reflect` while it loads.
+import * as _reflectMetadata from 'reflect-metadata';
 import { createPublicKey, webcrypto } from 'node:crypto';
 import {
   AuthorityKeyIdentifierExtension,

@@ -22,7 +22,19 @@ import { readAsLeader } from './leader-reads.ts';
 import { startTransfer } from './leader-transfer.ts';
 import type { Message } from './messages.ts';
 import { Readies } from './readies.ts';
-import type { ConfState, Entry, EntryType, InitialState, NodeId, ProgressStatus, ProposalOutcome, Random, ReadContext, ReadOutcome, Status } from './types.ts';
+import type {
+  ConfState,
+  Entry,
+  EntryType,
+  InitialState,
+  NodeId,
+  ProgressStatus,
+  ProposalOutcome,
+  Random,
+  ReadContext,
+  ReadOutcome,
+  Status,
+} from './types.ts';
 import type { Ready } from './ready.ts';
 
 export class Raft {

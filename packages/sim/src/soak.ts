@@ -43,9 +43,17 @@ export async function main(argv: readonly string[]): Promise<void> {
 }
 
 const FLAGS = {
-  seed: { type: 'number', default: 1, description: 'the seed for the faults and for the requests of the clients' },
+  seed: {
+    type: 'number',
+    default: 1,
+    description: 'the seed for the faults and for the requests of the clients',
+  },
   kills: { type: 'number', default: 1000, description: 'total number of times that a member is killed' },
-  'per-chapter': { type: 'number', default: 25, description: 'number of kills after which the results are checked: one chapter' },
+  'per-chapter': {
+    type: 'number',
+    default: 25,
+    description: 'number of kills after which the results are checked: one chapter',
+  },
   'outages-every': {
     type: 'number',
     default: 5,

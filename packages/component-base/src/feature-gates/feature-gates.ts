@@ -67,7 +67,7 @@ export const featureGatesFlag = {
     description: 'features to turn on or off: Name=true,Other=false; AllAlpha and AllBeta set a whole stage',
     check(settings) {
       try {
-        new FeatureGates(settings);
+        settings.forEach(readSetting);
         return undefined;
       } catch (error) {
         if (error instanceof FeatureGateError) return error.message;

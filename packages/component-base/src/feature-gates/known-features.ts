@@ -28,7 +28,10 @@ type State = keyof typeof STATES;
 
 /** The feature gates that have an effect in kubelab. `npm run tidy` compares them with the gates that the code asks for. */
 const EFFECTS = {
-  AllowInsecureKubeletCertificateSigningRequests: ['deprecatedOff', 'certificate requests of kubelets for other names than their own'],
+  AllowInsecureKubeletCertificateSigningRequests: [
+    'deprecatedOff',
+    'certificate requests of kubelets for other names than their own',
+  ],
   ClusterTrustBundle: ['betaOff', 'the admission plugin ClusterTrustBundleAttest'],
   ClusterTrustBundleProjection: ['betaOff', 'the field `clusterTrustBundle` of projected volumes'],
   ComponentFlagz: ['beta', '`/flagz` of API servers'],
@@ -37,17 +40,32 @@ const EFFECTS = {
   ContainerRestartRules: ['beta', 'the field `restartPolicyRules` of containers'],
   ContainerStopSignals: ['alpha', "the field `stopSignal` of containers' lifecycles"],
   CPUManagerPolicyAlphaOptions: ['alpha', 'the alpha options of `--cpu-manager-policy-options`'],
-  DeploymentReplicaSetTerminatingReplicas: ['beta', 'the field `terminatingReplicas` in the status of Deployments and ReplicaSets'],
+  DeploymentReplicaSetTerminatingReplicas: [
+    'beta',
+    'the field `terminatingReplicas` in the status of Deployments and ReplicaSets',
+  ],
   DRAConsumableCapacity: ['beta', 'the fields by which several claims share the capacity of one device'],
-  DRADeviceBindingConditions: ['beta', 'the fields `bindingConditions`, `bindingFailureConditions` and `bindsToNode` of devices'],
+  DRADeviceBindingConditions: [
+    'beta',
+    'the fields `bindingConditions`, `bindingFailureConditions` and `bindsToNode` of devices',
+  ],
   DRADeviceTaintRules: ['betaOff', 'the scheduler and the eviction of pods follow DeviceTaintRules'],
-  DRADeviceTaints: ['beta', 'the field `taints` of devices, and the controller that evicts pods from tainted devices'],
+  DRADeviceTaints: [
+    'beta',
+    'the field `taints` of devices, and the controller that evicts pods from tainted devices',
+  ],
   DRAExtendedResource: ['beta', 'the field `extendedResourceName` of DeviceClasses'],
   DRAListTypeAttributes: ['alpha', 'attributes of devices may be lists'],
   DRANodeAllocatableResources: ['alpha', 'the field `nodeAllocatableResourceMappings` of devices'],
-  DRAPartitionableDevices: ['beta', 'shared counters of ResourceSlices, and the choice of nodes for single devices'],
+  DRAPartitionableDevices: [
+    'beta',
+    'shared counters of ResourceSlices, and the choice of nodes for single devices',
+  ],
   DRAResourceClaimDeviceStatus: ['beta', 'the field `devices` in the status of ResourceClaims'],
-  DRAResourceClaimGranularStatusAuthorization: ['beta', 'parts of the status of ResourceClaims need permissions of their own'],
+  DRAResourceClaimGranularStatusAuthorization: [
+    'beta',
+    'parts of the status of ResourceClaims need permissions of their own',
+  ],
   EnvFiles: ['beta', 'the field `fileKeyRef` of environment variables'],
   GangScheduling: ['alpha', 'the scheduler places the pods of a PodGroup together or not at all'],
   HostnameOverride: ['beta', 'the field `hostnameOverride` of pods'],
@@ -60,12 +78,20 @@ const EFFECTS = {
   PodLevelResources: ['beta', 'the field `resources` of whole pods'],
   PodTopologyLabelsAdmission: ['beta', 'the admission plugin PodTopologyLabels'],
   RelaxedServiceNameValidation: ['beta', "Services' names may begin with a digit"],
-  ServiceAccountNodeAudienceRestriction: ['beta', 'kubelets only get tokens for audiences that a pod on their node names'],
-  StorageVersionMigrator: ['betaOff', 'the controller that writes the objects of a resource again (`storagemigration.k8s.io`)'],
+  ServiceAccountNodeAudienceRestriction: [
+    'beta',
+    'kubelets only get tokens for audiences that a pod on their node names',
+  ],
+  StorageVersionMigrator: [
+    'betaOff',
+    'the controller that writes the objects of a resource again (`storagemigration.k8s.io`)',
+  ],
   WatchList: ['beta', 'watches may begin with the existing objects (`sendInitialEvents`)'],
 } as const satisfies Readonly<Record<string, readonly [state: State, switches: string]>>;
 
-export type Feature = keyof typeof EFFECTS | (typeof ACCEPTED_FEATURES)[keyof typeof ACCEPTED_FEATURES][number];
+export type Feature =
+  | keyof typeof EFFECTS
+  | (typeof ACCEPTED_FEATURES)[keyof typeof ACCEPTED_FEATURES][number];
 
 const withoutEffect = Object.entries(ACCEPTED_FEATURES).flatMap(([state, names]) =>
   names.map((name) => [name, [state as State, undefined]] as const),

@@ -20,7 +20,7 @@ describe('three processes that are killed', () => {
   /** After a failed test, its writers have to be stopped and the members' logs printed. */
   afterEach(async (t) => {
     await Promise.all(writers.splice(0).map((writer) => writer.stop()));
-    const isFailed = 'passed' in t && t.passed === false;
+    const isFailed = 'passed' in t && !t.passed;
     if (isFailed)
       for (const { name } of cluster.members)
         process.stderr.write(`${name}: ${cluster.terminationMessages(name)}\n`);
@@ -199,9 +199,9 @@ function startWriter(client: EtcdClient, prefix: string): Writer {
   let next = 0;
   let lastMs = performance.now();
   let gapMs = 0;
-  let isStopped = false;
+  const stopper = new AbortController();
   const line = async (): Promise<void> => {
-    while (!isStopped) {
+    while (!stopper.signal.aborted) {
       const n = next++;
       try {
         await client.put({ key: bytesOf(`${prefix}${n}`), value: bytesOf(String(n)) });
@@ -226,7 +226,7 @@ function startWriter(client: EtcdClient, prefix: string): Writer {
       lastMs = performance.now();
     },
     stop: async () => {
-      isStopped = true;
+      stopper.abort();
       await lines;
     },
   };

@@ -152,9 +152,14 @@ suite('the process', { concurrency: false }, () => {
   test('counts what it does, under etcd’s names, over HTTP/1.1 and HTTP/2', async () => {
     const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
     start([
-      MAIN, '--name=m3', `--data-dir=${join(folder, 'm3')}`, '--metrics=extensive',
-      `--listen-client-urls=${client}`, `--advertise-client-urls=${client}`,
-      `--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`,
+      MAIN,
+      '--name=m3',
+      `--data-dir=${join(folder, 'm3')}`,
+      '--metrics=extensive',
+      `--listen-client-urls=${client}`,
+      `--advertise-client-urls=${client}`,
+      `--listen-peer-urls=${peer}`,
+      `--initial-advertise-peer-urls=${peer}`,
     ]);
     await healthy(client);
     const key = '"key":"Zm9v"';

@@ -1,5 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { type Arguments, createLogger, type Logger, type LogLevel, type Surroundings } from '@kubelab/component-base';
+import {
+  type Arguments,
+  createLogger,
+  type Logger,
+  type LogLevel,
+  type Surroundings,
+} from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { ETCD_VERSION } from '../services/maintenance.ts';
 import { TOOLS, toolsHelp } from '../tools/index.ts';
@@ -11,7 +17,10 @@ export { type AutoCompaction, autoCompactionOf, type EtcdFlags } from './check.t
 export const SUMMARY = "A replicated key-value store that speaks etcd's v3 API.";
 
 /** Turns what etcd would read (Go's flags, `ETCD_…`, `--config-file`) into plain flags, or into the help or the version. */
-export async function readEtcdArguments(argv: readonly string[], env: Surroundings['env']): Promise<Arguments> {
+export async function readEtcdArguments(
+  argv: readonly string[],
+  env: Surroundings['env'],
+): Promise<Arguments> {
   const readFile = (path: string) => decodeText(readFileSync(path), path);
   const settings = await readSettings({ argv, env, readFile });
   if (settings.kind === 'run') return settings;

@@ -42,7 +42,12 @@ function requestsWith(
   ];
   const ranges = fields.map((field) => ({ ...all, [field]: n }));
   const compares = Object.values(CompareTarget).map((target) => ({
-    key, target, version: n, createRevision: n, modRevision: n, lease: n,
+    key,
+    target,
+    version: n,
+    createRevision: n,
+    modRevision: n,
+    lease: n,
   }));
   // Only the last field of a oneof is sent.
   const compared = compares.map(({ target, ...rest }) => {

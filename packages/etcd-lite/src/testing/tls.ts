@@ -20,11 +20,14 @@ export async function loopbackTls(
   await writeFile(cert, own.cert);
   await writeFile(key, own.key);
   const flags = [
-    `--cert-file=${cert}`, `--key-file=${key}`, `--trusted-ca-file=${ca}`, '--client-cert-auth',
+    `--cert-file=${cert}`,
+    `--key-file=${key}`,
+    `--trusted-ca-file=${ca}`,
+    '--client-cert-auth',
     `--peer-cert-file=${cert}`,
-      `--peer-key-file=${key}`,
-      `--peer-trusted-ca-file=${ca}`,
-      '--peer-client-cert-auth',
+    `--peer-key-file=${key}`,
+    `--peer-trusted-ca-file=${ca}`,
+    '--peer-client-cert-auth',
   ];
   return { flags, ca, cert, key };
 }

@@ -10,15 +10,25 @@ const USAGE = {
   summary: `Replaces a member that is dead. In one step of the cluster it is removed, and the new one is added as a learner:
 that costs the cluster no vote that it still has. The leader makes it a voter as soon as it keeps up.`,
   flags: {
-    endpoints: { type: 'list', default: ['127.0.0.1:2379'], description: 'client addresses of running members' },
+    endpoints: {
+      type: 'list',
+      default: ['127.0.0.1:2379'],
+      description: 'client addresses of running members',
+    },
     name: { type: 'string', description: 'name of the dead member' },
-    id: { type: 'string', description: 'id of the dead member as etcdctl member list shows it, instead of --name' },
+    id: {
+      type: 'string',
+      description: 'id of the dead member as etcdctl member list shows it, instead of --name',
+    },
     'new-name': { type: 'string', description: 'name of the new member; default: the name of the dead one' },
     'peer-urls': {
       type: 'list',
       description: 'peer URLs of the new member; default: those of the dead one',
     },
-    'client-urls': { type: 'list', description: 'client URLs of the new member; default: those of the dead one' },
+    'client-urls': {
+      type: 'list',
+      description: 'client URLs of the new member; default: those of the dead one',
+    },
     wait: {
       type: 'duration',
       default: 300_000,

@@ -39,10 +39,12 @@ const USAGE = {
     'mark-compacted': {
       type: 'boolean',
       default: false,
-      description:
-        'treat all earlier revisions as compacted; goes together with --bump-revision',
+      description: 'treat all earlier revisions as compacted; goes together with --bump-revision',
     },
-    'wal-dir': { type: 'string', description: 'not supported: the write-ahead log is put into the data directory' },
+    'wal-dir': {
+      type: 'string',
+      description: 'not supported: the write-ahead log is put into the data directory',
+    },
   },
 } as const;
 

@@ -1,6 +1,12 @@
 import type { Disk, Logger } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
-import type { HashKVRequest, HashKVResponse, LeaseId, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from '@kubelab/rpc/etcd';
+import type {
+  HashKVRequest,
+  HashKVResponse,
+  LeaseId,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from '@kubelab/rpc/etcd';
 import type { Message } from 'raft-consensus';
 import type { ClusterDescription, JoinRequest, JoinResponse } from '../wire.ts';
 

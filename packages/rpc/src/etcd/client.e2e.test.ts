@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
-import { freePort, startRealEtcd, type TestStore } from '../testing/real-etcd.ts';
+import { eventually, freePort } from '@kubelab/component-base/testing';
+import { startRealEtcd, type TestStore } from '../testing/real-etcd.ts';
 import { EtcdClient } from './client.ts';
 import { bytesOf, CompareTarget, type Event, isCompacted, prefixEnd, textOf } from './index.ts';
 

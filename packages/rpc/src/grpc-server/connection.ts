@@ -1,6 +1,11 @@
 import type { X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
-import { constants, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
+import {
+  constants,
+  type IncomingHttpHeaders,
+  type ServerHttp2Session,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import { realClock } from '@kubelab/component-base';
 import { type Identity, identityOf } from './identity.ts';
 import type { Methods } from './methods.ts';
@@ -18,7 +23,12 @@ export interface ConnectionOptions {
   readonly onHttp: RequestListener | undefined;
 }
 
-type Serve = (connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: readonly string[]) => void;
+type Serve = (
+  connection: Connection,
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  rawHeaders: readonly string[],
+) => void;
 
 /** Flow-control window for the uploads of all calls of a client together. */
 const WINDOW_BYTES = 8 * 1024 * 1024;

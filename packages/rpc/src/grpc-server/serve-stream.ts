@@ -1,5 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Http2ServerRequest, Http2ServerResponse, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import {
+  Http2ServerRequest,
+  Http2ServerResponse,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import { rpcErrorFrom } from '../status.ts';
 import { answerWithoutMessages } from './answer.ts';
 import type { Connection } from './connection.ts';
@@ -8,7 +13,12 @@ import { StreamCall } from './stream-call.ts';
 import { UnaryCall } from './unary-call.ts';
 
 /** Serves a request that has arrived on a connection: as a call of its method, or as plain HTTP. */
-export function serveStream(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: readonly string[]): void {
+export function serveStream(
+  connection: Connection,
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  rawHeaders: readonly string[],
+): void {
   if (stream.destroyed) return;
   if (!isGrpc(headers['content-type'])) return serveHttp(connection, stream, headers, rawHeaders);
   if (headers[':method'] !== 'POST') return stream.respond({ ':status': 405 }, { endStream: true });
@@ -27,7 +37,12 @@ export function serveStream(connection: Connection, stream: ServerHttp2Stream, h
   }
 }
 
-function serveHttp(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: readonly string[]): void {
+function serveHttp(
+  connection: Connection,
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  rawHeaders: readonly string[],
+): void {
   const { onHttp } = connection.options;
   if (onHttp === undefined) {
     const text = `invalid gRPC request content-type ${JSON.stringify(headers['content-type'] ?? '')}`;

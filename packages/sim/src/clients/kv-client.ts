@@ -4,7 +4,14 @@ import type { NetworkBehaviour } from '../world/sim-network.ts';
 import type { SimNode } from '../world/sim-node.ts';
 import type { Timeline } from '../world/timeline.ts';
 import { call, isRefusal, storeOf } from './call.ts';
-import { type Answer, describeRequest, type Operation, type Outcome, type Request, type Shared } from './operation.ts';
+import {
+  type Answer,
+  describeRequest,
+  type Operation,
+  type Outcome,
+  type Request,
+  type Shared,
+} from './operation.ts';
 import { Requests } from './requests.ts';
 import { richCall } from './rich-call.ts';
 import { isRich, type RichRequest } from './rich-request.ts';

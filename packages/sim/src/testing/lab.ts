@@ -56,7 +56,11 @@ export class Lab {
       onLeft: () => undefined,
     };
     const all: NodeSettings = {
-      nodeCount: 3, heartbeatMs: 50, electionMs: 500, snapshotCount: 10_000, walSegmentBytes: 65_536,
+      nodeCount: 3,
+      heartbeatMs: 50,
+      electionMs: 500,
+      snapshotCount: 10_000,
+      walSegmentBytes: 65_536,
       ...settings,
     };
     const world = { timeline, network: this.network, events };

@@ -67,8 +67,12 @@ const STALL_MS = 3000;
 /** The network between the members. Messages pass through the real codec and then suffer from the present conditions. */
 export class SimNetwork {
   readonly behaviour: NetworkBehaviour = {
-    lossRate: 0, duplicationRate: 0, delayRate: 0, stallRate: 0,
-    blocked: new Set(), hidden: new Set(),
+    lossRate: 0,
+    duplicationRate: 0,
+    delayRate: 0,
+    stallRate: 0,
+    blocked: new Set(),
+    hidden: new Set(),
   };
   readonly #timeline: Timeline;
   readonly #random: Random;

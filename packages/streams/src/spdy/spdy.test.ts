@@ -25,9 +25,13 @@ async function pair(t: TestContext): Promise<[Socket, Socket]> {
   return [client, other];
 }
 
+function serve(socket: Socket, onStream: (stream: SpdyStream) => void): SpdyConnection {
+  return new SpdyConnection(socket, { role: 'server', onStream });
+}
+
 async function connections(t: TestContext, onStream: (stream: SpdyStream) => void): Promise<SpdyConnection> {
   const [client, server] = await pair(t);
-  new SpdyConnection(server, { role: 'server', onStream });
+  serve(server, onStream);
   return new SpdyConnection(client, { role: 'client' });
 }
 
@@ -107,7 +111,7 @@ test('what has come whole can still be read after the connection ended', async (
 test('a client that knows no windows, as Go’s, is served; its pings are answered', async (t) => {
   const [raw, other] = await pair(t);
   const bytes = 300_000;
-  new SpdyConnection(other, { role: 'server', onStream: (stream) => stream.end(Buffer.alloc(bytes)) });
+  serve(other, (stream) => stream.end(Buffer.alloc(bytes)));
   raw.write(pingFrame(1));
   raw.write(synStreamFrame(1, new HeaderEncoder().encode({ streamtype: 'stdout' })));
   const reader = new FrameReader();

@@ -51,11 +51,11 @@ class Channel {
     if (this.#socket !== undefined || this.#pause !== undefined) return;
     const socket = new WebSocket(`ws://${location.host}/channel`);
     this.#socket = socket;
-    socket.onopen = () => {
+    socket.addEventListener('open', () => {
       this.#failures = 0;
       for (const message of this.#waiting.splice(0)) socket.send(JSON.stringify(message));
-    };
-    socket.onmessage = ({ data }) => {
+    });
+    socket.addEventListener('message', ({ data }) => {
       const { id, kind, text } = decodeEvent(String(data));
       const handlers = this.#streams.get(id);
       if (kind === 'open') handlers?.onOpen?.();
@@ -64,8 +64,8 @@ class Channel {
         this.#streams.delete(id);
         handlers?.onEnd(text);
       }
-    };
-    socket.onclose = () => {
+    });
+    socket.addEventListener('close', () => {
       this.#socket = undefined;
       const pauseMs = RETRY_MS[Math.min(this.#failures++, RETRY_MS.length - 1)] ?? 2000;
       this.#pause = setTimeout(() => {
@@ -77,7 +77,7 @@ class Channel {
       const lost = [...this.#streams.values()];
       this.#streams.clear();
       for (const handlers of lost) handlers.onEnd(CONNECTION_LOST);
-    };
+    });
   }
 }
 

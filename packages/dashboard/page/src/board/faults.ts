@@ -123,8 +123,8 @@ function stateFor(
   { cluster, leaders }: { readonly cluster: Cluster; readonly leaders: Leaders },
 ): ClusterState {
   const leader = leaders.get(kind);
-  const lease =
-    kind === 'node' ? (liveList(nodeLeasePath(member)).items[0] as LeaseObject | undefined) : undefined;
+  const lease: LeaseObject | undefined =
+    kind === 'node' ? liveList(nodeLeasePath(member)).items[0] : undefined;
   const { renewTime, leaseDurationSeconds = 4 } = lease?.spec ?? {};
   return {
     ...cluster,

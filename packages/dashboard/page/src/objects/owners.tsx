@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { podState } from '../../../src/core/pod-state.ts';
-import type { Meta, PodLike } from '../../../src/core/objects.ts';
+import type { Meta } from '../../../src/core/objects.ts';
 import { kube } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { useStore } from '../api/store.ts';
@@ -69,7 +69,7 @@ export function Owners({ kind, object }: { kind: Kind; object: KubeObject }) {
 
 function PlaceLink({ place: { kind, label, object }, isHere }: { place: Place; isHere: boolean }) {
   const { name, namespace } = object.metadata;
-  const tone = kind?.resource === 'pods' ? podState(object as PodLike).tone : undefined;
+  const tone = kind?.resource === 'pods' ? podState(object).tone : undefined;
   const text = (
     <>
       <small>

@@ -41,6 +41,7 @@ export async function saveEdit({ path, base, text, isTrial }: ObjectEdit): Promi
       if (uidIn(theirs) !== uidIn(base))
         throw new Error(
           'It was deleted and made anew while you were writing: copy your text and open it again.',
+          { cause: error },
         );
       const { mergeEdit } = await import('../../../src/core/merge-edit.ts');
       const found = mergeEdit({ base, mine: text, theirs });

@@ -126,15 +126,12 @@ async function openTerminal(
 /** The terminal library adds styles of its own. The page's content security policy only allows them with its nonce. */
 function withStyleNonce(act: () => void): void {
   const nonce = document.querySelector<HTMLMetaElement>('meta[name=style-nonce]')?.content ?? '';
-  const create = document.createElement.bind(document) as (
-    name: string,
-    options?: ElementCreationOptions,
-  ) => HTMLElement;
-  document.createElement = ((name: string, options?: ElementCreationOptions) => {
+  const create = document.createElement.bind(document);
+  document.createElement = (name: string, options?: ElementCreationOptions) => {
     const element = create(name, options);
     if (name === 'style') element.nonce = nonce;
     return element;
-  }) as typeof document.createElement;
+  };
   try {
     act();
   } finally {

@@ -3,7 +3,7 @@ import type { Permission } from '@kubelab/rpc/etcd';
 import type { StoredAuth } from '../../wire.ts';
 import { EtcdError } from '../errors.ts';
 import { keyRange } from '../mvcc/keys.ts';
-import { type MergedPermissions, mergePermissions } from './permissions.ts';
+import { type MergedPermissions, mergePermissions, type Role } from './permissions.ts';
 
 export interface User {
   readonly name: string;
@@ -13,12 +13,6 @@ export interface User {
   readonly roles: readonly string[];
   /** The user can only log in by a certificate. */
   readonly noPassword: boolean;
-}
-
-export interface Role {
-  readonly name: string;
-  /** Sorted by key. */
-  readonly permissions: readonly Permission[];
 }
 
 /** The name both of the user that auth requires and of the role that makes a user an administrator. */

@@ -1,6 +1,12 @@
 import { type Permission, PermissionType } from '@kubelab/rpc/etcd';
 import { BEYOND_ALL_KEYS, type KeyRange, type KeyText, keyRange } from '../mvcc/keys.ts';
 
+export interface Role {
+  readonly name: string;
+  /** Sorted by key. */
+  readonly permissions: readonly Permission[];
+}
+
 /** `start <= key < end` */
 interface Interval {
   readonly start: KeyText;
@@ -16,7 +22,7 @@ export interface MergedPermissions {
   readonly write: MergedRanges;
 }
 
-export function mergePermissions(roles: Iterable<{ readonly permissions: readonly Permission[] }>): MergedPermissions {
+export function mergePermissions(roles: Iterable<Role>): MergedPermissions {
   const read: KeyRange[] = [];
   const write: KeyRange[] = [];
   for (const { permissions } of roles) {

@@ -1,3 +1,4 @@
+import { assert } from '@kubelab/component-base';
 import {
   bytesFieldSize,
   numberFieldSize,
@@ -5,7 +6,6 @@ import {
   writeFieldHead,
   writeNumberField,
 } from '@kubelab/component-base/protobuf';
-import { assert } from '@kubelab/component-base';
 import { type Int64, WireForm } from '@kubelab/rpc';
 import type { KeyValue, LeaseId } from '@kubelab/rpc/etcd';
 import { KEY_ENCODING, keyBytes, type KeyText } from './keys.ts';

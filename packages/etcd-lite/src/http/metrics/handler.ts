@@ -1,6 +1,7 @@
 import type { Metric, Registry } from 'prom-client';
 import { type HttpHandler, refuseMethod } from '../message.ts';
-import type { Family, MetricsSource } from './family.ts';
+import type { Family } from './family.ts';
+import type { MetricsSource } from './source.ts';
 import { serverFamilies } from './server-families.ts';
 import { storeFamilies } from './store-families.ts';
 

@@ -4,7 +4,8 @@ import type { PeerTransport } from '../../transport/peers.ts';
 import type { HealthCounts } from '../health.ts';
 import type { RpcTable } from '../rpc-table.ts';
 import { CLUSTER_VERSION } from '../version.ts';
-import { counter, type Family, gauge, histogram, labelled, type MetricsSource } from './family.ts';
+import { counter, type Family, gauge, histogram, labelled } from './family.ts';
+import type { MetricsSource } from './source.ts';
 
 /** `etcd_server_*`, `etcd_disk_*`, `etcd_network_*`: metrics of the member and its part in the cluster. */
 export function serverFamilies({ member, rpcs, health }: MetricsSource): Family[] {

@@ -1,4 +1,5 @@
-import { counter, type Family, gauge, histogram, type MetricsSource } from './family.ts';
+import { counter, type Family, gauge, histogram } from './family.ts';
+import type { MetricsSource } from './source.ts';
 
 /** `etcd_mvcc_*` and `etcd_debugging_*`: keys, watches, leases, users. */
 export function storeFamilies({ member, rpcs }: MetricsSource): Family[] {

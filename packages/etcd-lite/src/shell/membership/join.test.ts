@@ -49,7 +49,9 @@ function world(answers: Answers) {
     return Promise.resolve((typeof answer === 'function' ? answer() : answer) as T);
   };
   const options = {
-    cluster, call, clock,
+    cluster,
+    call,
+    clock,
     log: silentLogger,
     hasAsked: () => false,
     onFresh: () => asked.push('fresh'),

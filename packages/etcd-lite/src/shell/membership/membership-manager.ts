@@ -84,18 +84,28 @@ export class MembershipManager {
     const consensus = { raft, leadership, clusterView };
     this.handover = new Handover({ raft, leadership, peers, clock, log, electionMs, wake, onOver });
     this.changes = new MemberChanges({
-      ...consensus, peers, wake, clock, heartbeatMs,
+      ...consensus,
+      peers,
+      wake,
+      clock,
+      heartbeatMs,
       timeoutMs: REQUEST_TIMEOUT_MS + 2 * electionMs,
       isStrict: options.strictReconfig ?? true,
       handOver: () => this.handover.toTransferee(),
     });
     const { changes, learnersMax } = this;
     this.#promotion = new AutoPromotion({
-      ...surroundings, ...consensus, changes, isForAll: options.autoPromote ?? false,
+      ...surroundings,
+      ...consensus,
+      changes,
+      isForAll: options.autoPromote ?? false,
       intervalMs: 2 * heartbeatMs,
     });
     this.#joinRequests = new JoinRequests({
-      ...surroundings, ...consensus, changes, learnersMax,
+      ...surroundings,
+      ...consensus,
+      changes,
+      learnersMax,
       confirmLeadership: () => host.linearize(),
       isConnected: (raftId) => peers().activeSinceMs(raftId) !== undefined,
       forgetStreams: (raftId) => this.#forgetStreams(raftId),
@@ -164,7 +174,9 @@ export class MembershipManager {
     const { members, raftId, clusterId } = this.clusterView;
     const { lastIndex, term } = raft.status();
     return {
-      clusterId, raftId, term,
+      clusterId,
+      raftId,
+      term,
       isFresh: founding.isFounder && lastIndex <= founding.first.index,
       leader: leadership.leader ?? '',
       members: members.all(),

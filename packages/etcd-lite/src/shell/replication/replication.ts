@@ -29,7 +29,10 @@ export class Replication {
     this.raft = raft;
     this.#batcher = new MessageBatcher(peers, raft, clock);
     this.proposals = new Proposals({
-      clock, timeoutMs, requestBytesMax, firstId,
+      clock,
+      timeoutMs,
+      requestBytesMax,
+      firstId,
       self: raft.id,
       term: () => raft.term,
       propose: (data) => {
