@@ -94,12 +94,12 @@ suite('tidy', () => {
   });
 
   test('a let at the top of a module has a comment that says why it belongs to the process or page', () => {
-    const notYet = 'api dashboard etcd-lite rpc';
+    const notYet = 'dashboard etcd-lite rpc';
     assert.deepEqual(except(notYet, unexplainedModuleState(everything)), []);
   });
 
   test('no literal is spread', () => {
-    const notYet = 'api bench etcd-lite scripts sim tests';
+    const notYet = 'bench etcd-lite scripts sim tests';
     assert.deepEqual(except(notYet, spreadsOfLiterals(everything)), []);
   });
 

@@ -4,7 +4,8 @@
  */
 import { deprecationOf } from './deprecated-versions.ts';
 import rows from './generated/resources.json' with { type: 'json' };
-import type { KindRules } from './kind-rules.ts';
+import type { Conversion, KindRules } from './kind-rules.ts';
+import { rulesOf } from './kinds/index.ts';
 import { groupVersion, type KubeObject, type ResourceType } from './meta.ts';
 
 export interface ServedResource extends ResourceType {
@@ -25,8 +26,7 @@ export interface ServedResource extends ResourceType {
   readonly hasScale: boolean;
   /** The warning that clients get if the version is deprecated. */
   readonly deprecation?: string | undefined;
-  /** Replaces the tables of built-in kinds. */
-  readonly rules?: KindRules | undefined;
+  readonly rules: KindRules;
   /** Absent if all objects are stored in this version. */
   readonly conversion?: VersionConversion | undefined;
 }
@@ -77,6 +77,7 @@ export const everyResource: readonly ServedResource[] = rows.map((row): ServedRe
     hasStatus: has('status'),
     hasScale: has('scale'),
     deprecation: deprecationOf(row),
+    rules: rulesOf({ group: row.group, resource: row.plural }),
   };
 });
 
@@ -85,12 +86,17 @@ export function isPreview({ version }: Pick<ServedResource, 'version'>): boolean
   return /alpha|beta/.test(version);
 }
 
-/** These versions are stored as another one with different fields, so they need a conversion. */
-const CONVERTED = new Set(['autoscaling/v1', 'events.k8s.io/v1']);
+/** For the versions whose fields differ from those of the stored one, by `apiVersion/plural`. */
+export const conversions: Readonly<Record<string, Conversion>> = Object.fromEntries(
+  everyResource.flatMap(({ apiVersion, resource, rules }) => {
+    const conversion = rules.conversions?.[apiVersion];
+    return conversion === undefined ? [] : [[`${apiVersion}/${resource}`, conversion]];
+  }),
+);
 
 /** The resources that are served by default, in the version in which they are stored. */
 export const resources: readonly ServedResource[] = everyResource.filter(
-  (resource) => !isPreview(resource) && !CONVERTED.has(resource.apiVersion),
+  (resource) => !isPreview(resource) && resource.rules.conversions?.[resource.apiVersion] === undefined,
 );
 
 const byPlural = new Map(everyResource.map((r) => [`${r.apiVersion}/${r.resource}`, r]));

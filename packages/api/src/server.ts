@@ -1,8 +1,6 @@
 // The parts that only an API server needs: schema table, codecs, patches, defaults, validation, discovery. One export per line.
 export * from './scheme.ts';
-export type { KindRules, ScaleRules, ValidationOptions, WithRules } from './kind-rules.ts';
-export { type Conversion, conversions } from './conversion/index.ts';
-export { applyDefaults } from './defaults/index.ts';
+export type { Conversion, KindRules, ScaleRules, ValidationOptions, WithRules } from './kind-rules.ts';
 export {
   BODY_TYPES,
   conformObject,
@@ -48,8 +46,10 @@ export {
   writeOpenapiV2,
   writeOpenapiV3,
 } from './openapi/index.ts';
-export * from './strategies/index.ts';
-export * from './tables/index.ts';
+export * from './steps/prepare.ts';
+export * from './steps/validate.ts';
+export * from './steps/delete.ts';
+export * from './steps/table.ts';
 export {
   type ApplyOptions,
   applyServerSide,
@@ -58,7 +58,20 @@ export {
   trackCreate,
   trackUpdate,
 } from './apply/index.ts';
-export { warningsFor } from './warnings/index.ts';
-export { cronError, validate, validateBinding } from './validation/index.ts';
+export { cronError } from './kinds/batch/cron-job.ts';
+export { validateBinding } from './kinds/core/binding.ts';
+export { nodePortRangeError, takenNodePortError } from './kinds/core/service/ports.ts';
+export { needsClusterIP, needsHealthCheck, needsNodePort } from './kinds/core/service/strategy.ts';
+export { ageOf, humanDuration } from './kinds/shared/age.ts';
+export { finalizerWarnings } from './kinds/shared/metadata.ts';
+export {
+  type ColumnDefinition,
+  columns as tableColumns,
+  type Table,
+  type TableMeta,
+  type TablePrinter,
+  type TableRow,
+} from './kinds/shared/table.ts';
+export { scalePrinter } from './kinds/shared/workloads.ts';
 export { podQosClass } from './helpers/pod-resources.ts';
 export { validateAnnotations, validateLabelSelector, validateLabels } from './kinds/shared/labels.ts';

@@ -10,7 +10,7 @@ const VARINT = 0;
 const FIXED_64 = 1;
 const LENGTH_DELIMITED = 2;
 
-/** Shared by all messages, because encoding is synchronous. */
+/** Shared by all messages of the process, because encoding is synchronous. */
 let shared = new ProtobufWriter();
 
 function written(write: (writer: ProtobufWriter) => void): Buffer {

@@ -11,6 +11,7 @@ import { NESTING_MAX, type Parsed } from './json.ts';
 /** Protects against documents that become huge when their aliases are expanded. */
 const ALIASES_MAX = 100;
 
+/** One for the process, as the module that it holds is. */
 let library: typeof Yaml | undefined;
 
 /** Loaded with the first YAML body, because most servers never get one. */

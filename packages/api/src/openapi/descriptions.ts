@@ -64,6 +64,8 @@ function versionsBeside(file: string): string[] {
 export type ObjectDescriptions = Readonly<
   Record<'apiVersion' | 'kind' | 'metadata' | 'listMetadata', string>
 >;
+
+/** Read once for the process, from the published descriptions. */
 let ofObjects: ObjectDescriptions | undefined;
 
 /** The descriptions of the fields that every object has, for kinds that the package does not know. */

@@ -42,6 +42,7 @@ export function openapiV3Index(served: Served = resources): OpenapiIndex {
   return { paths: Object.fromEntries(paths) };
 }
 
+/** Computed once for the process, from the constant table. */
 let tableHash: string | undefined;
 const resourceHashes = new WeakMap<ServedResource, string>();
 

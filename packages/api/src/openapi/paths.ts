@@ -158,7 +158,7 @@ interface Place {
 }
 
 const isCustom = ({ rules, group }: ServedResource): boolean =>
-  rules?.hasMergeKeys === false && group.includes('.');
+  rules.hasMergeKeys === false && group.includes('.');
 
 /** The `paths` section for the resources of one group version. */
 export function pathsFor(resources: readonly ServedResource[]): Json {
@@ -250,7 +250,7 @@ function bodyOf(action: string, schema: string | undefined, resource: ServedReso
   if (action === 'patch') {
     // kubectl sends strategic patches to all endpoints that list them here.
     const types = PATCH_BODY_TYPES.filter(
-      (type) => resource.rules?.hasMergeKeys !== false || !type.includes('strategic'),
+      (type) => resource.rules.hasMergeKeys !== false || !type.includes('strategic'),
     );
     return { ...contentOf(types, PATCH_REF), required: true };
   }

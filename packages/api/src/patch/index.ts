@@ -78,7 +78,7 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
   // The kind may also be served in that version. Those of custom resources are not known here.
   const isKnown =
     parseGroupVersion(apiVersion).group === resource.group &&
-    (resource.rules !== undefined || kindFor(apiVersion, resource.kind) !== undefined);
+    (resource.rules.isCustom === true || kindFor(apiVersion, resource.kind) !== undefined);
   if (!isKnown)
     throw invalidPatch(text, `no kind "${resource.kind}" is registered for version "${apiVersion}"`);
 }
@@ -86,7 +86,7 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
 function patchedValue(resource: ServedResource, object: object, { kind, value }: Patch): unknown {
   // Go clients send null for a patch without changes.
   if (kind === 'json') return jsonPatch(object, value ?? []);
-  if (kind === 'strategic' && resource.rules?.hasMergeKeys === false) {
+  if (kind === 'strategic' && resource.rules.hasMergeKeys === false) {
     throw errors.unsupportedMediaType(PATCH_TYPES.filter((type) => KIND_OF_TYPE.get(type) !== 'strategic'));
   }
   if (kind === 'strategic') return strategicMergePatch(resource.schema, object, value ?? {});

@@ -9,6 +9,7 @@ const OPERATIONS_MAX = 10_000;
 /** Each `copy` operation can double the size of a document, so the copied bytes are limited, as in upstream. */
 const COPIED_BYTES_MAX = 3 * 1024 * 1024;
 
+/** One for the process, as the module that it holds is. */
 let library: typeof Rfc6902 | undefined;
 
 function rfc6902(): typeof Rfc6902 {

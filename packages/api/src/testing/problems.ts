@@ -1,10 +1,10 @@
 /** What is wrong with an object that a test writes down as the fields that matter. */
 import assert from 'node:assert/strict';
-import { applyDefaults } from '../defaults/index.ts';
+import { applyDefaults } from '../steps/prepare.ts';
 import { fieldErrorMessage } from '../field-errors.ts';
 import type { KubeObject } from '../meta.ts';
 import { findResource } from '../scheme.ts';
-import { validate } from '../validation/index.ts';
+import { validate } from '../steps/validate.ts';
 
 export type Place = readonly [group: string, plural: string, version?: string];
 

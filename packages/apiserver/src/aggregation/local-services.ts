@@ -19,9 +19,7 @@ export function localServices(
   served: readonly ServedResource[],
   now: string,
 ): ReadonlyMap<string, APIService> {
-  const versions = new Map(
-    served.map((resource) => [resource.apiVersion, resource.rules?.hasMergeKeys === false]),
-  );
+  const versions = new Map(served.map((resource) => [resource.apiVersion, resource.rules.isCustom === true]));
   return new Map(
     [...versions].flatMap(([apiVersion, isCustom]) => {
       const { group, version } = parseGroupVersion(apiVersion);

@@ -1,5 +1,5 @@
 /** The rules for CustomResourceDefinitions: fields that the server sets, and validation. */
-import { type CustomResourceDefinition, semanticEqual } from '@kubelab/api';
+import type { CustomResourceDefinition } from '@kubelab/api';
 import type { KindRules } from '@kubelab/api/server';
 import { CLEANUP_FINALIZER, withCondition } from './conditions.ts';
 import { isKnownFormat } from './formats.ts';
@@ -7,31 +7,14 @@ import type { Schema } from './schema.ts';
 import { innerOf, rootPlace } from './schema-places.ts';
 import { validateDefinition } from './validate-definition.ts';
 
-export function definitionRules(now: () => string): KindRules {
+export function definitionRules(now: () => string): KindRules<CustomResourceDefinition> {
   return {
-    hasMergeKeys: true,
-    applyDefaults: (object) => applyDefaults(object as CustomResourceDefinition),
-    prepareForCreate: (object) => {
-      const crd = object as CustomResourceDefinition;
-      crd.metadata.generation = 1;
-      crd.status = { acceptedNames: { plural: '', kind: '' }, storedVersions: [] };
-      rememberStorage(crd);
-    },
-    prepareForUpdate: (object, old, subresource) => {
-      const [crd, before] = [object as CustomResourceDefinition, old as CustomResourceDefinition];
-      if (subresource === 'status') {
-        crd.spec = before.spec;
-        crd.metadata.generation = before.metadata.generation;
-        return;
-      }
-      crd.status = structuredClone(before.status);
-      const { generation = 1 } = before.metadata;
-      crd.metadata.generation = semanticEqual(crd.spec, before.spec) ? generation : generation + 1;
-      rememberStorage(crd);
-    },
+    applyDefaults,
+    firstStatus: () => ({ acceptedNames: { plural: '', kind: '' }, storedVersions: [] }),
+    prepareForCreate: rememberStorage,
+    prepareForUpdate: rememberStorage,
     // Adds a finalizer, which the controller removes when all objects are deleted.
-    prepareForDelete: (object) => {
-      const crd = object as CustomResourceDefinition;
+    prepareForDelete: (crd) => {
       if (crd.metadata.deletionTimestamp !== undefined) return;
       const finalizers = crd.metadata.finalizers ?? [];
       if (!finalizers.includes(CLEANUP_FINALIZER))
@@ -43,22 +26,13 @@ export function definitionRules(now: () => string): KindRules {
         now(),
       );
     },
-    warnings: (object, old) => {
-      const before = unknownFormats(old as CustomResourceDefinition | undefined);
-      const all = unknownFormats(object as CustomResourceDefinition);
-      return [...all]
+    warnings: (crd, old) => {
+      const before = unknownFormats(old);
+      return [...unknownFormats(crd)]
         .filter((format) => !before.has(format))
         .map((format) => `unrecognized format ${JSON.stringify(format)}`);
     },
-    validate: (object, old, subresource) =>
-      subresource === 'status'
-        ? []
-        : [
-            ...validateDefinition(
-              object as CustomResourceDefinition,
-              old as CustomResourceDefinition | undefined,
-            ),
-          ],
+    validate: validateDefinition,
   };
 }
 

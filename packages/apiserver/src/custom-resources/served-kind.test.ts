@@ -43,7 +43,7 @@ const { resources } = servedKind(
   () => Promise.reject(new Error('no webhook')),
 );
 const errorsOf = (object: object): string[] =>
-  (resources[0]?.rules?.validate?.(object as KubeObject, undefined, undefined, {}) ?? []).map(
+  [...(resources[0]?.rules.validate?.(object as KubeObject, undefined, undefined, {}) ?? [])].map(
     fieldErrorMessage,
   );
 

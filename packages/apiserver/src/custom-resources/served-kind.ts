@@ -6,13 +6,13 @@ import {
   groupVersion,
   invalid,
   type KubeObject,
-  semanticEqual,
 } from '@kubelab/api';
 import {
   addDefinition,
   compareVersions,
   type Definition,
   type Field,
+  finalizerWarnings,
   type KindRules,
   type ScaleRules,
   type ServedResource,
@@ -145,32 +145,34 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
   const hasRules = [...partsOf(schema, '')].some(
     (part) => (part.schema['x-kubernetes-validations'] ?? []).length > 0,
   );
+  const validate = (object: KubeObject, old: KubeObject | undefined): FieldError[] => {
+    const { metadata: _, ...rest } = object;
+    const before: Json = { ...old };
+    const found = validateValue(schema, { ...rest, metadata: {} }, '', old && { ...before, metadata: null });
+    if (found.length === 0)
+      found.push(...duplicatesIn(schema, rest, ''), ...embeddedErrors(schema, rest, ''));
+    if (!hasRules) return found;
+    // Rules can only be evaluated if all values have the right form.
+    return [
+      ...found,
+      ...(found.some(({ type }) => BLOCKING.has(type)) ? [NOT_CHECKED] : checkRules(schema, object, old)),
+    ];
+  };
   return {
+    isCustom: true,
     hasMergeKeys: false,
+    allowsUnconditionalUpdate: false,
+    acceptsAnyFinalizer: true,
     applyDefaults: (object) => applySchemaDefaults(schema, object),
-    prepareForCreate: (object) => {
-      object.metadata.generation = 1;
-      if (hasStatus) delete (object as WithStatus).status;
+    // The status counts too, unless it has a subresource: then an update of the object cannot change it.
+    desiredState: (object) => ({ ...object, metadata: null }),
+    prepareForCreate: (object: WithStatus) => {
+      if (hasStatus) delete object.status;
     },
-    prepareForUpdate: (object, old, subresource) => prepareForUpdate(object, old, hasStatus, subresource),
-    validate: (object, old) => {
-      const { metadata: _, ...rest } = object;
-      const before: Json = { ...old };
-      const found = validateValue(
-        schema,
-        { ...rest, metadata: {} },
-        '',
-        old && { ...before, metadata: null },
-      );
-      if (found.length === 0)
-        found.push(...duplicatesIn(schema, rest, ''), ...embeddedErrors(schema, rest, ''));
-      if (!hasRules) return found;
-      // Rules can only be evaluated if all values have the right form.
-      return [
-        ...found,
-        ...(found.some(({ type }) => BLOCKING.has(type)) ? [NOT_CHECKED] : checkRules(schema, object, old)),
-      ];
-    },
+    subresources: { status: keepMetadata },
+    validate,
+    validateStatus: validate,
+    warnings: finalizerWarnings,
     printer: printerOf(version.additionalPrinterColumns),
     scale: scaleOf(version),
     fields: Object.fromEntries(
@@ -210,39 +212,12 @@ function textAt(jsonPath: string): (object: KubeObject) => string | undefined {
   };
 }
 
-/** Updates of the object keep the status, and `/status` changes only that. The generation counts changes of everything else. */
-function prepareForUpdate(
-  object: KubeObject,
-  old: KubeObject,
-  hasStatus: boolean,
-  subresource: string | undefined,
-): void {
-  const { generation } = old.metadata;
-  if (subresource === 'status') {
-    const { status } = object as WithStatus;
-    const { metadata } = object;
-    for (const key of Object.keys(object)) delete (object as unknown as Json)[key];
-    Object.assign(object, {
-      ...old,
-      metadata: {
-        ...old.metadata,
-        managedFields: metadata.managedFields,
-        resourceVersion: metadata.resourceVersion,
-      },
-      status,
-    });
-    if (metadata.managedFields === undefined) delete object.metadata.managedFields;
-    if (status === undefined) delete (object as WithStatus).status;
-    return;
-  }
-  if (hasStatus) {
-    const { status } = old as WithStatus;
-    if (status === undefined) delete (object as WithStatus).status;
-    else (object as WithStatus).status = status;
-  }
-  const isSame = semanticEqual({ ...object, metadata: null }, { ...old, metadata: null });
-  if (generation !== undefined || !isSame)
-    object.metadata.generation = isSame ? generation : (generation ?? 0) + 1;
+/** The `/status` of a custom resource changes no metadata. */
+function keepMetadata(object: WithStatus, old: KubeObject): void {
+  const { managedFields, resourceVersion } = object.metadata;
+  object.metadata = { ...old.metadata, managedFields, resourceVersion };
+  if (managedFields === undefined) delete object.metadata.managedFields;
+  if (object.status === undefined) delete object.status;
 }
 
 interface Kind {

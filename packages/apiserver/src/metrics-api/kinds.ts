@@ -31,5 +31,6 @@ function metricsResource(resource: string, kind: string, namespaced: boolean): S
     isStored: false,
     hasStatus: false,
     hasScale: false,
+    rules: {},
   };
 }

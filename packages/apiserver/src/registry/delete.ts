@@ -1,12 +1,5 @@
 import type { ApiError } from '@kubelab/api';
-import {
-  errors,
-  isStatus,
-  type KubeObject,
-  qualifiedResource,
-  queryBoolean,
-  successStatus,
-} from '@kubelab/api';
+import { errors, isStatus, type KubeObject, queryBoolean, successStatus } from '@kubelab/api';
 import {
   checkDeletable,
   checkDeletionOptions,
@@ -34,32 +27,12 @@ export interface DeleteOptions {
   dryRun?: string[];
 }
 
-/** For these, the response to a deletion contains the object, for others a Status. */
-const ANSWERS_WITH_OBJECT = new Set([
-  'pods',
-  'podtemplates',
-  'persistentvolumes',
-  'persistentvolumeclaims',
-  'resourcequotas',
-  'services',
-  'serviceaccounts',
-  'csidrivers.storage.k8s.io',
-  'csinodes.storage.k8s.io',
-  'storageclasses.storage.k8s.io',
-  'volumeattachments.storage.k8s.io',
-  'volumeattributesclasses.storage.k8s.io',
-  'deviceclasses.resource.k8s.io',
-  'resourceclaims.resource.k8s.io',
-  'resourceclaimtemplates.resource.k8s.io',
-  'resourceslices.resource.k8s.io',
-]);
-
 export async function deleteObject(call: Call, registry: Registry): Promise<Outcome> {
   const options = await deleteOptions(call);
   checkDeletable(call.resource, call.info.name);
   for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const { entry, type } = await deleteByKey(call, registry, keyOfCall(call), options);
-  if (type !== 'delete' || ANSWERS_WITH_OBJECT.has(qualifiedResource(call.resource)))
+  if (type !== 'delete' || call.resource.rules.deletion?.answersWithObject === true)
     return { kind: 'entry', code: 200, entry };
   const { group, resource } = call.resource;
   const details = {
@@ -140,7 +113,7 @@ export async function deleteByKey(
 }
 
 function prepareForDelete({ rules }: Call['resource'], current: CacheEntry): KubeObject {
-  if (rules?.prepareForDelete === undefined) return current.object;
+  if (rules.prepareForDelete === undefined) return current.object;
   const object = current.copy();
   rules.prepareForDelete(object);
   return object;

@@ -83,11 +83,11 @@ export class Dispatcher {
   }
 }
 
-/** For custom resources, whose definitions name the field with the replicas. */
-export const CUSTOM_SCALE = '*/scale';
+/** One handler serves the scale of every kind, as the kind's rules name the fields. */
+export const ANY_SCALE = '*/scale';
 
 function handlerKey({ resource, subresource }: Call): string {
-  if (resource.rules?.scale !== undefined && subresource?.name === 'scale') return CUSTOM_SCALE;
+  if (resource.rules.scale !== undefined && subresource?.name === 'scale') return ANY_SCALE;
   const name = resource.group === '' ? resource.resource : `${resource.resource}.${resource.group}`;
   return subresource === undefined ? name : `${name}/${subresource.name}`;
 }

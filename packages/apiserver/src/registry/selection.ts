@@ -43,9 +43,9 @@ export function selectionOf(
   const key = name !== undefined && hasNamespace ? `${keyPrefix}${name}` : undefined;
   const computeFields = (object: CacheEntry['object']) => ({ ...fieldsOf(resource, object) });
   const fieldsMatch = (entry: CacheEntry) => fields.matches(entry.fields(resource.apiVersion, computeFields));
-  const needsView = Object.keys(resource.rules?.fields ?? {}).some((field) =>
-    selectors.fieldSelector.includes(field),
-  );
+  const needsView =
+    resource.rules.isCustom === true &&
+    Object.keys(resource.rules.fields ?? {}).some((field) => selectors.fieldSelector.includes(field));
   return {
     matchesView: needsView ? fieldsMatch : undefined,
     keyPrefix,

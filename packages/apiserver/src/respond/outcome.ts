@@ -46,8 +46,7 @@ async function respondObject(
   if (printer === undefined || output.as !== 'table') return text(code, object, projection, warnings);
   const { tableOf } = await import('@kubelab/api/server');
   const options = { includeObject: includeObjectOf(query), nowMs: nowMs() };
-  const rules = { hasMergeKeys: true, ...resource.rules, printer };
-  const made = tableOf({ ...resource, rules }, [object as KubeObject], options);
+  const made = tableOf({ ...resource, rules: { printer } }, [object as KubeObject], options);
   return text(code, { ...made, apiVersion: `meta.k8s.io/${output.version}` }, projection, warnings);
 }
 
@@ -146,7 +145,7 @@ function listBytes(
 
 /** As in upstream, only custom resources name their kind in a list. Kubelab's own components get it with every object. */
 function hasTypedItems({ resource, omitsManagedFields }: Projection): boolean {
-  return omitsManagedFields || resource.rules?.hasMergeKeys === false;
+  return omitsManagedFields || resource.rules.isCustom === true;
 }
 
 function bytesFor(entry: CacheEntry, { omitsManagedFields }: Projection): readonly Buffer[] {

@@ -1,5 +1,12 @@
 import { errors, type FieldError, type KubeObject, Service, type ServiceSpec } from '@kubelab/api';
-import { needsClusterIP, needsHealthCheck, needsNodePort, type ServedResource } from '@kubelab/api/server';
+import {
+  needsClusterIP,
+  needsHealthCheck,
+  needsNodePort,
+  nodePortRangeError,
+  type ServedResource,
+  takenNodePortError,
+} from '@kubelab/api/server';
 import type { Clock, Random } from '@kubelab/component-base';
 import { formatIp, type IpFamily, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 import type { Allocator } from '../registry/allocator.ts';
@@ -85,16 +92,8 @@ export class ServiceAllocator implements Allocator {
         detail,
       });
     }
-    const port = Number(key.slice(PORT_KEYS.length));
-    const index = (spec?.ports ?? []).findIndex(({ nodePort }) => nodePort === port);
-    if (index < 0 && spec?.healthCheckNodePort !== port) return undefined;
-    const field = index < 0 ? 'spec.healthCheckNodePort' : `spec.ports[${index}].nodePort`;
-    return this.#invalid(metadata.name, {
-      type: 'FieldValueInvalid',
-      field,
-      badValue: port,
-      detail: 'provided port is already allocated',
-    });
+    const taken = takenNodePortError(spec, Number(key.slice(PORT_KEYS.length)));
+    return taken && this.#invalid(metadata.name, taken);
   }
 
   #giveAddresses(
@@ -171,9 +170,8 @@ export class ServiceAllocator implements Allocator {
   }
 
   #checkPort(name: string, field: string, port: number, before: ReadonlySet<string>): void {
-    if (this.#ports.contains(port) || before.has(PORT_KEYS + port)) return;
-    const detail = `provided port is not in the valid range. The range of valid ports is ${this.#ports.text}`;
-    throw this.#invalid(name, { type: 'FieldValueInvalid', field, badValue: port, detail });
+    const error = nodePortRangeError(field, port, this.#ports);
+    if (error !== undefined && !before.has(PORT_KEYS + port)) throw this.#invalid(name, error);
   }
 
   #isTaken(key: string, avoid: ReadonlySet<string>): boolean {

@@ -6,7 +6,7 @@ import { metricsHandlers } from '../metrics-api/handlers.ts';
 import { UsageReader } from '../metrics-api/usage.ts';
 import { type BackendDeps, backendOf } from '../proxy/backend.ts';
 import { forwardRequest } from '../proxy/forward.ts';
-import { CUSTOM_SCALE, type Handler, type Handlers } from '../registry/dispatch.ts';
+import { ANY_SCALE, type Handler, type Handlers } from '../registry/dispatch.ts';
 import type { Registry } from '../registry/registry.ts';
 import { bindPod } from './binding.ts';
 import { evictPod } from './eviction.ts';
@@ -18,7 +18,6 @@ export interface SubresourceDeps extends Omit<TokenDeps, 'admission'>, BackendDe
   readonly clock: Clock;
 }
 
-const SCALABLE = ['deployments.apps', 'replicasets.apps', 'statefulsets.apps', 'replicationcontrollers'];
 const PROXIED = ['nodes', 'pods', 'services'];
 const PROXY_VERBS = ['get', 'create', 'update', 'patch', 'delete', 'options'];
 const UPGRADED = ['exec', 'attach', 'portforward'];
@@ -42,8 +41,7 @@ export function subresourceHandlers(deps: SubresourceDeps): Handlers {
     throw errors.badRequest('Upgrade request required');
   };
   return {
-    ...Object.fromEntries(SCALABLE.map((resource) => [`${resource}/scale`, scale])),
-    [CUSTOM_SCALE]: scale,
+    [ANY_SCALE]: scale,
     ...Object.fromEntries(
       UPGRADED.map((name) => [`pods/${name}`, { get: notUpgraded, create: notUpgraded }]),
     ),

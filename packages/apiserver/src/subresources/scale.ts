@@ -1,11 +1,4 @@
-import {
-  errors,
-  formatLabelSelector,
-  isStatus,
-  type KubeObject,
-  type Scale,
-  semanticEqual,
-} from '@kubelab/api';
+import { errors, isStatus, type KubeObject, type Scale, semanticEqual } from '@kubelab/api';
 import {
   applyPatch,
   applyServerSide,
@@ -13,6 +6,7 @@ import {
   findResource,
   invalidPatch,
   scalePrinter,
+  type ScaleRules,
   type ServedResource,
 } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
@@ -27,32 +21,15 @@ import type { Registry } from '../registry/registry.ts';
 import { replace } from '../registry/replace.ts';
 import { ScaleAdmission } from './scale-admission.ts';
 
-/** The common fields of deployments, replica sets, replication controllers and stateful sets. */
-interface Scalable extends KubeObject {
-  spec: { replicas?: number; selector?: unknown };
-  status?: { replicas?: number };
-}
-
 const REPLICAS_MAX = 2 ** 31 - 1;
 
 export async function getScale(call: Call, { objects }: Registry): Promise<Outcome> {
-  const { resource } = call;
-  // Upstream's own inconsistencies: stateful sets name themselves, and replication controllers another group.
-  if (resource.resource === 'statefulsets') return answer(await getObject(call, objects), resource);
-  const group = resource.resource === 'replicationcontrollers' ? 'autoscaling' : resource.group;
-  return answer(await orNoScale(call, group, getObject(call, objects)), resource);
-}
-
-/** If an object of a built-in kind is missing, a read reports its scale as missing. */
-async function orNoScale<Found>(
-  { resource, info }: Call,
-  group: string,
-  found: Promise<Found>,
-): Promise<Found> {
+  const { resource, info } = call;
   try {
-    return await found;
+    return answer(await getObject(call, objects), resource);
   } catch (error) {
-    if (resource.rules !== undefined || !isStatus(error, 'NotFound')) throw error;
+    const group = scaleRulesOf(resource).missingInGroup;
+    if (group === undefined || !isStatus(error, 'NotFound')) throw error;
     throw errors.notFound({ ...resource, group, resource: `${resource.resource}/scale` }, info.name);
   }
 }
@@ -91,13 +68,13 @@ async function applyScale(call: Call, registry: Registry, patch: unknown): Promi
     kind: resource.kind,
     metadata: { name: info.name } as KubeObject['metadata'],
   };
-  if (spec?.replicas !== undefined) writeReplicas(resource, wanted, spec.replicas);
+  if (spec?.replicas !== undefined) scaleRulesOf(resource).write(wanted, spec.replicas);
   const main: Call = { ...call, subresource: undefined, ownedThrough: 'scale' };
   const options = applyOptions(main, registry);
   const outcome = await replace(
     main,
     withScaleAdmission(registry, resource),
-    (_, current) => applyServerSide(resource, current.whole(), wanted, options).object as KubeObject,
+    (_, current) => applyServerSide(resource, current.whole(), wanted, options).object,
     'applied',
   );
   if (outcome.kind !== 'entry') throw errors.internalError('an object was expected');
@@ -107,8 +84,8 @@ async function applyScale(call: Call, registry: Registry, patch: unknown): Promi
 /** Passes the Scale to webhooks and policies. */
 function withScaleAdmission(registry: Registry, resource: ServedResource): Registry {
   const view = {
-    scaleOf: (object: KubeObject) => scaleOfObject(object as Scalable, resource),
-    write: (object: KubeObject, replicas: number) => writeReplicas(resource, object, replicas),
+    scaleOf: (object: KubeObject) => scaleOf(object, resource),
+    write: (object: KubeObject, replicas: number) => scaleRulesOf(resource).write(object, replicas),
   };
   return { ...registry, admission: new ScaleAdmission(registry.admission, view) };
 }
@@ -130,8 +107,8 @@ async function rescale(
   // The write is treated as one of the object itself, with all its rules.
   const main: Call = { ...call, subresource: undefined, ownedThrough: 'scale' };
   const outcome = await replace(main, withScaleAdmission(registry, call.resource), (old) => {
-    const object = structuredClone(old) as Scalable;
-    const before = scaleOfObject(object, call.resource);
+    const object = structuredClone(old);
+    const before = scaleOf(object, call.resource);
     const scale = make(structuredClone(before));
     checkPlace(call, withMetadata(scale));
     checkName(call, scale.metadata?.name);
@@ -139,54 +116,34 @@ async function rescale(
     checkReplicas(call, replicas);
     object.metadata.resourceVersion = scale.metadata?.resourceVersion || old.metadata.resourceVersion;
     if (scale.metadata?.uid) object.metadata.uid = scale.metadata.uid;
-    if (!semanticEqual(before.spec?.replicas ?? 0, replicas)) writeReplicas(call.resource, object, replicas);
+    if (!semanticEqual(before.spec?.replicas ?? 0, replicas))
+      scaleRulesOf(call.resource).write(object, replicas);
     return object;
   });
   if (outcome.kind !== 'entry') throw errors.internalError('an object was expected');
   return answer(outcome.entry, call.resource);
 }
 
-function writeReplicas(
-  { rules }: ServedResource,
-  object: Partial<Scalable> & KubeObject,
-  replicas: number,
-): void {
-  if (rules?.scale === undefined) object.spec = { ...object.spec, replicas };
-  else rules.scale.write(object, replicas);
+function scaleRulesOf({ rules, resource }: ServedResource): ScaleRules {
+  if (rules.scale === undefined) throw errors.internalError(`${resource} have no scale`);
+  return rules.scale;
 }
 
 function answer(entry: CacheEntry, resource: ServedResource): Outcome {
-  return { kind: 'object', code: 200, object: scaleOf(entry, resource), printer: scalePrinter };
+  return { kind: 'object', code: 200, object: scaleOf(entry.object, resource), printer: scalePrinter };
 }
 
-function scaleOf(entry: CacheEntry, resource: ServedResource): Scale {
-  return scaleOfObject(entry.object as Scalable, resource);
-}
-
-function scaleOfObject(object: Scalable, resource: ServedResource): Scale {
-  const { metadata, spec, status } = object;
-  const custom = resource.rules?.scale?.read(object);
-  const { name, namespace, uid, resourceVersion, creationTimestamp } = metadata;
-  const replicas = custom?.wanted ?? spec.replicas ?? 0;
-  const selector = custom?.selector ?? selectorText(spec.selector, resource);
+function scaleOf(object: KubeObject, resource: ServedResource): Scale {
+  const { wanted, found, selector } = scaleRulesOf(resource).read(object);
+  const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
   return {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
     // Upstream leaves out a 0, which scripts and policies have to expect.
-    spec: replicas === 0 ? {} : { replicas },
-    status: {
-      replicas: custom?.found ?? status?.replicas ?? 0,
-      ...(selector === '' ? {} : { selector }),
-    },
+    spec: wanted === 0 ? {} : { replicas: wanted },
+    status: { replicas: found, ...(selector === '' ? {} : { selector }) },
   };
-}
-
-function selectorText(selector: unknown, resource: ServedResource): string {
-  if (resource.resource !== 'replicationcontrollers')
-    return formatLabelSelector(selector as Parameters<typeof formatLabelSelector>[0]);
-  const matchLabels = selector as Record<string, string> | undefined;
-  return formatLabelSelector({ matchLabels: matchLabels ?? {} });
 }
 
 /** Patches need the schema of their target, but Scale is not a resource itself. */

@@ -4,10 +4,10 @@
  */
 import type { KubeObject } from '@kubelab/api';
 import {
-  allowsUnconditionalUpdate,
   applyDefaults,
   compareVersions,
   conform,
+  type Conversion,
   everyResource,
   type KindRules,
   prepareForCreate,
@@ -18,7 +18,6 @@ import {
   type VersionConversion,
   warningsFor,
 } from '@kubelab/api/server';
-import { CONVERSIONS, type Conversion } from './conversions.ts';
 
 /** Resources that are stored as a resource of another group. */
 const STORED_AS: Readonly<Record<string, string>> = { 'events.k8s.io/v1/events': 'v1/events' };
@@ -35,7 +34,7 @@ export function withStoredVersions(enabled: readonly ServedResource[]): readonly
       {
         ...resource,
         conversion: versionConversion(conversion, stored.apiVersion),
-        rules: rulesThrough(stored, conversion),
+        rules: rulesThrough(resource, stored, conversion),
       },
     ];
   });
@@ -44,11 +43,11 @@ export function withStoredVersions(enabled: readonly ServedResource[]): readonly
 /** Converts an object of any version of a built-in kind. */
 export function toStoredVersion(resource: ServedResource, object: KubeObject): KubeObject {
   const stored = storedVersionOf(resource);
-  return stored === resource ? object : (conversionOf(resource, stored).toStored(object) as KubeObject);
+  return stored === resource ? object : conversionOf(resource, stored).toStored(object);
 }
 
 function conversionOf(resource: ServedResource, stored: ServedResource): Conversion {
-  return CONVERSIONS[nameOf(resource)] ?? sameShape(resource, stored);
+  return resource.rules.conversions?.[resource.apiVersion] ?? sameShape(resource, stored);
 }
 
 /** The preferred one of all versions, whether it is served or not, because the stored version must not depend on a flag. */
@@ -65,29 +64,26 @@ const isSameResource = (a: ServedResource, b: ServedResource): boolean =>
 
 /** Versions that only differ in their name. */
 function sameShape(resource: ServedResource, stored: ServedResource): Conversion {
-  const named = (to: ServedResource, object: object): object => ({
-    ...conform(to.schema, object).object,
+  const named = (to: ServedResource, object: KubeObject): KubeObject => ({
+    ...(conform(to.schema, object).object as unknown as KubeObject),
     kind: to.kind,
     apiVersion: to.apiVersion,
   });
   return { fromStored: (object) => named(resource, object), toStored: (object) => named(stored, object) };
 }
 
-function versionConversion(
-  { fromStored, toStored }: Conversion,
-  storedApiVersion: string,
-): VersionConversion {
+function versionConversion(conversion: Conversion, storedApiVersion: string): VersionConversion {
   return {
     storedApiVersion,
     sinceRevision: 0,
-    fromStored: (objects) => objects.map((object) => fromStored(object) as KubeObject),
-    toStored: (object) => toStored(object) as KubeObject,
+    fromStored: (objects) => objects.map((object) => conversion.fromStored(object)),
+    toStored: (object) => conversion.toStored(object),
   };
 }
 
-function rulesThrough(stored: ServedResource, conversion: Conversion): KindRules {
-  const toStored = (object: KubeObject): KubeObject =>
-    conversion.toStored(structuredClone(object)) as KubeObject;
+/** The rules of the kind, of which those that look into objects are applied to the stored version. */
+function rulesThrough({ rules }: ServedResource, stored: ServedResource, conversion: Conversion): KindRules {
+  const toStored = (object: KubeObject): KubeObject => conversion.toStored(structuredClone(object));
   /** Applies a change to the stored version, and converts the result back to this one. */
   const through = (object: KubeObject, change: (object: KubeObject) => void): void => {
     const other = toStored(object);
@@ -97,23 +93,26 @@ function rulesThrough(stored: ServedResource, conversion: Conversion): KindRules
     for (const key of Object.keys(target)) if (!Object.hasOwn(changed, key)) delete target[key];
     Object.assign(target, changed);
   };
+  const validateStored: KindRules['validate'] = (object, old, subresource, options) => [
+    ...(old === undefined ? (conversion.validateNew?.(object) ?? []) : []),
+    ...validate(stored, toStored(object), old && toStored(old), subresource, options),
+  ];
+  const prepareStored = (object: KubeObject, old: KubeObject, subresource?: string): void =>
+    through(object, (other) => prepareForUpdate(stored, other, toStored(old), subresource));
   return {
-    hasMergeKeys: true,
-    allowsUnconditionalUpdate: allowsUnconditionalUpdate(stored),
+    ...rules,
+    // The validation of the stored version reports these.
+    acceptsAnyFinalizer: true,
+    needsSpec: false,
     applyDefaults: (object) => through(object, (other) => applyDefaults(stored, other)),
+    ...(rules.desiredState !== undefined && {
+      desiredState: (object) => rules.desiredState?.(toStored(object)),
+    }),
     prepareForCreate: (object) => through(object, (other) => prepareForCreate(stored, other)),
-    prepareForUpdate: (object, old, subresource) =>
-      through(object, (other) => prepareForUpdate(stored, other, toStored(old), subresource)),
-    validate: (object, old, subresource, options) => [
-      ...(old === undefined ? (conversion.validateNew?.(object) ?? []) : []),
-      ...validate(
-        stored,
-        toStored(object),
-        old === undefined ? undefined : toStored(old),
-        subresource,
-        options,
-      ),
-    ],
+    prepareForUpdate: prepareStored,
+    subresources: { status: (object, old) => prepareStored(object, old, 'status') },
+    validate: validateStored,
+    validateStatus: validateStored,
     warnings: (object, old) => warningsFor(stored, toStored(object), old && toStored(old)),
     printer: {
       columns: tableOf(stored, [], { nowMs: 0 }).columnDefinitions,

@@ -1,14 +1,11 @@
 import type { KubeObject } from '@kubelab/api';
-import type { ServedResource, ValidationOptions } from '@kubelab/api/server';
+import { resources, type ServedResource, type ValidationOptions } from '@kubelab/api/server';
 import { deviceSelectorProblem } from '@kubelab/cel/devices';
 import type { Feature, FeatureGates } from '@kubelab/component-base/feature-gates';
 
 type Segment = string;
 
-/**
- * Fields of pod specs by feature gate, for every kind that contains one. `[]` stands for each element of a list, `{}` for each value of a
- * map.
- */
+/** Fields of pod specs by feature gate, for every kind that contains one. They are written as the `gatedFields` of a kind are. */
 const POD_FIELDS: Readonly<Partial<Record<Feature, readonly string[]>>> = {
   ClusterTrustBundleProjection: ['volumes[].projected.sources[].clusterTrustBundle'],
   ContainerRestartRules: ['containers[].restartPolicyRules', 'initContainers[].restartPolicyRules'],
@@ -18,71 +15,6 @@ const POD_FIELDS: Readonly<Partial<Record<Feature, readonly string[]>>> = {
   MatchLabelKeysInPodTopologySpread: ['topologySpreadConstraints[].matchLabelKeys'],
   PodCertificateRequest: ['volumes[].projected.sources[].podCertificate'],
   PodLevelResources: ['resources'],
-};
-
-const POD_SPECS: Readonly<Record<string, string>> = {
-  'v1/pods': 'spec',
-  'v1/podtemplates': 'template.spec',
-  'v1/replicationcontrollers': 'spec.template.spec',
-  'apps/v1/daemonsets': 'spec.template.spec',
-  'apps/v1/deployments': 'spec.template.spec',
-  'apps/v1/replicasets': 'spec.template.spec',
-  'apps/v1/statefulsets': 'spec.template.spec',
-  'batch/v1/cronjobs': 'spec.jobTemplate.spec.template.spec',
-  'batch/v1/jobs': 'spec.template.spec',
-};
-
-const OWN_FIELDS: Readonly<Partial<Record<Feature, Readonly<Record<string, readonly string[]>>>>> = {
-  DeploymentReplicaSetTerminatingReplicas: {
-    'apps/v1/deployments': ['status.terminatingReplicas'],
-    'apps/v1/replicasets': ['status.terminatingReplicas'],
-  },
-  DRAConsumableCapacity: {
-    'resource.k8s.io/v1/resourceslices': [
-      'spec.devices[].allowMultipleAllocations',
-      'spec.devices[].capacity{}.requestPolicy',
-    ],
-    'resource.k8s.io/v1/resourceclaims': [
-      'spec.devices.requests[].exactly.capacity',
-      'spec.devices.requests[].firstAvailable[].capacity',
-    ],
-  },
-  DRADeviceBindingConditions: {
-    'resource.k8s.io/v1/resourceslices': [
-      'spec.devices[].bindsToNode',
-      'spec.devices[].bindingConditions',
-      'spec.devices[].bindingFailureConditions',
-    ],
-  },
-  DRADeviceTaints: { 'resource.k8s.io/v1/resourceslices': ['spec.devices[].taints'] },
-  DRAExtendedResource: { 'resource.k8s.io/v1/deviceclasses': ['spec.extendedResourceName'] },
-  DRAListTypeAttributes: {
-    'resource.k8s.io/v1/resourceslices': ['bools', 'ints', 'strings', 'versions'].map(
-      (list) => `spec.devices[].attributes{}.${list}`,
-    ),
-  },
-  DRANodeAllocatableResources: {
-    'resource.k8s.io/v1/resourceslices': ['spec.devices[].nodeAllocatableResourceMappings'],
-  },
-  DRAPartitionableDevices: {
-    'resource.k8s.io/v1/resourceslices': [
-      'spec.sharedCounters',
-      'spec.perDeviceNodeSelection',
-      ...['consumesCounters', 'nodeName', 'nodeSelector', 'allNodes'].map(
-        (field) => `spec.devices[].${field}`,
-      ),
-    ],
-  },
-  DRAResourceClaimDeviceStatus: { 'resource.k8s.io/v1/resourceclaims': ['status.devices'] },
-  HPAConfigurableTolerance: {
-    'autoscaling/v2/horizontalpodautoscalers': [
-      'spec.behavior.scaleUp.tolerance',
-      'spec.behavior.scaleDown.tolerance',
-    ],
-  },
-  MaxUnavailableStatefulSet: {
-    'apps/v1/statefulsets': ['spec.updateStrategy.rollingUpdate.maxUnavailable'],
-  },
 };
 
 const POLICIES = /^mutatingadmissionpolic(ies|ybindings)$/;
@@ -101,22 +33,22 @@ export class GatedRules {
       strictServiceNames: !features.enabled('RelaxedServiceNameValidation'),
       deviceSelectorProblem,
     };
-    const disabled = new Map<string, Segment[][]>();
-    const add = (resource: string, path: string) =>
-      disabled.set(resource, [...(disabled.get(resource) ?? []), segmentsOf(path)]);
-    const isOff = ([feature]: readonly [string, unknown]) => !features.enabled(feature as Feature);
-    for (const [, fields] of Object.entries(POD_FIELDS).filter(isOff))
-      for (const [resource, spec] of Object.entries(POD_SPECS))
-        for (const field of fields) add(resource, `${spec}.${field}`);
-    for (const [, resources] of Object.entries(OWN_FIELDS).filter(isOff))
-      for (const [resource, fields] of Object.entries(resources))
-        for (const field of fields) add(resource, field);
-    this.#disabled = disabled;
+    const whereOff = (gated: typeof POD_FIELDS = {}): string[] =>
+      Object.entries(gated).flatMap(([feature, fields]) =>
+        features.enabled(feature as Feature) ? [] : fields,
+      );
+    const ofPods = whereOff(POD_FIELDS);
+    this.#disabled = new Map(
+      resources.map(({ apiVersion, resource, rules: { podSpecPath, gatedFields } }) => {
+        const ofPodSpec = podSpecPath === undefined ? [] : ofPods.map((field) => `${podSpecPath}.${field}`);
+        return [`${apiVersion}/${resource}`, [...ofPodSpec, ...whereOff(gatedFields)].map(segmentsOf)];
+      }),
+    );
   }
 
-  served(resources: readonly ServedResource[]): readonly ServedResource[] {
-    if (this.features.enabled('MutatingAdmissionPolicy')) return resources;
-    return resources.filter(({ resource }) => !POLICIES.test(resource));
+  served(enabled: readonly ServedResource[]): readonly ServedResource[] {
+    if (this.features.enabled('MutatingAdmissionPolicy')) return enabled;
+    return enabled.filter(({ resource }) => !POLICIES.test(resource));
   }
 
   /** Removes the fields of disabled gates, unless the replaced object already uses them. */
@@ -138,7 +70,7 @@ function segmentsOf(path: string): Segment[] {
 type Found = (parent: Record<string, unknown>, field: string) => void;
 
 const remove: Found = (parent, field) => {
-  // oxlint-disable-next-line typescript/no-dynamic-delete -- the field's name comes from the tables above
+  // oxlint-disable-next-line typescript/no-dynamic-delete -- the field's name comes from the rules of the kind
   delete parent[field];
 };
 

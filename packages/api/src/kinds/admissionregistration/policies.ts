@@ -1,21 +1,18 @@
-import type {
-  MutatingAdmissionPolicyBinding,
-  ParamRef,
-  ValidatingAdmissionPolicy,
-  ValidatingAdmissionPolicyBinding,
-} from '../../generated/types.ts';
-import { formatLabelSelector } from '../../selectors/labels.ts';
-import { ageOf } from '../shared/age.ts';
-import { columns, type TablePrinter, UNSET } from '../shared/table.ts';
+import type { MutatingAdmissionPolicy, ValidatingAdmissionPolicy } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 
-export function defaultPolicy(policy: ValidatingAdmissionPolicy): void {
+/** What both kinds of policy share. The API server validates them in `admission/policies/configuration.ts`, as that needs CEL. */
+export const policyRules: KindRules<MutatingAdmissionPolicy | ValidatingAdmissionPolicy> = {
+  acceptsAnyFinalizer: true,
+  allowsUnconditionalUpdate: false,
+  applyDefaults: defaultPolicy,
+  desiredState: ({ spec }) => spec,
+};
+
+function defaultPolicy(policy: MutatingAdmissionPolicy | ValidatingAdmissionPolicy): void {
   policy.spec ??= {};
   policy.spec.failurePolicy ??= 'Fail';
   defaultMatch(policy.spec.matchConstraints);
-}
-
-export function defaultPolicyBinding(binding: ValidatingAdmissionPolicyBinding): void {
-  defaultMatch(binding.spec?.matchResources);
 }
 
 interface Match {
@@ -26,27 +23,11 @@ interface Match {
   excludeResourceRules?: { scope?: string | undefined }[] | undefined;
 }
 
-function defaultMatch(match: Match | undefined): void {
+export function defaultMatch(match: Match | undefined): void {
   if (match === undefined) return;
   match.matchPolicy ??= 'Equivalent';
   match.namespaceSelector ??= {};
   match.objectSelector ??= {};
   for (const rule of [...(match.resourceRules ?? []), ...(match.excludeResourceRules ?? [])])
     rule.scope ??= '*';
-}
-
-export const admissionPolicyBindingPrinter: TablePrinter<
-  ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBinding
-> = {
-  columns: columns('Name', 'PolicyName', 'ParamRef', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => {
-    const ref = spec?.paramRef;
-    return [metadata.name, spec?.policyName ?? '', paramText(ref), ageOf(metadata.creationTimestamp, nowMs)];
-  },
-};
-
-// `ns/limits`, `*/limits` if the namespace is that of the judged object, or the selector.
-function paramText(ref: ParamRef | undefined): string {
-  if (ref?.name) return `${ref.namespace || '*'}/${ref.name}`;
-  return ref?.selector === undefined ? UNSET : formatLabelSelector(ref.selector);
 }

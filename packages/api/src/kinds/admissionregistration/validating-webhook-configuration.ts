@@ -1,6 +1,12 @@
 import type { ValidatingWebhookConfiguration } from '../../generated/types.ts';
-import { defaultWebhook } from './webhooks.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { defaultWebhook, webhookRules } from './webhooks.ts';
 
-export function defaultValidatingWebhooks(configuration: ValidatingWebhookConfiguration): void {
+export const validatingWebhookRules: KindRules<ValidatingWebhookConfiguration> = {
+  ...webhookRules,
+  applyDefaults: defaultValidatingWebhooks,
+};
+
+function defaultValidatingWebhooks(configuration: ValidatingWebhookConfiguration): void {
   for (const webhook of configuration.webhooks ?? []) defaultWebhook(webhook);
 }

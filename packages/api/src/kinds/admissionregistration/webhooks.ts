@@ -4,8 +4,9 @@ import type {
   ValidatingWebhook,
   ValidatingWebhookConfiguration,
 } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
 const HTTPS_PORT = 443;
 
@@ -19,11 +20,17 @@ export function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): vo
   if (webhook.clientConfig?.service !== undefined) webhook.clientConfig.service.port ??= HTTPS_PORT;
 }
 
-export const webhooksPrinter: TablePrinter<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
-  columns: columns('Name', 'Webhooks:integer', 'Age'),
-  cells: ({ metadata, webhooks }, nowMs) => [
-    metadata.name,
-    (webhooks ?? []).length,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
+/** What both kinds of configuration share. The API server validates them in `admission/webhooks/validate.ts`, as that needs CEL. */
+export const webhookRules: KindRules<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
+  acceptsAnyFinalizer: true,
+  allowsUnconditionalUpdate: false,
+  desiredState: ({ webhooks }) => webhooks,
+  printer: {
+    columns: columns('Name', 'Webhooks:integer', 'Age'),
+    cells: ({ metadata, webhooks }, nowMs) => [
+      metadata.name,
+      (webhooks ?? []).length,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
 };

@@ -1,26 +1,30 @@
 import { required } from '../../field-errors.ts';
 import type { ControllerRevision } from '../../generated/types.ts';
 import { controllerOf } from '../../helpers/owners.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { parseGroupVersion } from '../../meta.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable, nonNegative } from '../shared/checks.ts';
-import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE } from '../shared/table.ts';
 
-export function* validateControllerRevision(revision: ControllerRevision, old?: ControllerRevision): Errors {
+export const controllerRevisionRules: KindRules<ControllerRevision> = {
+  validate: validateControllerRevision,
+  printer: {
+    columns: columns('Name', 'Controller', 'Revision', 'Age'),
+    cells: (revision, nowMs) => [
+      revision.metadata.name,
+      controllerName(revision),
+      revision.revision ?? 0,
+      ageOf(revision.metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateControllerRevision(revision: ControllerRevision, old?: ControllerRevision): Errors {
   if (revision.data === undefined) yield required('data', 'data is mandatory');
   yield* nonNegative('revision', revision.revision);
   if (old !== undefined) yield* immutable('data', revision.data, old.data);
 }
-
-export const controllerRevisionPrinter: TablePrinter<ControllerRevision> = {
-  columns: columns('Name', 'Controller', 'Revision', 'Age'),
-  cells: (revision, nowMs) => [
-    revision.metadata.name,
-    controllerName(revision),
-    revision.revision ?? 0,
-    ageOf(revision.metadata.creationTimestamp, nowMs),
-  ],
-};
 
 /** `statefulset.apps/web`. */
 function controllerName(revision: ControllerRevision): string {

@@ -1,6 +1,7 @@
 import { invalid, required } from '../../field-errors.ts';
 import type { DaemonSet } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { ageOf } from '../shared/age.ts';
 import {
@@ -12,7 +13,8 @@ import {
   optionalOneOf,
 } from '../shared/checks.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
-import { columns, containerCells, labelsText, type TablePrinter } from '../shared/table.ts';
+import { columns, containerCells, labelsText } from '../shared/table.ts';
+import { onNewSpec } from '../shared/warnings.ts';
 import {
   collisionCountKept,
   type Counters,
@@ -21,9 +23,53 @@ import {
   validateLongRunningTemplate,
   validateWorkloadSelector,
   WIDE,
+  workloadWarnings,
 } from '../shared/workloads.ts';
 
-export function defaultDaemonSet(set: DaemonSet): void {
+export const daemonSetRules: KindRules<DaemonSet> = {
+  needsSpec: true,
+  podSpecPath: 'spec.template.spec',
+  applyDefaults: defaultDaemonSet,
+  desiredState: ({ spec }) => spec,
+  firstStatus: () => ({
+    currentNumberScheduled: 0,
+    desiredNumberScheduled: 0,
+    numberMisscheduled: 0,
+    numberReady: 0,
+  }),
+  prepareForCreate: countTemplate,
+  prepareForUpdate: countTemplate,
+  validate: validateDaemonSet,
+  validateStatus: validateDaemonSetStatus,
+  warnings: onNewSpec(workloadWarnings),
+  printer: {
+    columns: columns(
+      'Name',
+      'Desired:integer',
+      'Current:integer',
+      'Ready:integer',
+      'Up-to-date:integer',
+      'Available:integer',
+      'Node Selector',
+      'Age',
+      ...WIDE,
+    ),
+    cells: ({ metadata, spec, status }, nowMs) => [
+      metadata.name,
+      status?.desiredNumberScheduled ?? 0,
+      status?.currentNumberScheduled ?? 0,
+      status?.numberReady ?? 0,
+      status?.updatedNumberScheduled ?? 0,
+      status?.numberAvailable ?? 0,
+      labelsText(spec.template?.spec?.nodeSelector),
+      ageOf(metadata.creationTimestamp, nowMs),
+      ...containerCells(spec.template?.spec),
+      formatLabelSelector(spec.selector),
+    ],
+  },
+};
+
+function defaultDaemonSet(set: DaemonSet): void {
   const spec = set.spec;
   if (spec === undefined) return;
   defaultPodTemplate(spec.template);
@@ -40,7 +86,7 @@ export function defaultDaemonSet(set: DaemonSet): void {
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 
 /** Counts the changes of the template in an annotation. A creator may give the first count; after that only the server writes it. */
-export function countTemplate(set: DaemonSet, old?: DaemonSet): void {
+function countTemplate(set: DaemonSet, old?: DaemonSet): void {
   const text = (old ?? set).metadata.annotations?.[TEMPLATE_GENERATION] ?? '';
   const count = /^[1-9]\d{0,14}$/.test(text) ? Number(text) : 1;
   const isChanged = old !== undefined && !semanticEqual(set.spec.template, old.spec.template);
@@ -50,7 +96,7 @@ export function countTemplate(set: DaemonSet, old?: DaemonSet): void {
   };
 }
 
-export function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
+function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
   yield* validateWorkloadSelector(spec.selector, 'daemonset', 'spec.selector');
   yield* validateLongRunningTemplate(
     spec.template,
@@ -102,33 +148,7 @@ const DAEMON_SET: Counters<NonNullable<DaemonSet['status']>> = [
   'collisionCount',
 ];
 
-export function* validateDaemonSetStatus({ status }: DaemonSet, old: DaemonSet): Errors {
+function* validateDaemonSetStatus({ status }: DaemonSet, old: DaemonSet): Errors {
   yield* counters(status ?? {}, DAEMON_SET);
   yield* collisionCountKept(status, old.status);
 }
-
-export const daemonSetPrinter: TablePrinter<DaemonSet> = {
-  columns: columns(
-    'Name',
-    'Desired:integer',
-    'Current:integer',
-    'Ready:integer',
-    'Up-to-date:integer',
-    'Available:integer',
-    'Node Selector',
-    'Age',
-    ...WIDE,
-  ),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    status?.desiredNumberScheduled ?? 0,
-    status?.currentNumberScheduled ?? 0,
-    status?.numberReady ?? 0,
-    status?.updatedNumberScheduled ?? 0,
-    status?.numberAvailable ?? 0,
-    labelsText(spec.template?.spec?.nodeSelector),
-    ageOf(metadata.creationTimestamp, nowMs),
-    ...containerCells(spec.template?.spec),
-    formatLabelSelector(spec.selector),
-  ],
-};

@@ -1,5 +1,6 @@
 import { forbidden, invalid, required } from '../../field-errors.ts';
 import type { Deployment, DeploymentStrategy } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { ageOf } from '../shared/age.ts';
 import {
@@ -11,19 +12,52 @@ import {
   optionalOneOf,
 } from '../shared/checks.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
-import { columns, containerCells, type TablePrinter } from '../shared/table.ts';
+import { columns, containerCells } from '../shared/table.ts';
+import { onNewSpec } from '../shared/warnings.ts';
 import {
   availableAreReady,
   collisionCountKept,
   type Counters,
   counters,
   isZero,
+  namedWorkloadWarnings,
   partsOfReplicas,
+  scaleOfReplicas,
   validateReplicaTemplate,
   WIDE,
 } from '../shared/workloads.ts';
 
-export function defaultDeployment(deployment: Deployment): void {
+export const deploymentRules: KindRules<Deployment> = {
+  needsSpec: true,
+  podSpecPath: 'spec.template.spec',
+  gatedFields: { DeploymentReplicaSetTerminatingReplicas: ['status.terminatingReplicas'] },
+  applyDefaults: defaultDeployment,
+  // Annotations count, because they contain the information for rollbacks and change causes.
+  desiredState: ({ spec, metadata }) => [spec, metadata.annotations],
+  subresources: {
+    status: ({ metadata }, old) => {
+      metadata.labels = old.metadata.labels;
+    },
+  },
+  validate: validateDeployment,
+  validateStatus: validateDeploymentStatus,
+  warnings: onNewSpec(namedWorkloadWarnings),
+  scale: scaleOfReplicas(({ spec }) => spec.selector, 'apps'),
+  printer: {
+    columns: columns('Name', 'Ready', 'Up-to-date', 'Available', 'Age', ...WIDE),
+    cells: ({ metadata, spec, status }, nowMs) => [
+      metadata.name,
+      `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
+      status?.updatedReplicas ?? 0,
+      status?.availableReplicas ?? 0,
+      ageOf(metadata.creationTimestamp, nowMs),
+      ...containerCells(spec.template?.spec),
+      formatLabelSelector(spec.selector),
+    ],
+  },
+};
+
+function defaultDeployment(deployment: Deployment): void {
   const spec = deployment.spec;
   if (spec === undefined) return;
   defaultPodTemplate(spec.template);
@@ -39,7 +73,7 @@ export function defaultDeployment(deployment: Deployment): void {
   spec.progressDeadlineSeconds ??= 600;
 }
 
-export function* validateDeployment({ spec }: Deployment, old?: Deployment): Errors {
+function* validateDeployment({ spec }: Deployment, old?: Deployment): Errors {
   yield* nonNegative('spec.replicas', spec.replicas);
   yield* validateReplicaTemplate(spec);
   yield* validateStrategy(spec.strategy ?? {}, 'spec.strategy');
@@ -89,22 +123,9 @@ const DEPLOYMENT: Counters<NonNullable<Deployment['status']>> = [
   'collisionCount',
 ];
 
-export function* validateDeploymentStatus({ status = {} }: Deployment, old: Deployment): Errors {
+function* validateDeploymentStatus({ status = {} }: Deployment, old: Deployment): Errors {
   yield* counters(status, DEPLOYMENT);
   yield* partsOfReplicas(status, ['updatedReplicas', 'readyReplicas', 'availableReplicas']);
   yield* availableAreReady(status, 'readyReplicas');
   yield* collisionCountKept(status, old.status);
 }
-
-export const deploymentPrinter: TablePrinter<Deployment> = {
-  columns: columns('Name', 'Ready', 'Up-to-date', 'Available', 'Age', ...WIDE),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
-    status?.updatedReplicas ?? 0,
-    status?.availableReplicas ?? 0,
-    ageOf(metadata.creationTimestamp, nowMs),
-    ...containerCells(spec.template?.spec),
-    formatLabelSelector(spec.selector),
-  ],
-};

@@ -1,12 +1,15 @@
 import { forbidden, invalid, required } from '../../field-errors.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { dns1123LabelErrors } from '../../names.ts';
 import { defaultPersistentVolumeClaim } from '../core/persistent-volume-claim/index.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from '../shared/checks.ts';
 import { storageWarnings, validateClaimSpec } from '../shared/claim-spec.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
-import { columns, containerCells, type TablePrinter } from '../shared/table.ts';
+import { columns, containerCells } from '../shared/table.ts';
+import { onNewSpec } from '../shared/warnings.ts';
 import {
   availableAreReady,
   collisionCountKept,
@@ -14,12 +17,36 @@ import {
   counters,
   isZero,
   partsOfReplicas,
+  scaleOfReplicas,
   validateLongRunningTemplate,
   validateWorkloadSelector,
   workloadWarnings,
 } from '../shared/workloads.ts';
 
-export function defaultStatefulSet(set: StatefulSet): void {
+export const statefulSetRules: KindRules<StatefulSet> = {
+  needsSpec: true,
+  nameErrors: dns1123LabelErrors,
+  podSpecPath: 'spec.template.spec',
+  gatedFields: { MaxUnavailableStatefulSet: ['spec.updateStrategy.rollingUpdate.maxUnavailable'] },
+  applyDefaults: defaultStatefulSet,
+  desiredState: ({ spec }) => spec,
+  firstStatus: () => ({ availableReplicas: 0, replicas: 0 }),
+  validate: validateStatefulSet,
+  validateStatus: validateStatefulSetStatus,
+  warnings: onNewSpec(statefulSetWarnings),
+  scale: scaleOfReplicas(({ spec }) => spec.selector),
+  printer: {
+    columns: columns('Name', 'Ready', 'Age', '|Containers', '|Images'),
+    cells: ({ metadata, spec, status }, nowMs) => [
+      metadata.name,
+      `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
+      ageOf(metadata.creationTimestamp, nowMs),
+      ...containerCells(spec.template?.spec),
+    ],
+  },
+};
+
+function defaultStatefulSet(set: StatefulSet): void {
   const spec = set.spec;
   if (spec === undefined) return;
   defaultPodTemplate(spec.template);
@@ -53,7 +80,7 @@ const MUTABLE = [
   'minReadySeconds',
 ] as const;
 
-export function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors {
+function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors {
   const policy = spec.podManagementPolicy;
   if (!policy) yield required('spec.podManagementPolicy');
   else if (policy !== 'OrderedReady' && policy !== 'Parallel') {
@@ -138,10 +165,7 @@ const STATEFUL_SET: Counters<NonNullable<StatefulSet['status']>> = [
   'collisionCount',
 ];
 
-export function* validateStatefulSetStatus(
-  { status = { replicas: 0 } }: StatefulSet,
-  old: StatefulSet,
-): Errors {
+function* validateStatefulSetStatus({ status = { replicas: 0 } }: StatefulSet, old: StatefulSet): Errors {
   yield* counters(status, STATEFUL_SET);
   const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
   yield* partsOfReplicas(status, parts);
@@ -149,7 +173,7 @@ export function* validateStatefulSetStatus(
   yield* collisionCountKept(status, old.status);
 }
 
-export function* statefulSetWarnings(set: StatefulSet): Iterable<string> {
+function* statefulSetWarnings(set: StatefulSet): Iterable<string> {
   yield* workloadWarnings(set);
   for (const [index, { spec }] of (set.spec?.volumeClaimTemplates ?? []).entries())
     if (spec !== undefined) yield* storageWarnings(spec, `spec.volumeClaimTemplates[${index}]`);
@@ -158,13 +182,3 @@ export function* statefulSetWarnings(set: StatefulSet): Iterable<string> {
     yield `spec.revisionHistoryLimit: ${why}`;
   }
 }
-
-export const statefulSetPrinter: TablePrinter<StatefulSet> = {
-  columns: columns('Name', 'Ready', 'Age', '|Containers', '|Images'),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
-    ageOf(metadata.creationTimestamp, nowMs),
-    ...containerCells(spec.template?.spec),
-  ],
-};

@@ -1,17 +1,61 @@
 import { invalid, required } from '../../field-errors.ts';
 import type { CronJob } from '../../generated/types.ts';
 import { CronError, parseCron } from '../../helpers/cron-schedule.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { dns1123SubdomainErrors } from '../../names.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, nonNegative, oneOf } from '../shared/checks.ts';
-import { boolText, columns, containerCells, NONE, type TablePrinter } from '../shared/table.ts';
-import { defaultJobSpec } from './job/index.ts';
+import { boolText, columns, containerCells, NONE } from '../shared/table.ts';
+import { hostnameWarnings, onNewSpec } from '../shared/warnings.ts';
+import { defaultJobSpec, jobWarnings } from './job/index.ts';
 import { validateJobSpec } from './job/validation.ts';
 
 /** The names of a job's pods are derived from the job's name, and those of a cron job's jobs from its own. Both need room for a suffix. */
-export const CRON_JOB_NAME_MAX = 52;
+const CRON_JOB_NAME_MAX = 52;
 
-export function defaultCronJob(cronJob: CronJob): void {
+export const cronJobRules: KindRules<CronJob> = {
+  needsSpec: true,
+  nameErrors: (name) => [
+    ...dns1123SubdomainErrors(name),
+    ...(name.length > CRON_JOB_NAME_MAX ? [`must be no more than ${CRON_JOB_NAME_MAX} characters`] : []),
+  ],
+  podSpecPath: 'spec.jobTemplate.spec.template.spec',
+  applyDefaults: defaultCronJob,
+  desiredState: ({ spec }) => spec,
+  validate: validateCronJob,
+  warnings: onNewSpec((job, isNew) => [
+    ...(isNew ? hostnameWarnings(job) : []),
+    ...jobWarnings(job.spec?.jobTemplate.spec, 'spec.jobTemplate.spec'),
+  ]),
+  printer: {
+    columns: columns(
+      'Name',
+      'Schedule',
+      'Timezone',
+      'Suspend:boolean',
+      'Active:integer',
+      'Last Schedule',
+      'Age',
+      '|Containers',
+      '|Images',
+      '|Selector',
+    ),
+    cells: ({ metadata, spec, status }, nowMs) => [
+      metadata.name,
+      spec.schedule,
+      spec.timeZone ?? NONE,
+      boolText(spec.suspend),
+      (status?.active ?? []).length,
+      status?.lastScheduleTime ? ageOf(status.lastScheduleTime, nowMs) : NONE,
+      ageOf(metadata.creationTimestamp, nowMs),
+      ...containerCells(spec.jobTemplate?.spec?.template?.spec),
+      formatLabelSelector(spec.jobTemplate?.spec?.selector),
+    ],
+  },
+};
+
+function defaultCronJob(cronJob: CronJob): void {
   const spec = cronJob.spec;
   if (spec === undefined) return;
   spec.concurrencyPolicy ||= 'Allow';
@@ -21,7 +65,7 @@ export function defaultCronJob(cronJob: CronJob): void {
   if (spec.jobTemplate?.spec !== undefined) defaultJobSpec(spec.jobTemplate.spec);
 }
 
-export function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
+function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
   yield* validateSchedule(spec.schedule, spec.timeZone, old?.spec.schedule);
   if (old === undefined || old.spec.timeZone !== spec.timeZone) yield* validateTimeZone(spec.timeZone);
   yield* nonNegative('spec.startingDeadlineSeconds', spec.startingDeadlineSeconds);
@@ -107,29 +151,3 @@ export function cronError(schedule: string): string | undefined {
     throw error;
   }
 }
-
-export const cronJobPrinter: TablePrinter<CronJob> = {
-  columns: columns(
-    'Name',
-    'Schedule',
-    'Timezone',
-    'Suspend:boolean',
-    'Active:integer',
-    'Last Schedule',
-    'Age',
-    '|Containers',
-    '|Images',
-    '|Selector',
-  ),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    spec.schedule,
-    spec.timeZone ?? NONE,
-    boolText(spec.suspend),
-    (status?.active ?? []).length,
-    status?.lastScheduleTime ? ageOf(status.lastScheduleTime, nowMs) : NONE,
-    ageOf(metadata.creationTimestamp, nowMs),
-    ...containerCells(spec.jobTemplate?.spec?.template?.spec),
-    formatLabelSelector(spec.jobTemplate?.spec?.selector),
-  ],
-};

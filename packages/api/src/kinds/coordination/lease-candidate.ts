@@ -1,11 +1,28 @@
 import { invalid, required } from '../../field-errors.ts';
 import type { LeaseCandidate } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { configMapKeyErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 import { STRATEGIES, validateStrategy } from './lease.ts';
 
-export function* validateLeaseCandidate({ spec }: LeaseCandidate, old?: LeaseCandidate): Errors {
+export const leaseCandidateRules: KindRules<LeaseCandidate> = {
+  nameErrors: configMapKeyErrors,
+  validate: validateLeaseCandidate,
+  printer: {
+    columns: columns('Name', 'LeaseName', 'BinaryVersion', 'EmulationVersion', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => [
+      metadata.name,
+      spec?.leaseName ?? '',
+      spec?.binaryVersion ?? '',
+      spec?.emulationVersion ?? '',
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateLeaseCandidate({ spec }: LeaseCandidate, old?: LeaseCandidate): Errors {
   if (!spec.leaseName) yield required('spec.leaseName');
   const emulation = versionOf(spec.emulationVersion);
   const binary = versionOf(spec.binaryVersion);
@@ -40,14 +57,3 @@ function isOlder(a: readonly number[], b: readonly number[]): boolean {
   const first = a.findIndex((part, i) => part !== b[i]);
   return first >= 0 && (a[first] ?? 0) < (b[first] ?? 0);
 }
-
-export const leaseCandidatePrinter: TablePrinter<LeaseCandidate> = {
-  columns: columns('Name', 'LeaseName', 'BinaryVersion', 'EmulationVersion', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name,
-    spec?.leaseName ?? '',
-    spec?.binaryVersion ?? '',
-    spec?.emulationVersion ?? '',
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

@@ -1,13 +1,28 @@
 import { forbidden, notSupported } from '../../field-errors.ts';
 import type { Lease } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { qualifiedNameErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { because, type Errors, nonNegative, positive } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
 export const STRATEGIES = ['OldestEmulationVersion'];
 
-export function* validateLease({ spec }: Lease): Errors {
+export const leaseRules: KindRules<Lease> = {
+  allowsCreateOnUpdate: true,
+  allowsUnconditionalUpdate: false,
+  validate: validateLease,
+  printer: {
+    columns: columns('Name', 'Holder', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => [
+      metadata.name,
+      spec?.holderIdentity ?? '',
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateLease({ spec }: Lease): Errors {
   yield* positive('spec.leaseDurationSeconds', spec?.leaseDurationSeconds);
   yield* nonNegative('spec.leaseTransitions', spec?.leaseTransitions);
   if (spec?.strategy !== undefined) yield* validateStrategy(spec.strategy);
@@ -21,12 +36,3 @@ export function* validateStrategy(strategy: string): Errors {
   if (strategy.includes('/')) yield* because(field, strategy, qualifiedNameErrors(strategy));
   else if (!STRATEGIES.includes(strategy)) yield notSupported(field, strategy, STRATEGIES);
 }
-
-export const leasePrinter: TablePrinter<Lease> = {
-  columns: columns('Name', 'Holder', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name,
-    spec?.holderIdentity ?? '',
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

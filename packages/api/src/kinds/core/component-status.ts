@@ -1,21 +1,15 @@
-import type { KubeObject } from '../../meta.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import type { ComponentStatus } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { columns } from '../shared/table.ts';
 
-/** Upstream's ComponentStatus, which is never stored. */
-interface ComponentStatus extends KubeObject {
-  readonly conditions?: readonly {
-    readonly type: string;
-    readonly status: string;
-    readonly message?: string;
-    readonly error?: string;
-  }[];
-}
-
-export const componentStatusPrinter: TablePrinter<ComponentStatus> = {
-  columns: columns('Name', 'Status', 'Message', 'Error'),
-  cells: ({ metadata, conditions }) => {
-    const health = conditions?.find(({ type }) => type === 'Healthy');
-    const word = health === undefined ? 'Unknown' : health.status === 'True' ? 'Healthy' : 'Unhealthy';
-    return [metadata.name, word, health?.message ?? '', health?.error ?? ''];
+/** A ComponentStatus is never stored: the API server asks the components when a client asks for it. */
+export const componentStatusRules: KindRules<ComponentStatus> = {
+  printer: {
+    columns: columns('Name', 'Status', 'Message', 'Error'),
+    cells: ({ metadata, conditions }) => {
+      const health = conditions?.find(({ type }) => type === 'Healthy');
+      const word = health === undefined ? 'Unknown' : health.status === 'True' ? 'Healthy' : 'Unhealthy';
+      return [metadata.name, word, health?.message ?? '', health?.error ?? ''];
+    },
   },
 };

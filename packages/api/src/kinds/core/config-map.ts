@@ -1,20 +1,36 @@
 import { forbidden, invalid, tooLong } from '../../field-errors.ts';
 import type { ConfigMap } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { configMapKeyErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { because, type Errors } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { byPlainName } from '../shared/quota.ts';
+import { columns } from '../shared/table.ts';
+
+export const configMapRules: KindRules<ConfigMap> = {
+  applyDefaults: defaultConfigMap,
+  validate: validateConfigMap,
+  quota: byPlainName,
+  printer: {
+    columns: columns('Name', 'Data', 'Age'),
+    cells: ({ metadata, data, binaryData }, nowMs) => [
+      metadata.name,
+      Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
 
 /** Only nulls have to be removed. Upstream's empty map is in the stored form only and never visible. */
-export function defaultConfigMap(map: ConfigMap): void {
+function defaultConfigMap(map: ConfigMap): void {
   if (map.data === null) delete map.data;
 }
 
 export const BYTES_MAX = 1024 * 1024;
 export const FROZEN = 'field is immutable when `immutable` is set';
 
-export function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
+function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
   if (old?.immutable === true) {
     if (map.immutable !== true) yield forbidden('immutable', FROZEN);
     for (const field of ['data', 'binaryData'] as const) {
@@ -34,12 +50,3 @@ export function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
   }
   if (bytes > BYTES_MAX) yield tooLong('', BYTES_MAX);
 }
-
-export const configMapPrinter: TablePrinter<ConfigMap> = {
-  columns: columns('Name', 'Data', 'Age'),
-  cells: ({ metadata, data, binaryData }, nowMs) => [
-    metadata.name,
-    Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

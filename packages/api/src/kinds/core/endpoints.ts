@@ -1,5 +1,6 @@
 import { required } from '../../field-errors.ts';
 import type { EndpointAddress, Endpoints } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
 import { ipAddress, ipWarnings, reachableIp } from '../shared/addresses.ts';
 import { ageOf } from '../shared/age.ts';
@@ -13,14 +14,31 @@ import {
   PROTOCOLS,
   qualifiedName,
 } from '../shared/checks.ts';
-import { columns, NONE, shortened, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE, shortened } from '../shared/table.ts';
 
-export function defaultEndpoints(endpoints: Endpoints): void {
+export const endpointsRules: KindRules<Endpoints> = {
+  allowsCreateOnUpdate: true,
+  applyDefaults: defaultEndpoints,
+  validate: validateEndpoints,
+  warnings: endpointsWarnings,
+  printer: {
+    columns: columns('Name', 'Endpoints', 'Age'),
+    cells: ({ metadata, subsets }, nowMs) => {
+      const all = (subsets ?? []).flatMap(({ addresses = [], ports = [] }) => {
+        if (ports.length === 0) return addresses.map(({ ip }) => ip);
+        return ports.flatMap(({ port }) => addresses.map(({ ip }) => `${bracketed(ip)}:${port}`));
+      });
+      return [metadata.name, shortened(all, NONE), ageOf(metadata.creationTimestamp, nowMs)];
+    },
+  },
+};
+
+function defaultEndpoints(endpoints: Endpoints): void {
   for (const subset of endpoints.subsets ?? [])
     for (const port of subset.ports ?? []) port.protocol ||= 'TCP';
 }
 
-export function* validateEndpoints({ subsets }: Endpoints): Errors {
+function* validateEndpoints({ subsets }: Endpoints): Errors {
   for (const [index, { addresses = [], notReadyAddresses = [], ports = [] }] of (subsets ?? []).entries()) {
     const at = `subsets[${index}]`;
     if (addresses.length + notReadyAddresses.length === 0) {
@@ -48,23 +66,12 @@ function* validateAddress(address: EndpointAddress, path: string): Errors {
   yield* reachableIp(`${path}.ip`, address.ip);
 }
 
-export function* endpointsWarnings({ subsets }: Endpoints): Iterable<string> {
+function* endpointsWarnings({ subsets }: Endpoints): Iterable<string> {
   for (const [index, subset] of (subsets ?? []).entries())
     for (const list of ['addresses', 'notReadyAddresses'] as const)
       for (const [i, { ip }] of (subset[list] ?? []).entries())
         yield* ipWarnings(ip, `subsets[${index}].${list}[${i}].ip`);
 }
-
-export const endpointsPrinter: TablePrinter<Endpoints> = {
-  columns: columns('Name', 'Endpoints', 'Age'),
-  cells: ({ metadata, subsets }, nowMs) => {
-    const all = (subsets ?? []).flatMap(({ addresses = [], ports = [] }) => {
-      if (ports.length === 0) return addresses.map(({ ip }) => ip);
-      return ports.flatMap(({ port }) => addresses.map(({ ip }) => `${bracketed(ip)}:${port}`));
-    });
-    return [metadata.name, shortened(all, NONE), ageOf(metadata.creationTimestamp, nowMs)];
-  },
-};
 
 function bracketed(ip: string): string {
   return ip.includes(':') ? `[${ip}]` : ip;

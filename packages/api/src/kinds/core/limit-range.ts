@@ -1,6 +1,7 @@
 import { duplicate, forbidden, invalid, required } from '../../field-errors.ts';
 import type { LimitRange, LimitRangeItem } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { compareQuantities, isQuantity, parseQuantity } from '../../quantity.ts';
 import { type Errors, qualifiedName } from '../shared/checks.ts';
 import {
@@ -10,8 +11,14 @@ import {
   validateResourceName,
 } from '../shared/resources.ts';
 
+export const limitRangeRules: KindRules<LimitRange> = {
+  allowsCreateOnUpdate: true,
+  applyDefaults: defaultLimitRange,
+  validate: validateLimitRange,
+};
+
 /** For containers: the default is the maximum if there is none, and the default request is the default or else the minimum. */
-export function defaultLimitRange(range: LimitRange): void {
+function defaultLimitRange(range: LimitRange): void {
   for (const item of range.spec?.limits ?? []) {
     if (item.type === 'Container') {
       item.default = { ...item.max, ...item.default };
@@ -25,7 +32,7 @@ export function defaultLimitRange(range: LimitRange): void {
 
 const LIMIT_TYPES = ['Container', 'PersistentVolumeClaim', 'Pod'];
 
-export function* validateLimitRange({ spec }: LimitRange): Errors {
+function* validateLimitRange({ spec }: LimitRange): Errors {
   const types = new Set<string>();
   for (const [index, item] of (spec?.limits ?? []).entries()) {
     const at = `spec.limits[${index}]`;

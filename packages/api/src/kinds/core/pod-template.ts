@@ -1,24 +1,31 @@
 import { required } from '../../field-errors.ts';
 import type { PodTemplate } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import type { Errors } from '../shared/checks.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { validatePodTemplateSpec } from '../shared/pod-template/spec.ts';
-import { columns, containerCells, labelsText, type TablePrinter } from '../shared/table.ts';
+import { podWarnings } from '../shared/pod-template/warnings.ts';
+import { columns, containerCells, labelsText } from '../shared/table.ts';
+import { onCreate } from '../shared/warnings.ts';
 
-export function defaultPodTemplateKind(template: PodTemplate): void {
-  defaultPodTemplate(template.template);
-}
+export const podTemplateRules: KindRules<PodTemplate> = {
+  podSpecPath: 'template.spec',
+  applyDefaults: ({ template }) => defaultPodTemplate(template),
+  desiredState: ({ template }) => template,
+  validate: validatePodTemplate,
+  warnings: onCreate(({ template }) => podWarnings(template, 'template.')),
+  deletion: { answersWithObject: true },
+  printer: {
+    columns: columns('Name', 'Containers', 'Images', 'Pod Labels'),
+    cells: ({ metadata, template }) => [
+      metadata.name,
+      ...containerCells(template?.spec),
+      labelsText(template?.metadata?.labels),
+    ],
+  },
+};
 
-export function* validatePodTemplate({ template }: PodTemplate): Errors {
+function* validatePodTemplate({ template }: PodTemplate): Errors {
   if (template === undefined) yield required('template');
   else yield* validatePodTemplateSpec(template, 'template');
 }
-
-export const podTemplatePrinter: TablePrinter<PodTemplate> = {
-  columns: columns('Name', 'Containers', 'Images', 'Pod Labels'),
-  cells: ({ metadata, template }) => [
-    metadata.name,
-    ...containerCells(template?.spec),
-    labelsText(template?.metadata?.labels),
-  ],
-};

@@ -5,17 +5,40 @@ import type {
   ScopedResourceSelectorRequirement,
 } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import type { Errors } from '../shared/checks.ts';
+import { byPlainName } from '../shared/quota.ts';
 import {
   canonicalizeResources,
   isStandardForQuota,
   validateAmount,
   validateQuotaName,
 } from '../shared/resources.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
-export function defaultResourceQuota(quota: ResourceQuota): void {
+/** How other objects count for a quota is in the `quota` of their own rules. */
+export const resourceQuotaRules: KindRules<ResourceQuota> = {
+  applyDefaults: defaultResourceQuota,
+  validate: validateResourceQuota,
+  validateStatus: validateQuotaStatus,
+  deletion: { answersWithObject: true },
+  quota: byPlainName,
+  printer: {
+    columns: columns('Name', 'Request', 'Limit', 'Age'),
+    cells: ({ metadata, status }, nowMs) => {
+      const usage = (isLimit: boolean) =>
+        Object.entries(status?.hard ?? {})
+          .filter(([resource]) => resource.startsWith('limits.') === isLimit)
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+          .map(([resource, hard]) => `${resource}: ${ownValue(status?.used, resource) ?? '0'}/${hard}`)
+          .join(', ');
+      return [metadata.name, usage(false), usage(true), ageOf(metadata.creationTimestamp, nowMs)];
+    },
+  },
+};
+
+function defaultResourceQuota(quota: ResourceQuota): void {
   quota.spec ??= {};
   canonicalizeResources(quota.spec.hard);
   canonicalizeResources(quota.status?.hard);
@@ -41,7 +64,7 @@ const OPPOSITES = [
   ['Terminating', 'NotTerminating'],
 ] as const;
 
-export function* validateResourceQuota(quota: ResourceQuota, old?: ResourceQuota): Errors {
+function* validateResourceQuota(quota: ResourceQuota, old?: ResourceQuota): Errors {
   const { spec } = quota;
   for (const [name, amount] of Object.entries(spec.hard ?? {})) {
     yield* validateQuotaName(name, `spec.hard[${name}]`);
@@ -108,7 +131,7 @@ function* validateRequirement(
   } else yield invalid(`${path}.operator`, operator, 'not a valid selector operator');
 }
 
-export function* validateQuotaStatus({ status }: ResourceQuota): Errors {
+function* validateQuotaStatus({ status }: ResourceQuota): Errors {
   for (const list of ['hard', 'used'] as const) {
     for (const [name, amount] of Object.entries(status?.[list] ?? {})) {
       const at = `status.${list}[${name}]`;
@@ -117,16 +140,3 @@ export function* validateQuotaStatus({ status }: ResourceQuota): Errors {
     }
   }
 }
-
-export const resourceQuotaPrinter: TablePrinter<ResourceQuota> = {
-  columns: columns('Name', 'Request', 'Limit', 'Age'),
-  cells: ({ metadata, status }, nowMs) => {
-    const usage = (isLimit: boolean) =>
-      Object.entries(status?.hard ?? {})
-        .filter(([resource]) => resource.startsWith('limits.') === isLimit)
-        .sort(([a], [b]) => (a < b ? -1 : 1))
-        .map(([resource, hard]) => `${resource}: ${ownValue(status?.used, resource) ?? '0'}/${hard}`)
-        .join(', ');
-    return [metadata.name, usage(false), usage(true), ageOf(metadata.creationTimestamp, nowMs)];
-  },
-};

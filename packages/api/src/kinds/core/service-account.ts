@@ -1,14 +1,24 @@
 import type { ServiceAccount } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
+import { agePrinter } from '../shared/table.ts';
+
+export const serviceAccountRules: KindRules<ServiceAccount> = {
+  prepareForCreate: keepSecretNames,
+  prepareForUpdate: keepSecretNames,
+  warnings: accountWarnings,
+  deletion: { answersWithObject: true },
+  printer: agePrinter,
+};
 
 /** Secrets of a service account are in its own namespace, so that a name is enough. */
-export function keepSecretNames(account: ServiceAccount): void {
+function keepSecretNames(account: ServiceAccount): void {
   if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name }) => ({ name }));
 }
 
 const MOUNTABLE_SECRETS = 'kubernetes.io/enforce-mountable-secrets';
 
-export function* accountWarnings({ metadata }: KubeObject, old?: KubeObject): Iterable<string> {
+function* accountWarnings({ metadata }: KubeObject, old?: KubeObject): Iterable<string> {
   const isNew = old?.metadata.annotations?.[MOUNTABLE_SECRETS] === undefined;
   if (metadata.annotations?.[MOUNTABLE_SECRETS] === undefined || !isNew) return;
   const why = 'deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets';

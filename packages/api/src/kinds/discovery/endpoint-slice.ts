@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { duplicate, invalid, notSupported, required, tooMany } from '../../field-errors.ts';
 import type { Endpoint, EndpointHints, EndpointSlice } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors } from '../../names.ts';
 import { ipAddress, listedIpWarnings, reachableIp } from '../shared/addresses.ts';
@@ -18,9 +19,39 @@ import {
   qualifiedName,
 } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
-import { columns, shortened, type TablePrinter, UNSET } from '../shared/table.ts';
+import { columns, shortened, UNSET } from '../shared/table.ts';
 
-export function defaultEndpointSlice(slice: EndpointSlice): void {
+export const endpointSliceRules: KindRules<EndpointSlice> = {
+  applyDefaults: defaultEndpointSlice,
+  desiredState: ({ endpoints, ports, addressType, metadata }) => [
+    endpoints,
+    ports,
+    addressType,
+    metadata.labels,
+  ],
+  prepareForCreate: dropTopology,
+  prepareForUpdate: dropTopology,
+  validate: validateEndpointSlice,
+  warnings: sliceWarnings,
+  printer: {
+    columns: columns('Name', 'AddressType', 'Ports', 'Endpoints', 'Age'),
+    cells: ({ metadata, addressType, ports, endpoints }, nowMs) => [
+      metadata.name,
+      addressType,
+      shortened(
+        (ports ?? []).map(({ name, port }) => String(port ?? (name || '*'))),
+        UNSET,
+      ),
+      shortened(
+        (endpoints ?? []).flatMap(({ addresses }) => addresses),
+        UNSET,
+      ),
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function defaultEndpointSlice(slice: EndpointSlice): void {
   for (const port of slice.ports ?? []) {
     port.name ??= '';
     port.protocol ??= 'TCP';
@@ -30,7 +61,7 @@ export function defaultEndpointSlice(slice: EndpointSlice): void {
 const HOST_NAME = 'kubernetes.io/hostname';
 
 /** An endpoint names its node in a field today, and its zone in another one. */
-export function dropTopology(slice: EndpointSlice, old?: EndpointSlice): void {
+function dropTopology(slice: EndpointSlice, old?: EndpointSlice): void {
   const endpoints = slice.endpoints ?? [];
   if (endpoints.every(({ deprecatedTopology }) => deprecatedTopology === undefined)) return;
   if (old !== undefined && semanticEqual(endpoints, old.endpoints)) return;
@@ -48,7 +79,7 @@ const ADDRESSES_MAX = 100;
 const TOPOLOGY_LABELS_MAX = 16;
 const HINTS_MAX = 8;
 
-export function* validateEndpointSlice(slice: EndpointSlice, old?: EndpointSlice): Errors {
+function* validateEndpointSlice(slice: EndpointSlice, old?: EndpointSlice): Errors {
   yield* oneOf('addressType', slice.addressType, ADDRESS_TYPES);
   yield* validateSlicePorts(slice);
   const found = [...validateSliceEndpoints(slice)];
@@ -140,7 +171,7 @@ function* validateSlicePorts({ ports }: EndpointSlice): Errors {
   }
 }
 
-export function* sliceWarnings(
+function* sliceWarnings(
   { addressType, endpoints }: EndpointSlice,
   old: KubeObject | undefined,
 ): Iterable<string> {
@@ -149,20 +180,3 @@ export function* sliceWarnings(
   for (const [index, { addresses }] of (endpoints ?? []).entries())
     yield* listedIpWarnings(addresses, `endpoints[${index}].addresses`);
 }
-
-export const endpointSlicePrinter: TablePrinter<EndpointSlice> = {
-  columns: columns('Name', 'AddressType', 'Ports', 'Endpoints', 'Age'),
-  cells: ({ metadata, addressType, ports, endpoints }, nowMs) => [
-    metadata.name,
-    addressType,
-    shortened(
-      (ports ?? []).map(({ name, port }) => String(port ?? (name || '*'))),
-      UNSET,
-    ),
-    shortened(
-      (endpoints ?? []).flatMap(({ addresses }) => addresses),
-      UNSET,
-    ),
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

@@ -1,12 +1,9 @@
 import { duplicate, required } from '../../field-errors.ts';
+import type { FlowSchema, PriorityLevelConfiguration } from '../../generated/types.ts';
 import type { Errors } from '../shared/checks.ts';
 
-interface WithConditions {
-  readonly status?: { readonly conditions?: readonly { readonly type?: string | undefined }[] | undefined };
-}
-
 /** Flow schemas and priority levels: each condition has a type of its own. */
-export function* validateConditionTypes({ status }: WithConditions): Errors {
+export function* validateConditionTypes({ status }: FlowSchema | PriorityLevelConfiguration): Errors {
   const types = new Set<string>();
   for (const [index, { type = '' }] of (status?.conditions ?? []).entries()) {
     const at = `status.conditions[${index}].type`;

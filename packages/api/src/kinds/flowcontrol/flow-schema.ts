@@ -8,12 +8,48 @@ import type {
 import { getCondition } from '../../helpers/conditions.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, dnsSubdomain, type Errors, oneOf } from '../shared/checks.ts';
-import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE } from '../shared/table.ts';
+import { validateConditionTypes } from './conditions.ts';
 
-export function defaultFlowSchema(schema: FlowSchema): void {
+/** A flow schema says which requests belong to a priority level. */
+export const flowSchemaRules: KindRules<FlowSchema> = {
+  applyDefaults: defaultFlowSchema,
+  desiredState: ({ spec }) => spec,
+  validate: validateFlowSchema,
+  validateStatus: validateConditionTypes,
+  printer: {
+    // As in upstream, the schema that is tried first comes first.
+    order: (a, b) => (a.spec?.matchingPrecedence ?? 0) - (b.spec?.matchingPrecedence ?? 0),
+    columns: columns(
+      'Name',
+      'PriorityLevel',
+      'MatchingPrecedence',
+      'DistinguisherMethod',
+      'Age',
+      'MissingPL',
+    ),
+    cells: ({ metadata, spec, status }, nowMs) => {
+      const dangling = getCondition(
+        (status?.conditions ?? []).map((c) => ({ type: c.type ?? '', status: c.status ?? '' })),
+        'Dangling',
+      );
+      return [
+        metadata.name,
+        spec?.priorityLevelConfiguration?.name ?? '',
+        spec?.matchingPrecedence ?? 0,
+        spec?.distinguisherMethod?.type ?? NONE,
+        ageOf(metadata.creationTimestamp, nowMs),
+        dangling?.status ?? '?',
+      ];
+    },
+  },
+};
+
+function defaultFlowSchema(schema: FlowSchema): void {
   if (schema.spec !== undefined) schema.spec.matchingPrecedence ||= 1000;
 }
 
@@ -43,7 +79,7 @@ const MANDATORY_FLOW_SCHEMAS: Readonly<Record<string, FlowSchema['spec']>> = {
   },
 };
 
-export function* validateFlowSchema({ metadata, spec }: FlowSchema): Errors {
+function* validateFlowSchema({ metadata, spec }: FlowSchema): Errors {
   const precedence = spec?.matchingPrecedence ?? 0;
   const path = 'spec.matchingPrecedence';
   if (precedence <= 0) yield invalid(path, precedence, 'must be a positive value');
@@ -158,23 +194,3 @@ function urlPathError(path: string): string | undefined {
   if (path.includes('//')) return 'must not contain double slash';
   return /^[^*]*(\/\*)?$/.test(path) ? undefined : 'wildcard can only do suffix matching';
 }
-
-export const flowSchemaPrinter: TablePrinter<FlowSchema> = {
-  // As in upstream, the schema that is tried first comes first.
-  order: (a, b) => (a.spec?.matchingPrecedence ?? 0) - (b.spec?.matchingPrecedence ?? 0),
-  columns: columns('Name', 'PriorityLevel', 'MatchingPrecedence', 'DistinguisherMethod', 'Age', 'MissingPL'),
-  cells: ({ metadata, spec, status }, nowMs) => {
-    const dangling = getCondition(
-      (status?.conditions ?? []).map((c) => ({ type: c.type ?? '', status: c.status ?? '' })),
-      'Dangling',
-    );
-    return [
-      metadata.name,
-      spec?.priorityLevelConfiguration?.name ?? '',
-      spec?.matchingPrecedence ?? 0,
-      spec?.distinguisherMethod?.type ?? NONE,
-      ageOf(metadata.creationTimestamp, nowMs),
-      dangling?.status ?? '?',
-    ];
-  },
-};

@@ -5,11 +5,44 @@ import type {
   QueuingConfiguration,
 } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, oneOf } from '../shared/checks.ts';
-import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE } from '../shared/table.ts';
+import { validateConditionTypes } from './conditions.ts';
 
-export function defaultPriorityLevel(level: PriorityLevelConfiguration): void {
+/** A priority level limits how many of its requests are served at once. */
+export const priorityLevelRules: KindRules<PriorityLevelConfiguration> = {
+  applyDefaults: defaultPriorityLevel,
+  desiredState: ({ spec }) => spec,
+  validate: validatePriorityLevel,
+  validateStatus: validateConditionTypes,
+  printer: {
+    columns: columns(
+      'Name',
+      'Type',
+      'NominalConcurrencyShares',
+      'Queues',
+      'HandSize',
+      'QueueLengthLimit',
+      'Age',
+    ),
+    cells: ({ metadata, spec }, nowMs) => {
+      const queuing = spec?.limited?.limitResponse?.queuing;
+      return [
+        metadata.name,
+        spec?.type ?? '',
+        spec?.limited?.nominalConcurrencyShares ?? NONE,
+        queuing?.queues ?? NONE,
+        queuing?.handSize ?? NONE,
+        queuing?.queueLengthLimit ?? NONE,
+        ageOf(metadata.creationTimestamp, nowMs),
+      ];
+    },
+  },
+};
+
+function defaultPriorityLevel(level: PriorityLevelConfiguration): void {
   const spec = level.spec;
   if (spec?.exempt !== undefined) {
     spec.exempt.nominalConcurrencyShares ??= 0;
@@ -33,7 +66,7 @@ const CATCH_ALL_LEVEL: PriorityLevelConfiguration['spec'] = {
   limited: { nominalConcurrencyShares: 5, lendablePercent: 0, limitResponse: { type: 'Reject' } },
 };
 
-export function* validatePriorityLevel({ metadata, spec }: PriorityLevelConfiguration): Errors {
+function* validatePriorityLevel({ metadata, spec }: PriorityLevelConfiguration): Errors {
   const { type, limited, exempt } = spec ?? {};
   if ((metadata.name === 'exempt') !== (type === 'Exempt'))
     yield invalid('spec.type', type ?? '', "type must be 'Exempt' if and only if name is 'exempt'");
@@ -101,27 +134,3 @@ function* validateQueuing(queuing: QueuingConfiguration, path: string): Errors {
     yield invalid(`${path}.handSize`, handSize, `${bits} should not be greater than ${HASH_BITS_MAX}`);
   }
 }
-
-export const priorityLevelPrinter: TablePrinter<PriorityLevelConfiguration> = {
-  columns: columns(
-    'Name',
-    'Type',
-    'NominalConcurrencyShares',
-    'Queues',
-    'HandSize',
-    'QueueLengthLimit',
-    'Age',
-  ),
-  cells: ({ metadata, spec }, nowMs) => {
-    const queuing = spec?.limited?.limitResponse?.queuing;
-    return [
-      metadata.name,
-      spec?.type ?? '',
-      spec?.limited?.nominalConcurrencyShares ?? NONE,
-      queuing?.queues ?? NONE,
-      queuing?.handSize ?? NONE,
-      queuing?.queueLengthLimit ?? NONE,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ];
-  },
-};

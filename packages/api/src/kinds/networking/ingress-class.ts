@@ -1,17 +1,38 @@
 import { forbidden, required, tooLong } from '../../field-errors.ts';
 import type { IngressClass, IngressClassParametersReference } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, domainPrefixedPath, type Errors, immutable, oneOf } from '../shared/checks.ts';
-import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE } from '../shared/table.ts';
 import { validateReference } from './ingress.ts';
 
-export function defaultIngressClass({ spec }: IngressClass): void {
+export const ingressClassRules: KindRules<IngressClass> = {
+  applyDefaults: defaultIngressClass,
+  desiredState: ({ spec }) => spec,
+  validate: validateIngressClass,
+  printer: {
+    columns: columns('Name', 'Controller', 'Parameters', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => {
+      const parameters = spec?.parameters;
+      const kind = [parameters?.kind, parameters?.apiGroup].filter(Boolean).join('.');
+      const isDefault = metadata.annotations?.[IS_DEFAULT_CLASS] === 'true';
+      return [
+        isDefault ? `${metadata.name} (default)` : metadata.name,
+        spec?.controller ?? '',
+        parameters === undefined ? NONE : `${kind}/${parameters.name}`,
+        ageOf(metadata.creationTimestamp, nowMs),
+      ];
+    },
+  },
+};
+
+function defaultIngressClass({ spec }: IngressClass): void {
   if (spec?.parameters !== undefined) spec.parameters.scope ??= 'Cluster';
 }
 
 const CONTROLLER_BYTES_MAX = 250;
 
-export function* validateIngressClass({ spec }: IngressClass, old?: IngressClass): Errors {
+function* validateIngressClass({ spec }: IngressClass, old?: IngressClass): Errors {
   const { controller, parameters } = spec ?? {};
   if (old !== undefined) yield* immutable('spec.controller', controller, old.spec?.controller);
   if ((controller ?? '').length > CONTROLLER_BYTES_MAX)
@@ -32,18 +53,3 @@ function* validateParameters(parameters: IngressClassParametersReference, path: 
 }
 
 const IS_DEFAULT_CLASS = 'ingressclass.kubernetes.io/is-default-class';
-
-export const ingressClassPrinter: TablePrinter<IngressClass> = {
-  columns: columns('Name', 'Controller', 'Parameters', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => {
-    const parameters = spec?.parameters;
-    const kind = [parameters?.kind, parameters?.apiGroup].filter(Boolean).join('.');
-    const isDefault = metadata.annotations?.[IS_DEFAULT_CLASS] === 'true';
-    return [
-      isDefault ? `${metadata.name} (default)` : metadata.name,
-      spec?.controller ?? '',
-      parameters === undefined ? NONE : `${kind}/${parameters.name}`,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ];
-  },
-};

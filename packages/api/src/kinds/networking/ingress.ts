@@ -5,6 +5,7 @@ import type {
   IngressBackend,
   TypedLocalObjectReference,
 } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { dns1123SubdomainErrors, pathSegmentErrors, regexError } from '../../names.ts';
 import { ipAddress, isAddress } from '../shared/addresses.ts';
 import { ageOf } from '../shared/age.ts';
@@ -17,11 +18,36 @@ import {
   portNumberOrName,
 } from '../shared/checks.ts';
 import { balancerAddresses, reportedAddresses, validateHostname } from '../shared/load-balancer.ts';
-import { columns, NONE, shortened, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE, shortened } from '../shared/table.ts';
+import { onCreate } from '../shared/warnings.ts';
 
 const OLD_CLASS = 'kubernetes.io/ingress.class';
 
-export function* validateIngress({ metadata, spec }: Ingress, old?: Ingress): Errors {
+export const ingressRules: KindRules<Ingress> = {
+  desiredState: ({ spec }) => spec,
+  firstStatus: () => ({ loadBalancer: {} }),
+  validate: validateIngress,
+  validateStatus: validateIngressStatus,
+  warnings: onCreate(ingressWarnings),
+  printer: {
+    columns: columns('Name', 'Class', 'Hosts', 'Address', 'Ports', 'Age'),
+    cells: ({ metadata, spec, status }, nowMs) => {
+      const hosts = (spec?.rules ?? [])
+        .map(({ host }) => host)
+        .filter((host): host is string => Boolean(host));
+      return [
+        metadata.name,
+        spec?.ingressClassName ?? NONE,
+        hosts.length > 0 ? shortened(hosts, '') : '*',
+        balancerAddresses(status).join(','),
+        (spec?.tls ?? []).length > 0 ? '80, 443' : '80',
+        ageOf(metadata.creationTimestamp, nowMs),
+      ];
+    },
+  },
+};
+
+function* validateIngress({ metadata, spec }: Ingress, old?: Ingress): Errors {
   const { rules = [], defaultBackend, tls = [], ingressClassName } = spec ?? {};
   if (rules.length === 0 && defaultBackend === undefined)
     yield invalid('spec', rules, 'either `defaultBackend` or `rules` must be specified');
@@ -113,7 +139,7 @@ export function* validateReference(reference: TypedLocalObjectReference, path: s
   }
 }
 
-export function* validateIngressStatus({ status }: Ingress, old: Ingress): Errors {
+function* validateIngressStatus({ status }: Ingress, old: Ingress): Errors {
   const known = reportedAddresses(old);
   for (const [index, { ip, hostname }] of (status?.loadBalancer?.ingress ?? []).entries()) {
     const at = `status.loadBalancer.ingress[${index}]`;
@@ -124,22 +150,7 @@ export function* validateIngressStatus({ status }: Ingress, old: Ingress): Error
 
 const INGRESS_CLASS = 'kubernetes.io/ingress.class';
 
-export function* ingressWarnings({ metadata, spec }: Ingress): Iterable<string> {
+function* ingressWarnings({ metadata, spec }: Ingress): Iterable<string> {
   if (metadata.annotations?.[INGRESS_CLASS] !== undefined && spec?.ingressClassName === undefined)
     yield `annotation "${INGRESS_CLASS}" is deprecated, please use 'spec.ingressClassName' instead`;
 }
-
-export const ingressPrinter: TablePrinter<Ingress> = {
-  columns: columns('Name', 'Class', 'Hosts', 'Address', 'Ports', 'Age'),
-  cells: ({ metadata, spec, status }, nowMs) => {
-    const hosts = (spec?.rules ?? []).map(({ host }) => host).filter((host): host is string => Boolean(host));
-    return [
-      metadata.name,
-      spec?.ingressClassName ?? NONE,
-      hosts.length > 0 ? shortened(hosts, '') : '*',
-      balancerAddresses(status).join(','),
-      (spec?.tls ?? []).length > 0 ? '80, 443' : '80',
-      ageOf(metadata.creationTimestamp, nowMs),
-    ];
-  },
-};

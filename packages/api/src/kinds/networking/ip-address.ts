@@ -1,12 +1,28 @@
 import { required } from '../../field-errors.ts';
 import type { IPAddress } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
 import { canonicalIp } from '../shared/addresses.ts';
 import { ageOf } from '../shared/age.ts';
 import { because, dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
-import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE } from '../shared/table.ts';
 
-export function* validateIpAddress({ metadata, spec }: IPAddress, old?: IPAddress): Errors {
+/** An IPAddress stands for a cluster IP that is taken. */
+export const ipAddressRules: KindRules<IPAddress> = {
+  nameErrors: pathSegmentErrors,
+  validate: validateIpAddress,
+  printer: {
+    columns: columns('Name', 'ParentRef', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => {
+      const parent = spec?.parentRef;
+      const words = [parent?.resource, parent?.group].filter(Boolean).join('.');
+      const path = [words, parent?.namespace, parent?.name].filter(Boolean).join('/');
+      return [metadata.name, path || NONE, ageOf(metadata.creationTimestamp, nowMs)];
+    },
+  },
+};
+
+function* validateIpAddress({ metadata, spec }: IPAddress, old?: IPAddress): Errors {
   const parent = spec?.parentRef;
   if (old !== undefined) {
     yield* immutable('spec.parentRef', parent, old.spec?.parentRef);
@@ -24,13 +40,3 @@ export function* validateIpAddress({ metadata, spec }: IPAddress, old?: IPAddres
     else if (field !== 'namespace') yield required(`spec.parentRef.${field}`);
   }
 }
-
-export const ipAddressPrinter: TablePrinter<IPAddress> = {
-  columns: columns('Name', 'ParentRef', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => {
-    const parent = spec?.parentRef;
-    const words = [parent?.resource, parent?.group].filter(Boolean).join('.');
-    const path = [words, parent?.namespace, parent?.name].filter(Boolean).join('/');
-    return [metadata.name, path || NONE, ageOf(metadata.creationTimestamp, nowMs)];
-  },
-};

@@ -1,14 +1,30 @@
 import { type IpNetwork, parseNetwork } from '@kubelab/component-base/ip';
 import { forbidden, invalid, required } from '../../field-errors.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { cidr, cidrWarnings } from '../shared/addresses.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, optionalOneOf, portNumber, portNumberOrName } from '../shared/checks.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
-export function defaultNetworkPolicy(policy: NetworkPolicy): void {
+export const networkPolicyRules: KindRules<NetworkPolicy> = {
+  applyDefaults: defaultNetworkPolicy,
+  desiredState: ({ spec }) => spec,
+  validate: validateNetworkPolicy,
+  warnings: policyWarnings,
+  printer: {
+    columns: columns('Name', 'Pod-Selector', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => [
+      metadata.name,
+      formatLabelSelector(spec?.podSelector ?? {}),
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function defaultNetworkPolicy(policy: NetworkPolicy): void {
   policy.spec ??= {};
   const { spec } = policy;
   spec.podSelector ??= {};
@@ -19,7 +35,7 @@ export function defaultNetworkPolicy(policy: NetworkPolicy): void {
   spec.policyTypes = (spec.egress ?? []).length > 0 ? ['Ingress', 'Egress'] : ['Ingress'];
 }
 
-export function* validateNetworkPolicy({ spec }: NetworkPolicy): Errors {
+function* validateNetworkPolicy({ spec }: NetworkPolicy): Errors {
   if (spec === undefined) return;
   yield* validateLabelSelector(spec.podSelector, 'spec.podSelector');
   for (const [index, { ports, from }] of (spec.ingress ?? []).entries()) {
@@ -93,7 +109,7 @@ function isInside(part: IpNetwork, whole: IpNetwork): boolean {
   return isSmaller && part.first >> hostBits === whole.first >> hostBits;
 }
 
-export function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
+function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
   const rules = [
     ...(spec?.ingress ?? []).map(({ from }, i) => ({ peers: from, path: `spec.ingress[${i}].from` })),
     ...(spec?.egress ?? []).map(({ to }, i) => ({ peers: to, path: `spec.egress[${i}].to` })),
@@ -108,12 +124,3 @@ export function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
     }
   }
 }
-
-export const networkPolicyPrinter: TablePrinter<NetworkPolicy> = {
-  columns: columns('Name', 'Pod-Selector', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name,
-    formatLabelSelector(spec?.podSelector ?? {}),
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

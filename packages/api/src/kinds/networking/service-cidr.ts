@@ -1,14 +1,28 @@
 import { ipFamilyOf } from '@kubelab/component-base/ip';
 import { invalid, required } from '../../field-errors.ts';
 import type { ServiceCIDR } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { canonicalCidr } from '../shared/addresses.ts';
 import { ageOf } from '../shared/age.ts';
 import type { Errors } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
 const IMMUTABLE = 'field is immutable';
 
-export function* validateServiceCidr({ spec }: ServiceCIDR, old?: ServiceCIDR): Errors {
+/** Cluster IPs are taken from the ranges of ServiceCIDRs. */
+export const serviceCidrRules: KindRules<ServiceCIDR> = {
+  validate: validateServiceCidr,
+  printer: {
+    columns: columns('Name', 'CIDRs', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => [
+      metadata.name,
+      (spec?.cidrs ?? []).join(','),
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateServiceCidr({ spec }: ServiceCIDR, old?: ServiceCIDR): Errors {
   const cidrs = spec?.cidrs ?? [];
   if (old === undefined) {
     yield* validateCidrs(cidrs);
@@ -40,12 +54,3 @@ function* validateCidrs(cidrs: readonly string[]): Errors {
     yield invalid('spec.cidrs', cidrs, why);
   }
 }
-
-export const serviceCidrPrinter: TablePrinter<ServiceCIDR> = {
-  columns: columns('Name', 'CIDRs', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name,
-    (spec?.cidrs ?? []).join(','),
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

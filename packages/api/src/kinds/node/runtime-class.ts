@@ -1,14 +1,30 @@
 import { duplicate } from '../../field-errors.ts';
 import type { RuntimeClass } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors, immutable } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { validateTolerations } from '../shared/pod-template/affinity.ts';
 import { validateRequirements } from '../shared/resources.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
-export function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): Errors {
+export const runtimeClassRules: KindRules<RuntimeClass> = {
+  allowsCreateOnUpdate: true,
+  allowsUnconditionalUpdate: false,
+  validate: validateRuntimeClass,
+  warnings: runtimeClassWarnings,
+  printer: {
+    columns: columns('Name', 'Handler', 'Age'),
+    cells: ({ metadata, handler }, nowMs) => [
+      metadata.name,
+      handler,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): Errors {
   const { handler = '', overhead, scheduling } = runtimeClass as Partial<RuntimeClass>;
   if (old !== undefined) {
     yield* immutable('handler', handler, old.handler);
@@ -29,14 +45,9 @@ export function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeC
   }
 }
 
-export function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {
+function* runtimeClassWarnings({ scheduling }: RuntimeClass): Iterable<string> {
   for (const label of Object.keys(scheduling?.nodeSelector ?? {})) {
     const why = oldLabel(label);
     if (why !== undefined) yield `scheduling.nodeSelector: ${why}`;
   }
 }
-
-export const runtimeClassPrinter: TablePrinter<RuntimeClass> = {
-  columns: columns('Name', 'Handler', 'Age'),
-  cells: ({ metadata, handler }, nowMs) => [metadata.name, handler, ageOf(metadata.creationTimestamp, nowMs)],
-};

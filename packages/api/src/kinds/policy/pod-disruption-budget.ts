@@ -1,12 +1,31 @@
 import { invalid } from '../../field-errors.ts';
 import type { PodDisruptionBudget } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, intOrPercent, nonNegative, notMoreThanAll, optionalOneOf } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
-export function* validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Errors {
+export const podDisruptionBudgetRules: KindRules<PodDisruptionBudget> = {
+  allowsUnconditionalUpdate: false,
+  desiredState: ({ spec }) => spec,
+  firstStatus: () => ({ currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 }),
+  validate: validatePodDisruptionBudget,
+  validateStatus: validateDisruptionStatus,
+  printer: {
+    columns: columns('Name', 'Min Available', 'Max Unavailable', 'Allowed Disruptions:integer', 'Age'),
+    cells: ({ metadata, spec, status }, nowMs) => [
+      metadata.name,
+      String(spec?.minAvailable ?? 'N/A'),
+      String(spec?.maxUnavailable ?? 'N/A'),
+      status?.disruptionsAllowed ?? 0,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Errors {
   if (spec === undefined) return;
   if (spec.minAvailable !== undefined && spec.maxUnavailable !== undefined) {
     yield invalid('spec', spec, 'minAvailable and maxUnavailable cannot be both set');
@@ -20,19 +39,8 @@ export function* validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Err
   yield* optionalOneOf('spec.unhealthyPodEvictionPolicy', spec.unhealthyPodEvictionPolicy, policies);
 }
 
-export function* validateDisruptionStatus({ status }: PodDisruptionBudget): Errors {
+function* validateDisruptionStatus({ status }: PodDisruptionBudget): Errors {
   yield* validateConditions(status?.conditions, 'status.conditions');
   for (const field of ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const)
     yield* nonNegative(`status.${field}`, status?.[field]);
 }
-
-export const podDisruptionBudgetPrinter: TablePrinter<PodDisruptionBudget> = {
-  columns: columns('Name', 'Min Available', 'Max Unavailable', 'Allowed Disruptions:integer', 'Age'),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    String(spec?.minAvailable ?? 'N/A'),
-    String(spec?.maxUnavailable ?? 'N/A'),
-    status?.disruptionsAllowed ?? 0,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

@@ -1,7 +1,9 @@
 import type { ClusterRoleBinding } from '../../generated/types.ts';
-import type { Errors } from '../shared/checks.ts';
-import { validateRoleAndSubjects } from './role-binding.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { roleBindingRules, validateRoleAndSubjects } from './role-binding.ts';
 
-export function* validateClusterRoleBinding(binding: ClusterRoleBinding, old?: ClusterRoleBinding): Errors {
-  yield* validateRoleAndSubjects(binding, ['ClusterRole'], old);
-}
+/** A ClusterRoleBinding is a RoleBinding without a namespace, so that it cannot name a Role. */
+export const clusterRoleBindingRules: KindRules<ClusterRoleBinding> = {
+  ...roleBindingRules,
+  validate: (binding, old) => validateRoleAndSubjects(binding, ['ClusterRole'], old),
+};

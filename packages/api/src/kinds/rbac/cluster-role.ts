@@ -1,10 +1,18 @@
 import { invalid, required } from '../../field-errors.ts';
 import type { ClusterRole } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { pathSegmentErrors } from '../../names.ts';
 import type { Errors } from '../shared/checks.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
 import { validateRule } from './role.ts';
 
-export function* validateClusterRole(role: ClusterRole): Errors {
+export const clusterRoleRules: KindRules<ClusterRole> = {
+  allowsCreateOnUpdate: true,
+  nameErrors: pathSegmentErrors,
+  validate: validateClusterRole,
+};
+
+function* validateClusterRole(role: ClusterRole): Errors {
   for (const [index, rule] of (role.rules ?? []).entries())
     yield* validateRule(rule, false, `rules[${index}]`);
   if (role.aggregationRule === undefined) return;

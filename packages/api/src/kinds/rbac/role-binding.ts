@@ -1,22 +1,37 @@
 import { invalid, notSupported, required } from '../../field-errors.ts';
 import type { ClusterRoleBinding, RoleBinding, Subject } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { dns1123SubdomainErrors, pathSegmentErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { because, type Errors } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
 
-export function defaultRoleBinding(binding: RoleBinding | ClusterRoleBinding): void {
+export const roleBindingRules: KindRules<RoleBinding> = {
+  allowsCreateOnUpdate: true,
+  nameErrors: pathSegmentErrors,
+  applyDefaults: defaultRoleBinding,
+  validate: (binding, old) => validateRoleAndSubjects(binding, ['Role', 'ClusterRole'], old),
+  printer: {
+    columns: columns('Name', 'Role', 'Age', '|Users', '|Groups', '|ServiceAccounts'),
+    cells: ({ metadata, roleRef, subjects }, nowMs) => [
+      metadata.name,
+      `${roleRef.kind}/${roleRef.name}`,
+      ageOf(metadata.creationTimestamp, nowMs),
+      subjectNames(subjects, 'User'),
+      subjectNames(subjects, 'Group'),
+      subjectNames(subjects, 'ServiceAccount'),
+    ],
+  },
+};
+
+function defaultRoleBinding(binding: RoleBinding | ClusterRoleBinding): void {
   if (binding.roleRef !== undefined) binding.roleRef.apiGroup ||= RBAC_GROUP;
   for (const subject of binding.subjects ?? []) {
     if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ||= RBAC_GROUP;
   }
-}
-
-export function* validateRoleBinding(binding: RoleBinding, old?: RoleBinding): Errors {
-  yield* validateRoleAndSubjects(binding, ['Role', 'ClusterRole'], old);
 }
 
 export function* validateRoleAndSubjects(
@@ -55,18 +70,6 @@ function* validateSubject(subject: Subject, isNamespaced: boolean, path: string)
       yield notSupported(`${path}.kind`, subject.kind ?? '', ['ServiceAccount', 'User', 'Group']);
   }
 }
-
-export const roleBindingPrinter: TablePrinter<RoleBinding | ClusterRoleBinding> = {
-  columns: columns('Name', 'Role', 'Age', '|Users', '|Groups', '|ServiceAccounts'),
-  cells: ({ metadata, roleRef, subjects }, nowMs) => [
-    metadata.name,
-    `${roleRef.kind}/${roleRef.name}`,
-    ageOf(metadata.creationTimestamp, nowMs),
-    subjectNames(subjects, 'User'),
-    subjectNames(subjects, 'Group'),
-    subjectNames(subjects, 'ServiceAccount'),
-  ],
-};
 
 function subjectNames(subjects: readonly Subject[] | undefined, kind: string): string {
   const ofKind = (subjects ?? []).filter((subject) => subject.kind === kind);

@@ -1,8 +1,16 @@
 import { invalid, required } from '../../field-errors.ts';
 import type { PolicyRule, Role } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { pathSegmentErrors } from '../../names.ts';
 import type { Errors } from '../shared/checks.ts';
 
-export function* validateRole(role: Role): Errors {
+export const roleRules: KindRules<Role> = {
+  allowsCreateOnUpdate: true,
+  nameErrors: pathSegmentErrors,
+  validate: validateRole,
+};
+
+function* validateRole(role: Role): Errors {
   for (const [index, rule] of (role.rules ?? []).entries())
     yield* validateRule(rule, true, `rules[${index}]`);
 }

@@ -1,6 +1,7 @@
-/** Checks that several kinds of `resource.k8s.io` share: names of drivers, pools and attributes, taints, configuration, and lists. */
+/** What several kinds of `resource.k8s.io` share: names of drivers, pools and attributes, taints, configuration, and lists. */
 import { duplicate, invalid, notSupported, required, tooLong, tooMany } from '../../field-errors.ts';
 import type { DeviceToleration, OpaqueDeviceConfiguration } from '../../generated/types.ts';
+import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
 import {
   because,
@@ -229,4 +230,10 @@ export function* shareId(id: string | undefined, path: string): Errors {
     ? 'uid must be in RFC 4122 normalized form, `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx` with lowercase hexadecimal characters'
     : `error validating uid: ${UUID_LENGTHS.includes(id.length) ? 'invalid UUID format' : `invalid UUID length: ${id.length}`}`;
   yield invalid(path, id, why);
+}
+
+/** The status of these kinds comes without any metadata. */
+export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
+  for (const field of ['labels', 'annotations', 'finalizers'] as const)
+    Object.assign(metadata, { [field]: old.metadata[field] });
 }

@@ -1,13 +1,22 @@
 import { invalid } from '../../field-errors.ts';
 import type { DeviceClass } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
-import type { ValidationOptions } from '../../kind-rules.ts';
+import type { KindRules, ValidationOptions } from '../../kind-rules.ts';
 import type { Errors } from '../shared/checks.ts';
 import { isExtendedResource } from '../shared/resources.ts';
+import { agePrinter } from '../shared/table.ts';
 import * as check from './checks.ts';
 import { CONFIGURATIONS_MAX, validateSelectors } from './requests.ts';
 
-export function* validateDeviceClass(
+export const deviceClassRules: KindRules<DeviceClass> = {
+  gatedFields: { DRAExtendedResource: ['spec.extendedResourceName'] },
+  desiredState: ({ spec }) => spec,
+  validate: validateDeviceClass,
+  deletion: { answersWithObject: true },
+  printer: agePrinter,
+};
+
+function* validateDeviceClass(
   { spec }: DeviceClass,
   old: DeviceClass | undefined,
   _subresource?: string,

@@ -1,41 +1,54 @@
 import { tooMany } from '../../field-errors.ts';
 import type { DeviceTaintRule } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 import * as check from './checks.ts';
 
 const CONDITIONS_MAX = 8;
 
+export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
+  desiredState: ({ spec }) => spec,
+  stampTaints: stampTaint,
+  subresources: { status: check.keepMetadata },
+  validate: validateDeviceTaintRule,
+  validateStatus: validateTaintRuleStatus,
+  printer: {
+    columns: columns('Name', 'Key', 'Value', 'Effect', 'TimeAdded', 'Age'),
+    cells: ({ metadata, spec: { taint } }, nowMs) => [
+      metadata.name,
+      taint.key,
+      taint.value ?? '',
+      taint.effect,
+      taint.timeAdded === undefined ? '' : ageOf(taint.timeAdded, nowMs),
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+/** The time is that of the effect, because a claim may tolerate an effect for a while: if only the effect was changed, it begins anew. */
+function stampTaint({ spec }: DeviceTaintRule, now: string, old: DeviceTaintRule | undefined): void {
+  const [taint, before] = [spec?.taint, old?.spec?.taint];
+  if (taint === undefined) return;
+  taint.timeAdded ??= now;
+  const isNewEffect = before !== undefined && before.effect !== taint.effect;
+  if (isNewEffect && before.timeAdded === taint.timeAdded) taint.timeAdded = now;
+}
+
+function* validateTaintRuleStatus({ status }: DeviceTaintRule): Errors {
+  const conditions = status?.conditions ?? [];
+  yield* validateConditions(conditions, 'status.conditions');
+  if (conditions.length > CONDITIONS_MAX)
+    yield tooMany('status.conditions', conditions.length, CONDITIONS_MAX);
+}
+
 /** A rule taints the devices that its selector names; without one, none. */
-export function* validateDeviceTaintRule(
-  { spec, status }: DeviceTaintRule,
-  old: DeviceTaintRule | undefined,
-  subresource?: string,
-): Errors {
-  if (subresource === 'status') {
-    const conditions = status?.conditions ?? [];
-    yield* validateConditions(conditions, 'status.conditions');
-    if (conditions.length > CONDITIONS_MAX)
-      yield tooMany('status.conditions', conditions.length, CONDITIONS_MAX);
-    return;
-  }
+function* validateDeviceTaintRule({ spec }: DeviceTaintRule, old: DeviceTaintRule | undefined): Errors {
   const { driver, pool, device } = spec?.deviceSelector ?? {};
   if (driver !== undefined) yield* check.driverName(driver, 'spec.deviceSelector.driver');
   if (pool !== undefined) yield* check.poolName(pool, 'spec.deviceSelector.pool');
   if (device !== undefined) yield* dnsLabel('spec.deviceSelector.device', device);
   yield* check.validateDeviceTaint(spec?.taint ?? {}, 'spec.taint', old?.spec?.taint);
 }
-
-export const deviceTaintRulePrinter: TablePrinter<DeviceTaintRule> = {
-  columns: columns('Name', 'Key', 'Value', 'Effect', 'TimeAdded', 'Age'),
-  cells: ({ metadata, spec: { taint } }, nowMs) => [
-    metadata.name,
-    taint.key,
-    taint.value ?? '',
-    taint.effect,
-    taint.timeAdded === undefined ? '' : ageOf(taint.timeAdded, nowMs),
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

@@ -1,3 +1,4 @@
+/** The defaults and the validation of requests for devices, which claims and their templates contain. */
 import { forbidden, invalid, required, tooLong } from '../../field-errors.ts';
 import type {
   DeviceClaim,

@@ -1,15 +1,21 @@
 import { forbidden } from '../../field-errors.ts';
 import type { ResourceClaimTemplate } from '../../generated/types.ts';
-import type { ValidationOptions } from '../../kind-rules.ts';
+import type { KindRules, ValidationOptions } from '../../kind-rules.ts';
 import { type Errors, immutable } from '../shared/checks.ts';
 import { validateAnnotations, validateLabels } from '../shared/labels.ts';
+import { agePrinter } from '../shared/table.ts';
 import { defaultDeviceClaim, validateDeviceClaim } from './requests.ts';
+import { claimTemplateInV1beta1 } from './v1beta1.ts';
 
-export function defaultResourceClaimTemplate({ spec }: ResourceClaimTemplate): void {
-  defaultDeviceClaim(spec?.spec?.devices);
-}
+export const resourceClaimTemplateRules: KindRules<ResourceClaimTemplate> = {
+  conversions: { 'resource.k8s.io/v1beta1': claimTemplateInV1beta1 },
+  applyDefaults: ({ spec }) => defaultDeviceClaim(spec?.spec?.devices),
+  validate: validateResourceClaimTemplate,
+  deletion: { answersWithObject: true },
+  printer: agePrinter,
+};
 
-export function* validateResourceClaimTemplate(
+function* validateResourceClaimTemplate(
   { spec }: ResourceClaimTemplate,
   old: ResourceClaimTemplate | undefined,
   _subresource?: string,

@@ -1,12 +1,28 @@
 import { duplicate, invalid, required, tooMany } from '../../field-errors.ts';
 import type { PodGroup, PodGroupResourceClaim, PodGroupSchedulingPolicy } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors, immutable } from '../shared/checks.ts';
-import { columns, NONE, type TablePrinter } from '../shared/table.ts';
+import { columns, NONE } from '../shared/table.ts';
 
 const CLAIMS_MAX = 4;
 
-export function* validatePodGroup({ spec }: PodGroup, old: PodGroup | undefined): Errors {
+/** The pods of a PodGroup are scheduled together. It is created from a template in a Workload. */
+export const podGroupRules: KindRules<PodGroup> = {
+  validate: validatePodGroup,
+  printer: {
+    columns: columns('Name', 'Policy', 'Workload', 'Status', 'Age'),
+    cells: ({ metadata, spec, status }, nowMs) => [
+      metadata.name,
+      spec.schedulingPolicy?.gang === undefined ? 'Basic' : 'Gang',
+      spec.podGroupTemplateRef?.workload?.workloadName ?? NONE,
+      statusOf(status?.conditions ?? []),
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validatePodGroup({ spec }: PodGroup, old: PodGroup | undefined): Errors {
   yield* validatePolicy(spec.schedulingPolicy, 'spec.schedulingPolicy');
   yield* validateClaims(spec.resourceClaims ?? [], 'spec.resourceClaims');
   if (old === undefined) return;
@@ -46,17 +62,6 @@ export function* validateNames(
     seen.add(name);
   }
 }
-
-export const podGroupPrinter: TablePrinter<PodGroup> = {
-  columns: columns('Name', 'Policy', 'Workload', 'Status', 'Age'),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    spec.schedulingPolicy?.gang === undefined ? 'Basic' : 'Gang',
-    spec.podGroupTemplateRef?.workload?.workloadName ?? NONE,
-    statusOf(status?.conditions ?? []),
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};
 
 function statusOf(conditions: NonNullable<NonNullable<PodGroup['status']>['conditions']>): string {
   const disruption = conditions.find(({ type }) => type === 'DisruptionTarget');

@@ -1,10 +1,32 @@
 import { forbidden, invalid } from '../../field-errors.ts';
 import type { PriorityClass } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, optionalOneOf } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
-export function defaultPriorityClass(priorityClass: PriorityClass): void {
+export const priorityClassRules: KindRules<PriorityClass> = {
+  applyDefaults: defaultPriorityClass,
+  // The generation is always 1.
+  desiredState: () => undefined,
+  validate: validatePriorityClass,
+  deletion: {
+    refusal: (name) =>
+      SYSTEM_CLASSES.has(name) ? 'this is a system priority class and cannot be deleted' : undefined,
+  },
+  printer: {
+    columns: columns('Name', 'Value:integer', 'Global-Default:boolean', 'Age', 'PreemptionPolicy'),
+    cells: (priorityClass, nowMs) => [
+      priorityClass.metadata.name,
+      priorityClass.value ?? 0,
+      priorityClass.globalDefault ?? false,
+      ageOf(priorityClass.metadata.creationTimestamp, nowMs),
+      priorityClass.preemptionPolicy ?? 'PreemptLowerPriority',
+    ],
+  },
+};
+
+function defaultPriorityClass(priorityClass: PriorityClass): void {
   priorityClass.preemptionPolicy ??= 'PreemptLowerPriority';
   priorityClass.value ??= 0;
 }
@@ -12,7 +34,7 @@ export function defaultPriorityClass(priorityClass: PriorityClass): void {
 const USER_PRIORITY_MAX = 1_000_000_000;
 const SYSTEM_CLASSES = new Set(['system-node-critical', 'system-cluster-critical']);
 
-export function* validatePriorityClass(priorityClass: PriorityClass, old?: PriorityClass): Errors {
+function* validatePriorityClass(priorityClass: PriorityClass, old?: PriorityClass): Errors {
   const { name } = priorityClass.metadata;
   if (name?.startsWith('system-') && !SYSTEM_CLASSES.has(name)) {
     yield forbidden(
@@ -30,14 +52,3 @@ export function* validatePriorityClass(priorityClass: PriorityClass, old?: Prior
     yield invalid('preemptionPolicy', priorityClass.preemptionPolicy, 'field is immutable');
   }
 }
-
-export const priorityClassPrinter: TablePrinter<PriorityClass> = {
-  columns: columns('Name', 'Value:integer', 'Global-Default:boolean', 'Age', 'PreemptionPolicy'),
-  cells: (priorityClass, nowMs) => [
-    priorityClass.metadata.name,
-    priorityClass.value ?? 0,
-    priorityClass.globalDefault ?? false,
-    ageOf(priorityClass.metadata.creationTimestamp, nowMs),
-    priorityClass.preemptionPolicy ?? 'PreemptLowerPriority',
-  ],
-};

@@ -1,11 +1,18 @@
 import { required } from '../../field-errors.ts';
 import type { Workload } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { type Errors, immutable, present } from '../shared/checks.ts';
+import { agePrinter } from '../shared/table.ts';
 import { validateClaims, validateNames, validatePolicy } from './pod-group.ts';
 
 const TEMPLATES_MAX = 8;
 
-export function* validateWorkload({ spec }: Workload, old: Workload | undefined): Errors {
+export const workloadRules: KindRules<Workload> = {
+  validate: validateWorkload,
+  printer: agePrinter,
+};
+
+function* validateWorkload({ spec }: Workload, old: Workload | undefined): Errors {
   const { controllerRef, podGroupTemplates: templates } = spec;
   if (controllerRef !== undefined) {
     yield* present('spec.controllerRef.kind', controllerRef.kind);

@@ -1,4 +1,4 @@
-/** Validates resource names and amounts of containers, pods, quotas and limit ranges. */
+/** The names and amounts of the resources of containers, pods, quotas and limit ranges. */
 import { forbidden, invalid, notSupported, required } from '../../field-errors.ts';
 import type { PodSpec, ResourceRequirements } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';

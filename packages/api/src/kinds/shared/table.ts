@@ -52,9 +52,6 @@ export interface TablePrinter<T extends KubeObject> {
   conditions?(object: T): RowCondition[];
 }
 
-/** A printer for any kind. The key in the registry determines for which objects it can be used. */
-export type AnyPrinter = TablePrinter<never>;
-
 /** Parses column definitions: `Name`, `Desired:integer`, `|IP` (only with `-o wide`). The first column has the object's name. */
 export function columns(...words: string[]): ColumnDefinition[] {
   return words.map((word, index) => {

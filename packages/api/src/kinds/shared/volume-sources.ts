@@ -1,6 +1,6 @@
 /**
- * Validates the sources that volumes of pods and PersistentVolumes have in common. Most belong to drivers that Kubernetes no longer has
- * itself; their fields are still checked.
+ * The defaults and the validation of the sources that volumes of pods and PersistentVolumes have in common. Most belong to drivers that
+ * Kubernetes no longer has itself; their fields are still checked.
  */
 import { isIP } from 'node:net';
 import { invalid, notSupported, required, tooLong } from '../../field-errors.ts';

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../meta.ts';
 import { dns1123LabelErrors } from '../../names.ts';
 
-export function onCreate<T>(
+export function onCreate<T extends KubeObject>(
   warn: (object: T) => Iterable<string>,
 ): (object: T, old?: KubeObject) => Iterable<string> {
   return (object, old) => (old === undefined ? warn(object) : []);

@@ -1,14 +1,17 @@
-/** The rules for the pod templates of all workloads: labels that the selector matches, and a supported restart policy. */
+/** What the kinds that keep pods running share: the template with its selector, the counters of the status, columns, and the scale. */
 import { type FieldError, forbidden, invalid, notSupported, required } from '../../field-errors.ts';
 import type {
+  Deployment,
   LabelSelector,
   PodTemplateSpec,
   ReplicaSet,
   ReplicationController,
   Scale,
+  StatefulSet,
 } from '../../generated/types.ts';
+import type { ScaleRules } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
-import { labelSelectorMatcher } from '../../selectors/labels.ts';
+import { formatLabelSelector, labelSelectorMatcher } from '../../selectors/labels.ts';
 import { ageOf } from './age.ts';
 import { type Errors, nonNegative } from './checks.ts';
 import { isEmptySelector, validateLabelSelector } from './labels.ts';
@@ -108,7 +111,9 @@ const REPLICA_SET: Counters<NonNullable<ReplicaSet['status']>> = [
 ];
 
 /** ReplicationControllers report the same. */
-export function* validateReplicaSetStatus({ status = { replicas: 0 } }: ReplicaSet): Errors {
+export function* validateReplicaSetStatus({
+  status = { replicas: 0 },
+}: ReplicaSet | ReplicationController): Errors {
   yield* counters(status, REPLICA_SET);
   yield* partsOfReplicas(status, ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas']);
   yield* availableAreReady(status, 'readyReplicas');
@@ -200,3 +205,23 @@ export const scalePrinter: TablePrinter<Scale & KubeObject> = {
     ageOf(metadata.creationTimestamp, nowMs),
   ],
 };
+
+type Scalable = Deployment | ReplicaSet | ReplicationController | StatefulSet;
+
+/** The scale of a kind that has `spec.replicas` and `status.replicas`. */
+export function scaleOfReplicas<T extends Scalable>(
+  selectorOf: (object: T) => LabelSelector | undefined,
+  missingInGroup?: string,
+): ScaleRules<T> {
+  return {
+    missingInGroup,
+    read: (object) => ({
+      wanted: object.spec.replicas ?? 0,
+      found: object.status?.replicas ?? 0,
+      selector: formatLabelSelector(selectorOf(object)),
+    }),
+    write: (object, replicas) => {
+      object.spec = { ...object.spec, replicas };
+    },
+  };
+}

@@ -1,10 +1,40 @@
 import { duplicate } from '../../field-errors.ts';
 import type { CSIDriver } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable, optionalOneOf, tokenSeconds } from '../shared/checks.ts';
-import { columns, NONE, type TablePrinter, UNSET } from '../shared/table.ts';
+import { columns, NONE, UNSET } from '../shared/table.ts';
 
-export function defaultCsiDriver(driver: CSIDriver): void {
+export const csiDriverRules: KindRules<CSIDriver> = {
+  allowsUnconditionalUpdate: false,
+  applyDefaults: defaultCsiDriver,
+  validate: validateCsiDriver,
+  deletion: { answersWithObject: true },
+  printer: {
+    columns: columns(
+      'Name',
+      'AttachRequired:boolean',
+      'PodInfoOnMount:boolean',
+      'StorageCapacity:boolean',
+      'TokenRequests',
+      'RequiresRepublish:boolean',
+      'Modes',
+      'Age',
+    ),
+    cells: ({ metadata, spec }, nowMs) => [
+      metadata.name,
+      spec.attachRequired ?? true,
+      spec.podInfoOnMount ?? false,
+      spec.storageCapacity ?? false,
+      (spec.tokenRequests ?? []).map(({ audience }) => audience).join(',') || UNSET,
+      spec.requiresRepublish ?? false,
+      (spec.volumeLifecycleModes ?? []).join(',') || NONE,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function defaultCsiDriver(driver: CSIDriver): void {
   const spec = driver.spec;
   if (spec === undefined) return;
   spec.attachRequired ??= true;
@@ -19,7 +49,7 @@ export function defaultCsiDriver(driver: CSIDriver): void {
 const FS_GROUP_POLICIES = ['File', 'None', 'ReadWriteOnceWithFSType'];
 const LIFECYCLE_MODES = ['Persistent', 'Ephemeral'];
 
-export function* validateCsiDriver({ spec }: CSIDriver, old?: CSIDriver): Errors {
+function* validateCsiDriver({ spec }: CSIDriver, old?: CSIDriver): Errors {
   yield* optionalOneOf('spec.fsGroupPolicy', spec.fsGroupPolicy, FS_GROUP_POLICIES);
   yield* validateTokenRequests(spec.tokenRequests ?? []);
   for (const mode of spec.volumeLifecycleModes ?? [])
@@ -42,26 +72,3 @@ function* validateTokenRequests(requests: NonNullable<CSIDriver['spec']['tokenRe
     if (seconds !== undefined) yield* tokenSeconds(`${at}.expirationSeconds`, seconds);
   }
 }
-
-export const csiDriverPrinter: TablePrinter<CSIDriver> = {
-  columns: columns(
-    'Name',
-    'AttachRequired:boolean',
-    'PodInfoOnMount:boolean',
-    'StorageCapacity:boolean',
-    'TokenRequests',
-    'RequiresRepublish:boolean',
-    'Modes',
-    'Age',
-  ),
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name,
-    spec.attachRequired ?? true,
-    spec.podInfoOnMount ?? false,
-    spec.storageCapacity ?? false,
-    (spec.tokenRequests ?? []).map(({ audience }) => audience).join(',') || UNSET,
-    spec.requiresRepublish ?? false,
-    (spec.volumeLifecycleModes ?? []).join(',') || NONE,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

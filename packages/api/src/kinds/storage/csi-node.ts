@@ -1,13 +1,28 @@
 import { duplicate, invalid, required } from '../../field-errors.ts';
 import type { CSINode } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable, nonNegative, qualifiedName } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
 const NODE_ID_MAX = 256;
 
-export function* validateCsiNode({ spec }: CSINode, old?: CSINode): Errors {
+export const csiNodeRules: KindRules<CSINode> = {
+  allowsUnconditionalUpdate: false,
+  validate: validateCsiNode,
+  deletion: { answersWithObject: true },
+  printer: {
+    columns: columns('Name', 'Drivers:integer', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => [
+      metadata.name,
+      (spec?.drivers ?? []).length,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateCsiNode({ spec }: CSINode, old?: CSINode): Errors {
   const names = new Set<string>();
   for (const [index, driver] of spec.drivers.entries()) {
     const at = `spec.drivers[${index}]`;
@@ -29,12 +44,3 @@ export function* validateCsiNode({ spec }: CSINode, old?: CSINode): Errors {
     for (const driver of spec.drivers)
       if (driver.name === before.name) yield* immutable('CSINodeDriver', driver, before);
 }
-
-export const csiNodePrinter: TablePrinter<CSINode> = {
-  columns: columns('Name', 'Drivers:integer', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name,
-    (spec?.drivers ?? []).length,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

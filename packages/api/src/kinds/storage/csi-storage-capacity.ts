@@ -1,11 +1,26 @@
 import type { CSIStorageCapacity } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
 import { nodeTermWarnings, oldLabel } from '../shared/node-labels.ts';
 import { validateAmount } from '../shared/resources.ts';
-import { columns, type TablePrinter, UNSET } from '../shared/table.ts';
+import { columns, UNSET } from '../shared/table.ts';
 
-export function* validateCsiStorageCapacity(capacity: CSIStorageCapacity, old?: CSIStorageCapacity): Errors {
+export const csiStorageCapacityRules: KindRules<CSIStorageCapacity> = {
+  allowsUnconditionalUpdate: false,
+  validate: validateCsiStorageCapacity,
+  warnings: capacityWarnings,
+  printer: {
+    columns: columns('Name', 'StorageClassName', 'Capacity'),
+    cells: ({ metadata, storageClassName, capacity }) => [
+      metadata.name,
+      storageClassName,
+      String(capacity ?? UNSET),
+    ],
+  },
+};
+
+function* validateCsiStorageCapacity(capacity: CSIStorageCapacity, old?: CSIStorageCapacity): Errors {
   if (old !== undefined) {
     yield* immutable('nodeTopology', capacity.nodeTopology, old.nodeTopology);
     yield* immutable('storageClassName', capacity.storageClassName, old.storageClassName);
@@ -16,19 +31,10 @@ export function* validateCsiStorageCapacity(capacity: CSIStorageCapacity, old?: 
   if (capacity.capacity !== undefined) yield* validateAmount('storage', capacity.capacity, 'capacity');
 }
 
-export function* capacityWarnings({ nodeTopology }: CSIStorageCapacity): Iterable<string> {
+function* capacityWarnings({ nodeTopology }: CSIStorageCapacity): Iterable<string> {
   yield* nodeTermWarnings(nodeTopology as Parameters<typeof nodeTermWarnings>[0], 'nodeTopology');
   for (const label of Object.keys(nodeTopology?.matchLabels ?? {})) {
     const why = oldLabel(label);
     if (why !== undefined) yield `nodeTopology.matchLabels.${label}: ${why}`;
   }
 }
-
-export const csiStorageCapacityPrinter: TablePrinter<CSIStorageCapacity> = {
-  columns: columns('Name', 'StorageClassName', 'Capacity'),
-  cells: ({ metadata, storageClassName, capacity }) => [
-    metadata.name,
-    storageClassName,
-    String(capacity ?? UNSET),
-  ],
-};

@@ -1,13 +1,42 @@
 import { duplicate, forbidden, invalid, required, tooLong } from '../../field-errors.ts';
 import type { StorageClass } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { labelKeyErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { because, type Errors, immutable, oneOf, optionalOneOf, qualifiedName } from '../shared/checks.ts';
 import { oldLabel } from '../shared/node-labels.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 
-export function defaultStorageClass(storageClass: StorageClass): void {
+export const storageClassRules: KindRules<StorageClass> = {
+  applyDefaults: defaultStorageClass,
+  validate: validateStorageClass,
+  warnings: storageClassWarnings,
+  deletion: { answersWithObject: true },
+  printer: {
+    columns: columns(
+      'Name',
+      'Provisioner',
+      'ReclaimPolicy',
+      'VolumeBindingMode',
+      'AllowVolumeExpansion',
+      'Age',
+    ),
+    cells: (storageClass, nowMs) => {
+      const { name, annotations, creationTimestamp } = storageClass.metadata;
+      return [
+        annotations?.[IS_DEFAULT] === 'true' ? `${name} (default)` : name,
+        storageClass.provisioner,
+        storageClass.reclaimPolicy ?? 'Delete',
+        storageClass.volumeBindingMode ?? 'Immediate',
+        storageClass.allowVolumeExpansion ?? false,
+        ageOf(creationTimestamp, nowMs),
+      ];
+    },
+  },
+};
+
+function defaultStorageClass(storageClass: StorageClass): void {
   storageClass.reclaimPolicy ??= 'Delete';
   storageClass.volumeBindingMode ??= 'Immediate';
 }
@@ -15,7 +44,7 @@ export function defaultStorageClass(storageClass: StorageClass): void {
 const PARAMETERS_MAX = 512;
 const PARAMETER_BYTES_MAX = 256 * 1024;
 
-export function* validateStorageClass(storageClass: StorageClass, old?: StorageClass): Errors {
+function* validateStorageClass(storageClass: StorageClass, old?: StorageClass): Errors {
   if (old !== undefined) {
     yield* validateFixed(storageClass, old, ['parameters', 'provisioner', 'reclaimPolicy']);
     yield* immutable('volumeBindingMode', storageClass.volumeBindingMode, old.volumeBindingMode);
@@ -69,7 +98,7 @@ function* validateTopologies(terms: NonNullable<StorageClass['allowedTopologies'
   }
 }
 
-export function* storageClassWarnings({ allowedTopologies }: StorageClass): Iterable<string> {
+function* storageClassWarnings({ allowedTopologies }: StorageClass): Iterable<string> {
   for (const [index, { matchLabelExpressions }] of (allowedTopologies ?? []).entries())
     for (const [i, { key }] of (matchLabelExpressions ?? []).entries()) {
       const why = oldLabel(key);
@@ -78,25 +107,3 @@ export function* storageClassWarnings({ allowedTopologies }: StorageClass): Iter
 }
 
 const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class';
-
-export const storageClassPrinter: TablePrinter<StorageClass> = {
-  columns: columns(
-    'Name',
-    'Provisioner',
-    'ReclaimPolicy',
-    'VolumeBindingMode',
-    'AllowVolumeExpansion',
-    'Age',
-  ),
-  cells: (storageClass, nowMs) => {
-    const { name, annotations, creationTimestamp } = storageClass.metadata;
-    return [
-      annotations?.[IS_DEFAULT] === 'true' ? `${name} (default)` : name,
-      storageClass.provisioner,
-      storageClass.reclaimPolicy ?? 'Delete',
-      storageClass.volumeBindingMode ?? 'Immediate',
-      storageClass.allowVolumeExpansion ?? false,
-      ageOf(creationTimestamp, nowMs),
-    ];
-  },
-};

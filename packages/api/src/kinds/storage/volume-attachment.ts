@@ -1,15 +1,34 @@
 import { forbidden, required, tooLong } from '../../field-errors.ts';
 import type { VolumeAttachment } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { validateInlineVolume } from '../core/persistent-volume/validation.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
 const METADATA_BYTES_MAX = 256 * 1024;
 const ERROR_BYTES_MAX = 1024;
 
-export function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAttachment): Errors {
+export const volumeAttachmentRules: KindRules<VolumeAttachment> = {
+  allowsUnconditionalUpdate: false,
+  validate: validateVolumeAttachment,
+  validateStatus: validateVolumeAttachment,
+  deletion: { answersWithObject: true },
+  printer: {
+    columns: columns('Name', 'Attacher', 'PV', 'Node', 'Attached:boolean', 'Age'),
+    cells: ({ metadata, spec, status }, nowMs) => [
+      metadata.name,
+      spec.attacher,
+      spec.source.persistentVolumeName ?? '',
+      spec.nodeName,
+      status?.attached ?? false,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAttachment): Errors {
   const { spec, status } = attachment;
   if (!spec.attacher) yield required('spec.attacher');
   yield* validateAttached(spec.source, 'spec.source');
@@ -39,15 +58,3 @@ function* validateAttached(source: VolumeAttachment['spec']['source'], path: str
   else if (name === '')
     yield required(`${path}.persistentVolumeName`, 'must specify non empty persistentVolumeName');
 }
-
-export const volumeAttachmentPrinter: TablePrinter<VolumeAttachment> = {
-  columns: columns('Name', 'Attacher', 'PV', 'Node', 'Attached:boolean', 'Age'),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    spec.attacher,
-    spec.source.persistentVolumeName ?? '',
-    spec.nodeName,
-    status?.attached ?? false,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

@@ -1,11 +1,25 @@
 import { required } from '../../field-errors.ts';
 import type { VolumeAttributesClass } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import type { Errors } from '../shared/checks.ts';
-import { columns, type TablePrinter } from '../shared/table.ts';
+import { columns } from '../shared/table.ts';
 import { validateDriver, validateFixed, validateParameters } from './storage-class.ts';
 
-export function* validateVolumeAttributesClass(
+export const volumeAttributesClassRules: KindRules<VolumeAttributesClass> = {
+  validate: validateVolumeAttributesClass,
+  deletion: { answersWithObject: true },
+  printer: {
+    columns: columns('Name', 'DriverName', 'Age'),
+    cells: ({ metadata, driverName }, nowMs) => [
+      metadata.name,
+      driverName,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function* validateVolumeAttributesClass(
   attributes: VolumeAttributesClass,
   old?: VolumeAttributesClass,
 ): Errors {
@@ -15,12 +29,3 @@ export function* validateVolumeAttributesClass(
   if (Object.keys(attributes.parameters ?? {}).length === 0)
     yield required('parameters', 'must contain at least one key/value pair');
 }
-
-export const volumeAttributesClassPrinter: TablePrinter<VolumeAttributesClass> = {
-  columns: columns('Name', 'DriverName', 'Age'),
-  cells: ({ metadata, driverName }, nowMs) => [
-    metadata.name,
-    driverName,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

@@ -7,7 +7,6 @@ import {
   Namespace,
   Pod,
   type PodTemplateSpec,
-  qualifiedResource,
   semanticEqual,
 } from '@kubelab/api';
 import type { Lookup } from '../../registry/lookup.ts';
@@ -26,16 +25,6 @@ import {
 
 const AUDIT_PREFIX = 'pod-security.kubernetes.io/';
 const PODS_TO_CHECK_MAX = 3000;
-const MAKE_PODS = new Set([
-  'replicationcontrollers',
-  'podtemplates',
-  'replicasets.apps',
-  'deployments.apps',
-  'statefulsets.apps',
-  'daemonsets.apps',
-  'jobs.batch',
-  'cronjobs.batch',
-]);
 
 /**
  * Enforces the Pod Security Standards according to the labels of the namespace. Pods that violate them are refused; for workloads that
@@ -53,7 +42,7 @@ export function podSecurity(lookup: Lookup, defaults?: PodSecurityDefaults): Adm
       } else if (isCore(attributes, 'pods')) {
         const isPod = subresource === '' || subresource === 'ephemeralcontainers' || subresource === 'resize';
         if (isPod) await checkPod(attributes, settings);
-      } else if (subresource === '' && MAKE_PODS.has(qualifiedResource(resource)))
+      } else if (subresource === '' && resource.rules.podSpecPath !== undefined)
         await checkWorkload(attributes, settings);
     },
   };

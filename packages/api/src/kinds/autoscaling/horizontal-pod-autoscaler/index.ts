@@ -1,4 +1,8 @@
 import type { HorizontalPodAutoscaler, HPAScalingRules } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
+import { hpaPrinter } from './table.ts';
+import { fromAutoscalerV1, toAutoscalerV1 } from './v1.ts';
+import { validateAutoscalerStatus, validateHorizontalPodAutoscaler } from './validation.ts';
 
 const CPU_UTILIZATION_PERCENT = 80;
 
@@ -15,7 +19,20 @@ const SCALE_DOWN: HPAScalingRules = {
   policies: [{ type: 'Percent', value: 100, periodSeconds: 15 }],
 };
 
-export function defaultHorizontalPodAutoscaler(hpa: HorizontalPodAutoscaler): void {
+export const horizontalPodAutoscalerRules: KindRules<HorizontalPodAutoscaler> = {
+  needsSpec: true,
+  conversions: { 'autoscaling/v1': { fromStored: toAutoscalerV1, toStored: fromAutoscalerV1 } },
+  gatedFields: {
+    HPAConfigurableTolerance: ['spec.behavior.scaleUp.tolerance', 'spec.behavior.scaleDown.tolerance'],
+  },
+  applyDefaults: defaultHorizontalPodAutoscaler,
+  firstStatus: () => ({ desiredReplicas: 0 }),
+  validate: validateHorizontalPodAutoscaler,
+  validateStatus: validateAutoscalerStatus,
+  printer: hpaPrinter,
+};
+
+function defaultHorizontalPodAutoscaler(hpa: HorizontalPodAutoscaler): void {
   const spec = hpa.spec;
   if (spec === undefined) return;
   spec.minReplicas ??= 1;

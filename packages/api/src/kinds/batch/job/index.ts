@@ -1,14 +1,39 @@
 import type { Job, JobSpec } from '../../../generated/types.ts';
-import { isConditionTrue } from '../../../helpers/conditions.ts';
-import { formatLabelSelector } from '../../../selectors/labels.ts';
-import { ageOf, humanDuration, timestampMs } from '../../shared/age.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { defaultPodTemplate } from '../../shared/pod-template/defaults.ts';
 import { podWarnings } from '../../shared/pod-template/warnings.ts';
-import { columns, containerCells, type TablePrinter } from '../../shared/table.ts';
+import { hostnameWarnings, onNewSpec } from '../../shared/warnings.ts';
+import { jobFields } from './fields.ts';
+import { generateJobSelector } from './selector.ts';
+import { validateJobStatus } from './status.ts';
+import { jobPrinter } from './table.ts';
+import { validateJob } from './validation.ts';
+
+export const jobRules: KindRules<Job> = {
+  needsSpec: true,
+  podSpecPath: 'spec.template.spec',
+  applyDefaults: defaultJob,
+  desiredState: ({ spec }) => spec,
+  prepareForCreate: generateJobSelector,
+  validate: validateJob,
+  validateStatus: validateJobStatus,
+  warnings: onNewSpec((job, isNew) => [
+    ...(isNew ? hostnameWarnings(job) : []),
+    ...jobWarnings(job.spec, 'spec'),
+  ]),
+  deletion: {
+    dependents: 'orphaned',
+    warningWithoutPolicy:
+      'child pods are preserved by default when jobs are deleted; ' +
+      'set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
+  },
+  fields: jobFields,
+  printer: jobPrinter,
+};
 
 const INT32_MAX = 2_147_483_647;
 
-export function defaultJob(job: Job): void {
+function defaultJob(job: Job): void {
   if (job.spec === undefined) return;
   defaultJobSpec(job.spec);
   const { spec } = job;
@@ -49,38 +74,4 @@ export function* jobWarnings(spec: JobSpec | undefined, path: string): Iterable<
     yield `${path}: ${when}, ${what}`;
   }
   yield* podWarnings(spec?.template, `${path}.template.`);
-}
-
-export const jobPrinter: TablePrinter<Job> = {
-  columns: columns('Name', 'Status', 'Completions', 'Duration', 'Age', '|Containers', '|Images', '|Selector'),
-  cells: (job, nowMs) => [
-    job.metadata.name,
-    jobStatus(job),
-    completions(job),
-    duration(job, nowMs),
-    ageOf(job.metadata.creationTimestamp, nowMs),
-    ...containerCells(job.spec.template?.spec),
-    formatLabelSelector(job.spec.selector),
-  ],
-};
-
-function jobStatus(job: Job): string {
-  const has = (type: string) => isConditionTrue(job.status?.conditions, type);
-  if (has('Complete')) return 'Complete';
-  if (has('Failed')) return 'Failed';
-  if (job.metadata.deletionTimestamp !== undefined) return 'Terminating';
-  return ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'].find(has) ?? 'Running';
-}
-
-function completions({ spec, status }: Job): string {
-  const succeeded = status?.succeeded ?? 0;
-  if (spec.completions !== undefined) return `${succeeded}/${spec.completions}`;
-  const parallelism = spec.parallelism ?? 0;
-  return parallelism > 1 ? `${succeeded}/1 of ${parallelism}` : `${succeeded}/1`;
-}
-
-function duration({ status }: Job, nowMs: number): string {
-  const startMs = timestampMs(status?.startTime);
-  if (startMs === undefined) return '';
-  return humanDuration((timestampMs(status?.completionTime) ?? nowMs) - startMs);
 }

@@ -1,13 +1,42 @@
 import type { CertificateSigningRequest } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { ageOf, humanDuration } from '../../shared/age.ts';
-import { replaceAll } from '../../shared/strategy.ts';
-import { columns, NONE, type TablePrinter } from '../../shared/table.ts';
+import { replaceAll } from '../../shared/subresources.ts';
+import { columns, NONE } from '../../shared/table.ts';
+import { signerFields } from '../fields.ts';
+import { validateCertificateSigningRequest } from './validation.ts';
+
+export const certificateSigningRequestRules: KindRules<CertificateSigningRequest> = {
+  needsSpec: true,
+  // The request itself cannot be changed, because it may have been approved already.
+  prepareForUpdate: (csr, old) => {
+    csr.spec = old.spec;
+  },
+  subresources: {
+    approval: keepToApproval,
+    status: (csr, old) => {
+      const conditions = keepDecisions(csr.status?.conditions ?? [], old.status?.conditions ?? []);
+      csr.status = { ...csr.status, conditions };
+    },
+  },
+  validate: validateCertificateSigningRequest,
+  validateStatus: validateCertificateSigningRequest,
+  fields: signerFields,
+  printer: {
+    columns: columns('Name', 'Age', 'SignerName', 'Requestor', 'RequestedDuration', 'Condition'),
+    cells: (csr, nowMs) => [
+      csr.metadata.name,
+      ageOf(csr.metadata.creationTimestamp, nowMs),
+      csr.spec.signerName || NONE,
+      csr.spec.username ?? '',
+      csr.spec.expirationSeconds === undefined ? NONE : humanDuration(csr.spec.expirationSeconds * 1000),
+      csrCondition(csr),
+    ],
+  },
+};
 
 /** Signers cannot change a decision. One that they add or leave out stays as it is here, so that validation reports it. */
-export function keepDecisions<T extends { type: string }>(
-  conditions: readonly T[],
-  before: readonly T[],
-): T[] {
+function keepDecisions<T extends { type: string }>(conditions: readonly T[], before: readonly T[]): T[] {
   const kept = [...conditions];
   for (const type of ['Approved', 'Denied']) {
     const decisions = before.filter((condition) => condition.type === type);
@@ -19,22 +48,10 @@ export function keepDecisions<T extends { type: string }>(
 }
 
 /** `/approval` sets conditions of any type, and keeps the signer's certificate. Validation prevents a decision from being reversed. */
-export function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
+function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = csr.status?.conditions;
   replaceAll(csr, { ...old, metadata: csr.metadata, status: { ...old.status, conditions } });
 }
-
-export const csrPrinter: TablePrinter<CertificateSigningRequest> = {
-  columns: columns('Name', 'Age', 'SignerName', 'Requestor', 'RequestedDuration', 'Condition'),
-  cells: (csr, nowMs) => [
-    csr.metadata.name,
-    ageOf(csr.metadata.creationTimestamp, nowMs),
-    csr.spec.signerName || NONE,
-    csr.spec.username ?? '',
-    csr.spec.expirationSeconds === undefined ? NONE : humanDuration(csr.spec.expirationSeconds * 1000),
-    csrCondition(csr),
-  ],
-};
 
 function csrCondition({ status }: CertificateSigningRequest): string {
   const has = (type: string) => status?.conditions?.some((condition) => condition.type === type) ?? false;

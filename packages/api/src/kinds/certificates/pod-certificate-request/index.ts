@@ -1,19 +1,32 @@
 import type { PodCertificateRequest } from '../../../generated/types.ts';
-import { columns, labelsText, type TablePrinter } from '../../shared/table.ts';
+import type { KindRules } from '../../../kind-rules.ts';
+import { columns, labelsText } from '../../shared/table.ts';
+import { podCertificateRequestFields } from '../fields.ts';
+import { validatePodCertificateRequest } from './validation.ts';
 
-export const podCertificateRequestPrinter: TablePrinter<PodCertificateRequest> = {
-  columns: columns(
-    ...['Name', 'PodName', 'ServiceAccountName', 'NodeName', 'SignerName', 'State'],
-    'UnverifiedUserAnnotations',
-  ),
-  cells: ({ metadata, spec, status }) => [
-    metadata.name,
-    spec.podName,
-    spec.serviceAccountName,
-    spec.nodeName,
-    spec.signerName,
-    status?.conditions?.findLast(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type))?.type ??
-      'Pending',
-    labelsText(spec.unverifiedUserAnnotations),
-  ],
+export const podCertificateRequestRules: KindRules<PodCertificateRequest> = {
+  validate: validatePodCertificateRequest,
+  validateStatus: validatePodCertificateRequest,
+  fields: podCertificateRequestFields,
+  printer: {
+    columns: columns(
+      'Name',
+      'PodName',
+      'ServiceAccountName',
+      'NodeName',
+      'SignerName',
+      'State',
+      'UnverifiedUserAnnotations',
+    ),
+    cells: ({ metadata, spec, status }) => [
+      metadata.name,
+      spec.podName,
+      spec.serviceAccountName,
+      spec.nodeName,
+      spec.signerName,
+      status?.conditions?.findLast(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type))?.type ??
+        'Pending',
+      labelsText(spec.unverifiedUserAnnotations),
+    ],
+  },
 };

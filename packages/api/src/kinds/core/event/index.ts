@@ -1,13 +1,54 @@
 import { invalid, notSupported, required } from '../../../field-errors.ts';
 import type { Event } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { ageOf } from '../../shared/age.ts';
 import type { Errors } from '../../shared/checks.ts';
-import { columns, type TablePrinter, UNKNOWN } from '../../shared/table.ts';
+import { neverCounted } from '../../shared/quota.ts';
+import { columns, UNKNOWN } from '../../shared/table.ts';
+import { eventFields } from './fields.ts';
 
 /** Events about cluster-scoped objects are in one of these namespaces. */
 const HOMES_OF_CLUSTER_EVENTS = ['', 'default', 'kube-system'];
 
-export function* validateEvent(event: Event): Errors {
+export const eventRules: KindRules<Event> = {
+  allowsCreateOnUpdate: true,
+  validate: validateEvent,
+  deletion: { dependents: 'none' },
+  fields: eventFields,
+  quota: neverCounted,
+  printer: {
+    columns: columns(
+      'Last Seen',
+      'Type',
+      'Reason',
+      'Object',
+      '|Subobject',
+      '|Source',
+      'Message',
+      '|First Seen',
+      '|Count',
+      '|Name',
+    ).map((column) => ({ ...column, format: column.name === 'Name' ? 'name' : '' })),
+    cells: (event, nowMs) => {
+      const first = ageOf(event.firstTimestamp || event.eventTime, nowMs);
+      return [
+        lastSeen(event, first, nowMs),
+        event.type ?? '',
+        event.reason ?? '',
+        target(event),
+        event.involvedObject?.fieldPath ?? '',
+        source(event),
+        (event.message ?? '').trim(),
+        first,
+        // An event of `events.k8s.io` that has occurred once has no count.
+        event.series?.count ?? (event.count || 1),
+        event.metadata.name,
+      ];
+    },
+  },
+};
+
+function* validateEvent(event: Event): Errors {
   const about = event.involvedObject?.namespace ?? '';
   const namespace = event.metadata.namespace ?? '';
   const isHome = about === '' ? HOMES_OF_CLUSTER_EVENTS.includes(namespace) : about === namespace;
@@ -25,37 +66,6 @@ export function* validateEvent(event: Event): Errors {
   if (event.type !== 'Normal' && event.type !== 'Warning')
     yield notSupported('type', event.type ?? '', ['Normal', 'Warning']);
 }
-
-export const eventPrinter: TablePrinter<Event> = {
-  columns: columns(
-    'Last Seen',
-    'Type',
-    'Reason',
-    'Object',
-    '|Subobject',
-    '|Source',
-    'Message',
-    '|First Seen',
-    '|Count',
-    '|Name',
-  ).map((column) => ({ ...column, format: column.name === 'Name' ? 'name' : '' })),
-  cells: (event, nowMs) => {
-    const first = ageOf(event.firstTimestamp || event.eventTime, nowMs);
-    return [
-      lastSeen(event, first, nowMs),
-      event.type ?? '',
-      event.reason ?? '',
-      target(event),
-      event.involvedObject?.fieldPath ?? '',
-      source(event),
-      (event.message ?? '').trim(),
-      first,
-      // An event of `events.k8s.io` that has occurred once has no count.
-      event.series?.count ?? (event.count || 1),
-      event.metadata.name,
-    ];
-  },
-};
 
 function lastSeen(event: Event, first: string, nowMs: number): string {
   if (event.series !== undefined) return ageOf(event.series.lastObservedTime, nowMs);

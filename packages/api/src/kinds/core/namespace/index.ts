@@ -1,12 +1,44 @@
 import { invalid } from '../../../field-errors.ts';
 import type { Namespace } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
+import { dns1123LabelErrors } from '../../../names.ts';
 import { ageOf } from '../../shared/age.ts';
 import type { Errors } from '../../shared/checks.ts';
 import { validateFinalizers } from '../../shared/metadata.ts';
-import { replaceAll } from '../../shared/strategy.ts';
-import { columns, type TablePrinter } from '../../shared/table.ts';
+import { replaceAll } from '../../shared/subresources.ts';
+import { columns } from '../../shared/table.ts';
+import { namespaceFields } from './fields.ts';
 
-export function defaultNamespace(namespace: Namespace): void {
+export const namespaceRules: KindRules<Namespace> = {
+  nameErrors: dns1123LabelErrors,
+  applyDefaults: defaultNamespace,
+  firstStatus: () => ({ phase: 'Active' }),
+  prepareForCreate: prepareNamespace,
+  prepareForUpdate: keepNamespaceFinalizers,
+  subresources: { finalize: keepToFinalizers },
+  validate: validateNamespace,
+  validateStatus: validateNamespaceStatus,
+  // A namespace becomes Terminating and waits for `spec.finalizers`, because its controller has to delete its content first.
+  deletion: {
+    isHeld: ({ spec }) => (spec?.finalizers ?? []).length > 0,
+    mark: (namespace, deletionTimestamp) => ({
+      ...namespace,
+      metadata: { ...namespace.metadata, deletionTimestamp },
+      status: { ...namespace.status, phase: 'Terminating' },
+    }),
+  },
+  fields: namespaceFields,
+  printer: {
+    columns: columns('Name', 'Status', 'Age'),
+    cells: ({ metadata, status }, nowMs) => [
+      metadata.name,
+      status?.phase ?? '',
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function defaultNamespace(namespace: Namespace): void {
   namespace.spec ??= {};
   const { name } = namespace.metadata;
   // A generated name is not known yet; in that case the strategy sets the label.
@@ -19,7 +51,7 @@ const FINALIZER = 'kubernetes';
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 
 /** A namespace gets a finalizer, because its content has to be deleted first, and a label with its name, for selectors. */
-export function prepareNamespace(namespace: Namespace): void {
+function prepareNamespace(namespace: Namespace): void {
   namespace.spec ??= {};
   const finalizers = namespace.spec.finalizers ?? [];
   if (!finalizers.includes(FINALIZER)) namespace.spec.finalizers = [...finalizers, FINALIZER];
@@ -27,7 +59,7 @@ export function prepareNamespace(namespace: Namespace): void {
 }
 
 /** `spec.finalizers` can only be changed through `/finalize`. */
-export function keepNamespaceFinalizers(namespace: Namespace, old: Namespace): void {
+function keepNamespaceFinalizers(namespace: Namespace, old: Namespace): void {
   namespace.spec = { ...namespace.spec, finalizers: old.spec?.finalizers };
   labelWithName(namespace);
 }
@@ -36,16 +68,16 @@ function labelWithName(namespace: Namespace): void {
   namespace.metadata.labels = { ...namespace.metadata.labels, [NAME_LABEL]: namespace.metadata.name };
 }
 
-export function keepToFinalizers(namespace: Namespace, old: Namespace): void {
+function keepToFinalizers(namespace: Namespace, old: Namespace): void {
   const finalizers = namespace.spec?.finalizers;
   replaceAll(namespace, { ...old, metadata: namespace.metadata, spec: { ...old.spec, finalizers } });
 }
 
-export function* validateNamespace(namespace: Namespace): Errors {
+function* validateNamespace(namespace: Namespace): Errors {
   yield* validateFinalizers(namespace.spec?.finalizers ?? [], 'spec.finalizers');
 }
 
-export function* validateNamespaceStatus({ metadata, status }: Namespace): Errors {
+function* validateNamespaceStatus({ metadata, status }: Namespace): Errors {
   const phase = status?.phase ?? '';
   const isEnding = metadata.deletionTimestamp !== undefined;
   if (phase === (isEnding ? 'Terminating' : 'Active')) return;
@@ -54,12 +86,3 @@ export function* validateNamespaceStatus({ metadata, status }: Namespace): Error
     : "may only be 'Active' if `deletionTimestamp` is empty";
   yield invalid('status.Phase', phase, why);
 }
-
-export const namespacePrinter: TablePrinter<Namespace> = {
-  columns: columns('Name', 'Status', 'Age'),
-  cells: ({ metadata, status }, nowMs) => [
-    metadata.name,
-    status?.phase ?? '',
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

@@ -2,13 +2,30 @@ import { ipFamilyOf } from '@kubelab/component-base/ip';
 import { duplicate, forbidden, invalid, required } from '../../../field-errors.ts';
 import type { ConfigMapNodeConfigSource, Node, NodeConfigSource } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors } from '../../../names.ts';
 import { cidr, cidrWarnings } from '../../shared/addresses.ts';
 import { because, dnsLabel, dnsSubdomain, type Errors } from '../../shared/checks.ts';
 import { validateTaints } from '../../shared/pod-template/affinity.ts';
 import { canonicalizeResources, validateAmount } from '../../shared/resources.ts';
+import { nodeFields } from './fields.ts';
+import { nodePrinter } from './table.ts';
 
-export function defaultNode(node: Node): void {
+export const nodeRules: KindRules<Node> = {
+  applyDefaults: defaultNode,
+  // A kubelet registers its node together with its status.
+  firstStatus: (node) => node.status ?? {},
+  prepareForCreate: dropNodeConfig,
+  prepareForUpdate: dropNodeConfig,
+  subresources: { status: dropNodeConfig },
+  validate: validateNode,
+  validateStatus: validateNode,
+  warnings: nodeWarnings,
+  fields: nodeFields,
+  printer: nodePrinter,
+};
+
+function defaultNode(node: Node): void {
   node.spec ??= {};
   canonicalizeResources(node.status?.capacity);
   canonicalizeResources(node.status?.allocatable);
@@ -16,12 +33,12 @@ export function defaultNode(node: Node): void {
 }
 
 /** Kubelets no longer take their configuration from the API. */
-export function dropNodeConfig(node: Node, old?: Node): void {
+function dropNodeConfig(node: Node, old?: Node): void {
   if (old?.spec?.configSource === undefined) delete node.spec?.configSource;
   if (old?.status?.config === undefined) delete node.status?.config;
 }
 
-export function* validateNode(node: Node, old?: Node): Errors {
+function* validateNode(node: Node, old?: Node): Errors {
   yield* validateTaints(node.spec?.taints, 'metadata.taints');
   for (const list of ['capacity', 'allocatable'] as const) {
     for (const [name, amount] of Object.entries(node.status?.[list] ?? {})) {
@@ -92,7 +109,7 @@ function* validateReference(map: ConfigMapNodeConfigSource, isStatus: boolean, p
   else yield required(`${path}.kubeletConfigKey`, 'kubeletConfigKey must be set');
 }
 
-export function* nodeWarnings({ spec }: Node): Iterable<string> {
+function* nodeWarnings({ spec }: Node): Iterable<string> {
   if (spec?.configSource !== undefined) yield 'spec.configSource: the feature is removed';
   if (spec?.externalID) yield 'spec.externalID: this field is deprecated, and is unused by Kubernetes';
   for (const [index, range] of (spec?.podCIDRs ?? []).entries())

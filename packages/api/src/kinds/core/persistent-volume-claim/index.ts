@@ -1,9 +1,50 @@
 import type { PersistentVolumeClaim } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import type { NewObject } from '../../../meta.ts';
 import { ageOf } from '../../shared/age.ts';
 import { defaultClaimSpec, storageWarnings } from '../../shared/claim-spec.ts';
-import { columns, type TablePrinter, UNSET } from '../../shared/table.ts';
+import { columns, UNSET } from '../../shared/table.ts';
 import { accessModes, classOf, phaseOf } from '../persistent-volume/index.ts';
+import { persistentVolumeClaimQuota } from './quota.ts';
+import { validateClaimStatus, validatePersistentVolumeClaim } from './validation.ts';
+
+export const persistentVolumeClaimRules: KindRules<PersistentVolumeClaim> = {
+  applyDefaults: defaultStandaloneClaim,
+  firstStatus: () => ({ phase: 'Pending' }),
+  validate: validatePersistentVolumeClaim,
+  validateStatus: validateClaimStatus,
+  warnings: claimWarnings,
+  deletion: { answersWithObject: true },
+  quota: persistentVolumeClaimQuota,
+  printer: {
+    columns: columns(
+      'Name',
+      'Status',
+      'Volume',
+      'Capacity',
+      'Access Modes',
+      'StorageClass',
+      'VolumeAttributesClass',
+      'Age',
+      '|VolumeMode',
+    ),
+    cells: (claim, nowMs) => {
+      const { metadata, spec, status } = claim;
+      const isBound = Boolean(spec.volumeName);
+      return [
+        metadata.name,
+        phaseOf(claim),
+        spec.volumeName ?? '',
+        isBound ? String(status?.capacity?.storage ?? '0') : '',
+        isBound ? accessModes(status?.accessModes) : '',
+        classOf(metadata, spec),
+        spec.volumeAttributesClassName ?? UNSET,
+        ageOf(metadata.creationTimestamp, nowMs),
+        spec.volumeMode ?? UNSET,
+      ];
+    },
+  },
+};
 
 export function defaultPersistentVolumeClaim(
   claim: PersistentVolumeClaim | NewObject<PersistentVolumeClaim>,
@@ -17,7 +58,7 @@ export function defaultPersistentVolumeClaim(
 const DATA_SOURCES = new Set(['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']);
 
 /** Outside of templates, a `dataSource` of a kind that only `dataSourceRef` supports is dropped without an error. */
-export function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
+function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
   const { dataSource, dataSourceRef } = claim.spec ?? {};
   const isAlone = dataSource !== undefined && dataSourceRef === undefined;
   if (isAlone && !DATA_SOURCES.has(`${dataSource.apiGroup ?? ''}/${dataSource.kind}`))
@@ -27,37 +68,8 @@ export function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
 
 const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
 
-export function* claimWarnings({ metadata, spec }: PersistentVolumeClaim): Iterable<string> {
+function* claimWarnings({ metadata, spec }: PersistentVolumeClaim): Iterable<string> {
   if (metadata.annotations?.[OLD_CLASS] !== undefined)
     yield `metadata.annotations[${OLD_CLASS}]: deprecated since v1.8; use "storageClassName" attribute instead`;
   if (spec !== undefined) yield* storageWarnings(spec, 'spec');
 }
-
-export const persistentVolumeClaimPrinter: TablePrinter<PersistentVolumeClaim> = {
-  columns: columns(
-    'Name',
-    'Status',
-    'Volume',
-    'Capacity',
-    'Access Modes',
-    'StorageClass',
-    'VolumeAttributesClass',
-    'Age',
-    '|VolumeMode',
-  ),
-  cells: (claim, nowMs) => {
-    const { metadata, spec, status } = claim;
-    const isBound = Boolean(spec.volumeName);
-    return [
-      metadata.name,
-      phaseOf(claim),
-      spec.volumeName ?? '',
-      isBound ? String(status?.capacity?.storage ?? '0') : '',
-      isBound ? accessModes(status?.accessModes) : '',
-      classOf(metadata, spec),
-      spec.volumeAttributesClassName ?? UNSET,
-      ageOf(metadata.creationTimestamp, nowMs),
-      spec.volumeMode ?? UNSET,
-    ];
-  },
-};

@@ -1,10 +1,21 @@
 import type { PersistentVolumeClaim } from '../../../generated/types.ts';
 import type { DeepReadonly } from '../../../helpers/deep-readonly.ts';
+import type { QuotaRules } from '../../../kind-rules.ts';
 import type { MutableResourceList } from '../../../quota/resource-list.ts';
+import { matchesName } from '../../shared/quota.ts';
 
-export const CLASS_MARK = '.storageclass.storage.k8s.io/';
+const CLASS_MARK = '.storageclass.storage.k8s.io/';
 
-export function claimUsage({ spec, metadata }: DeepReadonly<PersistentVolumeClaim>): MutableResourceList {
+export const persistentVolumeClaimQuota: QuotaRules<PersistentVolumeClaim> = {
+  hasPlainName: true,
+  growsThrough: '',
+  usage: claimUsage,
+  concerns: (name) => name === 'requests.storage' || name.includes(CLASS_MARK),
+  isInScope: ({ spec }, { scopeName, operator, values }) =>
+    scopeName === 'VolumeAttributesClass' && matchesName(spec?.volumeAttributesClassName, operator, values),
+};
+
+function claimUsage({ spec, metadata }: DeepReadonly<PersistentVolumeClaim>): MutableResourceList {
   const storage = spec?.resources?.requests?.['storage'];
   const usage: MutableResourceList = {};
   if (storage !== undefined) usage['requests.storage'] = String(storage);

@@ -1,12 +1,54 @@
 import type { ObjectMeta, PersistentVolume } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { ageOf } from '../../shared/age.ts';
 import { nodeTermWarnings } from '../../shared/node-labels.ts';
 import { oldVolumeWarnings } from '../../shared/pod-template/warnings.ts';
 import { canonicalizeResources } from '../../shared/resources.ts';
-import { columns, type TablePrinter, UNSET } from '../../shared/table.ts';
+import { columns, UNSET } from '../../shared/table.ts';
 import { defaultDriverSources } from '../../shared/volume-sources.ts';
+import { validatePersistentVolume } from './validation.ts';
 
-export function defaultPersistentVolume(volume: PersistentVolume): void {
+export const persistentVolumeRules: KindRules<PersistentVolume> = {
+  applyDefaults: defaultPersistentVolume,
+  firstStatus: ({ metadata }) => ({ phase: 'Pending', lastPhaseTransitionTime: metadata.creationTimestamp }),
+  validate: validatePersistentVolume,
+  warnings: volumeWarnings,
+  deletion: { answersWithObject: true },
+  printer: {
+    columns: columns(
+      'Name',
+      'Capacity',
+      'Access Modes',
+      'Reclaim Policy',
+      'Status',
+      'Claim',
+      'StorageClass',
+      'VolumeAttributesClass',
+      'Reason',
+      'Age',
+      '|VolumeMode',
+    ),
+    cells: (volume, nowMs) => {
+      const { metadata, spec, status } = volume;
+      const claim = spec.claimRef;
+      return [
+        metadata.name,
+        String(spec.capacity?.storage ?? '0'),
+        accessModes(spec.accessModes),
+        spec.persistentVolumeReclaimPolicy ?? '',
+        phaseOf(volume),
+        claim === undefined ? '' : `${claim.namespace}/${claim.name}`,
+        classOf(metadata, spec),
+        spec.volumeAttributesClassName ?? UNSET,
+        status?.reason ?? '',
+        ageOf(metadata.creationTimestamp, nowMs),
+        spec.volumeMode ?? UNSET,
+      ];
+    },
+  },
+};
+
+function defaultPersistentVolume(volume: PersistentVolume): void {
   volume.spec ??= {};
   volume.spec.persistentVolumeReclaimPolicy ||= 'Retain';
   volume.spec.volumeMode ??= 'Filesystem';
@@ -23,7 +65,7 @@ const OLD_ANNOTATIONS = {
   'volume.beta.kubernetes.io/mount-options': 'deprecated since v1.31; use "mountOptions" attribute instead',
 };
 
-export function* volumeWarnings({ metadata, spec }: PersistentVolume): Iterable<string> {
+function* volumeWarnings({ metadata, spec }: PersistentVolume): Iterable<string> {
   for (const [key, why] of Object.entries(OLD_ANNOTATIONS))
     if (metadata.annotations?.[key] !== undefined) yield `metadata.annotations[${key}]: ${why}`;
   if (spec === undefined) return;
@@ -66,36 +108,3 @@ export function classOf(
 ): string {
   return annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName ?? '';
 }
-
-export const persistentVolumePrinter: TablePrinter<PersistentVolume> = {
-  columns: columns(
-    'Name',
-    'Capacity',
-    'Access Modes',
-    'Reclaim Policy',
-    'Status',
-    'Claim',
-    'StorageClass',
-    'VolumeAttributesClass',
-    'Reason',
-    'Age',
-    '|VolumeMode',
-  ),
-  cells: (volume, nowMs) => {
-    const { metadata, spec, status } = volume;
-    const claim = spec.claimRef;
-    return [
-      metadata.name,
-      String(spec.capacity?.storage ?? '0'),
-      accessModes(spec.accessModes),
-      spec.persistentVolumeReclaimPolicy ?? '',
-      phaseOf(volume),
-      claim === undefined ? '' : `${claim.namespace}/${claim.name}`,
-      classOf(metadata, spec),
-      spec.volumeAttributesClassName ?? UNSET,
-      status?.reason ?? '',
-      ageOf(metadata.creationTimestamp, nowMs),
-      spec.volumeMode ?? UNSET,
-    ];
-  },
-};

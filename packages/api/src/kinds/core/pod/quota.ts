@@ -2,12 +2,14 @@ import type { Container, Pod, PodSpec, ScopedResourceSelectorRequirement } from 
 import type { DeepReadonly } from '../../../helpers/deep-readonly.ts';
 import { podQosClass } from '../../../helpers/pod-resources.ts';
 import { isPodTerminal, isSidecar } from '../../../helpers/pods.ts';
+import type { QuotaRules } from '../../../kind-rules.ts';
 import {
   addLists,
   maxOfLists,
   type MutableResourceList,
   type ResourceList,
 } from '../../../quota/resource-list.ts';
+import { matchesName } from '../../shared/quota.ts';
 
 type SeenPod = DeepReadonly<Pod>;
 type SeenSpec = DeepReadonly<PodSpec>;
@@ -24,12 +26,19 @@ const REQUIRED_RESOURCES = new Set([
   'limits.memory',
 ]);
 
+export const podQuota: QuotaRules<Pod> = {
+  growsThrough: 'resize',
+  usage: podUsage,
+  concerns: isPodResource,
+  isInScope: podMatchesScope,
+  demand: missingResources,
+};
+
 /** The usage of a pod. One that has ended only counts as an object. */
-export function podUsage(pod: SeenPod, nowMs: number): MutableResourceList {
-  const asObject = { 'count/pods': '1' };
-  if (isPodTerminal(pod) || isPastGrace(pod, nowMs)) return asObject;
+function podUsage(pod: SeenPod, nowMs: number): MutableResourceList {
+  if (isPodTerminal(pod) || isPastGrace(pod, nowMs)) return {};
   const usage = computeUsage(podTotal(pod.spec, 'requests'), podTotal(pod.spec, 'limits'));
-  return { ...asObject, pods: '1', ...usage };
+  return { pods: '1', ...usage };
 }
 
 function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
@@ -77,8 +86,8 @@ function computeUsage(requests: ResourceList, limits: ResourceList): MutableReso
   return usage;
 }
 
-export function isPodResource(name: string): boolean {
-  if (name === 'pods' || name === 'count/pods') return true;
+function isPodResource(name: string): boolean {
+  if (name === 'pods') return true;
   const bare = name.replace(/^(?:requests|limits)\./, '');
   if ((NATIVE as readonly string[]).includes(bare)) return true;
   if (name.startsWith('hugepages-') || name.startsWith('requests.hugepages-')) return true;
@@ -86,7 +95,7 @@ export function isPodResource(name: string): boolean {
 }
 
 /** Names the containers that lack amounts which the quota counts; undefined if there are none. */
-export function missingResources({ spec }: SeenPod, names: readonly string[]): string | undefined {
+function missingResources({ spec }: SeenPod, names: readonly string[]): string | undefined {
   const required = names.filter((name) => REQUIRED_RESOURCES.has(name)).toSorted();
   const isSpecified = (
     resources: Container['resources'] | DeepReadonly<Container['resources']>,
@@ -102,7 +111,7 @@ export function missingResources({ spec }: SeenPod, names: readonly string[]): s
   return missing.length === 0 ? undefined : `must specify ${missing.join('; ')}`;
 }
 
-export function podMatchesScope(
+function podMatchesScope(
   pod: SeenPod,
   { scopeName, operator, values }: DeepReadonly<ScopedResourceSelectorRequirement>,
 ): boolean {
@@ -121,25 +130,6 @@ export function podMatchesScope(
       return usesForeignNamespaces(pod.spec);
     default:
       return false;
-  }
-}
-
-/** Evaluates `In`, `NotIn`, `Exists` or `DoesNotExist` for one name, which may be missing. */
-export function matchesName(
-  name: string | undefined,
-  operator: string,
-  values: readonly string[] | undefined,
-): boolean {
-  const given = name === undefined || name === '' ? undefined : name;
-  switch (operator) {
-    case 'In':
-      return given !== undefined && (values ?? []).includes(given);
-    case 'NotIn':
-      return given === undefined || !(values ?? []).includes(given);
-    case 'DoesNotExist':
-      return given === undefined;
-    default:
-      return given !== undefined;
   }
 }
 

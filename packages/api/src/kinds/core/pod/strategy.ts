@@ -1,6 +1,7 @@
+/** What the server itself changes in a pod, and what its subresources may change. */
 import type { Container, LabelSelector, Pod } from '../../../generated/types.ts';
 import { podQosClass } from '../../../helpers/pod-resources.ts';
-import { replaceAll } from '../../shared/strategy.ts';
+import { replaceAll } from '../../shared/subresources.ts';
 
 export function firstPodStatus(pod: Pod): Pod['status'] {
   const status: Pod['status'] = { phase: 'Pending', qosClass: podQosClass(pod) };
@@ -19,6 +20,10 @@ interface Keyed {
   mismatchLabelKeys?: string[] | undefined;
 }
 
+/**
+ * `matchLabelKeys` and `mismatchLabelKeys`: when a pod is created, its own values of these labels are added to the selector. The scheduler
+ * and other clients then only need the selector.
+ */
 export function mergeLabelKeys({ metadata, spec }: Pod): void {
   const { podAffinity, podAntiAffinity } = spec.affinity ?? {};
   for (const affinity of [podAffinity, podAntiAffinity]) {

@@ -2,15 +2,35 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { forbidden, invalid, required, tooLong } from '../../../field-errors.ts';
 import type { Secret } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors } from '../../../names.ts';
 import { attempt } from '../../../x509/attempt.ts';
 import { ageOf } from '../../shared/age.ts';
 import { because, type Errors, immutable } from '../../shared/checks.ts';
-import { columns, type TablePrinter } from '../../shared/table.ts';
+import { byPlainName } from '../../shared/quota.ts';
+import { columns } from '../../shared/table.ts';
 import { BYTES_MAX, FROZEN } from '../config-map.ts';
+import { secretFields } from './fields.ts';
+
+export const secretRules: KindRules<Secret> = {
+  applyDefaults: defaultSecret,
+  validate: validateSecret,
+  warnings: secretWarnings,
+  fields: secretFields,
+  quota: byPlainName,
+  printer: {
+    columns: columns('Name', 'Type', 'Data', 'Age'),
+    cells: ({ metadata, type, data }, nowMs) => [
+      metadata.name,
+      type ?? '',
+      Object.keys(data ?? {}).length,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
 
 /** `stringData` can only be written, and becomes part of `data`. */
-export function defaultSecret(secret: Secret): void {
+function defaultSecret(secret: Secret): void {
   secret.type ||= 'Opaque';
   for (const [key, text] of Object.entries(secret.stringData ?? {})) {
     secret.data ??= {};
@@ -19,7 +39,7 @@ export function defaultSecret(secret: Secret): void {
   delete secret.stringData;
 }
 
-export function* validateSecret(secret: Secret, old?: Secret): Errors {
+function* validateSecret(secret: Secret, old?: Secret): Errors {
   if (old !== undefined) {
     yield* immutable('type', secret.type, old.type);
     if (old.immutable === true) {
@@ -72,7 +92,7 @@ function isJson(base64: string): boolean {
 }
 
 /** A TLS Secret is stored whatever it contains, but a server could not use it. */
-export function* secretWarnings({ type, data }: Secret): Iterable<string> {
+function* secretWarnings({ type, data }: Secret): Iterable<string> {
   if (type !== 'kubernetes.io/tls') return;
   const textOf = (name: string) => Buffer.from(data?.[name] ?? '', 'base64').toString();
   const problem = pairProblem(textOf('tls.crt'), textOf('tls.key'));
@@ -89,13 +109,3 @@ function pairProblem(certificatePem: string, keyPem: string): string | undefined
   if (key === undefined) return 'failed to parse private key';
   return certificate.checkPrivateKey(key) ? undefined : 'private key does not match public key';
 }
-
-export const secretPrinter: TablePrinter<Secret> = {
-  columns: columns('Name', 'Type', 'Data', 'Age'),
-  cells: ({ metadata, type, data }, nowMs) => [
-    metadata.name,
-    type ?? '',
-    Object.keys(data ?? {}).length,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

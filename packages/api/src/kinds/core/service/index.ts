@@ -1,11 +1,35 @@
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
+import { dns1035LabelErrors, dns1123LabelErrors } from '../../../names.ts';
 import { cidrWarnings, ipWarnings, listedIpWarnings } from '../../shared/addresses.ts';
-import { isExternallyAccessible } from './strategy.ts';
+import { serviceFields } from './fields.ts';
+import { serviceQuota } from './quota.ts';
+import { isExternallyAccessible, prepareService, prepareServiceUpdate } from './strategy.ts';
+import { servicePrinter } from './table.ts';
+import { validateService, validateServiceStatus } from './validation.ts';
 
 const CLIENT_IP_SECONDS = 10_800;
 
+/** The rules for ports are in `ports.ts`. Free addresses and node ports are chosen by the API server's `services/allocator.ts`. */
+export const serviceRules: KindRules<Service> = {
+  allowsCreateOnUpdate: true,
+  nameErrors: (name, { strictServiceNames }) =>
+    strictServiceNames === true ? dns1035LabelErrors(name) : dns1123LabelErrors(name),
+  applyDefaults: defaultService,
+  firstStatus: () => ({ loadBalancer: {} }),
+  prepareForCreate: prepareService,
+  prepareForUpdate: prepareServiceUpdate,
+  validate: validateService,
+  validateStatus: validateServiceStatus,
+  warnings: serviceWarnings,
+  deletion: { answersWithObject: true },
+  fields: serviceFields,
+  quota: serviceQuota,
+  printer: servicePrinter,
+};
+
 /** Cluster IPs, IP families and node ports are not defaults, because the allocator assigns them. */
-export function defaultService(service: Service): void {
+function defaultService(service: Service): void {
   service.spec ??= {};
   const { spec } = service;
   spec.type ||= 'ClusterIP';
@@ -39,7 +63,7 @@ function defaultAffinity(spec: ServiceSpec): void {
 
 const TOPOLOGY_HINTS = 'service.kubernetes.io/topology-aware-hints';
 
-export function* serviceWarnings({ metadata, spec }: Service): Iterable<string> {
+function* serviceWarnings({ metadata, spec }: Service): Iterable<string> {
   if (metadata.annotations?.[TOPOLOGY_HINTS] !== undefined)
     yield `annotation ${TOPOLOGY_HINTS} is deprecated, please use service.kubernetes.io/topology-mode instead`;
   if (spec === undefined) return;

@@ -1,4 +1,5 @@
-import { duplicate, forbidden, required } from '../../../field-errors.ts';
+/** The rules for a Service's ports and node ports. */
+import { duplicate, type FieldError, forbidden, invalid, required } from '../../../field-errors.ts';
 import type { ServicePort, ServiceSpec } from '../../../generated/types.ts';
 import {
   dnsLabel,
@@ -39,4 +40,38 @@ function* validatePort(port: ServicePort, isNameNeeded: boolean, names: Set<stri
   yield* oneOf(`${path}.protocol`, port.protocol, PROTOCOLS);
   yield* portNumberOrName(`${path}.targetPort`, port.targetPort);
   if (port.appProtocol !== undefined) yield* qualifiedName(`${path}.appProtocol`, port.appProtocol);
+}
+
+/** Ports are identified by name, so a port with a new name gets a new node port. */
+export function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
+  const used = new Set((spec.ports ?? []).map((port) => `${port.protocol}/${port.nodePort ?? 0}`));
+  for (const port of spec.ports ?? []) {
+    if (port.nodePort) continue;
+    const before = old.ports?.find((p) => (p.name ?? '') === (port.name ?? ''));
+    if (!before?.nodePort || used.has(`${port.protocol}/${before.nodePort}`)) continue;
+    port.nodePort = before.nodePort;
+    used.add(`${port.protocol}/${port.nodePort}`);
+  }
+}
+
+/** The allocator asks this, because the range is a flag of the API server (`--service-node-port-range`). */
+export function nodePortRangeError(
+  field: string,
+  port: number,
+  range: { readonly text: string; contains(port: number): boolean },
+): FieldError | undefined {
+  if (range.contains(port)) return undefined;
+  return invalid(
+    field,
+    port,
+    `provided port is not in the valid range. The range of valid ports is ${range.text}`,
+  );
+}
+
+/** The error of a Service that asks for the node port of another one; undefined if it does not ask for `port`. */
+export function takenNodePortError(spec: ServiceSpec | undefined, port: number): FieldError | undefined {
+  const index = (spec?.ports ?? []).findIndex(({ nodePort }) => nodePort === port);
+  if (index < 0 && spec?.healthCheckNodePort !== port) return undefined;
+  const field = index < 0 ? 'spec.healthCheckNodePort' : `spec.ports[${index}].nodePort`;
+  return invalid(field, port, 'provided port is already allocated');
 }

@@ -1,8 +1,16 @@
 import type { Service } from '../../../generated/types.ts';
 import type { DeepReadonly } from '../../../helpers/deep-readonly.ts';
+import type { QuotaRules } from '../../../kind-rules.ts';
 import type { MutableResourceList } from '../../../quota/resource-list.ts';
 
-export function serviceUsage({ spec }: DeepReadonly<Service>): MutableResourceList {
+export const serviceQuota: QuotaRules<Service> = {
+  hasPlainName: true,
+  growsThrough: '',
+  usage: serviceUsage,
+  concerns: (name) => name.startsWith('services.'),
+};
+
+function serviceUsage({ spec }: DeepReadonly<Service>): MutableResourceList {
   const ports = spec.ports ?? [];
   switch (spec.type) {
     case 'NodePort':

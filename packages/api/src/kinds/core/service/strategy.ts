@@ -1,5 +1,10 @@
+/**
+ * Allocated values are kept as long as they are needed, and removed if the new type does not have them (upstream's `patchAllocatedValues`
+ * and `dropTypeDependentFields`).
+ */
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { keepNodePorts } from './ports.ts';
 
 export function prepareService(service: Service): void {
   normalizeClusterIPs(service.spec, undefined);
@@ -38,18 +43,6 @@ function keepAllocated(spec: ServiceSpec, old: ServiceSpec): void {
   }
   if (needsNodePort(spec) && needsNodePort(old)) keepNodePorts(spec, old);
   if (needsHealthCheck(spec) && needsHealthCheck(old)) spec.healthCheckNodePort ||= old.healthCheckNodePort;
-}
-
-/** Ports are identified by name, so a port with a new name gets a new node port. */
-function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
-  const used = new Set((spec.ports ?? []).map((port) => `${port.protocol}/${port.nodePort ?? 0}`));
-  for (const port of spec.ports ?? []) {
-    if (port.nodePort) continue;
-    const before = old.ports?.find((p) => (p.name ?? '') === (port.name ?? ''));
-    if (!before?.nodePort || used.has(`${port.protocol}/${before.nodePort}`)) continue;
-    port.nodePort = before.nodePort;
-    used.add(`${port.protocol}/${port.nodePort}`);
-  }
 }
 
 /** Only values that the user has not changed are removed. Changed ones are left for validation to check. */

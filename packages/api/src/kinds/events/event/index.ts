@@ -1,6 +1,9 @@
 import { invalid, required } from '../../../field-errors.ts';
+import type { KindRules } from '../../../kind-rules.ts';
+import { newEventFields } from '../../core/event/fields.ts';
 import { type Errors, qualifiedName } from '../../shared/checks.ts';
-import type { NewEvent } from './conversion.ts';
+import { neverCounted } from '../../shared/quota.ts';
+import { fromCoreEvent, type NewEvent, toCoreEvent } from './conversion.ts';
 
 const WORD_CHARACTERS_MAX = 128;
 const NOTE_BYTES_MAX = 1024;
@@ -11,8 +14,19 @@ const DEPRECATED = {
   deprecatedSource: 'source',
 } as const;
 
+/** These events are stored as those of the core group, whose defaults, validation and columns apply after the conversion. */
+export const newEventRules: KindRules = {
+  allowsCreateOnUpdate: true,
+  conversions: {
+    'events.k8s.io/v1': { fromStored: fromCoreEvent, toStored: toCoreEvent, validateNew: validateNewEvent },
+  },
+  deletion: { dependents: 'none' },
+  fields: newEventFields,
+  quota: neverCounted,
+};
+
 /** A new event of `events.k8s.io/v1` must have an action and a reporter, and the deprecated fields must be empty. */
-export function* validateNewEvent(event: NewEvent): Errors {
+function* validateNewEvent(event: NewEvent): Errors {
   if (!event.eventTime) yield required('eventTime');
   if (event.type !== 'Normal' && event.type !== 'Warning')
     yield invalid('type', '', `has invalid value: ${event.type ?? ''}`);

@@ -1,34 +1,45 @@
 import type { ResourceClaim } from '../../../generated/types.ts';
-import type { ValidationOptions } from '../../../kind-rules.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { ageOf } from '../../shared/age.ts';
-import { type Errors, immutable } from '../../shared/checks.ts';
-import { columns, type TablePrinter } from '../../shared/table.ts';
+import { immutable } from '../../shared/checks.ts';
+import { columns } from '../../shared/table.ts';
+import { keepMetadata } from '../checks.ts';
 import { defaultDeviceClaim, requestNamesOf, validateDeviceClaim } from '../requests.ts';
-import { validateClaimStatus } from './status.ts';
+import { claimInV1beta1 } from '../v1beta1.ts';
+import { resourceClaimQuota } from './quota.ts';
+import { dropReleasedDevices, validateClaimStatus } from './status.ts';
 
-export function defaultResourceClaim({ spec }: ResourceClaim): void {
-  defaultDeviceClaim(spec?.devices);
-}
-
-export function* validateResourceClaim(
-  claim: ResourceClaim,
-  old: ResourceClaim | undefined,
-  subresource?: string,
-  options: ValidationOptions = {},
-): Errors {
-  if (subresource === 'status' && old !== undefined)
-    yield* validateClaimStatus(claim, old, requestNamesOf(claim.spec?.devices));
-  else if (old === undefined) yield* validateDeviceClaim(claim.spec?.devices, 'spec.devices', options);
-  else yield* immutable('spec', claim.spec, old.spec);
-}
-
-export const resourceClaimPrinter: TablePrinter<ResourceClaim> = {
-  columns: columns('Name', 'State', 'Age'),
-  cells: (claim, nowMs) => [
-    claim.metadata.name,
-    stateOf(claim),
-    ageOf(claim.metadata.creationTimestamp, nowMs),
-  ],
+export const resourceClaimRules: KindRules<ResourceClaim> = {
+  conversions: { 'resource.k8s.io/v1beta1': claimInV1beta1 },
+  gatedFields: {
+    DRAConsumableCapacity: [
+      'spec.devices.requests[].exactly.capacity',
+      'spec.devices.requests[].firstAvailable[].capacity',
+    ],
+    DRAResourceClaimDeviceStatus: ['status.devices'],
+  },
+  applyDefaults: ({ spec }) => defaultDeviceClaim(spec?.devices),
+  subresources: {
+    status: (claim, old) => {
+      keepMetadata(claim, old);
+      dropReleasedDevices(claim, old);
+    },
+  },
+  validate: ({ spec }, old, _subresource, options) =>
+    old === undefined
+      ? validateDeviceClaim(spec?.devices, 'spec.devices', options)
+      : immutable('spec', spec, old.spec),
+  validateStatus: (claim, old) => validateClaimStatus(claim, old, requestNamesOf(claim.spec?.devices)),
+  deletion: { answersWithObject: true },
+  quota: resourceClaimQuota,
+  printer: {
+    columns: columns('Name', 'State', 'Age'),
+    cells: (claim, nowMs) => [
+      claim.metadata.name,
+      stateOf(claim),
+      ageOf(claim.metadata.creationTimestamp, nowMs),
+    ],
+  },
 };
 
 function stateOf({ metadata, status }: ResourceClaim): string {

@@ -1,20 +1,56 @@
 import type { ResourceSlice } from '../../../generated/types.ts';
+import type { KindRules } from '../../../kind-rules.ts';
 import { ageOf } from '../../shared/age.ts';
-import { columns, type TablePrinter } from '../../shared/table.ts';
+import { columns } from '../../shared/table.ts';
+import { sliceInV1beta1 } from '../v1beta1.ts';
+import { resourceSliceFields } from './fields.ts';
+import { validateResourceSlice } from './validation.ts';
 
-export function* driverWarnings({ spec }: ResourceSlice): Iterable<string> {
+export const resourceSliceRules: KindRules<ResourceSlice> = {
+  conversions: { 'resource.k8s.io/v1beta1': sliceInV1beta1 },
+  gatedFields: {
+    DRAConsumableCapacity: ofDevices('allowMultipleAllocations', 'capacity{}.requestPolicy'),
+    DRADeviceBindingConditions: ofDevices('bindsToNode', 'bindingConditions', 'bindingFailureConditions'),
+    DRADeviceTaints: ofDevices('taints'),
+    DRAListTypeAttributes: ofDevices(
+      'attributes{}.bools',
+      'attributes{}.ints',
+      'attributes{}.strings',
+      'attributes{}.versions',
+    ),
+    DRANodeAllocatableResources: ofDevices('nodeAllocatableResourceMappings'),
+    DRAPartitionableDevices: [
+      'spec.sharedCounters',
+      'spec.perDeviceNodeSelection',
+      ...ofDevices('consumesCounters', 'nodeName', 'nodeSelector', 'allNodes'),
+    ],
+  },
+  desiredState: ({ spec }) => spec,
+  stampTaints: ({ spec }, now) => {
+    for (const { taints } of spec?.devices ?? []) for (const taint of taints ?? []) taint.timeAdded ??= now;
+  },
+  validate: validateResourceSlice,
+  warnings: driverWarnings,
+  deletion: { answersWithObject: true },
+  fields: resourceSliceFields,
+  printer: {
+    columns: columns('Name', 'Node', 'Driver', 'Pool', 'Age'),
+    cells: ({ metadata, spec }, nowMs) => [
+      metadata.name,
+      spec.nodeName ?? '',
+      spec.driver,
+      spec.pool.name,
+      ageOf(metadata.creationTimestamp, nowMs),
+    ],
+  },
+};
+
+function ofDevices(...fields: string[]): string[] {
+  return fields.map((field) => `spec.devices[].${field}`);
+}
+
+function* driverWarnings({ spec }: ResourceSlice): Iterable<string> {
   const { driver } = spec;
   if (driver !== driver.toLowerCase())
     yield `spec.driver: driver names should be lowercase; ${JSON.stringify(driver)} contains uppercase characters`;
 }
-
-export const resourceSlicePrinter: TablePrinter<ResourceSlice> = {
-  columns: columns('Name', 'Node', 'Driver', 'Pool', 'Age'),
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name,
-    spec.nodeName ?? '',
-    spec.driver,
-    spec.pool.name,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};

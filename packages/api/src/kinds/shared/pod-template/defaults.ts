@@ -1,4 +1,4 @@
-/** Defaults of every pod spec, in pods and in templates. */
+/** Defaults of every pod spec, in pods and in templates, with its containers and volumes. */
 import type {
   Container,
   DownwardAPIVolumeFile,

@@ -1,0 +1,82 @@
+import { invalid, required } from '../../field-errors.ts';
+import type { APIService } from '../../generated/types.ts';
+import type { KindRules } from '../../kind-rules.ts';
+import { dns1035LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
+import { ageOf } from '../shared/age.ts';
+import type { Errors } from '../shared/checks.ts';
+import { finalizerWarnings } from '../shared/metadata.ts';
+import { columns } from '../shared/table.ts';
+
+const GROUP_PRIORITY_MAX = 20_000;
+const VERSION_PRIORITY_MAX = 1000;
+const HTTPS_PORT = 443;
+
+export const apiServiceRules: KindRules<APIService> = {
+  acceptsAnyFinalizer: true,
+  allowsUnconditionalUpdate: false,
+  applyDefaults: ({ spec }) => {
+    if (spec?.service !== undefined) spec.service.port ??= HTTPS_PORT;
+  },
+  validate: validateApiService,
+  warnings: finalizerWarnings,
+  printer: {
+    columns: columns('Name', 'Service', 'Available', 'Age'),
+    cells: ({ metadata, spec, status }, nowMs) => {
+      const service = spec?.service;
+      const available = status?.conditions?.find(({ type }) => type === 'Available');
+      const isAvailable = available?.status ?? 'Unknown';
+      return [
+        metadata.name,
+        service === undefined ? 'Local' : `${service.namespace}/${service.name}`,
+        isAvailable === 'True' || available?.reason === undefined
+          ? isAvailable
+          : `${isAvailable} (${available.reason})`,
+        ageOf(metadata.creationTimestamp, nowMs),
+      ];
+    },
+  },
+};
+
+function* validateApiService({ metadata, spec }: APIService, old: APIService | undefined): Errors {
+  if (spec === undefined) return yield required('spec');
+  const { group = '', version = '', service, caBundle, insecureSkipTLSVerify } = spec;
+  const name = `${version}.${group}`;
+  if (old === undefined && metadata.name !== name) {
+    yield invalid(
+      'metadata.name',
+      metadata.name,
+      `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(name)}`,
+    );
+  }
+  if (group === '' && version !== 'v1') {
+    yield required('spec.group', 'only v1 may have an empty group and it better be legacy kube');
+  }
+  for (const why of group === '' ? [] : dns1123SubdomainErrors(group))
+    yield invalid('spec.group', group, why);
+  for (const why of dns1035LabelErrors(version)) yield invalid('spec.version', version, why);
+  const priorities = [
+    ['groupPriorityMinimum', spec.groupPriorityMinimum, GROUP_PRIORITY_MAX],
+    ['versionPriority', spec.versionPriority, VERSION_PRIORITY_MAX],
+  ] as const;
+  for (const [field, value = 0, max] of priorities) {
+    if (value <= 0 || value > max)
+      yield invalid(`spec.${field}`, value, `must be positive and less than ${max}`);
+  }
+  if (service === undefined) {
+    if (caBundle)
+      yield invalid('spec.caBundle', `${caBundle.length} bytes`, 'local APIServices may not have a caBundle');
+    if (insecureSkipTLSVerify === true) {
+      yield invalid(
+        'spec.insecureSkipTLSVerify',
+        true,
+        'local APIServices may not have insecureSkipTLSVerify',
+      );
+    }
+    return;
+  }
+  if (!service.namespace) yield required('spec.service.namespace');
+  if (!service.name) yield required('spec.service.name');
+  if (insecureSkipTLSVerify === true && caBundle) {
+    yield invalid('spec.insecureSkipTLSVerify', true, 'may not be true if caBundle is present');
+  }
+}

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { everyResource } from '../scheme.ts';
+import * as builtIn from './built-in.ts';
+import { clientRulesOf } from './client-rules.ts';
+import { rulesOf } from './index.ts';
+
+test('every version of every resource has the rules of a built-in kind', () => {
+  const listed = new Set<unknown>(Object.values(builtIn));
+  assert.deepEqual(
+    everyResource.filter(({ rules }) => !listed.has(rules)),
+    [],
+  );
+});
+
+test('clients select and count objects by the same rules as the server', () => {
+  for (const { group, resource } of everyResource) {
+    const [ofClient, ofServer] = [clientRulesOf({ group, resource }), rulesOf({ group, resource })];
+    assert.equal(ofClient.fields, ofServer.fields, resource);
+    assert.equal(ofClient.quota, ofServer.quota, resource);
+  }
+});

@@ -1,0 +1,24 @@
+/** Finds the rules of a resource. */
+import { type NamedResource, qualifiedResource } from '../errors.ts';
+import * as kinds from '../generated/kinds.ts';
+import type { KindRules, WithRules } from '../kind-rules.ts';
+import * as builtIn from './built-in.ts';
+
+type Kinds = typeof kinds;
+
+/** All kinds of the published API. Further versions, which have names like `ResourceV1beta1DeviceClass`, share the rules of their kind. */
+type BuiltInKind = Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event';
+
+const RULES: { readonly [Kind in BuiltInKind]: KindRules<NonNullable<Kinds[Kind]['_type']>> } = builtIn;
+
+const BY_RESOURCE = new Map(
+  (Object.keys(RULES) as BuiltInKind[]).map((kind): [string, KindRules] => [
+    qualifiedResource(kinds[kind]),
+    RULES[kind],
+  ]),
+);
+
+/** The rules that the resource brings, or else those of the built-in kind of its name. An unknown resource has none. */
+export function rulesOf(rt: NamedResource & WithRules): KindRules {
+  return rt.rules ?? BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
+}

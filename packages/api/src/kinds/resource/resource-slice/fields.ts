@@ -1,0 +1,7 @@
+import type { ResourceSlice } from '../../../generated/types.ts';
+import type { FieldRules } from '../../../kind-rules.ts';
+
+export const resourceSliceFields: FieldRules<ResourceSlice> = {
+  'spec.nodeName': (slice) => slice.spec.nodeName,
+  'spec.driver': (slice) => slice.spec.driver,
+};

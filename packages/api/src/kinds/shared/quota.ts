@@ -1,0 +1,26 @@
+import type { QuotaRules } from '../../kind-rules.ts';
+
+/** For the kinds that the first version of quotas counted. */
+export const byPlainName: QuotaRules = { hasPlainName: true };
+
+/** For events, because a full quota must not prevent them. */
+export const neverCounted: QuotaRules = { isCounted: false };
+
+/** Evaluates `In`, `NotIn`, `Exists` or `DoesNotExist` for one name, which may be missing. */
+export function matchesName(
+  name: string | undefined,
+  operator: string,
+  values: readonly string[] | undefined,
+): boolean {
+  const given = name === undefined || name === '' ? undefined : name;
+  switch (operator) {
+    case 'In':
+      return given !== undefined && (values ?? []).includes(given);
+    case 'NotIn':
+      return given === undefined || !(values ?? []).includes(given);
+    case 'DoesNotExist':
+      return given === undefined;
+    default:
+      return given !== undefined;
+  }
+}

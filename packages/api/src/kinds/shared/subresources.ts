@@ -1,0 +1,13 @@
+import type { KubeObject } from '../../meta.ts';
+
+/** Replaces all fields of `object` by those of `source`. */
+export function replaceAll(object: KubeObject, source: object): void {
+  for (const key of Object.keys(object))
+    if (!(key in source)) delete (object as unknown as Record<string, unknown>)[key];
+  Object.assign(object, source);
+}
+
+/** Through these subresources others report on an object. They never change what is wanted of it. */
+export function isReport(subresource: string | undefined): subresource is 'status' | 'approval' {
+  return subresource === 'status' || subresource === 'approval';
+}

@@ -1,0 +1,111 @@
+/**
+ * What the server itself changes in an object that is written: defaults before admission, and the strategy between mutating admission and
+ * validation. (Upstream: `defaults.go`, `strategy.go` and `registry/rest`.)
+ * Invariants
+ *   DEF-1  defaulting twice gives what defaulting once gives
+ *   STR-1  the main endpoint never changes status, and /status never changes spec
+ *   STR-2  generation increases if, and only if, the desired state has changed; /status never changes it
+ *   STR-3  clients cannot change the identity: uid, creationTimestamp and deletion marks come from the stored object
+ */
+import { assert } from '@kubelab/component-base';
+import type { NamedResource } from '../errors.ts';
+import { semanticEqual } from '../helpers/semantic-equal.ts';
+import type { KindRules, WithRules } from '../kind-rules.ts';
+import { rulesOf } from '../kinds/index.ts';
+import { isReport, replaceAll } from '../kinds/shared/subresources.ts';
+import type { KubeObject } from '../meta.ts';
+
+interface StrategyResource extends NamedResource, WithRules {
+  readonly hasStatus: boolean;
+}
+
+type WithStatus = KubeObject & { status?: unknown };
+
+/** Sets the defaults of `object` in place. */
+export function applyDefaults(rt: NamedResource & WithRules, object: KubeObject): void {
+  rulesOf(rt).applyDefaults?.(object);
+}
+
+/** Prepares a new object in place. Its name, namespace, uid and creationTimestamp are already set. */
+export function prepareForCreate(rt: StrategyResource, object: WithStatus): void {
+  const rules = rulesOf(rt);
+  const { metadata } = object;
+  delete metadata.deletionTimestamp;
+  delete metadata.deletionGracePeriodSeconds;
+  delete metadata.selfLink;
+  setOrDelete(metadata, 'generation', rules.desiredState === undefined ? undefined : 1);
+  if (rt.hasStatus) object.status = rules.firstStatus?.(object) ?? {};
+  rules.stampTaints?.(object, metadata.creationTimestamp, undefined);
+  rules.prepareForCreate?.(object);
+}
+
+/**
+ * Prepares a replacement in place. `subresource` is the endpoint (`status`, `resize`, …), or undefined for the object itself. `old` is not
+ * changed, but `object` may share parts with it afterwards.
+ */
+export function prepareForUpdate(
+  rt: StrategyResource,
+  object: WithStatus,
+  old: WithStatus,
+  subresource?: string,
+): void {
+  const rules = rulesOf(rt);
+  keepIdentity(object, old);
+  if (subresource === undefined) {
+    if (rt.hasStatus) setOrDelete(object, 'status', old.status);
+    rules.prepareForUpdate?.(object, old);
+  } else {
+    if (subresource === 'status') keepToStatus(object, old);
+    rules.subresources?.[subresource]?.(object, old);
+  }
+  const generation = isReport(subresource) ? old.metadata.generation : nextGeneration(rules, object, old);
+  setOrDelete(object.metadata, 'generation', generation);
+  assert((generation ?? 0) >= (old.metadata.generation ?? 0), 'STR-2');
+}
+
+/** STR-3. Changes of the name, the namespace or the uid are refused elsewhere; see validation. */
+function keepIdentity({ metadata }: KubeObject, old: KubeObject): void {
+  metadata.uid = old.metadata.uid;
+  metadata.creationTimestamp = old.metadata.creationTimestamp;
+  delete metadata.selfLink;
+  setOrDelete(metadata, 'deletionTimestamp', old.metadata.deletionTimestamp);
+  setOrDelete(metadata, 'deletionGracePeriodSeconds', old.metadata.deletionGracePeriodSeconds);
+}
+
+/** STR-1. */
+function keepToStatus(object: WithStatus, old: KubeObject): void {
+  replaceAll(object, { ...old, metadata: object.metadata, status: object.status });
+  // Otherwise owners could be changed with a permission for the status alone.
+  object.metadata.ownerReferences = old.metadata.ownerReferences;
+}
+
+/** Controllers copy the generation to `status.observedGeneration`, which tells clients whether their change has been seen. */
+function nextGeneration(rules: KindRules, object: KubeObject, old: KubeObject): number | undefined {
+  const { generation } = old.metadata;
+  const isSame = semanticEqual(rules.desiredState?.(object), rules.desiredState?.(old));
+  return isSame ? generation : (generation ?? 0) + 1;
+}
+
+function setOrDelete<T extends object, K extends keyof T>(target: T, key: K, value: T[K] | undefined): void {
+  if (value === undefined) delete target[key];
+  else target[key] = value;
+}
+
+/** Sets the time of taints that have none. `prepareForCreate` does it for a new object; an update needs the server's clock. */
+export function stampTaints(
+  rt: NamedResource & WithRules,
+  object: KubeObject,
+  now: string,
+  old?: KubeObject,
+): void {
+  rulesOf(rt).stampTaints?.(object, now, old);
+}
+
+export function allowsCreateOnUpdate(rt: NamedResource & WithRules): boolean {
+  return rulesOf(rt).allowsCreateOnUpdate ?? false;
+}
+
+/** If this returns false, a PUT without resourceVersion is refused with `must be specified for an update`. */
+export function allowsUnconditionalUpdate(rt: NamedResource & WithRules): boolean {
+  return rulesOf(rt).allowsUnconditionalUpdate ?? true;
+}

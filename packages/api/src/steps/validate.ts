@@ -1,0 +1,71 @@
+/**
+ * Finds the errors of an object and the warnings about it, with upstream's field paths and messages (`pkg/apis/<group>/validation`). Runs
+ * after defaulting and the strategy.
+ * Invariants
+ *   VAL-1  validation never changes the object
+ */
+import type { NamedResource } from '../errors.ts';
+import { type FieldError, required } from '../field-errors.ts';
+import type { ValidationOptions, WithRules } from '../kind-rules.ts';
+import { rulesOf } from '../kinds/index.ts';
+import type { Errors } from '../kinds/shared/checks.ts';
+import {
+  validateObjectMeta,
+  validateObjectMetaUpdate,
+  validateResourceVersionGiven,
+} from '../kinds/shared/metadata.ts';
+import { isReport } from '../kinds/shared/subresources.ts';
+import type { KubeObject } from '../meta.ts';
+import { dns1123SubdomainErrors } from '../names.ts';
+import { allowsUnconditionalUpdate } from './prepare.ts';
+
+interface ValidatedResource extends NamedResource, WithRules {
+  readonly namespaced: boolean;
+}
+
+/**
+ * Returns all errors of `object`, or none if it may be stored. `old` is the object that it replaces, and `subresource` the endpoint if it
+ * is not the object itself.
+ */
+export function validate(
+  rt: ValidatedResource,
+  object: KubeObject & { readonly spec?: unknown },
+  old?: KubeObject,
+  subresource?: string,
+  options: ValidationOptions = {},
+): FieldError[] {
+  const rules = rulesOf(rt);
+  const ofMetadata = [...validateMetadata(rt, object, old, options)];
+  if (rules.needsSpec === true && object.spec === undefined) return [...ofMetadata, required('spec')];
+  const ofKind =
+    old !== undefined && isReport(subresource)
+      ? rules.validateStatus?.(object, old, subresource, options)
+      : rules.validate?.(object, old, subresource, options);
+  return [...ofMetadata, ...(ofKind ?? [])];
+}
+
+function* validateMetadata(
+  rt: ValidatedResource,
+  { metadata }: KubeObject,
+  old: KubeObject | undefined,
+  options: ValidationOptions,
+): Errors {
+  const rules = rulesOf(rt);
+  const { acceptsAnyFinalizer = false } = rules;
+  if (old === undefined) {
+    const nameErrors = (name: string) => rules.nameErrors?.(name, options) ?? dns1123SubdomainErrors(name);
+    yield* validateObjectMeta(metadata, { namespaced: rt.namespaced, nameErrors, acceptsAnyFinalizer });
+    return;
+  }
+  yield* validateObjectMetaUpdate(metadata, old.metadata, { acceptsAnyFinalizer });
+  if (!allowsUnconditionalUpdate(rt)) yield* validateResourceVersionGiven(metadata);
+}
+
+/** The warnings that clients show beside a successful write. `old` is the object that this one replaces. */
+export function warningsFor(
+  rt: NamedResource & WithRules,
+  object: KubeObject,
+  old?: KubeObject,
+): Iterable<string> {
+  return rulesOf(rt).warnings?.(object, old) ?? [];
+}
