@@ -40,8 +40,8 @@ export function prepareForCreate(rt: StrategyResource, object: WithStatus): void
 }
 
 /**
- * Prepares a replacement in place. `subresource` is the endpoint (`status`, `resize`, …), or undefined for the object itself. `old` is not
- * changed, but `object` may share parts with it afterwards.
+ * Prepares a replacement in place. `subresource` is the endpoint (`status`, `resize`, …), or undefined for the object itself. `old` is
+ * not changed, but `object` may share parts with it afterwards.
  */
 export function prepareForUpdate(
   rt: StrategyResource,

@@ -5,8 +5,7 @@ import type {
 } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
-import { ageOf } from '../shared/age.ts';
-import { columns, UNSET } from '../shared/table.ts';
+import { UNSET, withNameAndAge } from '../shared/table.ts';
 import { defaultMatch } from './policies.ts';
 
 /** The bindings of mutating and of validating policies have the same rules. They are validated where the policies are. */
@@ -17,18 +16,10 @@ export const policyBindingRules: KindRules<
   allowsUnconditionalUpdate: false,
   applyDefaults: ({ spec }) => defaultMatch(spec?.matchResources),
   desiredState: ({ spec }) => spec,
-  printer: {
-    columns: columns('Name', 'PolicyName', 'ParamRef', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => {
-      const ref = spec?.paramRef;
-      return [
-        metadata.name,
-        spec?.policyName ?? '',
-        paramText(ref),
-        ageOf(metadata.creationTimestamp, nowMs),
-      ];
-    },
-  },
+  printer: withNameAndAge(['Name', 'PolicyName', 'ParamRef', 'Age'], ({ spec }) => {
+    const ref = spec?.paramRef;
+    return [spec?.policyName ?? '', paramText(ref)];
+  }),
 };
 
 // `ns/limits`, `*/limits` if the namespace is that of the judged object, or the selector.

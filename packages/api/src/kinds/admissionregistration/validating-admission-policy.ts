@@ -1,21 +1,12 @@
 import type { ValidatingAdmissionPolicy } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
-import { columns, UNSET } from '../shared/table.ts';
+import { UNSET, withNameAndAge } from '../shared/table.ts';
 import { policyRules } from './policies.ts';
 
 export const validatingPolicyRules: KindRules<ValidatingAdmissionPolicy> = {
   ...policyRules,
-  printer: {
-    columns: columns('Name', 'Validations:integer', 'ParamKind', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => {
-      const kind = spec?.paramKind;
-      return [
-        metadata.name,
-        (spec?.validations ?? []).length,
-        kind === undefined ? UNSET : `${kind.apiVersion}/${kind.kind}`,
-        ageOf(metadata.creationTimestamp, nowMs),
-      ];
-    },
-  },
+  printer: withNameAndAge(['Name', 'Validations:integer', 'ParamKind', 'Age'], ({ spec }) => {
+    const kind = spec?.paramKind;
+    return [(spec?.validations ?? []).length, kind === undefined ? UNSET : `${kind.apiVersion}/${kind.kind}`];
+  }),
 };

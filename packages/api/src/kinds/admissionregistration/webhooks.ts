@@ -5,8 +5,7 @@ import type {
   ValidatingWebhookConfiguration,
 } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 const HTTPS_PORT = 443;
 
@@ -25,12 +24,5 @@ export const webhookRules: KindRules<MutatingWebhookConfiguration | ValidatingWe
   acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,
   desiredState: ({ webhooks }) => webhooks,
-  printer: {
-    columns: columns('Name', 'Webhooks:integer', 'Age'),
-    cells: ({ metadata, webhooks }, nowMs) => [
-      metadata.name,
-      (webhooks ?? []).length,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Webhooks:integer', 'Age'], ({ webhooks }) => [(webhooks ?? []).length]),
 };

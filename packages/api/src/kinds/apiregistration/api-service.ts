@@ -2,10 +2,9 @@ import { invalid, required } from '../../field-errors.ts';
 import type { APIService } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1035LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
-import { ageOf } from '../shared/age.ts';
 import type { Errors } from '../shared/checks.ts';
 import { finalizerWarnings } from '../shared/metadata.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 const GROUP_PRIORITY_MAX = 20_000;
 const VERSION_PRIORITY_MAX = 1000;
@@ -19,22 +18,17 @@ export const apiServiceRules: KindRules<APIService> = {
   },
   validate: validateApiService,
   warnings: finalizerWarnings,
-  printer: {
-    columns: columns('Name', 'Service', 'Available', 'Age'),
-    cells: ({ metadata, spec, status }, nowMs) => {
-      const service = spec?.service;
-      const available = status?.conditions?.find(({ type }) => type === 'Available');
-      const isAvailable = available?.status ?? 'Unknown';
-      return [
-        metadata.name,
-        service === undefined ? 'Local' : `${service.namespace}/${service.name}`,
-        isAvailable === 'True' || available?.reason === undefined
-          ? isAvailable
-          : `${isAvailable} (${available.reason})`,
-        ageOf(metadata.creationTimestamp, nowMs),
-      ];
-    },
-  },
+  printer: withNameAndAge(['Name', 'Service', 'Available', 'Age'], ({ spec, status }) => {
+    const service = spec?.service;
+    const available = status?.conditions?.find(({ type }) => type === 'Available');
+    const isAvailable = available?.status ?? 'Unknown';
+    return [
+      service === undefined ? 'Local' : `${service.namespace}/${service.name}`,
+      isAvailable === 'True' || available?.reason === undefined
+        ? isAvailable
+        : `${isAvailable} (${available.reason})`,
+    ];
+  }),
 };
 
 function* validateApiService({ metadata, spec }: APIService, old: APIService | undefined): Errors {

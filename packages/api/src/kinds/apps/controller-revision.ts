@@ -3,21 +3,15 @@ import type { ControllerRevision } from '../../generated/types.ts';
 import { controllerOf } from '../../helpers/owners.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { parseGroupVersion } from '../../meta.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable, nonNegative } from '../shared/checks.ts';
-import { columns, NONE } from '../shared/table.ts';
+import { NONE, withNameAndAge } from '../shared/table.ts';
 
 export const controllerRevisionRules: KindRules<ControllerRevision> = {
   validate: validateControllerRevision,
-  printer: {
-    columns: columns('Name', 'Controller', 'Revision', 'Age'),
-    cells: (revision, nowMs) => [
-      revision.metadata.name,
-      controllerName(revision),
-      revision.revision ?? 0,
-      ageOf(revision.metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Controller', 'Revision', 'Age'], (revision) => [
+    controllerName(revision),
+    revision.revision ?? 0,
+  ]),
 };
 
 function* validateControllerRevision(revision: ControllerRevision, old?: ControllerRevision): Errors {

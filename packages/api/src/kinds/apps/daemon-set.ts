@@ -3,7 +3,6 @@ import type { DaemonSet } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
-import { ageOf } from '../shared/age.ts';
 import {
   type Errors,
   immutable,
@@ -13,7 +12,7 @@ import {
   optionalOneOf,
 } from '../shared/checks.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
-import { columns, containerCells, labelsText } from '../shared/table.ts';
+import { containerCells, labelsText, withNameAndAge } from '../shared/table.ts';
 import { onNewSpec } from '../shared/warnings.ts';
 import {
   collisionCountKept,
@@ -42,8 +41,8 @@ export const daemonSetRules: KindRules<DaemonSet> = {
   validate: validateDaemonSet,
   validateStatus: validateDaemonSetStatus,
   warnings: onNewSpec(workloadWarnings),
-  printer: {
-    columns: columns(
+  printer: withNameAndAge(
+    [
       'Name',
       'Desired:integer',
       'Current:integer',
@@ -53,20 +52,18 @@ export const daemonSetRules: KindRules<DaemonSet> = {
       'Node Selector',
       'Age',
       ...WIDE,
-    ),
-    cells: ({ metadata, spec, status }, nowMs) => [
-      metadata.name,
+    ],
+    ({ spec, status }) => [
       status?.desiredNumberScheduled ?? 0,
       status?.currentNumberScheduled ?? 0,
       status?.numberReady ?? 0,
       status?.updatedNumberScheduled ?? 0,
       status?.numberAvailable ?? 0,
       labelsText(spec.template?.spec?.nodeSelector),
-      ageOf(metadata.creationTimestamp, nowMs),
       ...containerCells(spec.template?.spec),
       formatLabelSelector(spec.selector),
     ],
-  },
+  ),
 };
 
 function defaultDaemonSet(set: DaemonSet): void {

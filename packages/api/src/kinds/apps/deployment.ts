@@ -2,7 +2,6 @@ import { forbidden, invalid, required } from '../../field-errors.ts';
 import type { Deployment, DeploymentStrategy } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
-import { ageOf } from '../shared/age.ts';
 import {
   type Errors,
   immutable,
@@ -12,7 +11,7 @@ import {
   optionalOneOf,
 } from '../shared/checks.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
-import { columns, containerCells } from '../shared/table.ts';
+import { containerCells, withNameAndAge } from '../shared/table.ts';
 import { onNewSpec } from '../shared/warnings.ts';
 import {
   availableAreReady,
@@ -43,18 +42,16 @@ export const deploymentRules: KindRules<Deployment> = {
   validateStatus: validateDeploymentStatus,
   warnings: onNewSpec(namedWorkloadWarnings),
   scale: scaleOfReplicas(({ spec }) => spec.selector, 'apps'),
-  printer: {
-    columns: columns('Name', 'Ready', 'Up-to-date', 'Available', 'Age', ...WIDE),
-    cells: ({ metadata, spec, status }, nowMs) => [
-      metadata.name,
+  printer: withNameAndAge(
+    ['Name', 'Ready', 'Up-to-date', 'Available', 'Age', ...WIDE],
+    ({ spec, status }) => [
       `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
       status?.updatedReplicas ?? 0,
       status?.availableReplicas ?? 0,
-      ageOf(metadata.creationTimestamp, nowMs),
       ...containerCells(spec.template?.spec),
       formatLabelSelector(spec.selector),
     ],
-  },
+  ),
 };
 
 function defaultDeployment(deployment: Deployment): void {

@@ -4,11 +4,10 @@ import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
 import { defaultPersistentVolumeClaim } from '../core/persistent-volume-claim/index.ts';
-import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from '../shared/checks.ts';
 import { storageWarnings, validateClaimSpec } from '../shared/claim-spec.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
-import { columns, containerCells } from '../shared/table.ts';
+import { containerCells, withNameAndAge } from '../shared/table.ts';
 import { onNewSpec } from '../shared/warnings.ts';
 import {
   availableAreReady,
@@ -35,15 +34,10 @@ export const statefulSetRules: KindRules<StatefulSet> = {
   validateStatus: validateStatefulSetStatus,
   warnings: onNewSpec(statefulSetWarnings),
   scale: scaleOfReplicas(({ spec }) => spec.selector),
-  printer: {
-    columns: columns('Name', 'Ready', 'Age', '|Containers', '|Images'),
-    cells: ({ metadata, spec, status }, nowMs) => [
-      metadata.name,
-      `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
-      ageOf(metadata.creationTimestamp, nowMs),
-      ...containerCells(spec.template?.spec),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Ready', 'Age', '|Containers', '|Images'], ({ spec, status }) => [
+    `${status?.readyReplicas ?? 0}/${spec.replicas ?? 0}`,
+    ...containerCells(spec.template?.spec),
+  ]),
 };
 
 function defaultStatefulSet(set: StatefulSet): void {

@@ -6,7 +6,7 @@ import { dns1123SubdomainErrors } from '../../names.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, nonNegative, oneOf } from '../shared/checks.ts';
-import { boolText, columns, containerCells, NONE } from '../shared/table.ts';
+import { boolText, containerCells, NONE, withNameAndAge } from '../shared/table.ts';
 import { hostnameWarnings, onNewSpec } from '../shared/warnings.ts';
 import { defaultJobSpec, jobWarnings } from './job/index.ts';
 import { validateJobSpec } from './job/validation.ts';
@@ -28,8 +28,8 @@ export const cronJobRules: KindRules<CronJob> = {
     ...(isNew ? hostnameWarnings(job) : []),
     ...jobWarnings(job.spec?.jobTemplate.spec, 'spec.jobTemplate.spec'),
   ]),
-  printer: {
-    columns: columns(
+  printer: withNameAndAge(
+    [
       'Name',
       'Schedule',
       'Timezone',
@@ -40,19 +40,17 @@ export const cronJobRules: KindRules<CronJob> = {
       '|Containers',
       '|Images',
       '|Selector',
-    ),
-    cells: ({ metadata, spec, status }, nowMs) => [
-      metadata.name,
+    ],
+    ({ spec, status }, nowMs) => [
       spec.schedule,
       spec.timeZone ?? NONE,
       boolText(spec.suspend),
       (status?.active ?? []).length,
       status?.lastScheduleTime ? ageOf(status.lastScheduleTime, nowMs) : NONE,
-      ageOf(metadata.creationTimestamp, nowMs),
       ...containerCells(spec.jobTemplate?.spec?.template?.spec),
       formatLabelSelector(spec.jobTemplate?.spec?.selector),
     ],
-  },
+  ),
 };
 
 function defaultCronJob(cronJob: CronJob): void {

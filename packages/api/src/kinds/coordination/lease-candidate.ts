@@ -2,24 +2,18 @@ import { invalid, required } from '../../field-errors.ts';
 import type { LeaseCandidate } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { configMapKeyErrors } from '../../names.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 import { STRATEGIES, validateStrategy } from './lease.ts';
 
 export const leaseCandidateRules: KindRules<LeaseCandidate> = {
   nameErrors: configMapKeyErrors,
   validate: validateLeaseCandidate,
-  printer: {
-    columns: columns('Name', 'LeaseName', 'BinaryVersion', 'EmulationVersion', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => [
-      metadata.name,
-      spec?.leaseName ?? '',
-      spec?.binaryVersion ?? '',
-      spec?.emulationVersion ?? '',
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'LeaseName', 'BinaryVersion', 'EmulationVersion', 'Age'], ({ spec }) => [
+    spec?.leaseName ?? '',
+    spec?.binaryVersion ?? '',
+    spec?.emulationVersion ?? '',
+  ]),
 };
 
 function* validateLeaseCandidate({ spec }: LeaseCandidate, old?: LeaseCandidate): Errors {

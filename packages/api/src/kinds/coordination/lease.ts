@@ -2,9 +2,8 @@ import { forbidden, notSupported } from '../../field-errors.ts';
 import type { Lease } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { qualifiedNameErrors } from '../../names.ts';
-import { ageOf } from '../shared/age.ts';
 import { because, type Errors, nonNegative, positive } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 export const STRATEGIES = ['OldestEmulationVersion'];
 
@@ -12,14 +11,7 @@ export const leaseRules: KindRules<Lease> = {
   allowsCreateOnUpdate: true,
   allowsUnconditionalUpdate: false,
   validate: validateLease,
-  printer: {
-    columns: columns('Name', 'Holder', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => [
-      metadata.name,
-      spec?.holderIdentity ?? '',
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Holder', 'Age'], ({ spec }) => [spec?.holderIdentity ?? '']),
 };
 
 function* validateLease({ spec }: Lease): Errors {

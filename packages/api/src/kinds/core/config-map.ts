@@ -3,23 +3,17 @@ import type { ConfigMap } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { configMapKeyErrors } from '../../names.ts';
-import { ageOf } from '../shared/age.ts';
 import { because, type Errors } from '../shared/checks.ts';
 import { byPlainName } from '../shared/quota.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 export const configMapRules: KindRules<ConfigMap> = {
   applyDefaults: defaultConfigMap,
   validate: validateConfigMap,
   quota: byPlainName,
-  printer: {
-    columns: columns('Name', 'Data', 'Age'),
-    cells: ({ metadata, data, binaryData }, nowMs) => [
-      metadata.name,
-      Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Data', 'Age'], ({ data, binaryData }) => [
+    Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
+  ]),
 };
 
 /** Only nulls have to be removed. Upstream's empty map is in the stored form only and never visible. */

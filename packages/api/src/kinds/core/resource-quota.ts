@@ -6,7 +6,6 @@ import type {
 } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import type { Errors } from '../shared/checks.ts';
 import { byPlainName } from '../shared/quota.ts';
 import {
@@ -15,7 +14,7 @@ import {
   validateAmount,
   validateQuotaName,
 } from '../shared/resources.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 /** How other objects count for a quota is in the `quota` of their own rules. */
 export const resourceQuotaRules: KindRules<ResourceQuota> = {
@@ -24,18 +23,15 @@ export const resourceQuotaRules: KindRules<ResourceQuota> = {
   validateStatus: validateQuotaStatus,
   deletion: { answersWithObject: true },
   quota: byPlainName,
-  printer: {
-    columns: columns('Name', 'Request', 'Limit', 'Age'),
-    cells: ({ metadata, status }, nowMs) => {
-      const usage = (isLimit: boolean) =>
-        Object.entries(status?.hard ?? {})
-          .filter(([resource]) => resource.startsWith('limits.') === isLimit)
-          .sort(([a], [b]) => (a < b ? -1 : 1))
-          .map(([resource, hard]) => `${resource}: ${ownValue(status?.used, resource) ?? '0'}/${hard}`)
-          .join(', ');
-      return [metadata.name, usage(false), usage(true), ageOf(metadata.creationTimestamp, nowMs)];
-    },
-  },
+  printer: withNameAndAge(['Name', 'Request', 'Limit', 'Age'], ({ status }) => {
+    const usage = (isLimit: boolean) =>
+      Object.entries(status?.hard ?? {})
+        .filter(([resource]) => resource.startsWith('limits.') === isLimit)
+        .sort(([a], [b]) => (a < b ? -1 : 1))
+        .map(([resource, hard]) => `${resource}: ${ownValue(status?.used, resource) ?? '0'}/${hard}`)
+        .join(', ');
+    return [usage(false), usage(true)];
+  }),
 };
 
 function defaultResourceQuota(quota: ResourceQuota): void {

@@ -6,7 +6,6 @@ import type { KindRules } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors } from '../../names.ts';
 import { ipAddress, listedIpWarnings, reachableIp } from '../shared/addresses.ts';
-import { ageOf } from '../shared/age.ts';
 import {
   because,
   dnsLabel,
@@ -19,7 +18,7 @@ import {
   qualifiedName,
 } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
-import { columns, shortened, UNSET } from '../shared/table.ts';
+import { shortened, UNSET, withNameAndAge } from '../shared/table.ts';
 
 export const endpointSliceRules: KindRules<EndpointSlice> = {
   applyDefaults: defaultEndpointSlice,
@@ -33,10 +32,9 @@ export const endpointSliceRules: KindRules<EndpointSlice> = {
   prepareForUpdate: dropTopology,
   validate: validateEndpointSlice,
   warnings: sliceWarnings,
-  printer: {
-    columns: columns('Name', 'AddressType', 'Ports', 'Endpoints', 'Age'),
-    cells: ({ metadata, addressType, ports, endpoints }, nowMs) => [
-      metadata.name,
+  printer: withNameAndAge(
+    ['Name', 'AddressType', 'Ports', 'Endpoints', 'Age'],
+    ({ addressType, ports, endpoints }) => [
       addressType,
       shortened(
         (ports ?? []).map(({ name, port }) => String(port ?? (name || '*'))),
@@ -46,9 +44,8 @@ export const endpointSliceRules: KindRules<EndpointSlice> = {
         (endpoints ?? []).flatMap(({ addresses }) => addresses),
         UNSET,
       ),
-      ageOf(metadata.creationTimestamp, nowMs),
     ],
-  },
+  ),
 };
 
 function defaultEndpointSlice(slice: EndpointSlice): void {

@@ -6,9 +6,8 @@ import type {
 } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, oneOf } from '../shared/checks.ts';
-import { columns, NONE } from '../shared/table.ts';
+import { NONE, withNameAndAge } from '../shared/table.ts';
 import { validateConditionTypes } from './conditions.ts';
 
 /** A priority level limits how many of its requests are served at once. */
@@ -17,29 +16,19 @@ export const priorityLevelRules: KindRules<PriorityLevelConfiguration> = {
   desiredState: ({ spec }) => spec,
   validate: validatePriorityLevel,
   validateStatus: validateConditionTypes,
-  printer: {
-    columns: columns(
-      'Name',
-      'Type',
-      'NominalConcurrencyShares',
-      'Queues',
-      'HandSize',
-      'QueueLengthLimit',
-      'Age',
-    ),
-    cells: ({ metadata, spec }, nowMs) => {
+  printer: withNameAndAge(
+    ['Name', 'Type', 'NominalConcurrencyShares', 'Queues', 'HandSize', 'QueueLengthLimit', 'Age'],
+    ({ spec }) => {
       const queuing = spec?.limited?.limitResponse?.queuing;
       return [
-        metadata.name,
         spec?.type ?? '',
         spec?.limited?.nominalConcurrencyShares ?? NONE,
         queuing?.queues ?? NONE,
         queuing?.handSize ?? NONE,
         queuing?.queueLengthLimit ?? NONE,
-        ageOf(metadata.creationTimestamp, nowMs),
       ];
     },
-  },
+  ),
 };
 
 function defaultPriorityLevel(level: PriorityLevelConfiguration): void {

@@ -8,7 +8,6 @@ import type {
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1123SubdomainErrors, pathSegmentErrors, regexError } from '../../names.ts';
 import { ipAddress, isAddress } from '../shared/addresses.ts';
-import { ageOf } from '../shared/age.ts';
 import {
   because,
   dnsLabel,
@@ -18,7 +17,7 @@ import {
   portNumberOrName,
 } from '../shared/checks.ts';
 import { balancerAddresses, reportedAddresses, validateHostname } from '../shared/load-balancer.ts';
-import { columns, NONE, shortened } from '../shared/table.ts';
+import { NONE, shortened, withNameAndAge } from '../shared/table.ts';
 import { onCreate } from '../shared/warnings.ts';
 
 const OLD_CLASS = 'kubernetes.io/ingress.class';
@@ -29,22 +28,15 @@ export const ingressRules: KindRules<Ingress> = {
   validate: validateIngress,
   validateStatus: validateIngressStatus,
   warnings: onCreate(ingressWarnings),
-  printer: {
-    columns: columns('Name', 'Class', 'Hosts', 'Address', 'Ports', 'Age'),
-    cells: ({ metadata, spec, status }, nowMs) => {
-      const hosts = (spec?.rules ?? [])
-        .map(({ host }) => host)
-        .filter((host): host is string => Boolean(host));
-      return [
-        metadata.name,
-        spec?.ingressClassName ?? NONE,
-        hosts.length > 0 ? shortened(hosts, '') : '*',
-        balancerAddresses(status).join(','),
-        (spec?.tls ?? []).length > 0 ? '80, 443' : '80',
-        ageOf(metadata.creationTimestamp, nowMs),
-      ];
-    },
-  },
+  printer: withNameAndAge(['Name', 'Class', 'Hosts', 'Address', 'Ports', 'Age'], ({ spec, status }) => {
+    const hosts = (spec?.rules ?? []).map(({ host }) => host).filter((host): host is string => Boolean(host));
+    return [
+      spec?.ingressClassName ?? NONE,
+      hosts.length > 0 ? shortened(hosts, '') : '*',
+      balancerAddresses(status).join(','),
+      (spec?.tls ?? []).length > 0 ? '80, 443' : '80',
+    ];
+  }),
 };
 
 function* validateIngress({ metadata, spec }: Ingress, old?: Ingress): Errors {

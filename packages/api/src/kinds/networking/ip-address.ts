@@ -3,23 +3,19 @@ import type { IPAddress } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
 import { canonicalIp } from '../shared/addresses.ts';
-import { ageOf } from '../shared/age.ts';
 import { because, dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
-import { columns, NONE } from '../shared/table.ts';
+import { NONE, withNameAndAge } from '../shared/table.ts';
 
 /** An IPAddress stands for a cluster IP that is taken. */
 export const ipAddressRules: KindRules<IPAddress> = {
   nameErrors: pathSegmentErrors,
   validate: validateIpAddress,
-  printer: {
-    columns: columns('Name', 'ParentRef', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => {
-      const parent = spec?.parentRef;
-      const words = [parent?.resource, parent?.group].filter(Boolean).join('.');
-      const path = [words, parent?.namespace, parent?.name].filter(Boolean).join('/');
-      return [metadata.name, path || NONE, ageOf(metadata.creationTimestamp, nowMs)];
-    },
-  },
+  printer: withNameAndAge(['Name', 'ParentRef', 'Age'], ({ spec }) => {
+    const parent = spec?.parentRef;
+    const words = [parent?.resource, parent?.group].filter(Boolean).join('.');
+    const path = [words, parent?.namespace, parent?.name].filter(Boolean).join('/');
+    return [path || NONE];
+  }),
 };
 
 function* validateIpAddress({ metadata, spec }: IPAddress, old?: IPAddress): Errors {

@@ -4,24 +4,18 @@ import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } fro
 import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { cidr, cidrWarnings } from '../shared/addresses.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, optionalOneOf, portNumber, portNumberOrName } from '../shared/checks.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 export const networkPolicyRules: KindRules<NetworkPolicy> = {
   applyDefaults: defaultNetworkPolicy,
   desiredState: ({ spec }) => spec,
   validate: validateNetworkPolicy,
   warnings: policyWarnings,
-  printer: {
-    columns: columns('Name', 'Pod-Selector', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => [
-      metadata.name,
-      formatLabelSelector(spec?.podSelector ?? {}),
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Pod-Selector', 'Age'], ({ spec }) => [
+    formatLabelSelector(spec?.podSelector ?? {}),
+  ]),
 };
 
 function defaultNetworkPolicy(policy: NetworkPolicy): void {

@@ -3,23 +3,15 @@ import { invalid, required } from '../../field-errors.ts';
 import type { ServiceCIDR } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { canonicalCidr } from '../shared/addresses.ts';
-import { ageOf } from '../shared/age.ts';
 import type { Errors } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 const IMMUTABLE = 'field is immutable';
 
 /** Cluster IPs are taken from the ranges of ServiceCIDRs. */
 export const serviceCidrRules: KindRules<ServiceCIDR> = {
   validate: validateServiceCidr,
-  printer: {
-    columns: columns('Name', 'CIDRs', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => [
-      metadata.name,
-      (spec?.cidrs ?? []).join(','),
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'CIDRs', 'Age'], ({ spec }) => [(spec?.cidrs ?? []).join(',')]),
 };
 
 function* validateServiceCidr({ spec }: ServiceCIDR, old?: ServiceCIDR): Errors {

@@ -1,27 +1,19 @@
 import { duplicate } from '../../field-errors.ts';
 import type { RuntimeClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors, immutable } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { validateTolerations } from '../shared/pod-template/affinity.ts';
 import { validateRequirements } from '../shared/resources.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 export const runtimeClassRules: KindRules<RuntimeClass> = {
   allowsCreateOnUpdate: true,
   allowsUnconditionalUpdate: false,
   validate: validateRuntimeClass,
   warnings: runtimeClassWarnings,
-  printer: {
-    columns: columns('Name', 'Handler', 'Age'),
-    cells: ({ metadata, handler }, nowMs) => [
-      metadata.name,
-      handler,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Handler', 'Age'], ({ handler }) => [handler]),
 };
 
 function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): Errors {

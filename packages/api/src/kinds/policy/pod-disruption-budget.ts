@@ -1,11 +1,10 @@
 import { invalid } from '../../field-errors.ts';
 import type { PodDisruptionBudget } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, intOrPercent, nonNegative, notMoreThanAll, optionalOneOf } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 export const podDisruptionBudgetRules: KindRules<PodDisruptionBudget> = {
   allowsUnconditionalUpdate: false,
@@ -13,16 +12,14 @@ export const podDisruptionBudgetRules: KindRules<PodDisruptionBudget> = {
   firstStatus: () => ({ currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 }),
   validate: validatePodDisruptionBudget,
   validateStatus: validateDisruptionStatus,
-  printer: {
-    columns: columns('Name', 'Min Available', 'Max Unavailable', 'Allowed Disruptions:integer', 'Age'),
-    cells: ({ metadata, spec, status }, nowMs) => [
-      metadata.name,
+  printer: withNameAndAge(
+    ['Name', 'Min Available', 'Max Unavailable', 'Allowed Disruptions:integer', 'Age'],
+    ({ spec, status }) => [
       String(spec?.minAvailable ?? 'N/A'),
       String(spec?.maxUnavailable ?? 'N/A'),
       status?.disruptionsAllowed ?? 0,
-      ageOf(metadata.creationTimestamp, nowMs),
     ],
-  },
+  ),
 };
 
 function* validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Errors {

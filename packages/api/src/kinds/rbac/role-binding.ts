@@ -3,9 +3,8 @@ import type { ClusterRoleBinding, RoleBinding, Subject } from '../../generated/t
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1123SubdomainErrors, pathSegmentErrors } from '../../names.ts';
-import { ageOf } from '../shared/age.ts';
 import { because, type Errors } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
 
@@ -14,17 +13,15 @@ export const roleBindingRules: KindRules<RoleBinding> = {
   nameErrors: pathSegmentErrors,
   applyDefaults: defaultRoleBinding,
   validate: (binding, old) => validateRoleAndSubjects(binding, ['Role', 'ClusterRole'], old),
-  printer: {
-    columns: columns('Name', 'Role', 'Age', '|Users', '|Groups', '|ServiceAccounts'),
-    cells: ({ metadata, roleRef, subjects }, nowMs) => [
-      metadata.name,
+  printer: withNameAndAge(
+    ['Name', 'Role', 'Age', '|Users', '|Groups', '|ServiceAccounts'],
+    ({ roleRef, subjects }) => [
       `${roleRef.kind}/${roleRef.name}`,
-      ageOf(metadata.creationTimestamp, nowMs),
       subjectNames(subjects, 'User'),
       subjectNames(subjects, 'Group'),
       subjectNames(subjects, 'ServiceAccount'),
     ],
-  },
+  ),
 };
 
 function defaultRoleBinding(binding: RoleBinding | ClusterRoleBinding): void {

@@ -4,7 +4,7 @@ import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 import * as check from './checks.ts';
 
 const CONDITIONS_MAX = 8;
@@ -15,17 +15,15 @@ export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   subresources: { status: check.keepMetadata },
   validate: validateDeviceTaintRule,
   validateStatus: validateTaintRuleStatus,
-  printer: {
-    columns: columns('Name', 'Key', 'Value', 'Effect', 'TimeAdded', 'Age'),
-    cells: ({ metadata, spec: { taint } }, nowMs) => [
-      metadata.name,
+  printer: withNameAndAge(
+    ['Name', 'Key', 'Value', 'Effect', 'TimeAdded', 'Age'],
+    ({ spec: { taint } }, nowMs) => [
       taint.key,
       taint.value ?? '',
       taint.effect,
       taint.timeAdded === undefined ? '' : ageOf(taint.timeAdded, nowMs),
-      ageOf(metadata.creationTimestamp, nowMs),
     ],
-  },
+  ),
 };
 
 /** The time is that of the effect, because a claim may tolerate an effect for a while: if only the effect was changed, it begins anew. */

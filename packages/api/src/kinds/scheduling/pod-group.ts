@@ -1,25 +1,19 @@
 import { duplicate, invalid, required, tooMany } from '../../field-errors.ts';
 import type { PodGroup, PodGroupResourceClaim, PodGroupSchedulingPolicy } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import { dnsLabel, type Errors, immutable } from '../shared/checks.ts';
-import { columns, NONE } from '../shared/table.ts';
+import { NONE, withNameAndAge } from '../shared/table.ts';
 
 const CLAIMS_MAX = 4;
 
 /** The pods of a PodGroup are scheduled together. It is created from a template in a Workload. */
 export const podGroupRules: KindRules<PodGroup> = {
   validate: validatePodGroup,
-  printer: {
-    columns: columns('Name', 'Policy', 'Workload', 'Status', 'Age'),
-    cells: ({ metadata, spec, status }, nowMs) => [
-      metadata.name,
-      spec.schedulingPolicy?.gang === undefined ? 'Basic' : 'Gang',
-      spec.podGroupTemplateRef?.workload?.workloadName ?? NONE,
-      statusOf(status?.conditions ?? []),
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Policy', 'Workload', 'Status', 'Age'], ({ spec, status }) => [
+    spec.schedulingPolicy?.gang === undefined ? 'Basic' : 'Gang',
+    spec.podGroupTemplateRef?.workload?.workloadName ?? NONE,
+    statusOf(status?.conditions ?? []),
+  ]),
 };
 
 function* validatePodGroup({ spec }: PodGroup, old: PodGroup | undefined): Errors {

@@ -1,9 +1,8 @@
 import { forbidden, invalid } from '../../field-errors.ts';
 import type { PriorityClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, optionalOneOf } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 
 export const priorityClassRules: KindRules<PriorityClass> = {
   applyDefaults: defaultPriorityClass,
@@ -14,16 +13,14 @@ export const priorityClassRules: KindRules<PriorityClass> = {
     refusal: (name) =>
       SYSTEM_CLASSES.has(name) ? 'this is a system priority class and cannot be deleted' : undefined,
   },
-  printer: {
-    columns: columns('Name', 'Value:integer', 'Global-Default:boolean', 'Age', 'PreemptionPolicy'),
-    cells: (priorityClass, nowMs) => [
-      priorityClass.metadata.name,
+  printer: withNameAndAge(
+    ['Name', 'Value:integer', 'Global-Default:boolean', 'Age', 'PreemptionPolicy'],
+    (priorityClass) => [
       priorityClass.value ?? 0,
       priorityClass.globalDefault ?? false,
-      ageOf(priorityClass.metadata.creationTimestamp, nowMs),
       priorityClass.preemptionPolicy ?? 'PreemptLowerPriority',
     ],
-  },
+  ),
 };
 
 function defaultPriorityClass(priorityClass: PriorityClass): void {

@@ -1,7 +1,8 @@
 /** Validates lists of conditions of the common type (`metav1.Condition`). */
 import { duplicate, invalid, notSupported, required, tooLong } from '../../field-errors.ts';
 import type { Condition } from '../../generated/types.ts';
-import { type Errors, qualifiedName } from './checks.ts';
+import { qualifiedNameErrors } from '../../names.ts';
+import { because, type Errors, qualifiedName } from './checks.ts';
 
 const STATUSES = ['False', 'True', 'Unknown'];
 const REASON_BYTES_MAX = 1024;
@@ -23,9 +24,14 @@ export function* validateConditions(conditions: readonly Condition[] | undefined
 }
 
 function* validateCondition(condition: Condition, path: string): Errors {
-  const { type, status, reason, message, lastTransitionTime, observedGeneration = 0 } = condition;
+  const { type, status } = condition;
   yield* qualifiedName(`${path}.type`, type);
   if (!STATUSES.includes(status)) yield notSupported(`${path}.status`, status ?? '', STATUSES);
+  yield* validateDetails(condition, path);
+}
+
+function* validateDetails(condition: Condition, path: string): Errors {
+  const { reason, message, lastTransitionTime, observedGeneration = 0 } = condition;
   if (observedGeneration < 0)
     yield invalid(`${path}.observedGeneration`, observedGeneration, 'must be greater than or equal to zero');
   if (!lastTransitionTime) yield required(`${path}.lastTransitionTime`);
@@ -36,4 +42,24 @@ function* validateCondition(condition: Condition, path: string): Errors {
   }
   if (Buffer.byteLength(message ?? '') > MESSAGE_BYTES_MAX)
     yield tooLong(`${path}.message`, MESSAGE_BYTES_MAX);
+}
+
+/** As `validateConditions`, but with the messages of a PodCertificateRequest for a missing field and a repeated type. */
+export function* validateMetaConditions(conditions: readonly Condition[], field: string): Errors {
+  const types = new Set<string>();
+  for (const [index, condition] of conditions.entries()) {
+    const at = `${field}[${index}]`;
+    if (types.has(condition.type)) yield duplicate(at, condition.type);
+    types.add(condition.type);
+    yield* validateMetaCondition(condition, at);
+  }
+}
+
+function* validateMetaCondition(condition: Condition, at: string): Errors {
+  const { type, status } = condition;
+  if (!type) yield required(`${at}.type`, 'is required');
+  else yield* because(`${at}.type`, type, qualifiedNameErrors(type));
+  if (!status) yield required(`${at}.status`);
+  else if (!STATUSES.includes(status)) yield notSupported(`${at}.status`, status, STATUSES);
+  yield* validateDetails(condition, at);
 }

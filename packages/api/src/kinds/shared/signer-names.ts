@@ -28,7 +28,7 @@ export function* validateSignerName(field: string, name: string | undefined): Er
 }
 
 /** Only reports the first wrong label, because the messages for others would be the same. */
-export function* validateLabels(field: string, name: string, errorsOf: (label: string) => string[]): Errors {
+function* validateLabels(field: string, name: string, errorsOf: (label: string) => string[]): Errors {
   for (const label of name.split('.')) {
     const errors = errorsOf(label);
     for (const error of errors) yield invalid(field, name, `validating label "${label}": ${error}`);

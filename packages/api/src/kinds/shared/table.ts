@@ -108,11 +108,6 @@ export function partialMetadata(metadata: ObjectMeta): object {
   return { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1', metadata };
 }
 
-export const agePrinter: TablePrinter<KubeObject> = {
-  columns: columns('Name', 'Age'),
-  cells: ({ metadata }, nowMs) => [metadata.name, ageOf(metadata.creationTimestamp, nowMs)],
-};
-
 const SHOWN_MAX = 3;
 
 /** The first three values and the number of further ones. */
@@ -121,3 +116,23 @@ export function shortened(values: readonly string[], empty: string): string {
   const more = values.length - SHOWN_MAX;
   return values.slice(0, SHOWN_MAX).join(',') + (more > 0 ? ` + ${more} more...` : '');
 }
+
+/** A printer that fills in the columns Name and Age itself. `others` returns the cells of the other columns. */
+export function withNameAndAge<T extends KubeObject>(
+  words: readonly string[],
+  others: (object: T, nowMs: number) => Cell[],
+): TablePrinter<T> {
+  return {
+    columns: columns(...words),
+    cells: (object, nowMs) => {
+      const { name, creationTimestamp } = object.metadata;
+      return [name, ...others(object, nowMs)].toSpliced(
+        words.indexOf('Age'),
+        0,
+        ageOf(creationTimestamp, nowMs),
+      );
+    },
+  };
+}
+
+export const agePrinter: TablePrinter<KubeObject> = withNameAndAge(['Name', 'Age'], () => []);

@@ -17,7 +17,7 @@ import { type Errors, nonNegative } from './checks.ts';
 import { isEmptySelector, validateLabelSelector } from './labels.ts';
 import { validatePodTemplateSpec } from './pod-template/spec.ts';
 import { podWarnings } from './pod-template/warnings.ts';
-import { columns, containerCells, type TablePrinter } from './table.ts';
+import { columns, containerCells, type TablePrinter, withNameAndAge } from './table.ts';
 import { hostnameWarnings } from './warnings.ts';
 
 export interface TemplateOwner {
@@ -196,15 +196,10 @@ export function replicaCells(
 }
 
 /** `kubectl get deployment web --subresource=scale`. */
-export const scalePrinter: TablePrinter<Scale & KubeObject> = {
-  columns: columns('Name', 'Desired:integer', 'Available:integer', 'Age'),
-  cells: ({ metadata, spec, status }, nowMs) => [
-    metadata.name,
-    spec?.replicas ?? 0,
-    status?.replicas ?? 0,
-    ageOf(metadata.creationTimestamp, nowMs),
-  ],
-};
+export const scalePrinter: TablePrinter<Scale & KubeObject> = withNameAndAge(
+  ['Name', 'Desired:integer', 'Available:integer', 'Age'],
+  ({ spec, status }) => [spec?.replicas ?? 0, status?.replicas ?? 0],
+);
 
 type Scalable = Deployment | ReplicaSet | ReplicationController | StatefulSet;
 

@@ -1,17 +1,16 @@
 import { duplicate } from '../../field-errors.ts';
 import type { CSIDriver } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable, optionalOneOf, tokenSeconds } from '../shared/checks.ts';
-import { columns, NONE, UNSET } from '../shared/table.ts';
+import { NONE, UNSET, withNameAndAge } from '../shared/table.ts';
 
 export const csiDriverRules: KindRules<CSIDriver> = {
   allowsUnconditionalUpdate: false,
   applyDefaults: defaultCsiDriver,
   validate: validateCsiDriver,
   deletion: { answersWithObject: true },
-  printer: {
-    columns: columns(
+  printer: withNameAndAge(
+    [
       'Name',
       'AttachRequired:boolean',
       'PodInfoOnMount:boolean',
@@ -20,18 +19,16 @@ export const csiDriverRules: KindRules<CSIDriver> = {
       'RequiresRepublish:boolean',
       'Modes',
       'Age',
-    ),
-    cells: ({ metadata, spec }, nowMs) => [
-      metadata.name,
+    ],
+    ({ spec }) => [
       spec.attachRequired ?? true,
       spec.podInfoOnMount ?? false,
       spec.storageCapacity ?? false,
       (spec.tokenRequests ?? []).map(({ audience }) => audience).join(',') || UNSET,
       spec.requiresRepublish ?? false,
       (spec.volumeLifecycleModes ?? []).join(',') || NONE,
-      ageOf(metadata.creationTimestamp, nowMs),
     ],
-  },
+  ),
 };
 
 function defaultCsiDriver(driver: CSIDriver): void {

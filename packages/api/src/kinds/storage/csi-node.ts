@@ -1,9 +1,8 @@
 import { duplicate, invalid, required } from '../../field-errors.ts';
 import type { CSINode } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable, nonNegative, qualifiedName } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
 const NODE_ID_MAX = 256;
@@ -12,14 +11,7 @@ export const csiNodeRules: KindRules<CSINode> = {
   allowsUnconditionalUpdate: false,
   validate: validateCsiNode,
   deletion: { answersWithObject: true },
-  printer: {
-    columns: columns('Name', 'Drivers:integer', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => [
-      metadata.name,
-      (spec?.drivers ?? []).length,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Drivers:integer', 'Age'], ({ spec }) => [(spec?.drivers ?? []).length]),
 };
 
 function* validateCsiNode({ spec }: CSINode, old?: CSINode): Errors {

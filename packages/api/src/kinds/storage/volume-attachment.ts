@@ -2,9 +2,8 @@ import { forbidden, required, tooLong } from '../../field-errors.ts';
 import type { VolumeAttachment } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { validateInlineVolume } from '../core/persistent-volume/validation.ts';
-import { ageOf } from '../shared/age.ts';
 import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
 const METADATA_BYTES_MAX = 256 * 1024;
@@ -15,17 +14,15 @@ export const volumeAttachmentRules: KindRules<VolumeAttachment> = {
   validate: validateVolumeAttachment,
   validateStatus: validateVolumeAttachment,
   deletion: { answersWithObject: true },
-  printer: {
-    columns: columns('Name', 'Attacher', 'PV', 'Node', 'Attached:boolean', 'Age'),
-    cells: ({ metadata, spec, status }, nowMs) => [
-      metadata.name,
+  printer: withNameAndAge(
+    ['Name', 'Attacher', 'PV', 'Node', 'Attached:boolean', 'Age'],
+    ({ spec, status }) => [
       spec.attacher,
       spec.source.persistentVolumeName ?? '',
       spec.nodeName,
       status?.attached ?? false,
-      ageOf(metadata.creationTimestamp, nowMs),
     ],
-  },
+  ),
 };
 
 function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAttachment): Errors {

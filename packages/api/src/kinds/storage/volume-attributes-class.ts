@@ -1,22 +1,14 @@
 import { required } from '../../field-errors.ts';
 import type { VolumeAttributesClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { ageOf } from '../shared/age.ts';
 import type { Errors } from '../shared/checks.ts';
-import { columns } from '../shared/table.ts';
+import { withNameAndAge } from '../shared/table.ts';
 import { validateDriver, validateFixed, validateParameters } from './storage-class.ts';
 
 export const volumeAttributesClassRules: KindRules<VolumeAttributesClass> = {
   validate: validateVolumeAttributesClass,
   deletion: { answersWithObject: true },
-  printer: {
-    columns: columns('Name', 'DriverName', 'Age'),
-    cells: ({ metadata, driverName }, nowMs) => [
-      metadata.name,
-      driverName,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'DriverName', 'Age'], ({ driverName }) => [driverName]),
 };
 
 function* validateVolumeAttributesClass(

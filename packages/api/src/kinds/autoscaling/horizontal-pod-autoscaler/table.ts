@@ -5,21 +5,18 @@ import type {
   MetricTarget,
   MetricValueStatus,
 } from '../../../generated/types.ts';
-import { ageOf } from '../../shared/age.ts';
-import { columns, NONE, type TablePrinter, UNKNOWN, UNSET } from '../../shared/table.ts';
+import { NONE, type TablePrinter, UNKNOWN, UNSET, withNameAndAge } from '../../shared/table.ts';
 
-export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = {
-  columns: columns('Name', 'Reference', 'Targets', 'MinPods', 'MaxPods', 'Replicas', 'Age'),
-  cells: (hpa, nowMs) => [
-    hpa.metadata.name,
+export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = withNameAndAge(
+  ['Name', 'Reference', 'Targets', 'MinPods', 'MaxPods', 'Replicas', 'Age'],
+  (hpa) => [
     `${hpa.spec.scaleTargetRef.kind}/${hpa.spec.scaleTargetRef.name}`,
     hpaTargets(hpa),
     hpa.spec.minReplicas === undefined ? UNSET : String(hpa.spec.minReplicas),
     hpa.spec.maxReplicas,
     hpa.status?.currentReplicas ?? 0,
-    ageOf(hpa.metadata.creationTimestamp, nowMs),
   ],
-};
+);
 
 const SHOWN_MAX = 2;
 

@@ -1,21 +1,19 @@
 import type { Job } from '../../../generated/types.ts';
 import { isConditionTrue } from '../../../helpers/conditions.ts';
 import { formatLabelSelector } from '../../../selectors/labels.ts';
-import { ageOf, humanDuration, timestampMs } from '../../shared/age.ts';
-import { columns, containerCells, type TablePrinter } from '../../shared/table.ts';
+import { humanDuration, timestampMs } from '../../shared/age.ts';
+import { containerCells, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
 
-export const jobPrinter: TablePrinter<Job> = {
-  columns: columns('Name', 'Status', 'Completions', 'Duration', 'Age', '|Containers', '|Images', '|Selector'),
-  cells: (job, nowMs) => [
-    job.metadata.name,
+export const jobPrinter: TablePrinter<Job> = withNameAndAge(
+  ['Name', 'Status', 'Completions', 'Duration', 'Age', '|Containers', '|Images', '|Selector'],
+  (job, nowMs) => [
     jobStatus(job),
     completions(job),
     duration(job, nowMs),
-    ageOf(job.metadata.creationTimestamp, nowMs),
     ...containerCells(job.spec.template?.spec),
     formatLabelSelector(job.spec.selector),
   ],
-};
+);
 
 function jobStatus(job: Job): string {
   const has = (type: string) => isConditionTrue(job.status?.conditions, type);

@@ -1,8 +1,8 @@
 import type { CertificateSigningRequest } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
-import { ageOf, humanDuration } from '../../shared/age.ts';
+import { humanDuration } from '../../shared/age.ts';
 import { replaceAll } from '../../shared/subresources.ts';
-import { columns, NONE } from '../../shared/table.ts';
+import { NONE, withNameAndAge } from '../../shared/table.ts';
 import { signerFields } from '../fields.ts';
 import { validateCertificateSigningRequest } from './validation.ts';
 
@@ -22,17 +22,15 @@ export const certificateSigningRequestRules: KindRules<CertificateSigningRequest
   validate: validateCertificateSigningRequest,
   validateStatus: validateCertificateSigningRequest,
   fields: signerFields,
-  printer: {
-    columns: columns('Name', 'Age', 'SignerName', 'Requestor', 'RequestedDuration', 'Condition'),
-    cells: (csr, nowMs) => [
-      csr.metadata.name,
-      ageOf(csr.metadata.creationTimestamp, nowMs),
+  printer: withNameAndAge(
+    ['Name', 'Age', 'SignerName', 'Requestor', 'RequestedDuration', 'Condition'],
+    (csr) => [
       csr.spec.signerName || NONE,
       csr.spec.username ?? '',
       csr.spec.expirationSeconds === undefined ? NONE : humanDuration(csr.spec.expirationSeconds * 1000),
       csrCondition(csr),
     ],
-  },
+  ),
 };
 
 /** Signers cannot change a decision. One that they add or leave out stays as it is here, so that validation reports it. */

@@ -14,7 +14,7 @@ import { isEmailAddress } from '../../../x509/email-address.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
 import { publicKeyOf } from '../../../x509/public-key.ts';
 import type { Errors } from '../../shared/checks.ts';
-import { validateMetaConditions } from '../../shared/meta-conditions.ts';
+import { validateMetaConditions } from '../../shared/conditions.ts';
 
 const CHAIN_BYTES_MAX = 100 * 1024;
 const MINUTE_MS = 60_000;

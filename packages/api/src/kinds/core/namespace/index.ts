@@ -2,11 +2,10 @@ import { invalid } from '../../../field-errors.ts';
 import type { Namespace } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../../names.ts';
-import { ageOf } from '../../shared/age.ts';
 import type { Errors } from '../../shared/checks.ts';
 import { validateFinalizers } from '../../shared/metadata.ts';
 import { replaceAll } from '../../shared/subresources.ts';
-import { columns } from '../../shared/table.ts';
+import { withNameAndAge } from '../../shared/table.ts';
 import { namespaceFields } from './fields.ts';
 
 export const namespaceRules: KindRules<Namespace> = {
@@ -28,14 +27,7 @@ export const namespaceRules: KindRules<Namespace> = {
     }),
   },
   fields: namespaceFields,
-  printer: {
-    columns: columns('Name', 'Status', 'Age'),
-    cells: ({ metadata, status }, nowMs) => [
-      metadata.name,
-      status?.phase ?? '',
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Status', 'Age'], ({ status }) => [status?.phase ?? '']),
 };
 
 function defaultNamespace(namespace: Namespace): void {

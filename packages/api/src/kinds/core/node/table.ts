@@ -1,13 +1,12 @@
 import type { Node } from '../../../generated/types.ts';
 import { getCondition } from '../../../helpers/conditions.ts';
-import { ageOf } from '../../shared/age.ts';
-import { columns, joined, NONE, type TablePrinter, UNKNOWN } from '../../shared/table.ts';
+import { joined, NONE, type TablePrinter, UNKNOWN, withNameAndAge } from '../../shared/table.ts';
 
 const ROLE_PREFIX = 'node-role.kubernetes.io/';
 const ROLE_LABEL = 'kubernetes.io/role';
 
-export const nodePrinter: TablePrinter<Node> = {
-  columns: columns(
+export const nodePrinter: TablePrinter<Node> = withNameAndAge(
+  [
     'Name',
     'Status',
     'Roles',
@@ -18,14 +17,12 @@ export const nodePrinter: TablePrinter<Node> = {
     '|OS-Image',
     '|Kernel-Version',
     '|Container-Runtime',
-  ),
-  cells: (node, nowMs) => {
+  ],
+  (node) => {
     const info = node.status?.nodeInfo;
     return [
-      node.metadata.name,
       nodeStatus(node),
       joined(nodeRoles(node)),
-      ageOf(node.metadata.creationTimestamp, nowMs),
       info?.kubeletVersion ?? '',
       addressOf(node, 'InternalIP'),
       addressOf(node, 'ExternalIP'),
@@ -34,7 +31,7 @@ export const nodePrinter: TablePrinter<Node> = {
       info?.containerRuntimeVersion || UNKNOWN,
     ];
   },
-};
+);
 
 function nodeStatus(node: Node): string {
   const ready = getCondition(node.status?.conditions, 'Ready');

@@ -1,9 +1,8 @@
 import type { PersistentVolumeClaim } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import type { NewObject } from '../../../meta.ts';
-import { ageOf } from '../../shared/age.ts';
 import { defaultClaimSpec, storageWarnings } from '../../shared/claim-spec.ts';
-import { columns, UNSET } from '../../shared/table.ts';
+import { UNSET, withNameAndAge } from '../../shared/table.ts';
 import { accessModes, classOf, phaseOf } from '../persistent-volume/index.ts';
 import { persistentVolumeClaimQuota } from './quota.ts';
 import { validateClaimStatus, validatePersistentVolumeClaim } from './validation.ts';
@@ -16,8 +15,8 @@ export const persistentVolumeClaimRules: KindRules<PersistentVolumeClaim> = {
   warnings: claimWarnings,
   deletion: { answersWithObject: true },
   quota: persistentVolumeClaimQuota,
-  printer: {
-    columns: columns(
+  printer: withNameAndAge(
+    [
       'Name',
       'Status',
       'Volume',
@@ -27,23 +26,21 @@ export const persistentVolumeClaimRules: KindRules<PersistentVolumeClaim> = {
       'VolumeAttributesClass',
       'Age',
       '|VolumeMode',
-    ),
-    cells: (claim, nowMs) => {
+    ],
+    (claim) => {
       const { metadata, spec, status } = claim;
       const isBound = Boolean(spec.volumeName);
       return [
-        metadata.name,
         phaseOf(claim),
         spec.volumeName ?? '',
         isBound ? String(status?.capacity?.storage ?? '0') : '',
         isBound ? accessModes(status?.accessModes) : '',
         classOf(metadata, spec),
         spec.volumeAttributesClassName ?? UNSET,
-        ageOf(metadata.creationTimestamp, nowMs),
         spec.volumeMode ?? UNSET,
       ];
     },
-  },
+  ),
 };
 
 export function defaultPersistentVolumeClaim(

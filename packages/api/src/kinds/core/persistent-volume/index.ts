@@ -1,10 +1,9 @@
 import type { ObjectMeta, PersistentVolume } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
-import { ageOf } from '../../shared/age.ts';
 import { nodeTermWarnings } from '../../shared/node-labels.ts';
 import { oldVolumeWarnings } from '../../shared/pod-template/warnings.ts';
 import { canonicalizeResources } from '../../shared/resources.ts';
-import { columns, UNSET } from '../../shared/table.ts';
+import { UNSET, withNameAndAge } from '../../shared/table.ts';
 import { defaultDriverSources } from '../../shared/volume-sources.ts';
 import { validatePersistentVolume } from './validation.ts';
 
@@ -14,8 +13,8 @@ export const persistentVolumeRules: KindRules<PersistentVolume> = {
   validate: validatePersistentVolume,
   warnings: volumeWarnings,
   deletion: { answersWithObject: true },
-  printer: {
-    columns: columns(
+  printer: withNameAndAge(
+    [
       'Name',
       'Capacity',
       'Access Modes',
@@ -27,12 +26,11 @@ export const persistentVolumeRules: KindRules<PersistentVolume> = {
       'Reason',
       'Age',
       '|VolumeMode',
-    ),
-    cells: (volume, nowMs) => {
+    ],
+    (volume) => {
       const { metadata, spec, status } = volume;
       const claim = spec.claimRef;
       return [
-        metadata.name,
         String(spec.capacity?.storage ?? '0'),
         accessModes(spec.accessModes),
         spec.persistentVolumeReclaimPolicy ?? '',
@@ -41,11 +39,10 @@ export const persistentVolumeRules: KindRules<PersistentVolume> = {
         classOf(metadata, spec),
         spec.volumeAttributesClassName ?? UNSET,
         status?.reason ?? '',
-        ageOf(metadata.creationTimestamp, nowMs),
         spec.volumeMode ?? UNSET,
       ];
     },
-  },
+  ),
 };
 
 function defaultPersistentVolume(volume: PersistentVolume): void {

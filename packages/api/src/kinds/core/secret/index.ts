@@ -5,10 +5,9 @@ import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors } from '../../../names.ts';
 import { attempt } from '../../../x509/attempt.ts';
-import { ageOf } from '../../shared/age.ts';
 import { because, type Errors, immutable } from '../../shared/checks.ts';
 import { byPlainName } from '../../shared/quota.ts';
-import { columns } from '../../shared/table.ts';
+import { withNameAndAge } from '../../shared/table.ts';
 import { BYTES_MAX, FROZEN } from '../config-map.ts';
 import { secretFields } from './fields.ts';
 
@@ -18,15 +17,10 @@ export const secretRules: KindRules<Secret> = {
   warnings: secretWarnings,
   fields: secretFields,
   quota: byPlainName,
-  printer: {
-    columns: columns('Name', 'Type', 'Data', 'Age'),
-    cells: ({ metadata, type, data }, nowMs) => [
-      metadata.name,
-      type ?? '',
-      Object.keys(data ?? {}).length,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Type', 'Data', 'Age'], ({ type, data }) => [
+    type ?? '',
+    Object.keys(data ?? {}).length,
+  ]),
 };
 
 /** `stringData` can only be written, and becomes part of `data`. */

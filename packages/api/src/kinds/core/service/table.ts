@@ -1,20 +1,17 @@
 import type { Service } from '../../../generated/types.ts';
-import { ageOf } from '../../shared/age.ts';
 import { balancerAddresses } from '../../shared/load-balancer.ts';
-import { columns, joined, labelsText, NONE, type TablePrinter } from '../../shared/table.ts';
+import { joined, labelsText, NONE, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
 
-export const servicePrinter: TablePrinter<Service> = {
-  columns: columns('Name', 'Type', 'Cluster-IP', 'External-IP', 'Port(s)', 'Age', '|Selector'),
-  cells: (service, nowMs) => [
-    service.metadata.name,
+export const servicePrinter: TablePrinter<Service> = withNameAndAge(
+  ['Name', 'Type', 'Cluster-IP', 'External-IP', 'Port(s)', 'Age', '|Selector'],
+  (service) => [
     service.spec.type ?? '',
     service.spec.clusterIPs?.[0] || service.spec.clusterIP || NONE,
     externalIp(service),
     joined(servicePorts(service)),
-    ageOf(service.metadata.creationTimestamp, nowMs),
     labelsText(service.spec.selector),
   ],
-};
+);
 
 function externalIp({ spec, status }: Service): string {
   if (spec.type === 'ExternalName') return spec.externalName ?? '';

@@ -1,8 +1,7 @@
 import type { ResourceClaim } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
-import { ageOf } from '../../shared/age.ts';
 import { immutable } from '../../shared/checks.ts';
-import { columns } from '../../shared/table.ts';
+import { withNameAndAge } from '../../shared/table.ts';
 import { keepMetadata } from '../checks.ts';
 import { defaultDeviceClaim, requestNamesOf, validateDeviceClaim } from '../requests.ts';
 import { claimInV1beta1 } from '../v1beta1.ts';
@@ -32,14 +31,7 @@ export const resourceClaimRules: KindRules<ResourceClaim> = {
   validateStatus: (claim, old) => validateClaimStatus(claim, old, requestNamesOf(claim.spec?.devices)),
   deletion: { answersWithObject: true },
   quota: resourceClaimQuota,
-  printer: {
-    columns: columns('Name', 'State', 'Age'),
-    cells: (claim, nowMs) => [
-      claim.metadata.name,
-      stateOf(claim),
-      ageOf(claim.metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'State', 'Age'], (claim) => [stateOf(claim)]),
 };
 
 function stateOf({ metadata, status }: ResourceClaim): string {

@@ -1,7 +1,6 @@
 import type { ResourceSlice } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
-import { ageOf } from '../../shared/age.ts';
-import { columns } from '../../shared/table.ts';
+import { withNameAndAge } from '../../shared/table.ts';
 import { sliceInV1beta1 } from '../v1beta1.ts';
 import { resourceSliceFields } from './fields.ts';
 import { validateResourceSlice } from './validation.ts';
@@ -33,16 +32,11 @@ export const resourceSliceRules: KindRules<ResourceSlice> = {
   warnings: driverWarnings,
   deletion: { answersWithObject: true },
   fields: resourceSliceFields,
-  printer: {
-    columns: columns('Name', 'Node', 'Driver', 'Pool', 'Age'),
-    cells: ({ metadata, spec }, nowMs) => [
-      metadata.name,
-      spec.nodeName ?? '',
-      spec.driver,
-      spec.pool.name,
-      ageOf(metadata.creationTimestamp, nowMs),
-    ],
-  },
+  printer: withNameAndAge(['Name', 'Node', 'Driver', 'Pool', 'Age'], ({ spec }) => [
+    spec.nodeName ?? '',
+    spec.driver,
+    spec.pool.name,
+  ]),
 };
 
 function ofDevices(...fields: string[]): string[] {
