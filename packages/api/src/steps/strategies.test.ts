@@ -265,3 +265,21 @@ test('a service account only keeps the names of its secrets', () => {
   prepareForCreate(accounts, account);
   assert.deepEqual((account as object as ServiceAccount).secrets, [{ name: 'a' }]);
 });
+
+test('the kinds that extend the API pass the common steps: /status changes no owner, and clients set no generation', () => {
+  const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'n', uid: 'o' };
+  for (const [group, resource, generation] of [
+    ['apiextensions.k8s.io', 'customresourcedefinitions', 1],
+    ['apiregistration.k8s.io', 'apiservices', undefined],
+  ] as const) {
+    const rt = { group, resource, hasStatus: true };
+    const created = object({ spec: {} }, { generation: 7 });
+    prepareForCreate(rt, created);
+    const reported = object({ spec: {} }, { ownerReferences: [owner] });
+    prepareForUpdate(rt, reported, created, 'status');
+    assert.deepEqual(
+      [reported.metadata.generation, reported.metadata.ownerReferences],
+      [generation, undefined],
+    );
+  }
+});
