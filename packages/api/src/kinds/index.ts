@@ -9,11 +9,12 @@ type Kinds = typeof kinds;
 /** All kinds of the published API. Further versions, which have names like `ResourceV1beta1DeviceClass`, share the rules of their kind. */
 type BuiltInKind = Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event';
 
+const TYPES: Readonly<Record<BuiltInKind, NamedResource>> = kinds;
 const RULES: { readonly [Kind in BuiltInKind]: KindRules<NonNullable<Kinds[Kind]['_type']>> } = builtIn;
 
 const BY_RESOURCE = new Map(
   (Object.keys(RULES) as BuiltInKind[]).map((kind): [string, KindRules] => [
-    qualifiedResource(kinds[kind]),
+    qualifiedResource(TYPES[kind]),
     RULES[kind],
   ]),
 );

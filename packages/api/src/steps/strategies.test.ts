@@ -218,7 +218,7 @@ test('an approval sets conditions of any type, and leaves the certificate to the
     ({ metadata: { name: 'a', uid: 'u', resourceVersion: '1' }, spec: {}, status }) as unknown as KubeObject;
   const checked = { type: 'Checked', status: 'True', reason: 'ByHand' };
   const sent = request({ certificate: 'forged', conditions: [checked] });
-  prepareForUpdate(csrs as never, sent, request({ certificate: 'signed' }), 'approval');
+  prepareForUpdate(csrs, sent, request({ certificate: 'signed' }), 'approval');
   assert.deepEqual((sent as unknown as { status: object }).status, {
     certificate: 'signed',
     conditions: [checked],

@@ -32,7 +32,7 @@ function* validateCsiStorageCapacity(capacity: CSIStorageCapacity, old?: CSIStor
 }
 
 function* capacityWarnings({ nodeTopology }: CSIStorageCapacity): Iterable<string> {
-  yield* nodeTermWarnings(nodeTopology as Parameters<typeof nodeTermWarnings>[0], 'nodeTopology');
+  yield* nodeTermWarnings(nodeTopology, 'nodeTopology');
   for (const label of Object.keys(nodeTopology?.matchLabels ?? {})) {
     const why = oldLabel(label);
     if (why !== undefined) yield `nodeTopology.matchLabels.${label}: ${why}`;
