@@ -1,7 +1,6 @@
-import { isIP } from 'node:net';
 import { duplicate, forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
-import { cidr, ipAddress, reachableIp } from '../../shared/addresses.ts';
+import { addressFamily, cidr, ipAddress, reachableIp } from '../../shared/addresses.ts';
 import {
   dnsSubdomain,
   type Errors,
@@ -108,7 +107,7 @@ function* validateAddresses(clusterIPs: readonly string[], path: string): Errors
 
 /** There is at most one address of each family, in the order of `ipFamilies`. */
 function* validateFamilies(ips: readonly string[], families: readonly string[], path: string): Errors {
-  const actual = ips.map((ip) => (isIP(ip) === 6 ? 'IPv6' : 'IPv4'));
+  const actual = ips.map((ip) => (addressFamily(ip) === 6 ? 'IPv6' : 'IPv4'));
   if (ips.length > 1 && new Set(actual).size < 2)
     yield invalid(path, ips, 'may specify no more than one IP for each IP family');
   for (const [index, family] of families.entries()) {
