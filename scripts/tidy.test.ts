@@ -214,12 +214,14 @@ suite('tidy', () => {
   });
 
   test('the feature gates that are said to have an effect are those that the code asks for', () => {
-    // A gate is asked for by a call, by the field `feature`, or as a key of a table in a file that uses the type `Feature`.
+    // A gate is asked for by a call, by the field `feature`, as a key of a table in a file that uses the type `Feature`,
+    // or as a key of the `gatedFields` of a kind.
     const asked = sources
       .filter(({ pkg }) => pkg !== 'component-base')
       .flatMap(({ text }) => [
         ...text.matchAll(/(?:\benabled\(\s*|\bfeature: )'(\w+)'/g),
         ...(/\bFeature\b/.test(text) ? text.matchAll(/^ +(\w+): [[{]/gm) : []),
+        ...(text.includes('gatedFields: {') ? text.matchAll(/\b([A-Z]\w+): /g) : []),
       ])
       .map(([, name]) => name);
     const wrong = Object.entries(KNOWN_FEATURES)
