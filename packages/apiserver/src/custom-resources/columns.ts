@@ -1,7 +1,7 @@
 /** The columns of a custom resource in `kubectl get`. */
 import type { CustomResourceColumnDefinition, KubeObject } from '@kubelab/api';
 import { ageOf, type ColumnDefinition, type TablePrinter } from '@kubelab/api/server';
-import { parseJsonPath } from './json-path.ts';
+import { parseJsonPath, textOf } from './json-path.ts';
 
 type Cell = ReturnType<TablePrinter<KubeObject>['cells']>[number];
 
@@ -51,7 +51,7 @@ function cellOf(type: string, values: readonly unknown[], nowMs: number): Cell {
   if (value === undefined || value === null) return nothing;
   switch (type) {
     case 'string':
-      return typeof value === 'object' ? JSON.stringify(value) : String(value as string);
+      return typeof value === 'object' ? JSON.stringify(value) : textOf(value);
     case 'integer':
       return typeof value === 'number' ? Math.trunc(value) : nothing;
     case 'number':

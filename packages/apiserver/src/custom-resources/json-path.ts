@@ -67,7 +67,7 @@ function childrenOf(value: unknown): unknown[] {
   return typeof value === 'object' && value !== null ? Object.values(value) : [];
 }
 
-function* everywhere(value: unknown, key: string): Generator<unknown> {
+function* everywhere(value: unknown, key: string): Generator {
   yield* memberOf(value, key);
   for (const child of childrenOf(value)) yield* everywhere(child, key);
 }
@@ -80,9 +80,7 @@ function holds(item: unknown, parts: readonly string[], operator: string | undef
   if (operator === undefined) return found !== undefined;
   const text = wanted.replace(/^(["'])(.*)\1$/s, '$2');
   const isNumber = typeof found === 'number' && text !== '' && !Number.isNaN(Number(text));
-  const [a, b] = isNumber
-    ? [found, Number(text)]
-    : [found === undefined ? undefined : String(found as string), text];
+  const [a, b] = isNumber ? [found, Number(text)] : [found === undefined ? undefined : textOf(found), text];
   if (a === undefined) return false;
   switch (operator) {
     case '==':
@@ -99,3 +97,6 @@ function holds(item: unknown, parts: readonly string[], operator: string | undef
       return a >= b;
   }
 }
+
+/** A value that a path has found, as text. Paths that are compared or shown as text lead to strings, numbers or booleans. */
+export const textOf = (value: unknown): string => String(value);

@@ -22,7 +22,7 @@ import { printerOf } from './columns.ts';
 import { converterOf } from './conversion.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
 import { embeddedErrors } from './embedded.ts';
-import { parseJsonPath } from './json-path.ts';
+import { parseJsonPath, textOf } from './json-path.ts';
 import { openapiList, openapiSchema, selectableFieldsOf } from './openapi.ts';
 import { checkRules } from './rules.ts';
 import { itemsOf, type Json, partsOf, preservesUnknown, type Schema, shownPath, valuesOf } from './schema.ts';
@@ -208,7 +208,7 @@ function textAt(jsonPath: string): (object: KubeObject) => string | undefined {
   const find = parseJsonPath(jsonPath);
   return (object) => {
     const value = find?.(object)[0];
-    return value === undefined || value === null ? undefined : String(value as string);
+    return value === undefined || value === null ? undefined : textOf(value);
   };
 }
 

@@ -68,7 +68,7 @@ export function caBundleProblem(caBundle: string): string | undefined {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g);
   if (blocks === null) return `${problem}unable to parse bytes as PEM block`;
   try {
-    for (const block of blocks) new X509Certificate(block);
+    for (const block of blocks) void new X509Certificate(block);
   } catch (error) {
     return `${problem}${errorMessage(error)}`;
   }
