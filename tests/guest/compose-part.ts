@@ -43,7 +43,11 @@ const DEMO = '--namespace=kubelab-demo';
 export function composePart(guest: Guest): void {
   const cluster = new Cluster(guest);
   const lab: GuestLab = {
-    ...{ guest, cluster, login: USER.name, nodes: 3, nodeMemoryMi: 4096 },
+    guest,
+    cluster,
+    login: USER.name,
+    nodes: 3,
+    nodeMemoryMi: 4096,
     up: 'docker compose up --detach',
     printKubeconfig: 'cat lab/kubeconfig',
     start: 'docker compose up --detach',

@@ -9,7 +9,11 @@ const SIZE = '--nodes 2 --node-memory 2Gi --etcd 1 --apiservers 1 --timings kube
 /** The tests of a lab that `kubelab up` makes. */
 export function driverPart(guest: Guest, driver: 'netns' | 'docker', login: Login): void {
   const lab: GuestLab = {
-    ...{ guest, cluster: new Cluster(guest), login, nodes: 2, nodeMemoryMi: 2048 },
+    guest,
+    cluster: new Cluster(guest),
+    login,
+    nodes: 2,
+    nodeMemoryMi: 2048,
     up: `./kubelab up --driver ${driver} ${SIZE}`,
     printKubeconfig: 'cat ~/.kubelab/lab/kubeconfig',
     start: './kubelab start',

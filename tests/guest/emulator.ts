@@ -10,8 +10,13 @@ export const DISKS = ['system.raw', 'home.raw', 'swap.raw'];
 
 /** What has no bearing on a lab, and takes seconds of every boot. */
 const IDLE_UNITS = [
-  ...['getty.target', 'modprobe@drm.service', 'modprobe@efi_pstore.service', 'ldconfig.service'],
-  ...['cron.service', 'networking.service', 'timers.target'],
+  'getty.target',
+  'modprobe@drm.service',
+  'modprobe@efi_pstore.service',
+  'ldconfig.service',
+  'cron.service',
+  'networking.service',
+  'timers.target',
 ];
 
 /** The command that runs the guest from a folder with its disks. It emulates in software, and its network leads nowhere. */
@@ -23,18 +28,17 @@ export async function emulatorCommand({ kernel, initrd }: System, sshPort: numbe
     'root=/dev/vda console=ttyS0 quiet mitigations=off norandmaps systemd.ssh_auto=no',
     ...IDLE_UNITS.map((unit) => `systemd.mask=${unit}`),
   ];
-  return [
-    ...[join(libraries, 'ld-linux-x86-64.so.2'), '--library-path', libraries],
-    join(tree, 'usr/bin/qemu-system-x86_64'),
-    ...['-L', join(tree, 'usr/share/qemu'), '-L', join(tree, 'usr/share/seabios')],
-    // Westmere has the instructions that Node asks for, and none of the wide ones, which are slow to emulate.
-    ...['-accel', 'tcg', '-cpu', 'Westmere', '-m', '8G'],
-    // The guest's clock counts a nanosecond for each instruction, so time-outs in it do not depend on how fast or busy this machine is.
-    ...['-icount', 'shift=0'],
-    ...['-nodefaults', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'],
-    ...['-kernel', kernel, '-initrd', initrd, '-append', kernelWords.join(' ')],
-    // A write that has reached this machine's page cache outlives QEMU, so it need not wait for this machine's disk.
-    ...DISKS.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]),
-    ...['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`],
-  ];
+  const loader = [join(libraries, 'ld-linux-x86-64.so.2'), '--library-path', libraries];
+  const firmware = ['-L', join(tree, 'usr/share/qemu'), '-L', join(tree, 'usr/share/seabios')];
+  // Westmere has the instructions that Node asks for, and none of the wide ones, which are slow to emulate.
+  const hardware = ['-accel', 'tcg', '-cpu', 'Westmere', '-m', '8G'];
+  // The guest's clock counts a nanosecond for each instruction, so time-outs in it do not depend on how fast or busy this machine is.
+  const clock = ['-icount', 'shift=0'];
+  const devices = ['-nodefaults', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'];
+  const boot = ['-kernel', kernel, '-initrd', initrd, '-append', kernelWords.join(' ')];
+  // A write that has reached this machine's page cache outlives QEMU, so it need not wait for this machine's disk.
+  const disks = DISKS.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]);
+  const network = ['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`];
+  const qemu = join(tree, 'usr/bin/qemu-system-x86_64');
+  return [loader, qemu, firmware, hardware, clock, devices, boot, disks, network].flat();
 }

@@ -147,7 +147,9 @@ export function checkDown({ guest, login, down }: GuestLab): void {
   step('the lab is removed without a trace', async () => {
     await guest.ok(login, down);
     const traces = [
-      ...['docker ps --all --quiet', 'docker volume ls --quiet', 'ip netns list'],
+      'docker ps --all --quiet',
+      'docker volume ls --quiet',
+      'ip netns list',
       "ip -brief link | grep -Ev '^(lo|en\\w+|docker0) '",
       "find /sys/fs/cgroup -maxdepth 1 -name '*kubelab*'",
       "nft list tables | grep kubelab; iptables-save | grep -i kubelab; pgrep --list-full --full '[.]cache/members'",
