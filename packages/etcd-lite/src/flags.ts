@@ -22,15 +22,11 @@ export const etcdFlags = {
     default: 1000,
     description: 'number of entries kept after a checkpoint, so that slow members can catch up',
   },
-  'heartbeat-interval': {
-    type: 'number',
-    default: 100,
-    description: "milliseconds between the leader's heartbeats",
-  },
+  'heartbeat-interval': { type: 'number', default: 100, description: 'ms between heartbeats' },
   'election-timeout': {
     type: 'number',
     default: 1000,
-    description: 'milliseconds without a leader before a member starts an election',
+    description: 'ms without a leader before a member starts an election',
   },
   'quota-backend-bytes': {
     type: 'number',
