@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -8,9 +8,15 @@ import { promisify } from 'node:util';
 import { memberCommand } from '@kubelab/lab/core/member-command';
 import { composePlan } from '@kubelab/lab/compose/plan';
 import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
+import { onlyPrograms } from '@kubelab/lab/testing/programs';
+import { missingTools } from '@kubelab/lab/tools';
 import { kernelHasIpvs, proxyChoice, requireProxyMode } from './proxy-mode.ts';
 
 const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" works without it/;
+const hasTool = (await missingTools(['ipvsadm'])).length === 0;
+const skip = (await kernelHasIpvs())
+  ? 'this kernel has IPVS'
+  : !(await probeNetns()).ok && 'needs the netns driver';
 
 test('a lab keeps its mode and scheduler until flags name others', () => {
   const kept = { proxyMode: 'ipvs', ipvsScheduler: 'lc' };
@@ -47,9 +53,15 @@ test('only real nodes in the mode ipvs need a kernel with it', async () => {
   assert.deepEqual(said, ['Hollow nodes have no kube-proxy, so its mode has no effect.']);
 });
 
-const skip = (await kernelHasIpvs())
-  ? 'this kernel has IPVS'
-  : !(await probeNetns()).ok && 'needs the netns driver';
+test('nodes in namespaces get ipvsadm from apt, or are refused without it', {
+  skip: hasTool && 'it is installed',
+}, async (t) => {
+  const folder = onlyPrograms(t, { 'apt-get': 'echo "$*" >>calls' });
+  const choice = { mayInstall: true, tell: () => undefined };
+  const asked = requireProxyMode({ driver: 'netns', proxyMode: 'ipvs' }, choice, () => Promise.resolve(true));
+  await assert.rejects(asked, /needs the program ipvsadm.*--proxy-mode nftables/);
+  assert.match(await readFile(join(folder, 'calls'), 'utf8'), / install .*--no-remove ipvsadm\n/);
+});
 
 test('on a kernel without IPVS, up refuses the mode before it makes anything', { skip }, async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-proxy-mode-'));
