@@ -33,6 +33,8 @@ export class OptionalKind<T extends KubeObject> {
       .filtered(CustomResourceDefinition, this.#definition)
       .addHandler({ onAdd: seen, onUpdate: seen, onDelete: seen });
     definitions.start(signal);
+    // A definition that is missing causes no event.
+    definitions.waitForSync(signal).then(this.#options.onChange, () => undefined);
     signal.addEventListener('abort', () => this.#stop(), { once: true });
   }
 

@@ -9,6 +9,5 @@ export const gatewayApi: OptionalPart = (deps, server) => {
   const ports = new GatewayPorts(server, () => watcher.listeners);
   server.add(ports);
   deps.certificates.addChoice((host, ofIngresses) => chooseSecret(watcher.listeners, host, ofIngresses));
-  deps.backends.addListener(() => watcher.changed());
   watcher.start();
 };

@@ -69,7 +69,7 @@ export class GatewayWatcher {
         kind,
         plural,
         createInformers: deps.createInformers,
-        onChange: () => this.changed(),
+        onChange: () => this.#changed(),
       });
     this.#kinds = {
       grpc: watched('GRPCRoute', 'grpcroutes'),
@@ -80,6 +80,7 @@ export class GatewayWatcher {
       policies: watched('BackendTLSPolicy', 'backendtlspolicies'),
       listenerSets: watched('ListenerSet', 'listenersets'),
     };
+    deps.backends.addListener(() => this.#changed());
     const seen = () => this.#definitionChanged();
     this.#definitions
       .filtered(CustomResourceDefinition, { fieldSelector: `metadata.name=${CLASS_DEFINITION}` })
@@ -101,8 +102,7 @@ export class GatewayWatcher {
     return this.#current().listeners;
   }
 
-  /** To be called also when Services, endpoints or Secrets change, which are part of the table too. */
-  changed(): void {
+  #changed(): void {
     this.#plan = undefined;
     if (this.#gateways !== undefined && !this.#deps.signal.aborted) this.#lookSoon();
   }
@@ -119,12 +119,12 @@ export class GatewayWatcher {
     if (isServed !== true && this.#gateways !== undefined) {
       this.#gateways.stop.abort();
       this.#gateways = undefined;
-      this.changed();
+      this.#changed();
     }
   }
 
   #watch(types: readonly ResourceType[]): Watched {
-    return watch(this.#deps.createInformers(), types, () => this.changed());
+    return watch(this.#deps.createInformers(), types, () => this.#changed());
   }
 
   #hasGateway(): boolean {
