@@ -28,8 +28,9 @@ const RECIPE = {
     'rootlesskit',
     'slirp4netns',
     'uidmap',
-    // `up` would install it for nodes in namespaces, and there is no network.
+    // `up` would install these for nodes in namespaces, and there is no network.
     'conntrack',
+    'ipvsadm',
   ],
   files: {
     'etc/hostname': ['guest'],
