@@ -107,9 +107,7 @@ for (const [type, ownLabel] of [
 
   test(`a revision of a ${type.kind} has the change cause and one label with its hash`, async (t) => {
     const annotations = { 'kubernetes.io/change-cause': 'first try' };
-    const { client, stop } = await start((fake) =>
-      fake.seed(type, web(annotations) as unknown as KubeObject),
-    );
+    const { client, stop } = await start((fake) => fake.seed(type, web(annotations)));
     t.after(stop);
     const { metadata } = must(client.objects(ControllerRevision)[0]);
     assert.deepEqual(metadata.annotations, annotations);
