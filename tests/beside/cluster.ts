@@ -26,7 +26,7 @@ export interface Call {
 
 const ANSWER_MS = 60_000;
 
-/** A hollow lab of one node, asked by plain HTTPS so that codes, warnings and JSON arrive as they were sent. */
+/** A hollow lab, asked by plain HTTPS so that codes, warnings and JSON arrive as they were sent. */
 export class Cluster {
   readonly lab: TestLab;
   #server = '';
@@ -38,7 +38,7 @@ export class Cluster {
   }
 
   async start(flags: readonly string[]): Promise<void> {
-    const small = ['--driver=hollow', '--nodes=1', '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
+    const small = ['--driver=hollow', '--etcd=1', '--apiservers=1', '--timings=kubernetes'];
     await this.lab.ok(['up', ...small, '--node-cpu=64', '--node-memory=64Gi', ...flags], {
       timeoutMs: 400_000,
     });

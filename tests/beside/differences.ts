@@ -9,9 +9,28 @@ export interface Known {
 /** kubelab answers otherwise on purpose. */
 const ON_PURPOSE: readonly Known[] = [
   {
-    line: /\| kubelab \(absent\) \| upstream (null|\{\})$/,
+    line: /\| kubelab \(absent\) \| upstream \{\}$/,
     reason:
-      'Answers are the stored JSON, which leaves out what Go writes as null and as an empty struct. Clients read both alike.',
+      'Answers are the stored JSON, which leaves out what Go writes as an empty struct. Clients read both alike.',
+  },
+  {
+    line: /\.(currentMetrics|boundObjectRef|rules|apiGroup) \| kubelab \(absent\) \| upstream null$/,
+    reason:
+      "Go's nulls are written for pods, claims, Events and slices. Clients read these rarer ones like a field that is left out.",
+  },
+  {
+    line: /POST customresourcedefinitions.*status\.conditions \| kubelab \(absent\) \| upstream null$/,
+    reason:
+      "A new definition has no conditions. Upstream's null makes `kubectl wait` fail if it comes before the controller.",
+  },
+  {
+    line: /^node-without-kubelet: .*status(\.(nodeInfo|daemonEndpoints)\.\S+ \| kubelab \(absent\) \| upstream 0?| \| kubelab \{\} .*)$/,
+    reason: 'Empty structs are left out in the same way from a node for which no kubelet has reported.',
+  },
+  {
+    line: /annotations\.node\.alpha\.kubernetes\.io\/ttl \| kubelab \(absent\)/,
+    reason:
+      'The ttl-controller is left out. Its annotation is for kubelets that cache Secrets by time, and that of a lab does not read it.',
   },
   {
     line: /metadata\.continue \| kubelab \(absent\) \| upstream $/,
@@ -23,7 +42,7 @@ const ON_PURPOSE: readonly Known[] = [
     reason: "The binder is also the provisioner of the lab's classes, so it has no other one to wait for.",
   },
   {
-    line: /POST validatingadmissionpolicies.*object\.status\.\w+ \| .* upstream \(absent\)/,
+    line: /POST validatingadmissionpolicies.*object\.status\.\S+ \| .* upstream \(absent\)/s,
     reason:
       'The API server checks the types of a policy when it is written. In upstream a controller adds the same status a moment later.',
   },
@@ -31,10 +50,23 @@ const ON_PURPOSE: readonly Known[] = [
     line: /status\.reason \| kubelab RBAC: allowed by .* upstream RBAC: allowed by /,
     reason: 'The sentence names the binding, and is shorter.',
   },
+  {
+    line: /^conversion-webhook: .* cause \.spec\.\w+ FieldManagerConflict /,
+    reason:
+      "Managed fields are not converted between versions, which would take a call of the webhook for each manager. A conflict names the field of the request's version.",
+  },
 ];
 
 /** kubelab follows 1.36, and the programs are those of 1.34. */
 const BY_VERSION: readonly Known[] = [
+  {
+    line: /pods\/.*metadata\.labels\.topology\.kubernetes\.io\/zone \| kubelab \w+ \| upstream \(absent\)/,
+    reason: 'The feature gate PodTopologyLabelsAdmission is off in 1.34, and on in 1.36.',
+  },
+  {
+    line: /kubectl get \S*serviceaccounts.*: (NAME (SECRETS )?AGE|serviceaccount\/.*) \| kubelab/,
+    reason: 'The table of service accounts has the column SECRETS in 1.34, and not in 1.36.',
+  },
   {
     line: /status\.terminatingReplicas \| kubelab \d+ \| upstream \(absent\)/,
     reason: 'The feature gate DeploymentReplicaSetTerminatingReplicas is off in 1.34, and on in 1.36.',
@@ -51,25 +83,7 @@ const BY_VERSION: readonly Known[] = [
   },
 ];
 
-/** Faults of kubelab that are not mended. They do not fail the comparison, which prints each below its scenario. */
-export const OPEN: readonly Known[] = [
-  {
-    line: /^service-and-slices: see.*endpointslices.*metadata\.generation \| kubelab 1 \| upstream 2/,
-    reason:
-      'An EndpointSlice whose ports change is replaced by a new one, where upstream updates it. Watches see an addition and a deletion.',
-  },
-  {
-    line: /^apply-and-patch: kubectl get configmap.*(kubelab \(absent\) \| upstream|: \{"f:data":\{"f:a":\{\}\}\} \| kubelab) 1×/,
-    reason:
-      'A manager that applies only an empty map (data: {}) leaves managedFields, where upstream keeps it as an owner of that map.',
-  },
-  {
-    line: /POST subjectaccessreviews.*metadata\.name \| kubelab  \| upstream \(absent\)/,
-    reason: 'The answer to an access review has an empty metadata.name, which upstream leaves out.',
-  },
-];
-
 export function knownDifference(difference: Difference): Known | undefined {
   const line = lineOf(difference);
-  return [...OPEN, ...ON_PURPOSE, ...BY_VERSION].find((known) => known.line.test(line));
+  return [...ON_PURPOSE, ...BY_VERSION].find((known) => known.line.test(line));
 }

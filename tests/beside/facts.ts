@@ -30,13 +30,16 @@ export function factsOf(value: unknown): Facts {
 }
 
 function* leaves(value: unknown, path: string): Generator<[string, string]> {
-  if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) {
+  if (typeof value !== 'object' || value === null) {
     yield [path, typeof value === 'string' ? withoutChance(value) : JSON.stringify(value)];
     return;
   }
-  for (const [key, inner] of Object.entries(value)) {
-    // Which controller wrote a field, and in how many steps, is not the same in any two runs.
-    if (key === 'managedFields' || inner === undefined) continue;
+  // Which controller wrote a field, and in how many steps, is not the same in any two runs.
+  const entries = Object.entries(value).filter(
+    ([key, inner]) => key !== 'managedFields' && inner !== undefined,
+  );
+  if (entries.length === 0) yield [path, Array.isArray(value) ? '[]' : '{}'];
+  for (const [key, inner] of entries) {
     // The order of conditions has no meaning.
     const name = path.endsWith('conditions') ? (inner as { type: string }).type : key;
     const at = path === '' ? name : `${path}.${name}`;

@@ -15,6 +15,7 @@ const PATCHES = {
   strategic: 'application/strategic-merge-patch+json',
   merge: 'application/merge-patch+json',
   json: 'application/json-patch+json',
+  apply: 'application/apply-patch+yaml',
 } as const;
 
 /** Does each step of a scenario on both clusters, in a namespace of the scenario's name, and collects what differs. */
@@ -63,6 +64,23 @@ export class Stage {
     return this.#compareAnswers({ method: 'GET', path: target, headers }, true);
   }
 
+  replace(target: string, body: object): Promise<void> {
+    return this.#compareAnswers({ method: 'PUT', path: target, body }, true);
+  }
+
+  /** Repeats a dry run until it has this code on both clusters, because rules of admission take effect a moment after they are written. */
+  async untilDryRun(resource: string, body: object, code: number): Promise<void> {
+    const call = { method: 'POST', path: `${resource}?dryRun=All`, body };
+    await this.#both((cluster) =>
+      eventually(
+        `${call.path} is answered with ${code} in ${cluster.lab.name}`,
+        async () => (await this.#ask(cluster, call)).code === code,
+        REACH_MS,
+        POLL_MS,
+      ),
+    );
+  }
+
   /** Of a change that succeeds only the code and the warnings are compared, because controllers write to the object at the same time. */
   patch(target: string, body: object, type: keyof typeof PATCHES = 'strategic'): Promise<void> {
     return this.#compareAnswers(
@@ -72,7 +90,7 @@ export class Stage {
   }
 
   apply(target: string, body: object): Promise<void> {
-    const headers = { 'content-type': 'application/apply-patch+yaml' };
+    const headers = { 'content-type': PATCHES.apply };
     return this.#compareAnswers({ method: 'PATCH', path: target, body, headers }, true);
   }
 
@@ -197,7 +215,7 @@ function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Fac
 
 /** What tells objects apart whose names are alike but for chance. */
 const TELLING =
-  /revision$|\.image$|^status\.phase$|completion-index$|deletionTimestamp$|ownerReferences\.0\.name$|labels\.app$/;
+  /revision$|\.image$|^status\.phase$|completion-index$|deletionTimestamp$|ownerReferences\.0\.name$|labels\.app$|^spec\.nodeName$/;
 
 function byName(target: string, items: readonly Item[]): [string, Item][] {
   const orderOf = (item: Item) =>

@@ -81,6 +81,9 @@ export const api: Scenarios = {
     await s.patch('configmaps/settings', { immutable: true, metadata: { finalizers: ['example.com/keep'] } });
     await s.patch('configmaps/settings', { data: { a: '5' } });
     await s.create('configmaps', settings({}));
+    for (const resourceVersion of ['0', '7', 'text'])
+      await s.create('configmaps', { metadata: { generateName: 'versioned-', resourceVersion } });
+    await s.untilDryRun('configmaps', { metadata: { name: 'versioned', resourceVersion: '7' } }, 201);
     await s.get('configmaps?limit=1&labelSelector=absent');
     await s.get('configmaps?labelSelector=a%20b');
     await s.delete('configmaps/settings');
@@ -88,6 +91,26 @@ export const api: Scenarios = {
     await s.see('configmaps/settings');
     await s.patch('configmaps/settings', { metadata: { finalizers: null } }, 'merge');
     await s.get('configmaps/settings');
+  },
+
+  async 'apply-of-zeros'(s) {
+    const web = (spec: object, container: object) => ({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      ...workload('web', { replicas: 0, ...spec }, container),
+    });
+    const zeros = web({ minReadySeconds: 0 }, { args: [], env: [], tty: false, workingDir: '' });
+    const patch = (manager: string, body: object) =>
+      s.patch(`deployments/web?fieldManager=${manager}`, body, 'apply');
+    await patch('first', web({ minReadySeconds: 5 }, { args: ['a'], tty: true }));
+    await patch('second', zeros);
+    await patch('second&force=true', zeros);
+    await patch('second', zeros);
+    await patch('third', zeros);
+    await s.see('deployments');
+    await s.kubectl(
+      'get deployment web -o jsonpath={.metadata.managedFields[?(@.manager=="second")].fieldsV1}',
+    );
   },
 
   async 'defaults-and-refusals'(s) {

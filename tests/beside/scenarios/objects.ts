@@ -43,3 +43,11 @@ export function claim(name: string, spec: object = {}) {
 }
 
 export const quota = (hard: object) => ({ ...named('quota'), spec: { hard } });
+
+/** A CustomResourceDefinition. */
+export function definition(kind: string, group: string, spec: object, plural = `${kind.toLowerCase()}s`) {
+  return {
+    metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved' } },
+    spec: { group, scope: 'Namespaced', names: { plural, kind }, ...spec },
+  };
+}

@@ -27,6 +27,12 @@ export const servicesAndClaims: Scenarios = {
     await s.until('endpoints/web', 'subsets.0.addresses.0.targetRef.name', 'web');
     await s.see('endpointslices', 'endpoints');
     await s.kubectl('get services,endpointslices');
+    await s.patch('services/web', { spec: { ports: [{ port: 80, targetPort: 9090 }] } });
+    await s.until('endpoints/web', 'subsets.0.ports.0.port', 9090);
+    await s.delete('pods/web');
+    await s.until('pods', 'count', 0);
+    await s.see('endpoints');
+    await s.kubectl('get endpointslices');
     await s.delete('services/web');
     await s.until('endpointslices', 'count', 1);
     await s.see('endpoints');
