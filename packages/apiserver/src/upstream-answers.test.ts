@@ -299,3 +299,8 @@ test('a scale of 0 names no replicas, and a review has no name', async () => {
   const review = await api.ask('POST /apis/authorization.k8s.io/v1/selfsubjectaccessreviews', { body });
   assert.deepEqual(review.json.metadata, {});
 });
+
+test('one object cannot be read as the metadata of a list', async () => {
+  const headers = { accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' };
+  assert.equal((await api.ask('GET /api/v1/namespaces/surface', { headers })).code, 406);
+});

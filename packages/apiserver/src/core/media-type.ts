@@ -5,6 +5,8 @@ export interface Negotiated {
   /** The Content-Type of the response. */
   readonly contentType: string;
   readonly version: 'v1' | 'v1beta1';
+  /** Whether the client has asked for the metadata of a list. */
+  readonly isOfList?: boolean;
 }
 
 const JSON_OBJECT: Negotiated = {
@@ -79,7 +81,7 @@ function fromClause({ type, params }: MediaType): Negotiated | undefined {
   const contentType = format === 'protobuf' ? base : `${base};as=${as};v=${version};g=meta.k8s.io`;
   if (as === 'Table') return { format, as: 'table', contentType, version };
   if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList') {
-    return { format, as: 'metadata', contentType, version };
+    return { format, as: 'metadata', contentType, version, isOfList: as.endsWith('List') };
   }
   return undefined;
 }

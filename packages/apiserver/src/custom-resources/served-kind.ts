@@ -149,8 +149,8 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
     const { metadata: _, ...rest } = object;
     const before: Json = { ...old };
     const found = validateValue(schema, { ...rest, metadata: {} }, '', old && { ...before, metadata: null });
-    if (found.length === 0)
-      found.push(...duplicatesIn(schema, rest, ''), ...embeddedErrors(schema, rest, ''));
+    if (found.length === 0) found.push(...embeddedErrors(schema, rest, ''));
+    found.push(...duplicatesIn(schema, rest, ''));
     if (!hasRules) return found;
     // Rules can only be evaluated if all values have the right form.
     return [

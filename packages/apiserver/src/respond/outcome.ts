@@ -1,4 +1,4 @@
-import type { KubeObject } from '@kubelab/api';
+import { errors, type KubeObject } from '@kubelab/api';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { Negotiated } from '../core/media-type.ts';
 import type { ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
@@ -57,6 +57,8 @@ async function respondEntry(
   warnings: readonly string[],
 ): Promise<ApiResponse> {
   const { output } = projection;
+  if (output.isOfList === true)
+    throw errors.notAcceptable(['application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io']);
   if (output.format === 'protobuf')
     return body(code, output.contentType, protobufEntry(entry, projection), warnings);
   switch (output.as) {
