@@ -56,7 +56,14 @@ async function reserveVolume(
 ): Promise<void> {
   const { name, namespace, uid } = claim.metadata;
   if (volume.spec?.claimRef?.uid === uid) return;
-  const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, namespace, uid };
+  const claimRef = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    name,
+    namespace,
+    uid,
+    resourceVersion: claim.metadata.resourceVersion,
+  };
   const { resourceVersion } = volume.metadata;
   const annotations = { 'pv.kubernetes.io/bound-by-controller': 'yes' };
   const patch = { metadata: { uid: volume.metadata.uid, resourceVersion, annotations }, spec: { claimRef } };
