@@ -110,6 +110,23 @@ test('DS-2 an update replaces working daemons one by one', async (t) => {
   assert.equal(harness.client.find(DaemonSet, 'default/agent')?.status?.updatedNumberScheduled, 3);
 });
 
+test('a daemon stays on a node that gets a NoSchedule taint, until an update takes it away', async (t) => {
+  const harness = await start([node('a'), node('b')]);
+  t.after(harness.stop);
+  await run(harness);
+  harness.client.mutate(Node, 'a', (tainted) => {
+    tainted.spec.taints = [{ key: 'busy', effect: 'NoSchedule' }];
+  });
+  await harness.quiet();
+  assert.deepEqual(targets(harness), ['a', 'b']);
+  harness.client.mutate(DaemonSet, 'default/agent', (set) => {
+    set.spec.template.spec.containers = [{ name: 'web', image: 'web:2' }];
+  });
+  await harness.quiet();
+  await run(harness);
+  assert.deepEqual(targets(harness), ['b']);
+});
+
 test('a failed daemon is deleted and made again, but not in a hurry', async (t) => {
   const harness = await start([node('a')]);
   t.after(harness.stop);

@@ -225,8 +225,11 @@ function outdated(
   let unavailable = 0;
   const broken: CachedPod[] = [];
   const working: CachedPod[] = [];
-  for (const node of wanted) {
+  for (const node of nodes) {
     const pod = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation)[0];
+    // An old daemon that may only stay goes too, and has no successor.
+    const fit = fitOf(set, node);
+    if (fit === 'never' || (fit === 'stay' && pod === undefined)) continue;
     const isAvailable = pod !== undefined && msUntilAvailable(pod, minReadySeconds, nowMs) === 0;
     if (!isAvailable) unavailable++;
     if (pod === undefined || pod.metadata.labels?.[REVISION_HASH] === hash) continue;
