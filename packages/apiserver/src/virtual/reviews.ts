@@ -45,7 +45,7 @@ export function reviewHandlers(deps: {
     const found = await authenticator.token(review.spec.token, review.spec.audiences ?? []);
     const status =
       found === undefined
-        ? { authenticated: false, user: {} }
+        ? { user: {}, error: 'invalid bearer token' }
         : { authenticated: true, user: userInfo(found.user), audiences: [...found.audiences] };
     return created({ ...review, status });
   }

@@ -134,7 +134,7 @@ test('an AuthenticationConfiguration maps claims by expressions, and says which 
   const review = await api.ask('POST /apis/authentication.k8s.io/v1/tokenreviews', {
     body: { spec: { token: await token('ann'), audiences: ['vault'] } },
   });
-  assert.equal(review.json.status.authenticated, false);
+  assert.deepEqual(review.json.status, { user: {}, error: 'invalid bearer token' });
 });
 
 test('half of the flags of an issuer are refused, not passed over', async () => {
