@@ -175,6 +175,15 @@ test('E1 what one listener has written the other reads at once', async () => {
   grpc.close();
 });
 
+test('a call by gRPC needs no body', async (t) => {
+  const grpc = client(`grpcs://127.0.0.1:${lab.grpcPort}`);
+  t.after(() => grpc.close());
+  const where = { namespace: 'default', labelSelector: 'bodiless' };
+  await grpc.create(ConfigMap, { metadata: { name: 'one', namespace: 'default', labels: { bodiless: '' } } });
+  await grpc.deleteCollection(ConfigMap, where);
+  assert.deepEqual((await grpc.list(ConfigMap, where)).items, []);
+});
+
 interface Credentials {
   readonly cert?: string;
   readonly key?: string;

@@ -70,7 +70,9 @@ export class GrpcListener {
         errors.badRequest(`unknown verb ${JSON.stringify(String(request.verb).slice(0, 40))}`),
       );
     const query = new URLSearchParams(request.query);
-    const apiRequest = this.#request(call, { ...request, method, query, signal: call.signal });
+    // A spread would lose the fields that were not sent, which a message inherits.
+    const { path, contentType, body } = request;
+    const apiRequest = this.#request(call, { method, path, query, contentType, body, signal: call.signal });
     return answerOf(await this.#options.pipeline.handle(apiRequest));
   }
 
