@@ -172,7 +172,7 @@ function ownValue(json: object, element: string): unknown {
 
 /** Whether the path to this value is itself owned. */
 function isLeaf(below: unknown): boolean {
-  const keys = Object.keys((below ?? {}) as object);
+  const keys = Object.keys(below ?? {});
   return keys.length === 0 || keys.includes('.');
 }
 

@@ -156,7 +156,7 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
     const { object, unknown } = conform(resource.schema, patch, { keepsZeros: true });
     const twice = duplicateElement({ type: 'object', ref: resource.schema }, object);
     if (twice !== undefined) {
-      const { name = '', namespace = '' } = isObject(metadata) ? (metadata as Partial<ObjectMeta>) : {};
+      const { name = '', namespace = '' }: Partial<ObjectMeta> = isObject(metadata) ? metadata : {};
       const what = `${namespace}/${name}; ${resource.apiVersion}, Kind=${resource.kind}`;
       const [list, key] = [twice.slice(0, -1), twice.slice(-1)].map(pathText);
       throw errors.badRequest(

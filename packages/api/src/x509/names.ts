@@ -43,7 +43,8 @@ export function alternativeNamesOf(extensions: DerReader | undefined): Alternati
     emailAddresses: [] as string[],
     uris: [] as string[],
   };
-  while (extensions !== undefined && !extensions.isAtEnd) {
+  if (extensions === undefined) return names;
+  while (!extensions.isAtEnd) {
     const extension = extensions.enter();
     const type = objectIdentifierOf(extension.read(TAG.objectIdentifier));
     extension.optional(0x01); // Whether the extension is critical.

@@ -81,7 +81,7 @@ export function fromAutoscalerV1(object: KubeObject): KubeObject {
     HorizontalPodAutoscaler['status']
   >['conditions'];
   const currentMetrics = listIn(annotations[CURRENT_METRICS]).map((metric) => newStatus(metric as OldMetric));
-  const behavior = parsed(annotations[BEHAVIOR]) as HorizontalPodAutoscaler['spec']['behavior'];
+  const behavior = parsed(annotations[BEHAVIOR]);
   const converted: HorizontalPodAutoscaler = {
     ...rest,
     apiVersion: 'autoscaling/v2',

@@ -119,7 +119,7 @@ export function containersOf(spec: PodSpec): readonly (readonly [path: string, c
 /** For rules that few pods are subject to: cheaper than the list of all containers. */
 export function someContainer(spec: PodSpec, test: (container: AnyContainer) => boolean): boolean {
   return (
-    spec.containers?.some(test) === true ||
+    (spec.containers ?? []).some(test) ||
     spec.initContainers?.some(test) === true ||
     spec.ephemeralContainers?.some(test) === true
   );
