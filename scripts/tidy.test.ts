@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
 import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
-import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
+import { importsOf, readSourceFiles } from './tidy/source-files.ts';
 import {
   circles,
   importsOfOptionalParts,
@@ -50,11 +50,6 @@ const everything = readSourceFiles(ROOT);
 const files = everything.filter(({ path }) => /^packages\/[^/]+\/src\//.test(path));
 const sources = files.filter(({ isTest }) => !isTest);
 
-/** Packages that do not hold a rule yet. */
-function except(packages: string, places: readonly string[]): string[] {
-  return places.filter((place) => !packages.split(' ').includes(sourceFile(place, '').pkg));
-}
-
 function packageOf(specifier: string): string | undefined {
   if (specifier.startsWith('raft-consensus')) return 'raft-consensus';
   return /^@kubelab\/([^/]+)/.exec(specifier)?.[1];
@@ -80,8 +75,7 @@ suite('tidy', () => {
   });
 
   test('no files import each other in a circle, by types either', () => {
-    const notYet = 'dashboard etcd-lite raft-consensus rpc sim';
-    assert.deepEqual(except(notYet, circles(everything)), []);
+    assert.deepEqual(circles(everything), []);
   });
 
   test('an optional part is imported only by optional/parts.ts and by other parts', () => {
@@ -89,18 +83,15 @@ suite('tidy', () => {
   });
 
   test("a member's main file only calls runComponent(member, argv), or says what concerns the process", () => {
-    const notYet = 'dashboard etcd-lite';
-    assert.deepEqual(except(notYet, mainsThatDoMore(everything)), []);
+    assert.deepEqual(mainsThatDoMore(everything), []);
   });
 
   test('a let at the top of a module has a comment that says why it belongs to the process or page', () => {
-    const notYet = 'dashboard etcd-lite rpc';
-    assert.deepEqual(except(notYet, unexplainedModuleState(everything)), []);
+    assert.deepEqual(unexplainedModuleState(everything), []);
   });
 
   test('no literal is spread', () => {
-    const notYet = 'bench etcd-lite scripts sim tests';
-    assert.deepEqual(except(notYet, spreadsOfLiterals(everything)), []);
+    assert.deepEqual(spreadsOfLiterals(everything), []);
   });
 
   test('a package imports only what its package.json names', () => {
