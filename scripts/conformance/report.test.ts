@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conformancePage, mergeReports, withLaterRun } from './report.ts';
+import { conformancePage, mergeReports } from './report.ts';
 
 const report = (cases: string) => `<?xml version="1.0"?><testsuite>${cases}</testsuite>`;
 const first = report(`
@@ -22,21 +22,6 @@ test('reports of parallel workers become one list: what one skipped another may 
       ['[sig-node] Pods a <b> | c ', 'failed'],
     ],
   );
-});
-
-test('what became of a case last is what counts', () => {
-  const again = report('<testcase name="[sig-node] Pods a &lt;b&gt; | c [Conformance]" time="1"></testcase>');
-  const states = (results: ReturnType<typeof mergeReports>) => results.map(({ state }) => state);
-  assert.deepEqual(states(withLaterRun(mergeReports([first]), mergeReports([again]))), [
-    'passed',
-    'not-run',
-    'passed',
-  ]);
-  assert.deepEqual(states(withLaterRun(mergeReports([first]), mergeReports([second]))), [
-    'passed',
-    'not-run',
-    'failed',
-  ]);
 });
 
 test('the page counts by group and gives each failure its reason, known or as the suite has it', () => {

@@ -46,14 +46,6 @@ export function mergeReports(reports: readonly string[]): CaseResult[] {
   return [...cases.values()].toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Replaces the results of cases that were run again. */
-export function withLaterRun(results: readonly CaseResult[], later: readonly CaseResult[]): CaseResult[] {
-  const again = new Map(
-    later.filter(({ state }) => state !== 'not-run').map((result) => [result.name, result]),
-  );
-  return results.map((result) => again.get(result.name) ?? result);
-}
-
 /** The line that says what went wrong. The suite's message begins with a position in its sources. */
 function firstWords(text: string): string {
   const said = /^\s*Message: "(.*)",$/m.exec(text)?.[1];
