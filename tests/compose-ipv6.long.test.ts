@@ -23,6 +23,7 @@ const skip =
 
 const PROJECT = ownName('kubelabipv6');
 const BASE = 'docker-compose.yml';
+const SMALL_PACKETS = 'docker-compose.mtu.yml';
 const CASES = [
   { overlay: 'docker-compose.dual.yml', policy: 'RequireDualStack', addresses: [/^10\./, /^fd00:/] },
   { overlay: 'docker-compose.ipv6.yml', policy: 'SingleStack', addresses: [/^fd00:/] },
@@ -35,7 +36,7 @@ for (const { overlay, policy, addresses } of CASES) {
     let env: Record<string, string> = {};
     const run = async (command: string, args: readonly string[], input = '') =>
       must(`${command} ${args.join(' ')}`, await execute(command, args, { env, input, timeoutMs: 900_000 }));
-    const files = [BASE, overlay].flatMap((file) => ['-f', join(folder, file)]);
+    const files = [BASE, overlay, SMALL_PACKETS].flatMap((file) => ['-f', join(folder, file)]);
     const compose = (...args: string[]) => run(program, [...words, '-p', PROJECT, ...files, ...args]);
     const kubectl = (args: readonly string[], input = '') =>
       run(kubectlPath ?? '', ['--kubeconfig', join(folder, 'lab/kubeconfig'), ...args], input);
@@ -43,12 +44,12 @@ for (const { overlay, policy, addresses } of CASES) {
     before(async () => {
       stopEngine = await startEngine();
       const ports = ['PORT', 'DASHBOARD_PORT', 'WEB_PORT', 'WEB_TLS_PORT', 'REGISTRY_PORT'];
-      env = { HOME: folder };
+      env = { HOME: folder, KUBELAB_MTU: '1380' };
       for (const name of ports) env[`KUBELAB_${name}`] = String(await freePort());
       const socket = process.env.DOCKER_HOST?.replace('unix://', '');
       if (socket !== undefined) env.DOCKER_SOCKET = socket;
       await run(process.execPath, [join(ROOT, 'images/build.ts')]);
-      for (const file of [BASE, overlay]) copyFileSync(join(ROOT, file), join(folder, file));
+      for (const file of [BASE, overlay, SMALL_PACKETS]) copyFileSync(join(ROOT, file), join(folder, file));
       await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
       await run('docker', ['load', '--input', join(folder, 'web.tar')]);
     });
@@ -106,6 +107,11 @@ for (const { overlay, policy, addresses } of CASES) {
           60_000,
         );
       }
+    });
+
+    test('with the file for small packets, pods take the MTU of the lab', async () => {
+      const mtu = await kubectl(['exec', 'deployment/web', '--', 'cat', '/sys/class/net/eth0/mtu']);
+      assert.equal(mtu.trim(), '1380');
     });
   });
 }

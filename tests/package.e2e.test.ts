@@ -34,7 +34,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
     });
     const [, file = ''] = /"filename": "([^"]+)"/.exec(must('npm pack', packed)) ?? [];
     await writeFile(join(folder, 'package.json'), '{"private": true, "type": "module"}');
-    await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', `./${file}`]);
+    await run('npm', ['install', '--save-dev', '--prefer-offline', '--no-audit', '--no-fund', `./${file}`]);
   });
   after(() => rm(folder, { recursive: true, force: true }));
 

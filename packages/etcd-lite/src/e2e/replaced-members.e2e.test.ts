@@ -32,8 +32,10 @@ describe('members that are replaced, or left alone, or not let in', {
       '--name=m3',
       '--new-name=m4',
       `--peer-urls=${cluster.member('m4').peer}`,
+      '--client-urls=http://127.0.0.1:2379',
       '--wait=0s',
     ]);
+    assert.match(stdout, /--advertise-client-urls=http:\/\/127.0.0.1:2379/);
     assert.match(stdout, /--initial-cluster-state=existing/);
     const [, initial = ''] = /--initial-cluster=(\S+)/.exec(stdout) ?? [];
     assert.equal(initial.split(',').length, 3);

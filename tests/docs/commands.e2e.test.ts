@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { read, ROOT } from '../../scripts/excerpts.ts';
+import { execute } from '../support/lab.ts';
+import { commandsOf, PAGES, quotationsOf } from './commands.ts';
+import { commandsIn, PLAYS, testOf } from './plays.ts';
+
+function flagsOf(command: string): string[] {
+  const own = command.split(/ -- | #/)[0] ?? '';
+  return [...own.matchAll(/ (--[a-z][a-z-]*)/g)].map(([, flag = '']) => flag);
+}
+
+test('every command of the manual is in a play, or in a test that uses its flags', () => {
+  const wrong = PAGES.flatMap((page) => {
+    const commands = commandsOf(page);
+    const played = PLAYS.filter((play) => play.page === page).flatMap((play) => commandsIn(play, commands));
+    return commands.flatMap((command) => {
+      const other = testOf(command);
+      if (other === undefined) return played.includes(command) ? [] : [`${page}: no play has "${command}"`];
+      const missing = flagsOf(command).filter((flag) => !read(other).includes(flag));
+      return missing.map((flag) => `${page}: ${other} does not use ${flag} of "${command}"`);
+    });
+  });
+  assert.deepEqual(wrong, []);
+});
+
+test('every play has commands', () => {
+  const empty = PLAYS.filter((play) => commandsIn(play, commandsOf(play.page)).length === 0);
+  assert.deepEqual(empty, []);
+});
+
+test('the commands, flags and npm scripts that sentences of the manual name exist', async () => {
+  const quotations = PAGES.flatMap((page) => quotationsOf(page));
+  const { scripts } = JSON.parse(read('package.json')) as { scripts: object };
+  const wrong = quotations.filter(
+    (text) => text.startsWith('npm run ') && !(String(text.split(' ')[2]) in scripts),
+  );
+  const calls = quotations.filter((text) => /^(\.\/)?kubelab [a-z]/.test(text));
+  for (const [name, texts = []] of Object.entries(
+    Object.groupBy(calls, (text) => String(text.split(' ')[1])),
+  )) {
+    // The flags of these two belong to a further word.
+    if (name === 'kubectl' || name === 'etcd-lite') continue;
+    const { code, stdout } = await execute(`${ROOT}/kubelab`, [name, '--help']);
+    const isKnown = (flag: string) => flag === '--help' || new RegExp(`${flag}(?![a-z-])`).test(stdout);
+    wrong.push(...texts.filter((text) => code !== 0 || !flagsOf(text).every(isKnown)));
+  }
+  assert.ok(calls.length > 0);
+  assert.deepEqual(wrong, []);
+});

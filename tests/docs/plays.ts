@@ -1,0 +1,122 @@
+/** Says how each command of the manual is run: as it is written, by `commands.long.test.ts`, or by another test. */
+
+export interface Play {
+  readonly page: string;
+  /**
+   * `usual`: the lab with containers that the plays share, which has a Deployment `web`. `own`: the page makes a lab itself, on that driver.
+   * `none`: the commands get a network of their own.
+   */
+  readonly lab: 'usual' | { readonly own: 'netns' | 'hollow' } | 'none';
+  /** The page's commands from the one that matches `from`, and before the one that matches `until`. */
+  readonly from?: RegExp;
+  readonly until?: RegExp;
+  /** What the page's text assumes. */
+  readonly before?: string;
+  /** What the page's text promises. */
+  readonly after?: string;
+}
+
+/** Commands that run until they are interrupted. Each runs in the background until the next one, or until the play ends. */
+export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lite --)/;
+
+/** Commands that need what a play cannot give, with the test that runs each. */
+export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = [
+  [/^npm test\b/, 'scripts/test.sh'],
+  [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
+  [/^npm (pack|install)/, 'tests/package.e2e.test.ts'],
+  [/docker-compose\.(dual|mtu)\.yml/, 'tests/compose-ipv6.long.test.ts'],
+  [/^(\w+=\S+ )?docker compose /, 'tests/compose.e2e.test.ts'],
+  [/^(curl .*loadBalancer|\.\/kubelab open svc)/, 'tests/network.e2e.test.ts'],
+  [/^helm /, 'tests/charts.long.test.ts'],
+  [/^\.\/kubelab up --listen/, 'tests/other-machine.long.test.ts'],
+  [/^\.\/kubelab up .*--store /, 'tests/upstream.long.test.ts'],
+  [/^\.\/kubelab etcd-lite replace-member/, 'packages/etcd-lite/src/e2e/replaced-members.e2e.test.ts'],
+];
+
+const READY = 'kubectl wait --for=condition=Ready --timeout=2m';
+const AVAILABLE = 'kubectl wait --for=condition=Available --timeout=2m';
+
+/** The plays on the usual lab follow each other in this order. */
+export const PLAYS: readonly Play[] = [
+  { page: 'docs/how-kubernetes-works.md', lab: 'usual', after: './kubelab start node-2' },
+  { page: 'docs/troubleshooting.md', lab: 'usual' },
+  { page: 'docs/demo.md', lab: 'usual', after: './kubelab demo --remove' },
+  { page: 'docs/dashboard.md', lab: 'usual' },
+  {
+    page: 'docs/kubectl.md',
+    lab: 'usual',
+    before: 'kubectl create configmap web --dry-run=client -o yaml >web.yaml',
+    after: 'kubectl get configmap web',
+  },
+  { page: 'docs/networking.md', lab: 'usual', until: /--ip-family/ },
+  { page: 'docs/networking.md', lab: 'usual', from: /^kubectl edit/ },
+  {
+    page: 'docs/configuration.md',
+    lab: 'usual',
+    before: "echo 'FROM web:1' >Dockerfile",
+    after: `${AVAILABLE} deployment/loaded deployment/pushed`,
+  },
+  { page: 'docs/storage.md', lab: 'usual', after: 'kubectl get pvc data' },
+  {
+    page: 'docs/custom-resources.md',
+    lab: 'usual',
+    until: /--feature-gates/,
+    before: `mkdir -p config/default
+      echo 'configMapGenerator: [{name: settings, literals: [a=b]}]' >config/default/kustomization.yaml`,
+  },
+  { page: 'docs/metrics.md', lab: 'usual' },
+  { page: 'docs/second-scheduler.md', lab: 'usual', after: `${READY} pod/one` },
+  { page: 'docs/nodes.md', lab: 'usual', from: /logs --all/, until: /--node-cpu/ },
+  { page: 'docs/joining.md', lab: 'usual', after: `${READY} node/node-4` },
+  { page: 'docs/upstream.md', lab: 'usual', from: /--apiserver-arg/ },
+  {
+    page: 'docs/backup.md',
+    lab: 'usual',
+    after: `kubectl get deployment web; ./kubelab down --name copy`,
+  },
+  { page: 'README.md', lab: { own: 'netns' } },
+  { page: 'docs/developing.md', lab: { own: 'hollow' } },
+  {
+    page: 'docs/access.md',
+    lab: { own: 'hollow' },
+    before: `echo '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}' >policy.yaml`,
+    after: 'grep -q ResponseComplete audit.log',
+  },
+  { page: 'docs/custom-resources.md', lab: { own: 'hollow' }, from: /--feature-gates/ },
+  {
+    page: 'docs/networking.md',
+    lab: { own: 'netns' },
+    from: /--ip-family/,
+    until: /^kubectl edit/,
+    after: `kubectl get service web -o jsonpath='{.spec.clusterIPs[1]}' | grep ^fd00`,
+  },
+  { page: 'docs/nodes.md', lab: { own: 'netns' }, until: /logs --all/ },
+  { page: 'docs/nodes.md', lab: { own: 'netns' }, from: /--node-cpu/ },
+  { page: 'docs/upstream.md', lab: { own: 'netns' }, until: /--upstream apiserver/ },
+  {
+    page: 'docs/upstream.md',
+    lab: { own: 'hollow' },
+    from: /--upstream apiserver/,
+    until: /--apiserver-arg/,
+    before: 'PATH=$PWD/.cache/upstream/bin:$PATH; ./kubelab up --nodes 1',
+  },
+  { page: 'docs/operating-the-store.md', lab: 'none', until: /^export ETCDCTL_API/ },
+  {
+    page: 'docs/operating-the-store.md',
+    lab: 'none',
+    from: /^export ETCDCTL_API/,
+    before: 'serve etcd --data-dir old; etcdctl put hello world',
+    after: 'etcdctl get hello | grep world',
+  },
+];
+
+/** The commands of the page that this play runs. */
+export function commandsIn({ from, until }: Play, ofPage: readonly string[]): string[] {
+  const first = from === undefined ? 0 : ofPage.findIndex((command) => from.test(command));
+  const end = until === undefined ? ofPage.length : ofPage.findIndex((command) => until.test(command));
+  return first < 0 || end < 0 ? [] : ofPage.slice(first, end).filter((command) => !testOf(command));
+}
+
+export function testOf(command: string): string | undefined {
+  return ELSEWHERE.find(([pattern]) => pattern.test(command))?.[1];
+}
