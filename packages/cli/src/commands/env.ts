@@ -3,6 +3,7 @@ import { storeAccess } from '../cluster/clients.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { defineCommand } from './command.ts';
 
+// #region example-command
 export const kubeconfig = defineCommand({
   usage: 'kubeconfig',
   summary: "Prints the path of the lab's kubeconfig.",
@@ -13,6 +14,7 @@ export const kubeconfig = defineCommand({
     return 0;
   },
 });
+// #endregion
 
 export const env = defineCommand({
   usage: 'env',

@@ -8,6 +8,7 @@ import { refOf, type Cached, timeMs } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { deleteSeen, ifThere } from '../shared/writes.ts';
 
+// #region example-controller
 export function ttlAfterFinishedController({ client, informers, clock }: ControllerDeps): ControllerSpec {
   const jobs = informers.of(Job);
 
@@ -29,6 +30,7 @@ export function ttlAfterFinishedController({ client, informers, clock }: Control
     },
   };
 }
+// #endregion
 
 /** Undefined if the job has no TTL, has not finished, or is being deleted already. */
 function msLeft(job: Cached<Job>, nowMs: number): number | undefined {

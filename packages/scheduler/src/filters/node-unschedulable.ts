@@ -4,6 +4,7 @@ import type { FilterPlugin } from '../core/framework.ts';
 const TAINT = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 
 /** `kubectl cordon`: spec.unschedulable excludes the node, unless the pod tolerates the corresponding taint. */
+// #region example-filter
 export const nodeUnschedulable: FilterPlugin = {
   name: 'NodeUnschedulable',
   wakesOn: ['NodeAdd', 'NodeTaint'],
@@ -17,3 +18,4 @@ export const nodeUnschedulable: FilterPlugin = {
         : undefined;
   },
 };
+// #endregion

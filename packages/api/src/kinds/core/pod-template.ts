@@ -8,6 +8,7 @@ import { podWarnings } from '../shared/pod-template/warnings.ts';
 import { columns, containerCells, labelsText } from '../shared/table.ts';
 import { onCreate } from '../shared/warnings.ts';
 
+// #region example-kind
 export const podTemplateRules: KindRules<PodTemplate> = {
   podSpecPath: 'template.spec',
   applyDefaults: ({ template }) => defaultPodTemplate(template),
@@ -24,6 +25,7 @@ export const podTemplateRules: KindRules<PodTemplate> = {
     ],
   },
 };
+// #endregion
 
 function* validatePodTemplate({ template }: PodTemplate): Errors {
   if (template === undefined) yield required('template');
