@@ -10,7 +10,7 @@ import { folderForLogs } from './support/kept-logs.ts';
 import { execute, installedKubectls, must, ownName, ROOT } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Compose labs with the files that add IPv6 to `docker-compose.yml`. */
+/** Compose labs with the files that add IPv6 or a smaller MTU to `docker-compose.yml`. */
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 const [program = '', ...words] = process.env.COMPOSE?.split(' ') ?? ['docker-compose'];
@@ -23,20 +23,20 @@ const skip =
 
 const PROJECT = ownName('kubelabipv6');
 const BASE = 'docker-compose.yml';
-const SMALL_PACKETS = 'docker-compose.mtu.yml';
 const CASES = [
   { overlay: 'docker-compose.dual.yml', policy: 'RequireDualStack', addresses: [/^10\./, /^fd00:/] },
   { overlay: 'docker-compose.ipv6.yml', policy: 'SingleStack', addresses: [/^fd00:/] },
+  { overlay: 'docker-compose.mtu.yml', policy: 'SingleStack', addresses: [/^10\./], mtu: '1380' },
 ];
 
-for (const { overlay, policy, addresses } of CASES) {
+for (const { overlay, policy, addresses, mtu } of CASES) {
   suite(`docker-compose.yml with ${overlay}`, { skip, timeout: 1_800_000 }, () => {
     const folder = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
     let stopEngine = () => Promise.resolve();
     let env: Record<string, string> = {};
     const run = async (command: string, args: readonly string[], input = '') =>
       must(`${command} ${args.join(' ')}`, await execute(command, args, { env, input, timeoutMs: 900_000 }));
-    const files = [BASE, overlay, SMALL_PACKETS].flatMap((file) => ['-f', join(folder, file)]);
+    const files = [BASE, overlay].flatMap((file) => ['-f', join(folder, file)]);
     const compose = (...args: string[]) => run(program, [...words, '-p', PROJECT, ...files, ...args]);
     const kubectl = (args: readonly string[], input = '') =>
       run(kubectlPath ?? '', ['--kubeconfig', join(folder, 'lab/kubeconfig'), ...args], input);
@@ -44,12 +44,12 @@ for (const { overlay, policy, addresses } of CASES) {
     before(async () => {
       stopEngine = await startEngine();
       const ports = ['PORT', 'DASHBOARD_PORT', 'WEB_PORT', 'WEB_TLS_PORT', 'REGISTRY_PORT'];
-      env = { HOME: folder, KUBELAB_MTU: '1380' };
+      env = mtu === undefined ? { HOME: folder } : { HOME: folder, KUBELAB_MTU: mtu };
       for (const name of ports) env[`KUBELAB_${name}`] = String(await freePort());
       const socket = process.env.DOCKER_HOST?.replace('unix://', '');
       if (socket !== undefined) env.DOCKER_SOCKET = socket;
       await run(process.execPath, [join(ROOT, 'images/build.ts')]);
-      for (const file of [BASE, overlay, SMALL_PACKETS]) copyFileSync(join(ROOT, file), join(folder, file));
+      for (const file of [BASE, overlay]) copyFileSync(join(ROOT, file), join(folder, file));
       await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
       await run('docker', ['load', '--input', join(folder, 'web.tar')]);
     });
@@ -89,6 +89,8 @@ for (const { overlay, policy, addresses } of CASES) {
       ];
       await kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
       await kubectl(['rollout', 'status', 'deployment/web', '--timeout=180s']);
+      const readMtu = ['exec', 'deployment/web', '--', 'cat', '/sys/class/net/eth0/mtu'];
+      if (mtu !== undefined) assert.equal((await kubectl(readMtu)).trim(), mtu);
       const found = await kubectl(['get', 'service', 'web', '-o', 'jsonpath={.spec.clusterIPs[*]}']);
       const clusterIps = found.trim().split(' ');
       assert.equal(clusterIps.length, addresses.length);
@@ -107,11 +109,6 @@ for (const { overlay, policy, addresses } of CASES) {
           60_000,
         );
       }
-    });
-
-    test('with the file for small packets, pods take the MTU of the lab', async () => {
-      const mtu = await kubectl(['exec', 'deployment/web', '--', 'cat', '/sys/class/net/eth0/mtu']);
-      assert.equal(mtu.trim(), '1380');
     });
   });
 }
