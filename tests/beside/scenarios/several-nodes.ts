@@ -144,9 +144,10 @@ export const severalNodes: Scenarios = {
     await s.kubectl('get nodes');
     await s.create('poddisruptionbudgets', {
       ...named('web'),
-      spec: { maxUnavailable: 1, selector: { matchLabels: { app: 'web' } } },
+      // With less, it would depend on timing whether kubectl has to ask twice.
+      spec: { maxUnavailable: 2, selector: { matchLabels: { app: 'web' } } },
     });
-    await s.until('poddisruptionbudgets/web', 'status.disruptionsAllowed', 1);
+    await s.until('poddisruptionbudgets/web', 'status.disruptionsAllowed', 2);
     await s.kubectl('uncordon node-2');
     await s.kubectl('drain node-1 --ignore-daemonsets --pod-selector=app=web');
     await s.kubectl('drain node-1 --ignore-daemonsets --pod-selector=job-name=work');
