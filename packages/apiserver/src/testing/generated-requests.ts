@@ -131,7 +131,10 @@ export async function sendGenerated(options: {
       const answer =
         response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 600) : '';
       const told = `request ${i}: ${line} ${JSON.stringify(asked)} → ${response.code} ${answer}`;
-      assert.ok(response.code < 500 || response.code === 503 || response.code === 504, told);
+      // Kubernetes refuses a new object that has a version with 500.
+      const isExpected =
+        [503, 504].includes(response.code) || answer.includes('resourceVersion should not be set');
+      assert.ok(response.code < 500 || isExpected, told);
       // Some requests wait by design: for a future version, or for a default service account.
       const mayWait = response.code === 504 || answer.includes('service account');
       assert.ok(tookMs < REQUEST_MS_MAX || mayWait, `${tookMs} ms: ${told}`);
