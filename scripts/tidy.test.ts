@@ -39,9 +39,9 @@ const LAYERS: Readonly<Record<string, number>> = {
   sim: 5,
   lab: 5,
   node: 6,
-  supervisor: 6,
-  images: 7,
-  cli: 8,
+  supervisor: 7,
+  images: 8,
+  cli: 9,
 };
 
 const LINE_LENGTH_MAX = 140;

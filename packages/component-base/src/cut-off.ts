@@ -7,7 +7,7 @@ import type { Logger } from './log.ts';
  * process has no TCP connections: open ones are closed, and new ones fail as they do without a route. Unix sockets keep working. SIGUSR2
  * tells the process that the file was created or removed.
  *
- * It acts on the whole process, because Node's sockets do not say which member opened them. So only `runComponent` calls it.
+ * It acts on the whole process, so only `runComponent` calls it.
  */
 export function followCutFile(path: string | undefined, log: Logger): void {
   if (path === undefined) return;
@@ -17,14 +17,20 @@ export function followCutFile(path: string | undefined, log: Logger): void {
     const next = existsSync(path);
     if (next === isCut) return;
     isCut = next;
-    log.warn(isCut ? 'cut off from the other members by request' : 'reconnected to the other members');
+    tellCut(log, isCut);
     // The sockets are only patched in processes that are cut off at least once.
-    if (!isPrepared) guardSockets(() => isCut);
+    if (!isPrepared) guardSockets(() => (isCut ? REFUSE_ALL : undefined));
     isPrepared = true;
     if (isCut) for (const socket of openConnections()) socket.destroy();
   };
   process.on('SIGUSR2', look);
   look();
+}
+
+const REFUSE_ALL: SocketGuard = { mayConnect: () => false, accept: (socket) => void socket.destroy() };
+
+export function tellCut(log: Logger, isCut: boolean): void {
+  log.warn(isCut ? 'cut off from the other members by request' : 'reconnected to the other members');
 }
 
 function openConnections(): Socket[] {
@@ -36,10 +42,20 @@ function openConnections(): Socket[] {
   ) as Socket[];
 }
 
-function guardSockets(isCut: () => boolean): void {
+/** Decides about TCP connections. */
+export interface SocketGuard {
+  /** If not, the connection fails as it does without a route. */
+  mayConnect(socket: Socket): boolean;
+  /** The server learns of the connection when `serve` is called. */
+  accept(socket: Socket, serve: () => void): void;
+  listening?(server: Server): void;
+}
+
+/** Shows each new TCP connection of the process to the guard that `guardNow` returns at that moment, if any. */
+export function guardSockets(guardNow: () => SocketGuard | undefined): void {
   const connect = Reflect.get(Socket.prototype, 'connect') as (...args: unknown[]) => Socket;
   const guarded = function (this: Socket, ...args: unknown[]): Socket {
-    if (!isCut() || isPath(args)) return Reflect.apply(connect, this, args);
+    if (isPath(args) || guardNow()?.mayConnect(this) !== false) return Reflect.apply(connect, this, args);
     const error = Object.assign(new Error('connect EHOSTUNREACH (cut off by request)'), {
       code: 'EHOSTUNREACH',
     });
@@ -49,14 +65,13 @@ function guardSockets(isCut: () => boolean): void {
   Socket.prototype.connect = guarded;
   const emit = Reflect.get(Server.prototype, 'emit') as (...args: unknown[]) => boolean;
   Server.prototype.emit = function (this: Server, event: string, ...args: unknown[]): boolean {
-    if (
-      event !== 'connection' ||
-      !isCut() ||
-      !(args[0] instanceof Socket) ||
-      args[0].remoteAddress === undefined
-    )
-      return Reflect.apply(emit, this, [event, ...args]);
-    args[0].destroy();
+    const [socket] = args;
+    const goOn = () => Reflect.apply(emit, this, [event, ...args]);
+    if (event === 'listening') guardNow()?.listening?.(this);
+    if (event !== 'connection' || !(socket instanceof Socket) || socket.remoteAddress === undefined) return goOn();
+    const guard = guardNow();
+    if (guard === undefined) return goOn();
+    guard.accept(socket, goOn);
     return true;
   };
 }

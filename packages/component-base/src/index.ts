@@ -11,6 +11,7 @@ export {
   type ComponentOptions,
   type ConfigFile,
   type Notice,
+  prepareMember,
   type RunningMember,
   startMember,
   type Surroundings,

@@ -13,8 +13,8 @@ export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
 /** `err` may hold an Error: its message and stack are written. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** Where lines go: a file's path, or a descriptor (2: stderr). */
-export type LogOutput = string | number;
+/** Where lines go: a file's path, a descriptor (2: stderr), or an object that takes them. */
+export type LogOutput = string | number | { write(line: string): void };
 
 /** Lines that could not be written are kept up to this size; later ones are dropped. */
 const UNWRITTEN_BYTES_MAX = 1 << 20;
@@ -26,6 +26,7 @@ export function createLogger(
   outputs: readonly LogOutput[] = [2],
 ): Logger {
   const destinations = outputs.map((dest) => {
+    if (typeof dest === 'object') return dest;
     const stream = pino.destination({ dest, sync: true, mkdir: true, maxLength: UNWRITTEN_BYTES_MAX });
     // A full disk or a reader that went away is no reason to end the process. Unwritten lines are tried again with the next one.
     stream.on('error', () => undefined);

@@ -16,6 +16,7 @@ const MAINS: Readonly<Record<string, string>> = {
   node: '@kubelab/node/main',
   images: '@kubelab/images/main',
   supervisor: '@kubelab/supervisor/main',
+  'shared-process': '@kubelab/supervisor/shared-process',
   proxy: './proxy/main.ts',
   'compose-init': './compose/main.ts',
 };

@@ -6,6 +6,7 @@ import type { LabFolder, LabState } from '@kubelab/lab/folder/folder';
 import { Keeper, type Spawn } from '@kubelab/lab/processes/keeper';
 import { recordPids } from '@kubelab/lab/processes/leftovers';
 import { spawnProcess } from '@kubelab/lab/processes/spawn';
+import { SharedProcesses } from './shared/shared-processes.ts';
 
 /**
  * The command that brings a lab up starts the members that only stand by when the lab is ready. After this time they start without it,
@@ -22,15 +23,17 @@ export class KeptMembers {
   readonly log: Logger;
   readonly keeper: Keeper;
   #recorded = Promise.resolve();
+  #isRecordDue = false;
   #standbyTimer: Timer | undefined;
 
   constructor(folder: LabFolder, clock: Clock, log: Logger) {
     this.folder = folder;
     this.clock = clock;
     this.log = log;
+    const sharedProcesses = new SharedProcesses(clock);
     const spawn: Spawn = (name, spec) => {
       this.#record();
-      return spawnProcess(name, spec);
+      return spec.shared === undefined ? spawnProcess(name, spec) : sharedProcesses.start(name, spec.shared, spec);
     };
     this.keeper = new Keeper(spawn, clock, log);
   }
@@ -51,13 +54,15 @@ export class KeptMembers {
     return state.plan;
   }
 
-  /** Starts a member as the plan has it now. */
-  async start(name: string): Promise<MemberPlan> {
+  /** Starts members as the plan has them now. */
+  async start(names: readonly string[]): Promise<MemberPlan[]> {
     const { plan } = await this.#readState();
-    const member = findMember(plan, name);
-    if (member === undefined) throw new Error(`no member "${name}"`);
-    this.keeper.start(name, processSpec({ folder: this.folder, plan }, member));
-    return member;
+    return names.map((name) => {
+      const member = findMember(plan, name);
+      if (member === undefined) throw new Error(`no member "${name}"`);
+      this.keeper.start(name, processSpec({ folder: this.folder, plan }, member));
+      return member;
+    });
   }
 
   /** Stops the members kind by kind, in reverse order of their start. */
@@ -78,8 +83,13 @@ export class KeptMembers {
 
   /** Writes the list of processes for the next supervisor, once the one that is being started is in it. */
   #record(): void {
+    if (this.#isRecordDue) return;
+    this.#isRecordDue = true;
     this.#recorded = this.#recorded
-      .then(() => recordPids(this.folder.path, this.keeper.list()))
+      .then(() => {
+        this.#isRecordDue = false;
+        return recordPids(this.folder.path, this.keeper.list());
+      })
       // The usual reason is a full disk. Members keep running, and the next start of one writes the list again.
       .catch((err: unknown) => this.log.warn('the list of processes was not written', { err }));
   }

@@ -46,7 +46,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     await rm(folder.socket, { force: true });
     const server = await serveSupervisor(folder.socket, async (request) => {
       await carryOut(request);
-      return { ok: true, pid: process.pid, processes: members.keeper.list() };
+      return { ok: true, pid: process.pid, processes: request.op === 'status' ? members.keeper.list() : [] };
     });
     onStop(() => void server.close());
     log.info('supervising', { members: plan.members.length });
@@ -55,15 +55,19 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
       switch (request.op) {
         case 'status':
           return;
-        case 'start':
+        case 'start': {
+          const started = await members.start([request.member, ...(request.others ?? [])]);
           // A dashboard may be added to a running lab.
-          if ((await members.start(request.member)).kind === 'dashboard') control.startLater();
+          if (started.some(({ kind }) => kind === 'dashboard')) control.startLater();
           return;
+        }
         case 'stop':
         case 'kill':
         case 'pause':
         case 'resume':
           return members.keeper[request.op](request.member);
+        case 'power-off':
+          return members.keeper.stop(request.member, 'SIGPWR');
         case 'links':
           await links.stop();
           return links.start();

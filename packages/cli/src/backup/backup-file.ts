@@ -124,7 +124,7 @@ function parseHeader(text: string): { format?: unknown; version?: unknown; plan?
   }
 }
 
-/** The names of folders are derived from kinds, numbers and hosts, so all have to be valid. */
+/** The names of folders are derived from kinds, numbers, hosts and processes, so all have to be valid. */
 function isPlan(plan: unknown): plan is LabPlan {
   const { name, driver, members } = (plan ?? {}) as Partial<LabPlan>;
   return (
@@ -133,8 +133,8 @@ function isPlan(plan: unknown): plan is LabPlan {
     Array.isArray(members) &&
     members.length <= NODES_MAX + MEMBER_KINDS.length * CONTROL_PLANE_MAX &&
     members.every(
-      ({ kind, index, host = 'node-1' }) =>
-        MEMBER_KINDS.includes(kind) && Number.isSafeInteger(index) && index > 0 && /^node-\d+$/.test(host),
+      ({ kind, index, host = 'node-1', process = 'own' }) =>
+        MEMBER_KINDS.includes(kind) && Number.isSafeInteger(index) && index > 0 && /^node-\d+$/.test(host) && /^[a-z][a-z\d-]*$/.test(process),
     )
   );
 }

@@ -1,6 +1,7 @@
 import { Node } from '@kubelab/api';
 import type { MemberPlan } from '@kubelab/lab/core/plan';
 import { CONTAINER_PATHS } from '@kubelab/lab/drivers/docker/containers';
+import { askSupervisor } from '@kubelab/lab/drivers/supervisor-protocol';
 import type { OpenLab } from '@kubelab/lab/open';
 import { tryRun } from '@kubelab/lab/run';
 import { adminClient } from './clients.ts';
@@ -52,5 +53,7 @@ export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
   const config = lab.plan.driver === 'docker' ? CONTAINER_PATHS.config : lab.folder.config(node.name);
   const words = ['sh', '-c', TELL, 'sh', `${config}/kubelet.conf`];
   await setStopping(lab, node, true);
-  await tryRun(await lab.driver.shellCommand(lab, node, words));
+  // A signal to a shared process would concern all its nodes.
+  if (node.process !== undefined) await askSupervisor(lab.folder.socket, { op: 'power-off', member: node.name });
+  else await tryRun(await lab.driver.shellCommand(lab, node, words));
 }

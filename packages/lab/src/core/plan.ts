@@ -110,6 +110,8 @@ export interface MemberPlan {
   readonly published: Readonly<Record<string, number>>;
   /** The node that runs the member as a static pod. Absent if it is a process or a container of its own. */
   readonly host?: string | undefined;
+  /** The name of the process that the member shares with others. Absent if it has its own. */
+  readonly process?: string | undefined;
   /** Ports that the lab's registry had before it was restored. The names of images keep them. */
   readonly formerRegistryPorts?: readonly number[] | undefined;
   /** Additional settings of a node. */

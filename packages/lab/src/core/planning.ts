@@ -23,6 +23,7 @@ import type {
   RegistrySettings,
   Timings,
 } from './settings.ts';
+import { sharedProcessOf } from './shared-processes.ts';
 import { isUpstream, type PartChoices } from './upstream.ts';
 
 export interface LabRequest {
@@ -148,7 +149,9 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     const have = countOf(plan, kind);
     const missing = Math.max(0, wanted[kind] - have);
     return freeIndexes(plan, kind, missing).map((index) => {
-      const member = planMember(plan, kind, index, allocate);
+      const alone = planMember(plan, kind, index, allocate);
+      const process = sharedProcessOf(request, kind, index);
+      const member = process === undefined ? alone : { ...alone, process };
       const host = hostOf(kind, index, hosts);
       if (host !== undefined) return { ...member, host };
       if (kind !== 'node') return member;

@@ -7,7 +7,8 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
   const subnet = plan.driver === 'hollow' ? 0 : allocate.subnet();
   const moved: LabPlan = { ...kept, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
-  const move = ({ kind, index, host, node, published, formerRegistryPorts = [] }: MemberPlan): MemberPlan => {
+  const move = (before: MemberPlan): MemberPlan => {
+    const { kind, index, host, process, node, published, formerRegistryPorts = [] } = before;
     const member = planMember(moved, kind, index, allocate);
     const former = [...formerRegistryPorts, published.registry ?? []]
       .flat()
@@ -15,6 +16,7 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
     return {
       ...member,
       ...(host === undefined ? {} : { host }),
+      ...(process === undefined ? {} : { process }),
       ...(node === undefined ? {} : { node }),
       ...(former.length === 0 ? {} : { formerRegistryPorts: former }),
     };

@@ -40,7 +40,11 @@ export abstract class ProcessDriver implements Driver {
   async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
     await bundleMembers();
     await ensureSupervisor(lab);
-    for (const { name } of members) await ask(lab, { op: 'start', member: name });
+    // Members that share a process are named in one request, as there may be hundreds.
+    for (const group of Map.groupBy(members, ({ name, process }) => process ?? name).values()) {
+      const [member = '', ...others] = group.map(({ name }) => name);
+      await ask(lab, { op: 'start', member, others });
+    }
   }
 
   stop(lab: DriverLab, { name }: MemberPlan): Promise<void> {

@@ -15,6 +15,10 @@ export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
   const program = upstreamProgram(plan, member.kind);
   if (program !== undefined)
     return { command: program, args: words.slice(1), logFile: folder.log(member.name) };
-  const env = { KUBELAB_CUT_FILE: folder.cutFile(member.name) };
-  return { ...kubelabCommand(words), env, logFile: folder.log(member.name) };
+  const files = { logFile: folder.log(member.name), cutFile: folder.cutFile(member.name) };
+  const { process } = member;
+  if (process === undefined)
+    return { ...kubelabCommand(words), env: { KUBELAB_CUT_FILE: files.cutFile }, logFile: files.logFile };
+  const shared = { process, words, ...files };
+  return { ...kubelabCommand(['shared-process', `--name=${process}`]), logFile: folder.log(process), shared };
 }

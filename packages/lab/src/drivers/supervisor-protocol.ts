@@ -5,7 +5,9 @@ import type { KeptProcess } from '../processes/keeper.ts';
 /** Requests of the command line to a lab's supervisor: one line of JSON, answered by one line. */
 export type SupervisorRequest =
   | { readonly op: 'status' | 'links' | 'shutdown' }
-  | { readonly op: 'start' | 'stop' | 'kill' | 'pause' | 'resume'; readonly member: string };
+  /** Supervisors of earlier versions pass over `others`, which are started after `member`. */
+  | { readonly op: 'start'; readonly member: string; readonly others?: readonly string[] }
+  | { readonly op: 'stop' | 'power-off' | 'kill' | 'pause' | 'resume'; readonly member: string };
 
 export type SupervisorReply =
   | { readonly ok: true; readonly pid: number; readonly processes: readonly KeptProcess[] }

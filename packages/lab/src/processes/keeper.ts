@@ -16,14 +16,30 @@ export interface ProcessSpec {
   readonly sharesGroup?: boolean | undefined;
   /** The time that the process has for its shutdown before it is killed. The default is 10 s. */
   readonly stopTimeoutMs?: number | undefined;
+  /** Present for a member that shares a process. The other fields then describe that process. */
+  readonly shared?: SharedSpec | undefined;
 }
+
+/** How to start a member in a process that it shares with others. */
+export interface SharedSpec {
+  /** The name of that process. */
+  readonly process: string;
+  /** The words after `kubelab` that would start the member alone. */
+  readonly words: readonly string[];
+  readonly logFile: string;
+  /** The member is cut off while this file exists. */
+  readonly cutFile: string;
+}
+
+/** SIGPWR tells a kubelet that its node shuts down. */
+export type EndSignal = 'SIGTERM' | 'SIGPWR' | 'SIGKILL';
 
 /** A running process. */
 export interface RunningProcess {
   readonly pid: number;
   /** Resolves when the process has ended, with the way it ended: `exit 1`, `SIGKILL`. */
   readonly ended: Promise<string>;
-  signal(signal: 'SIGTERM' | 'SIGKILL'): void;
+  signal(signal: EndSignal): void;
   pause(): void;
   resume(): void;
 }
@@ -106,7 +122,7 @@ export class Keeper {
   }
 
   /** Asks the process to end, and kills it after its timeout. Resolves when it is gone. */
-  async stop(name: string): Promise<void> {
+  async stop(name: string, signal: EndSignal = 'SIGTERM'): Promise<void> {
     const kept = this.#kept.get(name);
     if (kept === undefined) return;
     if (kept.state === 'paused') kept.process?.resume();
@@ -115,7 +131,7 @@ export class Keeper {
     const timer = this.#clock.setTimer(kept.spec.stopTimeoutMs ?? STOP_TIMEOUT_MS, () =>
       process.signal('SIGKILL'),
     );
-    process.signal('SIGTERM');
+    process.signal(signal);
     await process.ended;
     timer.cancel();
   }

@@ -20,7 +20,8 @@ export async function recordPids(
   file = FILE,
 ): Promise<void> {
   const records: RecordedProcess[] = [];
-  for (const { name, pid } of processes) {
+  // Members that share a process need one record.
+  for (const { name, pid } of new Map(processes.map((each) => [each.pid, each])).values()) {
     const startTicks = pid === undefined ? undefined : await startOf(pid);
     if (pid !== undefined && startTicks !== undefined) records.push({ name, pid, startTicks });
   }

@@ -5,16 +5,21 @@ import type { ProcessSpec, RunningProcess } from './keeper.ts';
 
 /**
  * Starts a real process, by default in a process group of its own so that signals reach all of it. If the command cannot be started,
- * `ended` resolves with the reason.
+ * `ended` resolves with the reason. With `onMessage` the process has to be one of Node, and gets a channel for messages.
  */
-export function spawnProcess(_name: string, spec: ProcessSpec): RunningProcess {
+export function spawnProcess(
+  _name: string,
+  spec: ProcessSpec,
+  onMessage?: (message: unknown) => void,
+): RunningProcess & { send(message: object): void } {
   const log = spec.logFile === undefined ? undefined : openLog(spec.logFile);
   const child = spawnChild(spec.command, spec.args, {
     detached: spec.sharesGroup !== true,
-    stdio: ['ignore', log ?? 'inherit', log ?? 'inherit'],
+    stdio: ['ignore', log ?? 'inherit', log ?? 'inherit', ...(onMessage === undefined ? [] : ['ipc' as const])],
     env: { ...process.env, ...spec.env },
   });
   if (typeof log === 'number') closeSync(log);
+  if (onMessage !== undefined) child.on('message', onMessage);
   const ended = new Promise<string>((resolve) => {
     child.once('error', (error) => resolve(error.message));
     child.once('exit', (code, signal) => resolve(signal ?? `exit ${code}`));
@@ -26,6 +31,8 @@ export function spawnProcess(_name: string, spec: ProcessSpec): RunningProcess {
   return {
     pid: pid ?? 0,
     ended,
+    // Sending only fails when the process has ended, which `ended` tells.
+    send: (message) => void (child.connected && child.send(message, () => undefined)),
     signal(signal) {
       // A frozen process does not die when it is killed, so it is thawed first.
       if (signal === 'SIGKILL' && cgroup !== undefined) setFrozen(cgroup, false);

@@ -1,0 +1,122 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Server, Socket } from 'node:net';
+import { type Clock, sleepOn, type Timer } from '@kubelab/component-base';
+import { guardSockets, type SocketGuard } from '@kubelab/component-base/cut-off';
+
+/** Tells whose code is running. Node hands it on to every callback and promise that the code makes. */
+const running = new AsyncLocalStorage<Enclosure>();
+// The guard belongs to the process, because it changes Node's own classes.
+let isGuarded = false;
+
+/**
+ * The timers and the TCP sockets of one member in a shared process. It stands in for what the kernel does to a whole process.
+ * SHARE-1: a fault of one member touches no timer and no socket of another.
+ */
+export class Enclosure implements SocketGuard {
+  /** The member's clock. Its timers do not fire during a pause or after the end. */
+  readonly clock: Clock;
+  readonly fatal: (msg: string, err?: unknown) => void;
+  readonly #sockets = new Set<Socket>();
+  readonly #servers = new Set<Server>();
+  readonly #timers = new Set<Timer>();
+  /** What became due during the pause. Undefined while the member is not paused. */
+  #held: (() => void)[] | undefined;
+  #isCut = false;
+  #isClosed = false;
+
+  constructor(clock: Clock, fatal: Enclosure['fatal']) {
+    if (!isGuarded) guardSockets(Enclosure.current);
+    isGuarded = true;
+    this.fatal = fatal;
+    this.clock = {
+      now: () => clock.now(),
+      monotonic: () => clock.monotonic(),
+      setTimer: (delayMs, fn) => this.#setTimer(clock, delayMs, fn),
+      sleep: (delayMs, signal) => sleepOn(this.clock, delayMs, signal),
+    };
+  }
+
+  /** The enclosure of the member whose code is running. */
+  static current(this: void): Enclosure | undefined {
+    return running.getStore();
+  }
+
+  /** Runs code of the member. Whatever that code opens, now or later, is the member's. */
+  run<T>(code: () => T): T {
+    return running.run(this, code);
+  }
+
+  get isCut(): boolean {
+    return this.#isCut;
+  }
+
+  setCut(isCut: boolean): void {
+    this.#isCut = isCut;
+    if (isCut) this.#disconnect();
+  }
+
+  /** Open connections are closed, because Node reads those of HTTP/2 even when it is told not to. New ones get no answer. */
+  pause(): void {
+    this.#held ??= [];
+    this.#disconnect();
+  }
+
+  resume(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const goOn of held) this.run(() => queueMicrotask(goOn));
+  }
+
+  /** Takes away what the member has left behind, so that its successor finds the ports free. */
+  close(): void {
+    this.#isClosed = true;
+    this.setCut(true);
+    for (const server of this.#servers) if (server.listening) server.close();
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  mayConnect(socket: Socket): boolean {
+    this.#own(socket);
+    return !this.#isCut && this.#held === undefined;
+  }
+
+  accept(socket: Socket, serve: () => void): void {
+    this.#own(socket);
+    if (this.#isCut) socket.destroy();
+    else if (this.#held === undefined) serve();
+    else {
+      socket.on('error', () => socket.destroy());
+      this.#held.push(() => socket.destroyed || serve());
+    }
+  }
+
+  listening(server: Server): void {
+    if (this.#isClosed) server.close();
+    else this.#servers.add(server.once('close', () => this.#servers.delete(server)));
+  }
+
+  #own(socket: Socket): void {
+    this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
+  }
+
+  #disconnect(): void {
+    for (const socket of this.#sockets) this.run(() => socket.destroy());
+  }
+
+  #setTimer(clock: Clock, delayMs: number, fn: () => void): Timer {
+    const fire = () => {
+      if (this.#held !== undefined) this.#held.push(fire);
+      else if (this.#timers.delete(timer)) fn();
+    };
+    const inner = clock.setTimer(delayMs, fire);
+    const timer: Timer = {
+      cancel: () => {
+        this.#timers.delete(timer);
+        inner.cancel();
+      },
+    };
+    if (this.#isClosed) inner.cancel();
+    else this.#timers.add(timer);
+    return timer;
+  }
+}

@@ -1,0 +1,132 @@
+import { appendFileSync, existsSync } from 'node:fs';
+import { type Clock, createLogger, type Logger, prepareMember, UsageError } from '@kubelab/component-base';
+import { tellCut } from '@kubelab/component-base/cut-off';
+import type { EndSignal, RunningProcess, SharedSpec } from '@kubelab/lab/processes/keeper';
+import { Enclosure } from './enclosure.ts';
+import { loadProgram } from './programs.ts';
+
+/** The time that the parts of a member get for their stop, once it has crashed or was killed. */
+const CLEAN_UP_MS = 3000;
+
+/** Runs members in this process. To their keeper each of them looks like a process. */
+export class MemberHost {
+  readonly #clock: Clock;
+  readonly #load: typeof loadProgram;
+  readonly #members = new Set<HostedMember>();
+
+  constructor(clock: Clock, load = loadProgram) {
+    this.#clock = clock;
+    this.#load = load;
+  }
+
+  start(spec: SharedSpec): RunningProcess {
+    const member = new HostedMember(spec, this.#clock, this.#load);
+    this.#members.add(member);
+    void member.ended.then(() => this.#members.delete(member));
+    return member;
+  }
+
+  lookAtCutFiles(): void {
+    for (const member of this.#members) member.lookAtCutFile();
+  }
+
+  /** Follows SIGUSR2, and lets an uncaught error end only the member whose code threw it. `fatal` gets the errors of other code. */
+  takeOverProcess(fatal: Enclosure['fatal']): void {
+    process.on('SIGUSR2', () => this.lookAtCutFiles());
+    const end = (msg: string) => (err: unknown) => (Enclosure.current()?.fatal ?? fatal)(msg, err);
+    process.removeAllListeners('uncaughtException').on('uncaughtException', end('uncaught exception'));
+    process.removeAllListeners('unhandledRejection').on('unhandledRejection', end('unhandled rejection'));
+  }
+}
+
+class HostedMember implements RunningProcess {
+  readonly pid = process.pid;
+  readonly ended: Promise<string>;
+  readonly #spec: SharedSpec;
+  readonly #enclosure: Enclosure;
+  /** Resolves with the way in which the member ends, as soon as that is known. */
+  readonly #end = Promise.withResolvers<string>();
+  #isEnding = false;
+  #log: Logger;
+  #stop = (): void => this.#endAs('SIGTERM');
+  #shutDown: (() => void) | undefined;
+  #stopParts = (): Promise<void> => Promise.resolve();
+
+  constructor(spec: SharedSpec, clock: Clock, load: typeof loadProgram) {
+    this.#spec = spec;
+    this.#log = this.#logger(spec.process, false);
+    this.#enclosure = new Enclosure(clock, (msg, err) => this.#fail(msg, err));
+    const started = this.#enclosure
+      .run(() => this.#start(load))
+      .catch((err: unknown) => this.#fail('start failed', err));
+    this.ended = this.#end.promise.then(async (how) => {
+      // A start that is under way may still add parts.
+      const stopped = this.#enclosure.run(() => Promise.all([this.#stopParts(), started.then(this.#stopParts)]));
+      const late = Promise.withResolvers<void>();
+      const timer = clock.setTimer(CLEAN_UP_MS, late.resolve);
+      await Promise.race([stopped, late.promise]);
+      timer.cancel();
+      this.#enclosure.close();
+      return how;
+    });
+  }
+
+  signal(signal: EndSignal): void {
+    if (signal === 'SIGKILL') this.#endAs(signal);
+    else this.#enclosure.run((signal === 'SIGPWR' && this.#shutDown) || this.#stop);
+  }
+  pause(): void {
+    this.#enclosure.pause();
+  }
+  resume(): void {
+    this.#enclosure.resume();
+  }
+
+  lookAtCutFile(): void {
+    const isCut = existsSync(this.#spec.cutFile);
+    if (this.#isEnding || isCut === this.#enclosure.isCut) return;
+    tellCut(this.#log, isCut);
+    this.#enclosure.setCut(isCut);
+  }
+
+  async #start(load: typeof loadProgram): Promise<void> {
+    const [component = '', ...words] = this.#spec.words;
+    const { member, argv } = await load(component, words, (shutDown) => (this.#shutDown = shutDown));
+    this.#log = this.#logger(member.name, Number(argv.findLast((word) => word.startsWith('--v='))?.slice(4)) >= 4);
+    const { clock, fatal } = this.#enclosure;
+    const prepared = await prepareMember(member, argv, { log: this.#log, clock, fatal });
+    if (typeof prepared === 'string') throw new UsageError('these arguments only ask for a text');
+    if (this.#isEnding) return;
+    this.#stop = () => void prepared.stop().then(() => this.#endAs('exit 0'));
+    this.#stopParts = () => prepared.stopParts(new Error('the member has ended'));
+    this.lookAtCutFile();
+    await member.start({ ...prepared.context, stop: this.#stop }).catch((error: unknown) => {
+      if (!prepared.context.signal.aborted) throw error;
+    });
+  }
+
+  #fail(msg: string, err: unknown): void {
+    this.#log.error(msg, { err });
+    this.#endAs('exit 1');
+  }
+
+  /** SHARE-2: from this moment the member sends and logs nothing, like a process that has died. Its parts stop only to free their memory. */
+  #endAs(how: string): void {
+    this.#isEnding = true;
+    this.#enclosure.setCut(true);
+    this.#enclosure.resume();
+    this.#end.resolve(how);
+  }
+
+  /** The file is opened for each line, so that a thousand members do not hold a thousand files. */
+  #logger(component: string, isVerbose: boolean): Logger {
+    const write = (line: string) => {
+      try {
+        if (!this.#isEnding) appendFileSync(this.#spec.logFile, line, { mode: 0o600 });
+      } catch {
+        // A full disk is no reason to end a member.
+      }
+    };
+    return createLogger(component, isVerbose ? 'debug' : 'info', [{ write }]);
+  }
+}

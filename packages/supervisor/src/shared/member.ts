@@ -1,0 +1,39 @@
+import { type ComponentOptions, UsageError } from '@kubelab/component-base';
+import type { RunningProcess } from '@kubelab/lab/processes/keeper';
+import { MemberHost } from './member-host.ts';
+import type { Ended, Order } from './messages.ts';
+
+const flags = {
+  name: { type: 'string', description: 'the name of the process in the plan, for those who read "ps"' },
+} as const;
+
+/** A process that holds several members. It outlives its supervisor, as members with a process of their own do. */
+export const sharedProcess: ComponentOptions<typeof flags> = {
+  name: 'shared-process',
+  summary: "Runs several members of a lab in one process, as the lab's supervisor tells it.",
+  flags,
+  start({ clock, fatal, onStop }) {
+    if (process.send === undefined) throw new UsageError("only a lab's supervisor starts this process");
+    const host = new MemberHost(clock);
+    host.takeOverProcess(fatal);
+    const members = new Map<string, RunningProcess>();
+    process.on('message', (order: Order) => {
+      const { name } = order;
+      if (order.op === 'start') {
+        const member = host.start(order.spec);
+        members.set(name, member);
+        void member.ended.then((how) => {
+          members.delete(name);
+          // Sending fails if the supervisor has died. The next one ends this process.
+          process.send?.({ name, how } satisfies Ended, () => undefined);
+        });
+      } else if (order.op === 'pause' || order.op === 'resume') members.get(name)?.[order.op]();
+      else members.get(name)?.signal(order.op);
+    });
+    onStop(async () => {
+      for (const member of members.values()) member.signal('SIGTERM');
+      await Promise.all(members.values().map(({ ended }) => ended));
+    });
+    return Promise.resolve();
+  },
+};

@@ -1,0 +1,29 @@
+import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
+
+type Member = ComponentOptions<FlagSpecs>;
+/** Takes the function that the member wants to be called in place of SIGPWR. */
+type OnShutdown = (listener: () => void) => void;
+
+/** The members that can share a process, by the first word of their command. Each is loaded when it is first needed. */
+const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Member>>> = {
+  'etcd-lite': async () => (await import('@kubelab/etcd-lite/member')).etcdLite,
+  apiserver: async () => (await import('@kubelab/apiserver/member')).apiserver,
+  lb: async () => (await import('@kubelab/lb/member')).lb,
+  scheduler: async () => (await import('@kubelab/scheduler/member')).scheduler,
+  'controller-manager': async () => (await import('@kubelab/controller-manager/member')).controllerManager,
+  dashboard: async () => (await import('@kubelab/dashboard/member')).dashboard,
+  kubelet: async (onShutdown) => (await import('@kubelab/kubelet/member')).kubeletUntil(onShutdown),
+};
+
+/** The member that a command starts, with its arguments. A hollow node is nothing but its kubelet. */
+export async function loadProgram(
+  component: string,
+  argv: readonly string[],
+  onShutdown: OnShutdown,
+): Promise<{ readonly member: Member; readonly argv: readonly string[] }> {
+  if (component === 'node')
+    return loadProgram('kubelet', (await import('@kubelab/node/hollow')).hollowKubeletArguments(argv), onShutdown);
+  const load = MEMBERS[component];
+  if (load === undefined) throw new Error(`"${component}" cannot share a process`);
+  return { member: await load(onShutdown), argv };
+}

@@ -1,0 +1,63 @@
+import type { Clock } from '@kubelab/component-base';
+import type { ProcessSpec, RunningProcess, SharedSpec } from '@kubelab/lab/processes/keeper';
+import { spawnProcess } from '@kubelab/lab/processes/spawn';
+import type { Ended, Order } from './messages.ts';
+
+/** A process that has not carried out a kill after this time hangs, and is killed with all its members. */
+const KILL_MS = 30_000;
+
+interface Shared {
+  readonly process: ReturnType<typeof spawnProcess>;
+  /** For each member that runs: the function that announces its end. */
+  readonly members: Map<string, (how: string) => void>;
+}
+
+/** The supervisor's side of the processes that members share. Such a process starts with its first member and ends with its last. */
+export class SharedProcesses {
+  readonly #clock: Clock;
+  readonly #running = new Map<string, Shared>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Starts a member. `processSpec` starts its process, if that does not run yet. */
+  start(name: string, spec: SharedSpec, processSpec: ProcessSpec): RunningProcess {
+    const { process, members } = this.#running.get(spec.process) ?? this.#spawn(spec.process, processSpec);
+    const send = (order: Order) => process.send(order);
+    const ended = new Promise<string>((resolve) => members.set(name, resolve));
+    send({ name, op: 'start', spec });
+    return {
+      pid: process.pid,
+      ended,
+      signal: (op) => {
+        send({ name, op });
+        if (op !== 'SIGKILL') return;
+        const timer = this.#clock.setTimer(KILL_MS, () => process.signal(op));
+        void ended.then(() => timer.cancel());
+      },
+      pause: () => send({ name, op: 'pause' }),
+      resume: () => send({ name, op: 'resume' }),
+    };
+  }
+
+  #spawn(processName: string, spec: ProcessSpec): Shared {
+    const members: Shared['members'] = new Map();
+    const process = spawnProcess(processName, spec, (message) => {
+      const { name, how } = message as Ended;
+      const announce = members.get(name);
+      members.delete(name);
+      if (members.size > 0) return announce?.(how);
+      this.#running.delete(processName);
+      process.signal('SIGKILL');
+      void process.ended.then(() => announce?.(how));
+    });
+    const shared = { process, members };
+    this.#running.set(processName, shared);
+    void process.ended.then((how) => {
+      if (this.#running.get(processName) === shared) this.#running.delete(processName);
+      for (const announce of members.values()) announce(how);
+    });
+    return shared;
+  }
+}
