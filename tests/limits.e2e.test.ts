@@ -86,7 +86,9 @@ suite('past each limit comes a refusal', () => {
 
   test('a lab and its file', async () => {
     const up = ['up', '--driver=hollow', '--name=other'];
-    assert.equal(await refuses([...up, '--nodes=101'], '', /100/), 2);
+    assert.equal(await refuses([...up, '--nodes=1001'], '', /1000/), 2);
+    for (const driver of [[], ['--driver=netns'], ['--driver=docker']])
+      assert.equal(await refuses(['up', '--name=other', '--nodes=101', ...driver], '', /100 nodes/), 2);
     assert.equal(await refuses([...up, '--apiservers=10'], '', /9/), 2);
     assert.equal(await refuses(['up', '--driver=hollow', `--name=${'a'.repeat(23)}`], '', /22/), 2);
     const laughs = times(30, (i) => `a${i + 1}: &a${i + 1} [*a${i}, *a${i}]`).join('\n');

@@ -21,6 +21,8 @@ export interface Row {
 export interface BenchContext {
   /** All drivers; the text says why one does not work on this machine. */
   readonly drivers: ReadonlyMap<DriverName, string | undefined>;
+  /** `--pods`, for the measures whose size can be chosen. */
+  readonly pods?: number | undefined;
   /** The cleanup runs when the measure ends, whether it fails or not, in reverse order. */
   defer(cleanup: () => Promise<void> | void): void;
   /** Prints a line of progress. */

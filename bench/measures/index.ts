@@ -7,6 +7,17 @@ import { podStart } from './pod-start.ts';
 import { ready } from './ready.ts';
 import { services } from './services.ts';
 import { store } from './store.ts';
+import { thousand } from './thousand.ts';
 
 /** In the order of execution. */
-export const measures: readonly Measure[] = [ready, idle, podStart, leader, heal, services, api, store];
+export const measures: readonly Measure[] = [
+  ready,
+  idle,
+  podStart,
+  leader,
+  heal,
+  services,
+  api,
+  store,
+  thousand,
+];

@@ -34,6 +34,32 @@ export class PodWatch {
     return this.#informer.list();
   }
 
+  /** Like `until`, for the moment at which `count` pods match. It looks at each event once, as thousands of pods need. */
+  async untilCount(
+    what: string,
+    matches: (pod: WatchedPod) => boolean,
+    count: number,
+    timeoutMs: number,
+  ): Promise<number> {
+    const matching = new Set<string>();
+    const reached = Promise.withResolvers<number>();
+    const see = (pod: WatchedPod, isThere = true) => {
+      if (isThere && matches(pod)) matching.add(pod.metadata.uid);
+      else matching.delete(pod.metadata.uid);
+      if (matching.size >= count) reached.resolve(performance.now());
+    };
+    for (const pod of this.list()) see(pod);
+    this.#informer.addHandler({
+      onAdd: (pod) => see(pod),
+      onUpdate: (_, pod) => see(pod),
+      onDelete: (pod) => see(pod, false),
+    });
+    const late = () =>
+      reached.reject(new Error(`not within ${timeoutMs / 1000} s: ${what} (${matching.size} of ${count})`));
+    const timer = setTimeout(late, timeoutMs);
+    return reached.promise.finally(() => clearTimeout(timer));
+  }
+
   /** Resolves with the time (monotonic ms) of the first event after which `holds` is true, or at once if it is true already. */
   until(what: string, holds: (pods: WatchedPod[]) => boolean, timeoutMs = 60_000): Promise<number> {
     return new Promise((resolve, reject) => {

@@ -68,7 +68,8 @@ export function guardSockets(guardNow: () => SocketGuard | undefined): void {
     const [socket] = args;
     const goOn = () => Reflect.apply(emit, this, [event, ...args]);
     if (event === 'listening') guardNow()?.listening?.(this);
-    if (event !== 'connection' || !(socket instanceof Socket) || socket.remoteAddress === undefined) return goOn();
+    if (event !== 'connection' || !(socket instanceof Socket) || socket.remoteAddress === undefined)
+      return goOn();
     const guard = guardNow();
     if (guard === undefined) return goOn();
     guard.accept(socket, goOn);

@@ -140,6 +140,12 @@ export const kubeletFlags = {
     default: 3,
     description: 'the number of pods whose containers are started at the same time',
   },
+  'hollow-pod-files': {
+    type: 'boolean',
+    default: true,
+    description:
+      'whether a hollow node fetches tokens and writes the files of pods, which no process there reads',
+  },
   'pod-logs-dir': {
     type: 'string',
     default: '/var/log/pods',

@@ -1,5 +1,6 @@
 import { UsageError, nearest } from '@kubelab/component-base';
 import { COMPOSE_LAB, composeCommand } from './compose/plan.ts';
+import { listNames, namesOf } from './core/member-ranges.ts';
 import { findMember, type LabPlan, type MemberPlan } from './core/plan.ts';
 import type { DriverLab, OpenLab } from './drivers/driver.ts';
 import { driverOf } from './drivers/index.ts';
@@ -57,8 +58,13 @@ export function requireMember(plan: LabPlan, name: string): MemberPlan {
   const near = nearest(name, names);
   throw new UsageError(
     `no member "${name}" in lab "${plan.name}"`,
-    near === undefined ? `members: ${names.join(', ')}` : `did you mean ${near}?`,
+    near === undefined ? `members: ${listNames(names)}` : `did you mean ${near}?`,
   );
+}
+
+/** The members that these names and ranges stand for, each once. */
+export function requireMembers(plan: LabPlan, words: readonly string[]): MemberPlan[] {
+  return [...new Set(words.flatMap((word) => namesOf(plan, word)))].map((name) => requireMember(plan, name));
 }
 
 /** Records which members were stopped on request. */

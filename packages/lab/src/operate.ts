@@ -6,26 +6,34 @@ import { type OpenLab, setDown } from './open.ts';
 export const OPERATIONS = ['kill', 'pause', 'resume', 'start', 'stop', 'cut', 'reconnect'] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
+/** The number of members in shared processes that are operated on at a time. */
+const TOGETHER_MAX = 50;
+
 export function isOperation(text: string): text is Operation {
   return (OPERATIONS as readonly string[]).includes(text);
 }
 
 /** A member that is stopped on request is recorded first, so that a supervisor which starts in the meantime does not start it again. */
-export async function operate(lab: OpenLab, member: MemberPlan, operation: Operation): Promise<void> {
-  const { driver } = lab;
-  if (['kill', 'pause', 'cut'].includes(operation)) await noteFault(lab.folder.images, member.name);
-  switch (operation) {
-    case 'kill':
-    case 'stop':
-      await setDown(lab, (down) => [...down, member.name]);
-      return driver[operation](lab, member);
-    case 'start':
-      await setDown(lab, (down) => down.filter((each) => each !== member.name));
-      return driver.start(lab, [member]);
-    case 'pause':
-    case 'resume':
-    case 'cut':
-    case 'reconnect':
-      return driver[operation](lab, member);
+export async function operate(
+  lab: OpenLab,
+  members: readonly MemberPlan[],
+  operation: Operation,
+): Promise<void> {
+  const names = members.map(({ name }) => name);
+  if (['kill', 'pause', 'cut'].includes(operation)) await noteFault(lab.folder.images, names[0] ?? '');
+  if (operation === 'start') {
+    await setDown(lab, (down) => down.filter((each) => !names.includes(each)));
+    return lab.driver.start(lab, members);
   }
+  if (operation === 'kill' || operation === 'stop') await setDown(lab, (down) => [...down, ...names]);
+  await inTurns(members, (member) => lab.driver[operation](lab, member));
+}
+
+/** Does the work for one member after another, and for many at a time if they are in shared processes. */
+export async function inTurns(
+  members: readonly MemberPlan[],
+  work: (member: MemberPlan) => Promise<void>,
+): Promise<void> {
+  const size = members.every(({ process }) => process !== undefined) ? TOGETHER_MAX : 1;
+  for (let at = 0; at < members.length; at += size) await Promise.all(members.slice(at, at + size).map(work));
 }

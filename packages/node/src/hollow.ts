@@ -6,5 +6,7 @@ import { nodeFlags } from './flags.ts';
 export function hollowKubeletArguments(argv: readonly string[]): readonly string[] {
   const flags = parseFlags(nodeFlags, { argv });
   if (flags.runtime !== 'hollow') throw new UsageError('only a hollow node can share a process');
-  return kubeletCommand(flags, { nodeIp: flags['node-ip'] ?? '127.0.0.1' }).args.slice(1);
+  const [, ...words] = kubeletCommand(flags, { nodeIp: flags['node-ip'] ?? '127.0.0.1' }).args;
+  // Files would be most of what a pod costs its node.
+  return ['--hollow-pod-files=false', ...words];
 }

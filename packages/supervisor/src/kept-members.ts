@@ -33,7 +33,9 @@ export class KeptMembers {
     const sharedProcesses = new SharedProcesses(clock);
     const spawn: Spawn = (name, spec) => {
       this.#record();
-      return spec.shared === undefined ? spawnProcess(name, spec) : sharedProcesses.start(name, spec.shared, spec);
+      return spec.shared === undefined
+        ? spawnProcess(name, spec)
+        : sharedProcesses.start(name, spec.shared, spec);
     };
     this.keeper = new Keeper(spawn, clock, log);
   }

@@ -5,7 +5,7 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { CONTROL_PLANE_MAX, type LabPlan, MEMBER_KINDS, NODES_MAX } from '@kubelab/lab/core/plan';
+import { CONTROL_PLANE_MAX, type LabPlan, MEMBER_KINDS, HOLLOW_NODES_MAX } from '@kubelab/lab/core/plan';
 import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images/check-tar';
 import { extract } from 'tar-stream';
 
@@ -131,10 +131,14 @@ function isPlan(plan: unknown): plan is LabPlan {
     typeof name === 'string' &&
     ['docker', 'netns', 'hollow'].includes(String(driver)) &&
     Array.isArray(members) &&
-    members.length <= NODES_MAX + MEMBER_KINDS.length * CONTROL_PLANE_MAX &&
+    members.length <= HOLLOW_NODES_MAX + MEMBER_KINDS.length * CONTROL_PLANE_MAX &&
     members.every(
       ({ kind, index, host = 'node-1', process = 'own' }) =>
-        MEMBER_KINDS.includes(kind) && Number.isSafeInteger(index) && index > 0 && /^node-\d+$/.test(host) && /^[a-z][a-z\d-]*$/.test(process),
+        MEMBER_KINDS.includes(kind) &&
+        Number.isSafeInteger(index) &&
+        index > 0 &&
+        /^node-\d+$/.test(host) &&
+        /^[a-z][a-z\d-]*$/.test(process),
     )
   );
 }

@@ -54,6 +54,7 @@ export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
   const words = ['sh', '-c', TELL, 'sh', `${config}/kubelet.conf`];
   await setStopping(lab, node, true);
   // A signal to a shared process would concern all its nodes.
-  if (node.process !== undefined) await askSupervisor(lab.folder.socket, { op: 'power-off', member: node.name });
+  if (node.process !== undefined)
+    await askSupervisor(lab.folder.socket, { op: 'power-off', member: node.name });
   else await tryRun(await lab.driver.shellCommand(lab, node, words));
 }

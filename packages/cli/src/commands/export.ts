@@ -1,7 +1,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
-import { clocksOf } from '@kubelab/lab/core/timings';
+import { clocksOfLab } from '@kubelab/lab/core/timings';
 import { type OpenLab, openLab } from '@kubelab/lab/open';
 import { DEFINITIONS, fileOf } from '../backup/export-layout.ts';
 import { manifestText } from '../backup/manifest-text.ts';
@@ -72,7 +72,7 @@ async function defaultsOf(
     'get',
     '/apis/storage.k8s.io/v1/storageclasses',
   );
-  const clocks = clocksOf(lab.plan.timings);
+  const clocks = clocksOfLab(lab.plan);
   return {
     storageClass: items.find(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS] === 'true')?.metadata
       .name,

@@ -1,6 +1,10 @@
-import { openLab, requireMember } from '@kubelab/lab/open';
+import { UsageError } from '@kubelab/component-base';
+import { listNames } from '@kubelab/lab/core/member-ranges';
+import { openLab, requireMembers } from '@kubelab/lab/open';
 import { type Operation, operate } from '@kubelab/lab/operate';
 import { type Command, defineCommand } from './command.ts';
+
+const MANY = 'A range such as node-1..100 names many members.';
 
 export const kill = faultCommand(
   'kill',
@@ -26,19 +30,19 @@ export const reconnect = memberCommand(
 
 function memberCommand(verb: Operation, summary: string, done: string): Command {
   return defineCommand({
-    usage: `${verb} <member>`,
-    summary,
+    usage: `${verb} <member>...`,
+    summary: `${summary} ${MANY}`,
     flags: {},
-    words: [1, 1],
-    run: ({ flags, words }) => carryOut(flags.name, words[0] ?? '', verb, done),
+    words: [1, Infinity],
+    run: ({ flags, words }) => carryOut(flags.name, words, verb, done),
   });
 }
 
 /** An operation to which the cluster reacts, so it can be watched with `--watch`. */
 function faultCommand(verb: Operation, summary: string, done: string): Command {
   return defineCommand({
-    usage: `${verb} <member> [--watch]`,
-    summary,
+    usage: `${verb} <member>... [--watch]`,
+    summary: `${summary} ${MANY}`,
     flags: {
       watch: {
         type: 'boolean',
@@ -46,22 +50,29 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
         description: 'print how the cluster reacts, with the time of each stage (-w)',
       },
     },
-    words: [1, 1],
+    words: [1, Infinity],
     async run({ flags, words }) {
-      if (!flags.watch) return carryOut(flags.name, words[0] ?? '', verb, done);
+      if (!flags.watch) return carryOut(flags.name, words, verb, done);
       const lab = await openLab(flags.name);
-      const member = requireMember(lab.plan, words[0] ?? '');
+      const [member, ...others] = requireMembers(lab.plan, words);
+      if (member === undefined || others.length > 0)
+        throw new UsageError('--watch follows one member', '"kubelab status --watch" shows all');
       const { watchFault } = await import('./watch-fault.ts');
-      await watchFault(lab, member, done, () => operate(lab, member, verb));
+      await watchFault(lab, member, done, () => operate(lab, [member], verb));
       return 0;
     },
   });
 }
 
-async function carryOut(name: string, word: string, verb: Operation, done: string): Promise<number> {
+async function carryOut(
+  name: string,
+  words: readonly string[],
+  verb: Operation,
+  done: string,
+): Promise<number> {
   const lab = await openLab(name);
-  const member = requireMember(lab.plan, word);
-  await operate(lab, member, verb);
-  process.stdout.write(`${member.name} ${done}\n`);
+  const members = requireMembers(lab.plan, words);
+  await operate(lab, members, verb);
+  process.stdout.write(`${listNames(members.map((member) => member.name))} ${done}\n`);
   return 0;
 }

@@ -1,5 +1,7 @@
+import { listNames } from '@kubelab/lab/core/member-ranges';
 import { ensurePki } from '@kubelab/lab/folder/pki';
-import { openLab, requireMember, setDown } from '@kubelab/lab/open';
+import { openLab, requireMembers, setDown } from '@kubelab/lab/open';
+import { inTurns, operate } from '@kubelab/lab/operate';
 import { asCalled } from '../as-called.ts';
 import { endPodsOf, setStopping } from '../cluster/end-pods.ts';
 import { nameFlag } from '../core/name-flag.ts';
@@ -7,38 +9,36 @@ import { bringUp } from '../up/bring-up.ts';
 import { defineCommand } from './command.ts';
 
 export const start = defineCommand({
-  usage: 'start [member]',
+  usage: 'start [member]...',
   summary: 'Starts a member that is down, or the whole lab if no member is named.',
   flags: {},
-  words: [0, 1],
+  words: [0, Infinity],
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
-    const [name] = words;
-    if (name === undefined) {
+    if (words.length === 0) {
       await setDown(lab, () => []);
       return bringUp(lab, { quiet: false });
     }
-    const member = requireMember(lab.plan, name);
-    await setDown(lab, (down) => down.filter((each) => each !== member.name));
+    const members = requireMembers(lab.plan, words);
     // A lab made by an earlier version lacks certificates that this version's processes read.
     await ensurePki(lab);
-    await lab.driver.start(lab, [member]);
-    if (member.kind === 'node') await setStopping(lab, member, false);
-    process.stdout.write(`${member.name} started\n`);
+    await operate(lab, members, 'start');
+    const nodes = members.filter(({ kind }) => kind === 'node');
+    await inTurns(nodes, (node) => setStopping(lab, node, false));
+    process.stdout.write(`${listNames(members.map(({ name }) => name))} started\n`);
     return 0;
   },
 });
 
 export const stop = defineCommand({
-  usage: 'stop [member]',
+  usage: 'stop [member]...',
   summary:
     'Stops a member gracefully, or the whole lab if no member is named. "kubelab start" brings the same cluster back.',
   flags: {},
-  words: [0, 1],
+  words: [0, Infinity],
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
-    const [name] = words;
-    if (name === undefined) {
+    if (words.length === 0) {
       await lab.driver.stopAll(lab);
       await setDown(lab, () => lab.plan.members.map((member) => member.name));
       process.stdout.write(
@@ -46,12 +46,15 @@ export const stop = defineCommand({
       );
       return 0;
     }
-    const member = requireMember(lab.plan, name);
-    await setDown(lab, (down) => [...down, member.name]);
-    // The node's pods end first, as on a machine that is shut down.
-    if (member.kind === 'node') await endPodsOf(lab, member);
-    await lab.driver.stop(lab, member);
-    process.stdout.write(`${member.name} stopped\n`);
+    const members = requireMembers(lab.plan, words);
+    const names = members.map(({ name }) => name);
+    await setDown(lab, (down) => [...down, ...names]);
+    await inTurns(members, async (member) => {
+      // The node's pods end first, as on a machine that is shut down.
+      if (member.kind === 'node') await endPodsOf(lab, member);
+      await lab.driver.stop(lab, member);
+    });
+    process.stdout.write(`${listNames(names)} stopped\n`);
     return 0;
   },
 });

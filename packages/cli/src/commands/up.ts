@@ -16,7 +16,7 @@ import { chooseParts, partFlags } from '../up/choose-parts.ts';
 import { chooseRuntime } from '../up/choose-runtime.ts';
 import { proxyChoice, proxyFlags, requireProxyMode } from '../up/proxy-mode.ts';
 import { stopChangedParts } from '../up/renew-parts.ts';
-import { readConfigFile, requestOf } from '../up/request.ts';
+import { readConfigFile, requestOf, requireRoom } from '../up/request.ts';
 import { COMMON, defineCommand } from './command.ts';
 
 const flags = {
@@ -27,7 +27,8 @@ const flags = {
   },
   nodes: {
     type: 'number',
-    description: 'the number of nodes (default 3); a higher number adds nodes to a running lab',
+    description:
+      'the number of nodes (default 3, at most 100, or 1000 hollow ones); a higher number adds nodes to a running lab',
   },
   etcd: { type: 'number', description: 'the number of etcd members (default 3); only for a new lab' },
   apiservers: { type: 'number', description: 'the number of API servers (default 2)' },
@@ -109,6 +110,7 @@ export const up = defineCommand({
     const folder = new LabFolder(name);
     const state = await folder.read();
     const wanted = requestOf(name, flags, config, state?.plan);
+    requireRoom(wanted);
     const proxy = proxyChoice(flags, state?.plan);
     if (state?.plan.joined !== undefined)
       throw new UsageError(`${name} is a node of lab "${state.plan.joined.lab}"`, 'another --name');

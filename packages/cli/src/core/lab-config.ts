@@ -1,6 +1,6 @@
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { IP_FAMILIES } from '@kubelab/lab/core/ip-family';
-import { CONTROL_PLANE_MAX, NODES_MAX } from '@kubelab/lab/core/plan';
+import { CONTROL_PLANE_MAX, HOLLOW_NODES_MAX } from '@kubelab/lab/core/plan';
 import type { LabConfig, LabNetwork, NodeSettings, RegistrySettings } from '@kubelab/lab/core/settings';
 import { readParts } from '@kubelab/lab/core/upstream';
 import { Fields } from './fields.ts';
@@ -77,10 +77,10 @@ function readStore(fields: Fields): LabConfig['store'] {
 /** Either a number of equal nodes, or a list with the settings of each node. */
 function readNodes(fields: Fields): NodeSettings[] | undefined {
   if (['number', 'string'].includes(typeof fields.raw('nodes')))
-    return Array.from({ length: fields.number('nodes', 1, NODES_MAX) ?? 0 }, () => ({}));
+    return Array.from({ length: fields.number('nodes', 1, HOLLOW_NODES_MAX) ?? 0 }, () => ({}));
   const nodes = fields.list('nodes', readNode)?.flat();
-  if (nodes !== undefined && (nodes.length === 0 || nodes.length > NODES_MAX))
-    fields.fail('nodes', `1 to ${NODES_MAX} nodes are expected`);
+  if (nodes !== undefined && (nodes.length === 0 || nodes.length > HOLLOW_NODES_MAX))
+    fields.fail('nodes', `1 to ${HOLLOW_NODES_MAX} nodes are expected`);
   return nodes;
 }
 

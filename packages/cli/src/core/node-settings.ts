@@ -1,5 +1,5 @@
 import { quantityValue } from '@kubelab/api/quantity';
-import { NODES_MAX } from '@kubelab/lab/core/plan';
+import { HOLLOW_NODES_MAX } from '@kubelab/lab/core/plan';
 import type { KubeletArgs, NodeMount, NodePort, NodeSettings } from '@kubelab/lab/core/settings';
 import { Fields } from './fields.ts';
 import { kubeletArgProblem } from './kubelet-args.ts';
@@ -12,7 +12,7 @@ export const NODE_MEMORY_MIN = '128Mi';
 
 export function readNode(value: unknown, path: string): NodeSettings[] {
   const fields = new Fields(value, path);
-  const count = fields.number('count', 1, NODES_MAX) ?? 1;
+  const count = fields.number('count', 1, HOLLOW_NODES_MAX) ?? 1;
   const taints = fields.texts('taints');
   const wrong = taints?.find((taint) => !TAINT.test(taint));
   if (wrong !== undefined) fields.fail('taints', `"${wrong}" is not key=value:Effect`);

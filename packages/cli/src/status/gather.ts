@@ -126,7 +126,9 @@ async function readApi(lab: OpenLab): Promise<ApiReport> {
       name,
       { role: holders.has(name) ? 'leader' : 'follower' },
     ]);
-    return { roles: new Map(roles), nodes: nodes.items.map((node) => reportNode(node, pods.items)) };
+    const podsOn = Map.groupBy(pods.items, (pod) => pod.spec.nodeName);
+    const reports = nodes.items.map((node) => reportNode(node, podsOn.get(node.metadata.name) ?? []));
+    return { roles: new Map(roles), nodes: reports };
   } catch (error) {
     return { roles: new Map(), nodes: [], error: errorMessage(error) };
   } finally {
@@ -137,7 +139,7 @@ async function readApi(lab: OpenLab): Promise<ApiReport> {
 function reportNode(node: Node, pods: readonly Pod[]): NodeReport {
   const ready = getCondition(node.status?.conditions, 'Ready')?.status;
   const word = ready === 'True' ? 'Ready' : ready === 'False' ? 'NotReady' : 'Unknown';
-  const own = pods.filter((pod) => pod.spec.nodeName === node.metadata.name && !isMemberPod(pod));
+  const own = pods.filter((pod) => !isMemberPod(pod));
   return {
     name: node.metadata.name,
     status: node.spec.unschedulable === true ? `${word},SchedulingDisabled` : word,

@@ -1,3 +1,4 @@
+import { listNames } from '@kubelab/lab/core/member-ranges';
 import type { LabView, MemberReport, NodeReport, PodReport } from './gather.ts';
 
 type Paint = (text: string) => string;
@@ -16,16 +17,26 @@ export const PLAIN: Palette = { good: plain, bad: plain, busy: plain, faint: pla
 const sgr = (code: number) => (text: string) => `\x1b[${code}m${text}\x1b[0m`;
 export const COLOUR: Palette = { good: sgr(32), bad: sgr(31), busy: sgr(33), faint: sgr(2), strong: sgr(1) };
 
+/** With more nodes than this, those that are in the same state share a line. */
+const SINGLE_NODES_MAX = 20;
+
 /** The lab as text: members with role, term and index, and nodes with their pods. */
 export function renderView(view: LabView, palette: Palette): string {
   const { status, nodes, apiError } = view;
   const lines = [palette.strong(`Lab ${status.name} (${status.driver})`), ''];
   const width = Math.max(...status.members.map(({ name }) => name.length)) + 2;
-  for (const member of status.members)
+  const nodeMembers = status.members.filter(({ kind }) => kind === 'node');
+  const isLarge = nodeMembers.length > SINGLE_NODES_MAX;
+  for (const member of status.members.filter(({ kind }) => !isLarge || kind !== 'node'))
     lines.push(`  ${member.name.padEnd(width)}${memberText(member, palette)}`);
+  for (const [text, alike] of Map.groupBy(isLarge ? nodeMembers : [], (node) => memberText(node, palette)))
+    lines.push(`  ${nodeCount(alike).padEnd(width)}${text}  ${palette.faint(namesText(alike))}`);
   lines.push('');
   if (apiError !== undefined) lines.push(palette.bad(`  The API does not answer: ${apiError}`));
-  for (const node of nodes) lines.push(...nodeLines(node, palette));
+  if (isLarge)
+    for (const [state, alike] of Map.groupBy(nodes, (node) => node.status))
+      lines.push(summaryLine(state, alike, palette));
+  else for (const node of nodes) lines.push(...nodeLines(node, palette));
   return `${lines.join('\n')}\n`;
 }
 
@@ -44,6 +55,24 @@ function memberText(member: MemberReport, palette: Palette): string {
     ...(member.program === undefined ? [] : [member.program]),
   ].join('  ');
   return `${colour(state)}${member.role === 'leader' ? palette.strong(role) : role}${palette.faint(progress)}`.trimEnd();
+}
+
+function summaryLine(status: string, nodes: readonly NodeReport[], palette: Palette): string {
+  const colour = status === 'Ready' ? palette.good : palette.bad;
+  const pods = nodes.flatMap((node) => node.pods);
+  const ready = pods.filter(({ isReady, isTerminating }) => isReady && !isTerminating);
+  const counts = `${pods.length} pods, ${ready.length} of them ready`;
+  return `  ${palette.strong(nodeCount(nodes))}  ${colour(status)}  ${counts}  ${palette.faint(namesText(nodes))}`;
+}
+
+function nodeCount({ length }: readonly unknown[]): string {
+  return length === 1 ? '1 node' : `${length} nodes`;
+}
+
+function namesText(nodes: readonly { readonly name: string }[]): string {
+  return listNames(
+    nodes.map(({ name }) => name).toSorted(new Intl.Collator('en', { numeric: true }).compare),
+  );
 }
 
 function nodeLines(node: NodeReport, palette: Palette): string[] {

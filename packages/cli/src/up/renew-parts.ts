@@ -1,11 +1,20 @@
 import { memberCommand } from '@kubelab/lab/core/member-command';
 import { findMember, type LabPlan, type MemberPlan } from '@kubelab/lab/core/plan';
+import { clocksOfLab } from '@kubelab/lab/core/timings';
 import type { OpenLab } from '@kubelab/lab/open';
 
-/** Stops the members that get another program or other flags by a new choice of parts or proxy mode, or that are no longer needed. */
+/** Stops the members that get another program or other flags by a new choice of parts, proxy mode or size, or that are no longer needed. */
 export async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
   const choices = (plan: LabPlan) =>
-    JSON.stringify([plan.upstream, plan.store, plan.extraArgs, plan.proxyMode, plan.ipvsScheduler]);
+    JSON.stringify([
+      plan.upstream,
+      plan.store,
+      plan.extraArgs,
+      plan.proxyMode,
+      plan.ipvsScheduler,
+      plan.clusterCidr,
+      clocksOfLab(plan),
+    ]);
   if (choices(before) === choices(lab.plan)) return;
   const command = (plan: LabPlan, member: MemberPlan | undefined) =>
     JSON.stringify(member && memberCommand(plan, member, { config: '', data: '' }));

@@ -7,6 +7,7 @@ import { IP_FAMILIES } from '@kubelab/lab/core/ip-family';
 import {
   CONTROL_PLANE_MAX,
   type DriverName,
+  HOLLOW_NODES_MAX,
   type LabPlan,
   type MemberKind,
   membersOf,
@@ -119,7 +120,7 @@ export function requestOf(
     driver: current?.driver ?? driver,
     timings: timingsName(flags.timings) ?? config.timings ?? 'lab',
     nodes:
-      count('nodes', flags.nodes ?? config.nodes?.length, NODES_MAX) ??
+      count('nodes', flags.nodes ?? config.nodes?.length, HOLLOW_NODES_MAX) ??
       (current === undefined ? 3 : workerCount(current)),
     controlPlanePods: controlPlanePods(name, flags['control-plane'], current),
     etcd: etcd ?? have('etcd') ?? 3,
@@ -165,6 +166,15 @@ function controlPlanePods(name: string, text: string | undefined, current: LabPl
       'another --name',
     );
   return hasPods;
+}
+
+/** Throws a usage error if only hollow nodes can be so many. A lab does not become hollow because of its size alone. */
+export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): void {
+  if (driver === 'hollow' || nodes <= NODES_MAX) return;
+  throw new UsageError(
+    `a lab whose nodes run containers has at most ${NODES_MAX} nodes`,
+    `a lab with "--driver hollow" has up to ${HOLLOW_NODES_MAX}`,
+  );
 }
 
 export function driverName(text: string | undefined): DriverName | undefined {

@@ -15,6 +15,7 @@ import { CidrSet } from './cidr-set.ts';
 
 /** The deletion of a node triggers a new pass. This interval is for events that were missed. */
 const FULL_RETRY_MS = 30_000;
+const WORKERS = 16;
 
 export function nodeIpamController(
   { client, informers, events }: ControllerDeps,
@@ -34,8 +35,7 @@ export function nodeIpamController(
 
   return {
     name: 'node-ipam',
-    // Only one worker, so that two passes cannot choose the same free network.
-    workers: 1,
+    workers: WORKERS,
     watch(enqueue) {
       nodes.addHandler({
         onAdd: ({ metadata, spec }) => spec.podCIDR === undefined && enqueue(metadata.name),
@@ -69,8 +69,12 @@ export function nodeIpamController(
       assert(!podCIDRs.some((cidr) => taken.has(cidr)), 'IPAM-1');
       const { uid, resourceVersion } = node.metadata;
       const patch = { metadata: { uid, resourceVersion }, spec: { podCIDR, podCIDRs } };
-      await client.patch(Node, refOf(node), patch, { type: 'merge' });
+      // The network is taken before the write, so that no other pass chooses it meanwhile.
       justGiven.set(name, podCIDRs);
+      await client.patch(Node, refOf(node), patch, { type: 'merge' }).catch((error: unknown) => {
+        justGiven.delete(name);
+        throw error;
+      });
       return done;
     },
   };

@@ -34,7 +34,7 @@ import {
   wantedTaints,
 } from './plan.ts';
 import { NodeHeartbeats } from './heartbeats.ts';
-import { type EvictionLimits, areAllZonesDown, type Zone, ZonePace, zoneOf, zonesOf } from './zones.ts';
+import { type EvictionLimits, areAllZonesDown, ZonePace, zoneOf, zonesOf } from './zones.ts';
 
 export type NodeLifecycleFlags = EvictionLimits &
   Pick<
@@ -80,7 +80,7 @@ export function nodeLifecycleController(
           const isSignOfLife = heartbeat(old) !== heartbeat(node);
           heartbeats.record(node.metadata.name, clock.monotonic(), isSignOfLife);
           enqueue(node.metadata.name);
-          wakeZonesOnChange(enqueue);
+          if (readiness(old) !== readiness(node) || zoneOf(old) !== zoneOf(node)) wakeZonesOnChange(enqueue);
         },
         onDelete: (node) => {
           heartbeats.forget(node.metadata.name);
@@ -172,8 +172,7 @@ export function nodeLifecycleController(
 
   /** Returns the ms after which the zone's eviction rate allows another attempt, if it does not allow one now. */
   async function taint(node: CachedNode): Promise<number | undefined> {
-    const zones = zonesOf(withLatest(node), flags, isRecentlyAlive);
-    const { decision, waitMs } = decisionFor(node, zones);
+    const { decision, waitMs } = decisionFor(node);
     const taints = wantedTaints(node, decision, rfc3339(clock.now()));
     if (!semanticEqual(taints, node.spec.taints)) {
       const { uid, resourceVersion } = node.metadata;
@@ -187,12 +186,12 @@ export function nodeLifecycleController(
     return waitMs;
   }
 
-  function decisionFor(
-    node: CachedNode,
-    zones: ReadonlyMap<string, Zone>,
-  ): { readonly decision: EvictionDecision; readonly waitMs?: number } {
+  function decisionFor(node: CachedNode): { readonly decision: EvictionDecision; readonly waitMs?: number } {
+    // Most passes are for Ready nodes, and need not count all the others.
+    if (evictionTaintOf(node) === undefined) return { decision: 'spare' };
+    const zones = zonesOf(withLatest(node), flags, isRecentlyAlive);
     if (areAllZonesDown(zones)) return { decision: 'spare' };
-    if (evictionTaintOf(node) === undefined || hasEvictionTaint(node)) return { decision: 'evict' };
+    if (hasEvictionTaint(node)) return { decision: 'evict' };
     // If a node reports itself that it is not ready, its silence need not be excused.
     const isSilent = readiness(node) === 'Unknown';
     const remainingGraceMs =
@@ -241,7 +240,7 @@ export function nodeLifecycleController(
     const now = JSON.stringify([...zonesOf(nodes.list(), flags, isRecentlyAlive)]);
     if (now === zoneStates) return;
     zoneStates = now;
-    for (const node of nodes.list()) enqueue(node.metadata.name);
+    for (const node of nodes.list()) if (evictionTaintOf(node) !== undefined) enqueue(node.metadata.name);
   }
 
   function tell(node: CachedNode, reason: string, message: string): void {

@@ -227,7 +227,7 @@ export class PodWorker implements WorkerHandle {
   /** Updates data from the API in the volumes of a running pod. */
   async #refreshVolumes(): Promise<void> {
     const { clock, volumes } = this.#deps;
-    if (!(this.pod.spec.volumes ?? []).some(isFromApi)) return;
+    if (!(this.pod.spec.volumes ?? []).some(volumes.skipsFiles ? isClaimed : isFromApi)) return;
     const leftMs = this.#refreshedAtMs + REFRESH_MS - clock.monotonic();
     // Containers may wait for an annotation to appear in their files, so a changed pod is not left until its turn.
     const fields = changeableFields(this.pod);
@@ -342,6 +342,13 @@ function isAlive({ containers, sandboxes }: PodRuntime): boolean {
 
 function changeableFields({ metadata: { labels, annotations } }: PodObject): string {
   return JSON.stringify([labels, annotations]);
+}
+
+function isClaimed({
+  ephemeral,
+  persistentVolumeClaim,
+}: NonNullable<PodObject['spec']['volumes']>[number]): boolean {
+  return ephemeral !== undefined || persistentVolumeClaim !== undefined;
 }
 
 /** Whether the volume can change through the API: its content, the size of its claim, or the tokens that its driver gets. */

@@ -31,12 +31,14 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
       pod,
       (pod.status?.podIPs ?? []).map(({ ip }) => ip),
     );
+  const skipsFiles = runtime.isHollow && !flags['hollow-pod-files'];
   return new VolumeManager({
+    skipsFiles,
     rootDir,
     client,
     hasOwnMounts,
     guard: hostPathGuard(facts.ownPaths),
-    sources: { objects, tokens, fields },
+    sources: { objects, tokens: skipsFiles ? { token: () => Promise.resolve('') } : tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
     csi: parts.find(({ volumes }) => volumes !== undefined)?.volumes,
     devices: hasOwnMounts ? new BlockDevices(rootDir) : undefined,

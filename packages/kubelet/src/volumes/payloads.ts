@@ -8,7 +8,7 @@ import { VolumeError } from './volume-error.ts';
 
 export interface PayloadSources {
   readonly objects: ObjectStore;
-  readonly tokens: TokenManager;
+  readonly tokens: Pick<TokenManager, 'token'>;
   fields(pod: PodObject): FieldContext;
 }
 

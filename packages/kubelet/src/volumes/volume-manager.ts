@@ -39,6 +39,8 @@ export interface VolumeManagerOptions {
    * of NFS servers are plain folders, and only the owner can access that of the secrets.
    */
   readonly hasOwnMounts?: boolean;
+  /** True if data from the API is only checked, and containers get no mounts. */
+  readonly skipsFiles?: boolean;
   /** The files of an image volume as an archive. */
   openImage(pod: PodObject, volume: VolumeSpec): Promise<Readable>;
 }
@@ -78,6 +80,10 @@ export class VolumeManager {
     this.#claimed = new ClaimedVolumes({ ...options, nfs: this.#nfs, localDevices: this.#localDevices });
   }
 
+  get skipsFiles(): boolean {
+    return this.#options.skipsFiles === true;
+  }
+
   async setUp(pod: PodObject): Promise<VolumePaths> {
     const entries = await Promise.all(
       (pod.spec.volumes ?? []).map(async (volume) => {
@@ -104,8 +110,9 @@ export class VolumeManager {
       return (await this.#options.csi?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
     const payload = await volumePayload(pod, volume, sources);
     if (payload !== undefined) {
-      await this.#prepareSecrets();
       const folder = this.#folderOf(pod, volume);
+      if (this.skipsFiles) return folder;
+      await this.#prepareSecrets();
       await mkdir(folder, { recursive: true, mode: 0o755 });
       await writeAtomically(folder, payload, groupId);
       return folder;
@@ -165,6 +172,7 @@ export class VolumeManager {
     paths: VolumePaths,
     expandPath: (text: string) => string,
   ): Promise<Mount[]> {
+    if (this.skipsFiles) return [];
     const mounts: Mount[] = [];
     for (const mount of container.volumeMounts ?? []) {
       const base = paths.get(mount.name);
@@ -220,9 +228,11 @@ export class VolumeManager {
   /** An empty file to which the container may write a message. */
   async terminationLog(pod: PodObject, container: ContainerSpec, attempt: number): Promise<Mount> {
     const hostPath = this.#terminationLogPath(pod.metadata.uid, container.name, attempt);
-    await mkdir(join(hostPath, '..'), { recursive: true });
-    await writeFile(hostPath, '');
-    await chmod(hostPath, 0o666); // the container may run as any user
+    if (!this.skipsFiles) {
+      await mkdir(join(hostPath, '..'), { recursive: true });
+      await writeFile(hostPath, '');
+      await chmod(hostPath, 0o666); // the container may run as any user
+    }
     return {
       hostPath,
       containerPath: container.terminationMessagePath ?? '/dev/termination-log',

@@ -31,6 +31,21 @@ export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined
   return { clusterCidr: pods.join(','), serviceCidr: services.join(',') };
 }
 
+/** The default pod networks have room for this many nodes. */
+const DEFAULT_ROOM = 256;
+const WIDE_POD_CIDRS: Readonly<Record<string, string>> = {
+  [DEFAULT_POD_CIDRS.IPv4]: '10.244.0.0/14',
+  [DEFAULT_POD_CIDRS.IPv6]: 'fd00:10:244::/54',
+};
+
+/** Widens default pod networks that are too small for so many nodes. The wider ones contain them, so no node's network changes. */
+export function withRoomFor(nodeCount: number, clusterCidr: string): string {
+  if (nodeCount <= DEFAULT_ROOM) return clusterCidr;
+  return splitList(clusterCidr)
+    .map((cidr) => WIDE_POD_CIDRS[cidr] ?? cidr)
+    .join(',');
+}
+
 function subnets(
   name: string,
   given: string | undefined,

@@ -2,7 +2,7 @@ import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { controlUrl, dashboardFlags } from './dashboard-command.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
-import { clocksOf, type Clocks } from './timings.ts';
+import { clocksOf, clocksOfLab, type Clocks } from './timings.ts';
 import { fromHost, hostAddress, inside, type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 import { isPart, isUpstream, upstreamProgram, withArgs } from './upstream.ts';
 import { upstreamFlags } from './upstream-flags.ts';
@@ -41,7 +41,7 @@ export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPa
 }
 
 function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
-  const clocks = clocksOf(plan.timings);
+  const clocks = clocksOfLab(plan);
   switch (member.kind) {
     case 'etcd':
       return ['etcd-lite', ...etcdFlags(plan, member, paths, clocks)];

@@ -158,6 +158,8 @@ export interface JoinedLab extends JoinInfo {
 
 /** The greatest number of nodes: the members share one /24, and each node has a /24 for its pods. */
 export const NODES_MAX = 100;
+/** Hollow nodes need no addresses, and share processes. */
+export const HOLLOW_NODES_MAX = 1000;
 export const CONTROL_PLANE_MAX = 9;
 
 /** The n-th address of a network: `10.96.0.0/16`, 10 → `10.96.0.10`. */

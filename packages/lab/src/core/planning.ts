@@ -2,7 +2,7 @@
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
-import { labNetworks } from './ip-family.ts';
+import { labNetworks, withRoomFor } from './ip-family.ts';
 import {
   type ApiListener,
   hostAddress,
@@ -167,6 +167,7 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
   });
   return {
     ...plan,
+    clusterCidr: withRoomFor(wanted.node, plan.clusterCidr),
     insecurePort: request.insecurePort ?? plan.insecurePort,
     registries: request.registries ?? plan.registries,
     historyMs: request.historyMs ?? plan.historyMs,

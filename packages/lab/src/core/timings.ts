@@ -1,4 +1,4 @@
-import type { Timings } from './plan.ts';
+import { type LabPlan, membersOf, type Timings } from './plan.ts';
 
 /** The timings of a lab. Both sets run the same code. Values are seconds unless the name says otherwise. */
 export interface Clocks {
@@ -66,4 +66,25 @@ const CLOCKS: Readonly<Record<Timings, Clocks>> = {
 
 export function clocksOf(timings: Timings): Clocks {
   return CLOCKS[timings];
+}
+
+/** Each renewal is a write to the store, so a larger lab renews less often. */
+const RENEWALS_PER_SECOND = 100;
+/** With longer intervals, the pods of a dead node would not run elsewhere within half a minute. */
+const SLOWDOWN_MAX = 5;
+
+/** The timings of this lab. Those of nodes are slower with more than 100 of them. */
+export function clocksOfLab(plan: LabPlan): Clocks {
+  const clocks = CLOCKS[plan.timings];
+  if (plan.timings !== 'lab') return clocks;
+  const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));
+  if (slowdown <= 1) return clocks;
+  return {
+    ...clocks,
+    nodeLease: clocks.nodeLease * slowdown,
+    nodeStatusUpdate: clocks.nodeStatusUpdate * slowdown,
+    nodeMonitorPeriodMs: clocks.nodeMonitorPeriodMs * slowdown,
+    nodeMonitorGraceMs: clocks.nodeMonitorGraceMs * slowdown,
+    nodeStartupGraceMs: CLOCKS.kubernetes.nodeStartupGraceMs,
+  };
 }

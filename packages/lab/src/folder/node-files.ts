@@ -17,12 +17,10 @@ const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
  * file come first, then those that the machine has at this start.
  */
 export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void> {
-  const hasEngines = plan.driver !== 'hollow';
+  if (plan.driver === 'hollow') return;
   const own = plan.registries ?? {};
-  const registries = mergeRegistries([own, ...(hasEngines ? await machineRegistries(plan) : [])]);
-  const authorities = hasEngines
-    ? [...(own.certificates ?? []).flatMap(readCertificates), ...privateAuthorities()]
-    : [];
+  const registries = mergeRegistries([own, ...(await machineRegistries(plan))]);
+  const authorities = [...(own.certificates ?? []).flatMap(readCertificates), ...privateAuthorities()];
   for (const node of membersOf(plan, 'node')) {
     const config = folder.config(node.name);
     const certs = join(config, 'certs');

@@ -15,7 +15,12 @@ export function spawnProcess(
   const log = spec.logFile === undefined ? undefined : openLog(spec.logFile);
   const child = spawnChild(spec.command, spec.args, {
     detached: spec.sharesGroup !== true,
-    stdio: ['ignore', log ?? 'inherit', log ?? 'inherit', ...(onMessage === undefined ? [] : ['ipc' as const])],
+    stdio: [
+      'ignore',
+      log ?? 'inherit',
+      log ?? 'inherit',
+      ...(onMessage === undefined ? [] : ['ipc' as const]),
+    ],
     env: { ...process.env, ...spec.env },
   });
   if (typeof log === 'number') closeSync(log);

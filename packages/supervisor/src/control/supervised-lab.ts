@@ -75,7 +75,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
     },
     async operate(member, operation) {
       const lab = await openFolder(folder);
-      await operate(lab, requireMember(lab.plan, member), operation);
+      await operate(lab, [requireMember(lab.plan, member)], operation);
     },
   };
 }

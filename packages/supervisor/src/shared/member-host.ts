@@ -61,7 +61,9 @@ class HostedMember implements RunningProcess {
       .catch((err: unknown) => this.#fail('start failed', err));
     this.ended = this.#end.promise.then(async (how) => {
       // A start that is under way may still add parts.
-      const stopped = this.#enclosure.run(() => Promise.all([this.#stopParts(), started.then(this.#stopParts)]));
+      const stopped = this.#enclosure.run(() =>
+        Promise.all([this.#stopParts(), started.then(this.#stopParts)]),
+      );
       const late = Promise.withResolvers<void>();
       const timer = clock.setTimer(CLEAN_UP_MS, late.resolve);
       await Promise.race([stopped, late.promise]);
@@ -92,7 +94,10 @@ class HostedMember implements RunningProcess {
   async #start(load: typeof loadProgram): Promise<void> {
     const [component = '', ...words] = this.#spec.words;
     const { member, argv } = await load(component, words, (shutDown) => (this.#shutDown = shutDown));
-    this.#log = this.#logger(member.name, Number(argv.findLast((word) => word.startsWith('--v='))?.slice(4)) >= 4);
+    this.#log = this.#logger(
+      member.name,
+      Number(argv.findLast((word) => word.startsWith('--v='))?.slice(4)) >= 4,
+    );
     const { clock, fatal } = this.#enclosure;
     const prepared = await prepareMember(member, argv, { log: this.#log, clock, fatal });
     if (typeof prepared === 'string') throw new UsageError('these arguments only ask for a text');
@@ -110,7 +115,7 @@ class HostedMember implements RunningProcess {
     this.#endAs('exit 1');
   }
 
-  /** SHARE-2: from this moment the member sends and logs nothing, like a process that has died. Its parts stop only to free their memory. */
+  /** SHARE-2: from this moment the member sends and logs nothing, like a process that has died. */
   #endAs(how: string): void {
     this.#isEnding = true;
     this.#enclosure.setCut(true);

@@ -22,7 +22,11 @@ export async function loadProgram(
   onShutdown: OnShutdown,
 ): Promise<{ readonly member: Member; readonly argv: readonly string[] }> {
   if (component === 'node')
-    return loadProgram('kubelet', (await import('@kubelab/node/hollow')).hollowKubeletArguments(argv), onShutdown);
+    return loadProgram(
+      'kubelet',
+      (await import('@kubelab/node/hollow')).hollowKubeletArguments(argv),
+      onShutdown,
+    );
   const load = MEMBERS[component];
   if (load === undefined) throw new Error(`"${component}" cannot share a process`);
   return { member: await load(onShutdown), argv };

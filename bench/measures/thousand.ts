@@ -1,0 +1,80 @@
+import { cpuSeconds, descendants, pssMegabytes } from '@kubelab/component-base/processes';
+import { askSupervisor } from '@kubelab/lab/drivers/supervisor-protocol';
+import { LabFolder } from '@kubelab/lab/folder/folder';
+import type { TestLab } from '../../tests/support/lab.ts';
+import type { Measure, Row } from '../core/measure.ts';
+import { sum } from '../core/stats.ts';
+import { createDeployment, startLab } from '../support/bench-lab.ts';
+import { isServing, PodWatch, type WatchedPod } from '../support/pod-watch.ts';
+
+const PODS = 10_000;
+const PODS_PER_NODE = 10;
+const READY_S = 30;
+const MEMORY_MB = 2000;
+const PODS_PER_SECOND = 150;
+const HEAL_S = 30;
+const WAIT_MS = 300_000;
+
+/** A hollow lab with a node for every ten pods: its start, one Deployment of all the pods, and the death of a tenth of the nodes. */
+export const thousand: Measure = {
+  name: 'thousand',
+  summary: '1,000 hollow nodes: ready, memory, 10,000 pods, a tenth killed (--pods sets the size)',
+  async run(context) {
+    const podCount = context.pods ?? PODS;
+    const nodeCount = Math.max(2, Math.ceil(podCount / PODS_PER_NODE));
+    const { lab, client, readySeconds } = await startLab(context, 'hollow', [`--nodes=${nodeCount}`]);
+    context.tell(`${nodeCount} nodes are ready after ${readySeconds.toFixed(1)} s`);
+    const empty = await usage(lab);
+    const pods = await PodWatch.start(context, client);
+
+    const createdMs = performance.now();
+    await createDeployment(client, 'any', podCount);
+    const runningMs = await pods.untilCount('all pods run', isServing, podCount, WAIT_MS);
+    const full = await usage(lab);
+    const perSecond = podCount / ((runningMs - createdMs) / 1000);
+    context.tell(`${podCount} pods run, ${perSecond.toFixed(0)} a second`);
+
+    const killed = Math.ceil(nodeCount / 10);
+    const survives = (pod: WatchedPod) =>
+      isServing(pod) && Number(pod.spec.nodeName?.slice('node-'.length)) > killed;
+    const killedMs = performance.now();
+    await lab.ok(['kill', `node-1..${killed}`]);
+    const healedMs = await pods.untilCount('all pods run on living nodes', survives, podCount, WAIT_MS);
+
+    const cpuMs = (1000 * (full.cpu - empty.cpu)) / podCount;
+    return [
+      {
+        what: `${nodeCount} nodes ready`,
+        unit: 's',
+        value: readySeconds,
+        atMost: READY_S,
+        note: `${empty.cpu.toFixed(1)} s of the members' CPU`,
+      },
+      { what: 'all processes without pods, PSS', unit: 'MB', value: empty.megabytes, atMost: MEMORY_MB },
+      {
+        what: `${podCount} pods from creation to Running`,
+        unit: 's',
+        value: podCount / perSecond,
+        atMost: podCount / PODS_PER_SECOND,
+        note: `${perSecond.toFixed(0)} a second, ${cpuMs.toFixed(1)} ms of CPU each`,
+      },
+      { what: 'all processes with the pods, PSS', unit: 'MB', value: full.megabytes },
+      {
+        what: `${killed} nodes killed until their pods run elsewhere`,
+        unit: 's',
+        value: (healedMs - killedMs) / 1000,
+        atMost: HEAL_S,
+      },
+    ] satisfies Row[];
+  },
+};
+
+/** The memory and the CPU time so far of the supervisor and all members. */
+async function usage(lab: TestLab): Promise<{ readonly megabytes: number; readonly cpu: number }> {
+  const reply = await askSupervisor(new LabFolder(lab.name, lab.home).socket, { op: 'status' });
+  if (reply?.ok !== true) throw new Error("the lab's supervisor does not answer");
+  const pids = (await descendants([reply.pid])).map(({ pid }) => pid);
+  const total = async (read: (pid: number) => Promise<number | undefined>) =>
+    sum(await Promise.all(pids.map(async (pid) => (await read(pid)) ?? 0)));
+  return { megabytes: await total(pssMegabytes), cpu: await total(cpuSeconds) };
+}

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { suite, test } from 'node:test';
+import { SMALL_LAB, testAllocator, testPlan } from '../testing/plans.ts';
+import { asRanges, listNames, namesOf } from './member-ranges.ts';
+import { membersOf } from './plan.ts';
+import { extendPlan } from './planning.ts';
+import { relocatePlan } from './relocate-plan.ts';
+import { clocksOf, clocksOfLab } from './timings.ts';
+
+const hollow = (nodes: number) => testPlan({ driver: 'hollow', nodes });
+
+suite('many nodes', () => {
+  test('PLAN-1 a lab that grows keeps its processes, and its new nodes share others', () => {
+    const grown = extendPlan(hollow(5), { ...SMALL_LAB, driver: 'hollow', nodes: 300 }, testAllocator());
+    for (const plan of [grown, relocatePlan(grown, 'restored', testAllocator())]) {
+      const groups = Map.groupBy(membersOf(plan, 'node'), ({ process }) => process);
+      assert.deepEqual(
+        [...groups].map(([name, { length }]) => [name, length]),
+        [
+          [undefined, 5],
+          ['hollow-nodes-1', 245],
+          ['hollow-nodes-2', 50],
+        ],
+      );
+    }
+    assert.ok(testPlan({ nodes: 6 }).members.every(({ process }) => process === undefined));
+  });
+
+  test("default pod networks are widened for more than 256 nodes, and a user's own stay", () => {
+    assert.equal(hollow(256).clusterCidr, '10.244.0.0/16');
+    const large = { driver: 'hollow', nodes: 257 } as const;
+    assert.equal(testPlan({ ...large, ipFamily: 'dual' }).clusterCidr, '10.244.0.0/14,fd00:10:244::/54');
+    assert.equal(testPlan({ ...large, network: { podSubnet: '10.0.0.0/12' } }).clusterCidr, '10.0.0.0/12');
+  });
+
+  test('Leases last longer in labs of more than 100 nodes', () => {
+    assert.deepEqual(clocksOfLab(hollow(100)), clocksOf('lab'));
+    assert.deepEqual(
+      [101, 400, 1000].map((nodes) => clocksOfLab(hollow(nodes)).nodeLease),
+      [8, 16, 20],
+    );
+    assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
+  });
+
+  test('a range names its ends and the members between them', () => {
+    const plan = { members: hollow(5).members.filter(({ name }) => name !== 'node-3') };
+    for (const word of ['node-2..5', 'node-5..2', 'node-2..node-5'])
+      assert.deepEqual(namesOf(plan, word), ['node-2', 'node-4', 'node-5']);
+    assert.deepEqual(namesOf(plan, 'node-4..99999999999'), ['node-4', 'node-5', 'node-99999999999']);
+    assert.deepEqual(namesOf(plan, 'node-1..'), ['node-1..']);
+  });
+
+  test('a list of many names stays short', () => {
+    const nodes = (...indexes: number[]) => indexes.map((index) => `node-${index}`);
+    assert.deepEqual(asRanges(['lb-1', ...nodes(2, 3, 9, 10, 11)]), [
+      'lb-1',
+      'node-2',
+      'node-3',
+      'node-9..11',
+    ]);
+    const odd = nodes(...Array.from({ length: 50 }, (_, i) => 2 * i + 1));
+    assert.equal(listNames(odd), 'node-1, node-3, node-5, … (50 in all)');
+  });
+});

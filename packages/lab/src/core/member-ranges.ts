@@ -1,0 +1,36 @@
+/** Many members in one word: `node-1..100` stands for `node-1` to `node-100`. Pure. */
+import type { LabPlan } from './plan.ts';
+
+/** The names that a word stands for. Both ends of a range are among them, whether the plan has them or not, and no others that it lacks. */
+export function namesOf(plan: Pick<LabPlan, 'members'>, word: string): string[] {
+  const [, kind, from, to] = /^(.+)-(\d+)\.\.(?:\1-)?(\d+)$/.exec(word) ?? [];
+  if (kind === undefined) return [word];
+  const [first = 0, last = 0] = [Number(from), Number(to)].toSorted((a, b) => a - b);
+  const between = plan.members
+    .filter((member) => member.kind === kind && member.index > first && member.index < last)
+    .toSorted((a, b) => a.index - b.index);
+  return [...new Set([`${kind}-${first}`, ...between.map(({ name }) => name), `${kind}-${last}`])];
+}
+
+/** The names in their order, with a range for each run of three or more. */
+export function asRanges(names: readonly string[]): string[] {
+  const runs: string[][] = [];
+  for (const name of names) {
+    const run = runs.at(-1);
+    const next = run?.at(-1)?.replace(/\d+$/, (index) => String(Number(index) + 1));
+    if (name === next) run?.push(name);
+    else runs.push([name]);
+  }
+  return runs.flatMap((run) => (run.length < 3 ? run : `${run[0]}..${/\d+$/.exec(run.at(-1) ?? '')?.[0]}`));
+}
+
+const WORDS_MAX = 12;
+
+/** The names for a line of text, which stays short however many they are. */
+export function listNames(names: readonly string[]): string {
+  if (names.length <= WORDS_MAX) return names.join(', ');
+  const words = asRanges(names);
+  return words.length <= WORDS_MAX
+    ? words.join(', ')
+    : `${words.slice(0, 3).join(', ')}, … (${names.length} in all)`;
+}
