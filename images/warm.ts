@@ -13,6 +13,7 @@ import { COMPONENTS, sourceOf } from '../packages/lab/src/self.ts';
 const LAZY = [
   '@kubelab/api/server',
   '@kubelab/pki',
+  '@kubelab/pki/certificate-request',
   '@kubelab/rpc/client',
   'dockerode',
   'jose',

@@ -1,21 +1,17 @@
-// @peculiar/x509 needs this addition to `Reflect` while it loads.
-import * as _reflectMetadata from 'reflect-metadata';
-import { createPublicKey, webcrypto } from 'node:crypto';
+/** Makes X.509 certificates (RFC 5280) with Node's own cryptography. ADR 0054 says why no library does it. */
 import {
-  AuthorityKeyIdentifierExtension,
-  BasicConstraintsExtension,
-  cryptoProvider,
-  ExtendedKeyUsage,
-  ExtendedKeyUsageExtension,
-  KeyUsageFlags,
-  KeyUsagesExtension,
-  SubjectAlternativeNameExtension,
-  SubjectKeyIdentifierExtension,
-  X509Certificate,
-  X509CertificateGenerator,
-} from '@peculiar/x509';
-
-cryptoProvider.set(globalThis.crypto);
+  createHash,
+  createPrivateKey,
+  generateKeyPair,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  sign,
+} from 'node:crypto';
+import { promisify } from 'node:util';
+import { DerReader } from '@kubelab/api/der';
+import { parseIp } from '@kubelab/component-base/ip';
+import * as der from './der.ts';
 
 /** A certificate and its private key, both PEM (key: PKCS #8). */
 export interface KeyPair {
@@ -33,33 +29,47 @@ export interface CertificateRequest {
   readonly validDays?: number;
 }
 
-export const EC = { name: 'ECDSA', namedCurve: 'P-256' } as const;
-export const SIGNING_ALGORITHM = { name: 'ECDSA', hash: 'SHA-256' } as const;
+/** A name in DER, with its keys. */
+interface Party {
+  readonly name: Buffer;
+  /** A SubjectPublicKeyInfo. */
+  readonly publicKey: Buffer;
+  readonly privateKey: KeyObject;
+}
+
 const DAY_MS = 86_400_000;
 /** Certificates become valid a little before they are made, because the clocks of the members differ. */
 export const CLOCK_SKEW_MS = 5 * 60_000;
 const AUTHORITY_DAYS = 3650;
 
+const ID = {
+  commonName: der.objectId('2.5.4.3'),
+  organization: der.objectId('2.5.4.10'),
+  subjectKeyIdentifier: der.objectId('2.5.29.14'),
+  keyUsage: der.objectId('2.5.29.15'),
+  subjectAltName: der.objectId('2.5.29.17'),
+  basicConstraints: der.objectId('2.5.29.19'),
+  authorityKeyIdentifier: der.objectId('2.5.29.35'),
+  extendedKeyUsage: der.objectId('2.5.29.37'),
+  server: der.objectId('1.3.6.1.5.5.7.3.1'),
+  client: der.objectId('1.3.6.1.5.5.7.3.2'),
+  ecdsaWithSha256: der.objectId('1.2.840.10045.4.3.2'),
+};
+/** The tags that RFC 5280 gives to optional fields and to the kinds of names. */
+const TAG = { version: 0xa0, extensions: 0xa3, keyIdentifier: 0x80, dnsName: 0x82, ipAddress: 0x87 };
+const VERSION_3 = der.tagged(TAG.version, der.integer(Buffer.of(2)));
+/** Key usages are bits, counted from the left: 0 is digitalSignature, 5 keyCertSign, 6 cRLSign. */
+const SIGNS = der.bitString(Buffer.of(0b1000_0000), 7);
+const SIGNS_CERTIFICATES = der.bitString(Buffer.of(0b1000_0110), 1);
+
 /** A self-signed certificate authority (ECDSA P-256). */
 export async function createAuthority(commonName: string, nowMs: number): Promise<KeyPair> {
-  const keys = await webcrypto.subtle.generateKey(EC, true, ['sign', 'verify']);
-  const cert = await X509CertificateGenerator.createSelfSigned({
-    serialNumber: serialNumber(),
-    name: `CN=${commonName}`,
-    notBefore: new Date(nowMs - CLOCK_SKEW_MS),
-    notAfter: new Date(nowMs + AUTHORITY_DAYS * DAY_MS),
-    keys,
-    signingAlgorithm: SIGNING_ALGORITHM,
-    extensions: [
-      new BasicConstraintsExtension(true, undefined, true),
-      new KeyUsagesExtension(
-        KeyUsageFlags.keyCertSign | KeyUsageFlags.digitalSignature | KeyUsageFlags.cRLSign,
-        true,
-      ),
-      await SubjectKeyIdentifierExtension.create(keys.publicKey),
-    ],
-  });
-  return { cert: `${cert.toString('pem')}\n`, key: await privatePem(keys.privateKey) };
+  const own = newParty(commonName, []);
+  return certify(own, own, validity(nowMs, AUTHORITY_DAYS), [
+    critical(ID.basicConstraints, der.sequence(der.TRUE)),
+    critical(ID.keyUsage, SIGNS_CERTIFICATES),
+    extension(ID.subjectKeyIdentifier, der.octetString(keyIdentifier(own))),
+  ]);
 }
 
 /** A certificate signed by `authority`, with a key of its own. */
@@ -68,71 +78,124 @@ export async function issueCertificate(
   request: CertificateRequest,
   nowMs: number,
 ): Promise<KeyPair> {
-  const keys = await webcrypto.subtle.generateKey(EC, true, ['sign', 'verify']);
-  const issuer = new X509Certificate(authority.cert);
+  const {
+    commonName,
+    organizations = [],
+    dnsNames = [],
+    ipAddresses = [],
+    usages,
+    validDays = 365,
+  } = request;
+  const issuer = partyOf(authority);
   const names = [
-    ...(request.dnsNames ?? []).map((value) => ({ type: 'dns', value }) as const),
-    ...(request.ipAddresses ?? []).map((value) => ({ type: 'ip', value }) as const),
+    ...dnsNames.map((name) => der.tagged(TAG.dnsName, Buffer.from(name))),
+    ...ipAddresses.map((address) => der.tagged(TAG.ipAddress, addressBytes(address))),
   ];
-  const cert = await X509CertificateGenerator.create({
-    serialNumber: serialNumber(),
-    subject: [{ CN: [request.commonName] }, ...(request.organizations ?? []).map((name) => ({ O: [name] }))],
-    issuer: issuer.subject,
-    notBefore: new Date(nowMs - CLOCK_SKEW_MS),
-    notAfter: new Date(nowMs + (request.validDays ?? 365) * DAY_MS),
-    publicKey: keys.publicKey,
-    signingKey: await importSigningKey(authority.key),
-    signingAlgorithm: SIGNING_ALGORITHM,
-    extensions: [
-      new BasicConstraintsExtension(false, undefined, true),
-      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-      new ExtendedKeyUsageExtension(
-        request.usages.map((usage) =>
-          usage === 'server' ? ExtendedKeyUsage.serverAuth : ExtendedKeyUsage.clientAuth,
-        ),
-      ),
-      await AuthorityKeyIdentifierExtension.create(issuer),
-      ...(names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)]),
-    ],
-  });
-  return { cert: `${cert.toString('pem')}\n`, key: await privatePem(keys.privateKey) };
+  return certify(newParty(commonName, organizations), issuer, validity(nowMs, validDays), [
+    critical(ID.basicConstraints, der.sequence()),
+    critical(ID.keyUsage, SIGNS),
+    extension(ID.extendedKeyUsage, der.sequence(...usages.map((usage) => ID[usage]))),
+    extension(ID.authorityKeyIdentifier, der.sequence(der.tagged(TAG.keyIdentifier, keyIdentifier(issuer)))),
+    ...(names.length === 0 ? [] : [extension(ID.subjectAltName, der.sequence(...names))]),
+  ]);
 }
 
-/** The service-account signing pair (RSA 2048, RS256): private PKCS #8 and public SPKI, PEM. */
-export async function createServiceAccountKeys(): Promise<{
-  readonly privateKey: string;
-  readonly publicKey: string;
-}> {
-  const keys = await webcrypto.subtle.generateKey(
-    {
-      name: 'RSASSA-PKCS1-v1_5',
-      modulusLength: 2048,
-      publicExponent: new Uint8Array([1, 0, 1]),
-      hash: 'SHA-256',
-    },
-    true,
-    ['sign', 'verify'],
-  );
-  const privateKey = await privatePem(keys.privateKey);
+/**
+ * The service-account signing pair, PEM: private PKCS #8 and public SPKI. RSA 2048 (RS256) is what kubeadm makes. P-256 (ES256) needs no
+ * search for primes.
+ */
+export async function createServiceAccountKeys(
+  type: 'rsa' | 'ec' = 'rsa',
+): Promise<{ readonly privateKey: string; readonly publicKey: string }> {
+  const keys = type === 'ec' ? newKeys() : await promisify(generateKeyPair)('rsa', { modulusLength: 2048 });
   return {
-    privateKey,
-    publicKey: createPublicKey(privateKey).export({ type: 'spki', format: 'pem' }).toString(),
+    privateKey: privatePem(keys.privateKey),
+    publicKey: keys.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
   };
 }
 
-export async function privatePem(key: webcrypto.CryptoKey): Promise<string> {
-  const der = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', key)).toString('base64');
-  return `-----BEGIN PRIVATE KEY-----\n${der.replace(/.{64}/g, '$&\n').trimEnd()}\n-----END PRIVATE KEY-----\n`;
-}
-
-export function importSigningKey(pem: string): Promise<webcrypto.CryptoKey> {
-  const der = Buffer.from(pem.replace(/-----[^-]+-----|\s/g, ''), 'base64');
-  return webcrypto.subtle.importKey('pkcs8', der, EC, false, ['sign']);
-}
-
 /** 63 random bits, so that the number is positive in DER. */
-export function serialNumber(): string {
-  const bytes = webcrypto.getRandomValues(new Uint8Array(8));
+export function serialNumber(): Buffer {
+  const bytes = randomBytes(8);
   bytes[0] = (bytes[0] ?? 0) & 0x7f || 1;
-  return Buffer.from(bytes).toString('hex');
+  return bytes;
+}
+
+function certify(subject: Party, issuer: Party, valid: Buffer, extensions: readonly Buffer[]): KeyPair {
+  const algorithm = der.sequence(ID.ecdsaWithSha256);
+  const fields = der.sequence(
+    VERSION_3,
+    der.integer(serialNumber()),
+    algorithm,
+    issuer.name,
+    valid,
+    subject.name,
+    subject.publicKey,
+    der.tagged(TAG.extensions, der.sequence(...extensions)),
+  );
+  const cert = der.sequence(fields, algorithm, der.bitString(sign('sha256', fields, issuer.privateKey)));
+  const lines = cert.toString('base64').replaceAll(/.{1,64}/g, '$&\n');
+  return {
+    cert: `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`,
+    key: privatePem(subject.privateKey),
+  };
+}
+
+function newKeys() {
+  return generateKeyPairSync('ec', { namedCurve: 'P-256' });
+}
+
+function newParty(commonName: string, organizations: readonly string[]): Party {
+  const part = (id: Buffer, value: string) => der.setOfOne(der.sequence(id, der.text(value)));
+  const { publicKey, privateKey } = newKeys();
+  return {
+    name: der.sequence(
+      part(ID.commonName, commonName),
+      ...organizations.map((name) => part(ID.organization, name)),
+    ),
+    publicKey: publicKey.export({ type: 'spki', format: 'der' }),
+    privateKey,
+  };
+}
+
+function partyOf({ cert, key }: KeyPair): Party {
+  const fields = new DerReader(pemBytes(cert)).enter().enter();
+  // The subject is the sixth field, as in `certify`.
+  for (let i = 0; i < 5; i++) fields.read();
+  return { name: fields.read().whole, publicKey: fields.read().whole, privateKey: createPrivateKey(key) };
+}
+
+/** The SHA-1 of the key's bits. They follow its algorithm, and a byte that counts the unused bits. */
+function keyIdentifier({ publicKey }: Party): Buffer {
+  const fields = new DerReader(publicKey).enter();
+  fields.read();
+  return createHash('sha1').update(fields.read().content.subarray(1)).digest();
+}
+
+function validity(nowMs: number, days: number): Buffer {
+  return der.sequence(der.time(nowMs - CLOCK_SKEW_MS), der.time(nowMs + days * DAY_MS));
+}
+
+function extension(id: Buffer, value: Buffer): Buffer {
+  return der.sequence(id, der.octetString(value));
+}
+
+/** An extension that whoever accepts the certificate has to understand. */
+function critical(id: Buffer, value: Buffer): Buffer {
+  return der.sequence(id, der.TRUE, der.octetString(value));
+}
+
+function addressBytes(text: string): Buffer {
+  const address = parseIp(text);
+  if (address === undefined) throw new Error(`"${text}" is no IP address`);
+  return Buffer.from(address.value.toString(16).padStart(address.family === 'IPv4' ? 8 : 32, '0'), 'hex');
+}
+
+export function privatePem(key: KeyObject): string {
+  return key.export({ type: 'pkcs8', format: 'pem' }).toString();
+}
+
+/** The content of the first block of a PEM text. */
+export function pemBytes(pem: string): Buffer {
+  return Buffer.from(/-----BEGIN [^-]+-----([^-]*)/.exec(pem)?.[1] ?? '', 'base64');
 }

@@ -1,9 +1,10 @@
 // @peculiar/x509 needs this addition to `Reflect` while it loads.
 import * as _reflectMetadata from 'reflect-metadata';
-import { webcrypto } from 'node:crypto';
+import { KeyObject, webcrypto } from 'node:crypto';
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
+  cryptoProvider,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
   KeyUsageFlags,
@@ -14,49 +15,14 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
-import {
-  CLOCK_SKEW_MS,
-  EC,
-  importSigningKey,
-  type KeyPair,
-  privatePem,
-  serialNumber,
-  SIGNING_ALGORITHM,
-} from './authority.ts';
+import { CLOCK_SKEW_MS, type KeyPair, pemBytes, privatePem, serialNumber } from './authority.ts';
 
-/** The contents of a PKCS #10 request (PEM). */
-export interface RequestedCertificate {
-  readonly commonName: string;
-  readonly organizations: readonly string[];
-  readonly dnsNames: readonly string[];
-  readonly ipAddresses: readonly string[];
-  readonly emailAddresses: readonly string[];
-  readonly uris: readonly string[];
-}
+cryptoProvider.set(globalThis.crypto);
+
+const EC = { name: 'ECDSA', namedCurve: 'P-256' } as const;
+const SIGNING_ALGORITHM = { name: 'ECDSA', hash: 'SHA-256' } as const;
 
 const SUBJECT_ALTERNATIVE_NAME = '2.5.29.17';
-
-/** Throws an Error if the text is not a certificate request. */
-export function certificateRequestOf(pem: string): RequestedCertificate {
-  if (!/-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----/.test(pem))
-    throw new Error('PEM block type must be CERTIFICATE REQUEST');
-  const request = new Pkcs10CertificateRequest(pem);
-  const names = namesOf(request);
-  const named = (type: string) => names.filter((name) => name.type === type).map(({ value }) => value);
-  return {
-    commonName: request.subjectName.getField('CN')[0] ?? '',
-    organizations: request.subjectName.getField('O'),
-    dnsNames: named('dns'),
-    ipAddresses: named('ip'),
-    emailAddresses: named('email'),
-    uris: named('url'),
-  };
-}
-
-function namesOf(request: Pkcs10CertificateRequest): readonly { type: string; value: string }[] {
-  const extension = request.extensions.find(({ type }) => type === SUBJECT_ALTERNATIVE_NAME);
-  return extension === undefined ? [] : new SubjectAlternativeNameExtension(extension.rawData).names.items;
-}
 
 const USAGE_FLAGS: Readonly<Record<string, number>> = {
   signing: KeyUsageFlags.digitalSignature,
@@ -97,14 +63,20 @@ export async function signCertificateRequest(
   const flags = wanted.usages.reduce((sum, usage) => sum | (USAGE_FLAGS[usage] ?? 0), 0);
   const extended = wanted.usages.flatMap((usage) => EXTENDED_USAGES[usage] ?? []);
   const cert = await X509CertificateGenerator.create({
-    serialNumber: serialNumber(),
+    serialNumber: serialNumber().toString('hex'),
     subject: request.subject,
     issuer: issuer.subject,
     notBefore: new Date(wanted.nowMs - CLOCK_SKEW_MS),
     // A certificate must not outlive the CA that signed it.
     notAfter: new Date(Math.min(wanted.nowMs + wanted.validMs, issuer.notAfter.getTime())),
     publicKey: request.publicKey,
-    signingKey: await importSigningKey(authority.key),
+    signingKey: await webcrypto.subtle.importKey(
+      'pkcs8',
+      new Uint8Array(pemBytes(authority.key)),
+      EC,
+      false,
+      ['sign'],
+    ),
     signingAlgorithm: SIGNING_ALGORITHM,
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
@@ -135,5 +107,5 @@ export async function createCertificateRequest(wanted: {
     signingAlgorithm: SIGNING_ALGORITHM,
     extensions: names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)],
   });
-  return { request: `${request.toString('pem')}\n`, key: await privatePem(keys.privateKey) };
+  return { request: `${request.toString('pem')}\n`, key: privatePem(KeyObject.from(keys.privateKey)) };
 }

@@ -5,6 +5,5 @@ export {
   issueCertificate,
   type KeyPair,
 } from './authority.ts';
-export * from './certificate-request.ts';
 export * from './kubeconfig.ts';
 export * from './lab-pki.ts';

@@ -21,6 +21,8 @@ export interface PkiPlan {
   /** First address of the service range, at which pods reach the API. */
   readonly apiServiceIp: string;
   readonly clusterDomain: string;
+  /** The type of the key that signs service account tokens. The default is RSA. */
+  readonly tokenKey?: 'rsa' | 'ec' | undefined;
 }
 
 export interface PkiMember {
@@ -51,7 +53,7 @@ export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number)
   const ca = await store.authority('pki/ca', 'kubernetes');
   const etcdCa = await store.authority('pki/etcd/ca', 'etcd-ca');
   const frontProxyCa = await store.authority('pki/front-proxy-ca', 'front-proxy-ca');
-  const serviceAccount = await store.serviceAccountKeys();
+  const serviceAccount = await store.serviceAccountKeys(plan.tokenKey);
   const admin = await store.pair('pki/admin', ca, {
     commonName: 'kubernetes-admin',
     organizations: ['system:masters'],
@@ -224,10 +226,12 @@ class PkiFolder {
     return this.#keyPair(path, () => issueCertificate(authority, request, this.#nowMs));
   }
 
-  async serviceAccountKeys(): Promise<{ readonly privateKey: string; readonly publicKey: string }> {
+  async serviceAccountKeys(
+    type: PkiPlan['tokenKey'],
+  ): Promise<{ readonly privateKey: string; readonly publicKey: string }> {
     const [privateKey, publicKey] = await Promise.all([this.#read('pki/sa.key'), this.#read('pki/sa.pub')]);
     if (privateKey !== undefined && publicKey !== undefined) return { privateKey, publicKey };
-    const made = await createServiceAccountKeys();
+    const made = await createServiceAccountKeys(type);
     await this.file('pki/sa.key', made.privateKey);
     await this.file('pki/sa.pub', made.publicKey);
     return made;

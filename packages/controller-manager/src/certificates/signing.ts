@@ -43,7 +43,7 @@ export function signingController(
         refusal = signer.refusal(certificateRequestOfPem(pem), spec.usages ?? []);
         if (refusal === undefined) {
           // Only loaded here, because the library is slow to load.
-          const { signCertificateRequest } = await import('@kubelab/pki');
+          const { signCertificateRequest } = await import('@kubelab/pki/certificate-request');
           const askedMs = Math.max(spec.expirationSeconds ?? Number.POSITIVE_INFINITY, SECONDS_MIN) * 1000;
           const validMs = Math.min(askedMs, flags['cluster-signing-duration']);
           const wanted = { usages: spec.usages ?? [], validMs, nowMs: clock.now() };

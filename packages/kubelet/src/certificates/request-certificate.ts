@@ -23,7 +23,7 @@ export async function requestCertificate(
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<CertificateFile> {
   // The library is slow to load, and only needed about once a year.
-  const { createCertificateRequest } = await import('@kubelab/pki');
+  const { createCertificateRequest } = await import('@kubelab/pki/certificate-request');
   const { request, key } = await createCertificateRequest({
     commonName: `system:node:${wanted.nodeName}`,
     organizations: ['system:nodes'],

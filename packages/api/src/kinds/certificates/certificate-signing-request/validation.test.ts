@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { createAuthority, createCertificateRequest } from '@kubelab/pki';
+import { createAuthority } from '@kubelab/pki';
+import { createCertificateRequest } from '@kubelab/pki/certificate-request';
 import { fieldErrorMessage } from '../../../field-errors.ts';
 import type { CertificateSigningRequest, CertificateSigningRequestStatus } from '../../../generated/types.ts';
 import { validateCertificateSigningRequest } from './validation.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import { suite, test } from 'node:test';
-import { createAuthority, createCertificateRequest, signCertificateRequest } from '@kubelab/pki';
+import { createAuthority } from '@kubelab/pki';
+import { createCertificateRequest, signCertificateRequest } from '@kubelab/pki/certificate-request';
 import { fieldErrorMessage } from '../../../field-errors.ts';
 import type { PodCertificateRequest, PodCertificateRequestStatus } from '../../../generated/types.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
