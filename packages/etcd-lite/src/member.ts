@@ -94,13 +94,13 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     const answers = { leaseRenew: lease.renew, leaseTimeToLive: lease.askTimeToLive, hashKv };
     peerListener.open(member.peerServiceOptions(answers));
     onStop(await startCorruptionCheck(member, hashKv, flags));
-    member.leadership.findLeader();
+    const isOneOfSeveral = (): boolean => member.clusterView.others().size > 0;
+    member.leadership.findLeader(!isOneOfSeveral());
     const clients = new ClientListeners(member, rpcs, flags, clientSecurity);
     // 5. The stop, in reverse order: hand over leadership, yield the cores to the other members, then close clients, peers and disk.
     onStop(() => peerServer.stop(STOP_GRACE_MS));
     onStop(() => clients.close(STOP_GRACE_MS));
     await clients.open();
-    const isOneOfSeveral = (): boolean => member.clusterView.others().size > 0;
     onStop(() => (hasOwnProcess && isOneOfSeveral() ? stepBack() : undefined));
     onStop(() => member.membershipManager.handover.toTransferee());
     if (isTuned) onStop(keepElectionsWarm(clock, isOneOfSeveral));

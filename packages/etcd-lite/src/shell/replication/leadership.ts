@@ -78,9 +78,10 @@ export class Leadership {
   /**
    * A member knows no leader when it starts, and if all members start together there is none. So it campaigns soon
    * instead of after an election timeout. Voters that have a leader refuse, and this member then gets that leader's
-   * next heartbeat.
+   * next heartbeat. The only member of a cluster has no rival, and campaigns at once.
    */
-  findLeader(): void {
+  findLeader(isAlone = false): void {
+    if (isAlone) this.#options.campaign();
     this.#campaignSoon(0);
   }
 
