@@ -333,7 +333,7 @@ export class Scheduler {
   #mayAccept(plugin: string, info: PodInfo, nodeName: string): boolean {
     const profile = this.#profileOf(info.pod);
     const rule = profile?.filters.find(({ name }) => name === plugin);
-    const node = this.#cache.nodes().find(({ name }) => name === nodeName);
+    const node = this.#cache.node(nodeName);
     if (rule?.isNodeLocal !== true || node === undefined) return true;
     const check = rule.filter(info, { nodes: [node], objects: this.#objects });
     return typeof check !== 'function' || check(node) === undefined;

@@ -40,8 +40,9 @@ export class SchedulerCache {
   }
 
   setNode(node: AnyNode): void {
-    this.#nodeInfo(node.metadata.name).setNode(node);
-    this.#known = undefined;
+    const info = this.#nodeInfo(node.metadata.name);
+    if (!info.isKnown) this.#known = undefined;
+    info.setNode(node);
   }
   removeNode(name: string): void {
     this.#nodes.get(name)?.setNode(undefined);

@@ -1,6 +1,6 @@
 import { type DeepReadonly, type Node, resourceAmounts, type ResourceAmounts } from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
-import type { PodInfo } from './pod-info.ts';
+import { hasPodAffinity, type PodInfo } from './pod-info.ts';
 
 export type AnyNode = DeepReadonly<Node>;
 
@@ -15,6 +15,8 @@ export class NodeInfo {
   #allocatable: ResourceAmounts = {};
   #imageBytes: ReadonlyMap<string, number> = new Map();
   readonly #pods = new Map<string, PodInfo>();
+  #withAffinity: readonly PodInfo[] = [];
+  #counts: Map<string, number> | undefined;
   readonly #requested: ResourceAmounts = {};
   readonly #nonZero = { cpu: 0, memory: 0 };
 
@@ -52,6 +54,14 @@ export class NodeInfo {
   pods(): MapIterator<PodInfo> {
     return this.#pods.values();
   }
+  /** The pods with terms about other pods. Most pods have none, so rules that only ask for these need not look at all pods of a cluster. */
+  get podsWithAffinity(): readonly PodInfo[] {
+    return this.#withAffinity;
+  }
+  /** Where `pod-counts.ts` remembers numbers about the pods. It is empty again when one of them comes, changes or goes. */
+  get counts(): Map<string, number> {
+    return (this.#counts ??= new Map());
+  }
 
   setNode(node: AnyNode | undefined): void {
     this.#node = node;
@@ -65,12 +75,14 @@ export class NodeInfo {
   addPod(info: PodInfo): void {
     assert(!this.#pods.has(info.key), 'SCHED-2', `${info.key} is on ${this.name} already`);
     this.#pods.set(info.key, info);
+    if (hasPodAffinity(info)) this.#withAffinity = [...this.#withAffinity, info];
     this.#count(info, 1);
   }
   removePod(key: string): void {
     const info = this.#pods.get(key);
     if (info === undefined) return;
     this.#pods.delete(key);
+    if (hasPodAffinity(info)) this.#withAffinity = this.#withAffinity.filter((other) => other !== info);
     this.#count(info, -1);
   }
 
@@ -83,6 +95,7 @@ export class NodeInfo {
   }
 
   #count(info: PodInfo, sign: 1 | -1): void {
+    this.#counts = undefined;
     for (const [name, amount] of Object.entries(info.requests)) {
       this.#requested[name] = (this.#requested[name] ?? 0) + sign * amount;
     }

@@ -63,6 +63,11 @@ export function podInfoOf(pod: AnyPod): PodInfo {
   };
 }
 
+export function hasPodAffinity(info: PodInfo): boolean {
+  const { affinity, antiAffinity, preferredAffinity, preferredAntiAffinity } = info;
+  return affinity.length + antiAffinity.length + preferredAffinity.length + preferredAntiAffinity.length > 0;
+}
+
 function nonZeroRequests(pod: AnyPod): { cpu: number; memory: number } {
   const withDefaults = (container: AnyPod['spec']['containers'][number]) => ({
     ...container,

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Node, Pod, PodDisruptionBudget } from '@kubelab/api';
-import { seededRandom } from '@kubelab/component-base';
 import { buildProfile } from '../profile.ts';
 import { clusterOf, node, pod } from '../testing/fixtures.ts';
 import type { ClusterObjects } from './framework.ts';
 import type { PodInfo } from './pod-info.ts';
 import { planPreemption } from './preemption.ts';
-import { selectNode } from './select-node.ts';
+import { findFeasible } from './select-node.ts';
 
 function plan(
   incoming: PodInfo,
@@ -17,9 +16,9 @@ function plan(
   const profile = buildProfile();
   const cluster = clusterOf(nodes, objects);
   const nominations = new Map();
-  const selection = selectNode(incoming, profile, { cluster, nominations, random: seededRandom(1) });
-  assert.ok(selection.node === undefined, 'it does not fit without');
-  const result = planPreemption(incoming, { profile, cluster, nominations, diagnosis: selection.diagnosis });
+  const { diagnosis } = findFeasible(incoming, profile, { cluster, nominations });
+  assert.ok(diagnosis !== undefined, 'it does not fit without');
+  const result = planPreemption(incoming, { profile, cluster, nominations, diagnosis });
   if (result.nodeName === undefined) return result.message;
   return `${result.nodeName}: ${result.victims.map(({ pod }) => pod.metadata.name).join(' ')}`;
 }

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '@kubelab/api';
-import { seededRandom } from '@kubelab/component-base';
 import { buildProfile } from '../profile.ts';
 import { clusterOf, node, pod } from '../testing/fixtures.ts';
 import { fitMessage } from './fit-message.ts';
-import { selectNode } from './select-node.ts';
+import { findFeasible } from './select-node.ts';
 
 const forNodes = (...terms: readonly (readonly string[])[]): Partial<Pod['spec']> => {
   const nodeSelectorTerms = terms.map((values) => ({
@@ -23,9 +22,11 @@ const cluster = clusterOf([
 
 test('nodes that a pod does not name count as such, whatever else is wrong with them', () => {
   const messageFor = (spec: Partial<Pod['spec']>) => {
-    const input = { cluster, nominations: new Map(), random: seededRandom(1) };
-    const { node: found, ...rest } = selectNode(pod('p', { cpu: '2', spec }), buildProfile(), input);
-    return 'diagnosis' in rest ? fitMessage(rest.diagnosis) : `on ${found?.name}`;
+    const { diagnosis } = findFeasible(pod('p', { cpu: '2', spec }), buildProfile(), {
+      cluster,
+      nominations: new Map(),
+    });
+    return diagnosis && fitMessage(diagnosis);
   };
   assert.equal(
     messageFor(forNodes(['a'])),

@@ -9,10 +9,6 @@ export interface Verdict extends Rejection {
   readonly plugin: string;
 }
 
-export type Selection =
-  | { readonly node: NodeInfo }
-  | { readonly node?: undefined; readonly diagnosis: Diagnosis };
-
 /** Why no node fits. */
 export interface Diagnosis {
   readonly nodeCount: number;
@@ -24,19 +20,11 @@ export interface Diagnosis {
 /** Pods that have preempted others and wait for their place, by node name. */
 export type Nominations = ReadonlyMap<string, readonly PodInfo[]>;
 
-export interface SelectionInput {
+export interface SearchInput {
   readonly cluster: ClusterView;
   readonly nominations: Nominations;
-  readonly random: Random;
   /** Index at which the search begins. Each search continues where the previous one stopped. */
   readonly firstIndex?: number;
-}
-
-export function selectNode(pod: PodInfo, profile: Profile, input: SelectionInput): Selection {
-  const found = findFeasible(pod, profile, input);
-  if (found.diagnosis !== undefined) return found;
-  const { feasible } = found;
-  return { node: pickBest(feasible, scoreNodes(pod, profile, input.cluster, feasible), input.random) };
 }
 
 export type Search =
@@ -53,7 +41,7 @@ export type Search =
 export function findFeasible(
   pod: PodInfo,
   profile: Profile,
-  { cluster, nominations, firstIndex = 0 }: Omit<SelectionInput, 'random'>,
+  { cluster, nominations, firstIndex = 0 }: SearchInput,
 ): Search {
   const nodeCount = cluster.nodes.length;
   const filters = prepareFilters(pod, profile, cluster);
@@ -120,10 +108,10 @@ export function runFiltersWithNominated(
   filters: readonly PreparedFilter[],
   nominations: Nominations,
 ): Verdict | undefined {
-  const nominated = (nominations.get(node.name) ?? []).filter(
-    ({ key, priority }) => key !== pod.key && priority >= pod.priority,
-  );
-  if (nominated.length > 0) {
+  const nominated = nominations
+    .get(node.name)
+    ?.filter(({ key, priority }) => key !== pod.key && priority >= pod.priority);
+  if (nominated !== undefined && nominated.length > 0) {
     const withNominated = node.clone();
     for (const nominatedPod of nominated) withNominated.addPod(nominatedPod);
     const verdict = runFilters(withNominated, filters);
@@ -164,9 +152,11 @@ export function scoreByRule(
 }
 
 export function totalsOf(rules: readonly RuleScores[], count: number): number[] {
-  const totals = Array.from({ length: count }, () => 0);
-  for (const { scores } of rules) {
-    for (const [index, score] of scores.entries()) totals[index] = (totals[index] ?? 0) + score;
+  const totals: number[] = [];
+  for (let index = 0; index < count; index++) {
+    let total = 0;
+    for (const { scores } of rules) total += scores[index] ?? 0;
+    totals.push(total);
   }
   return totals;
 }

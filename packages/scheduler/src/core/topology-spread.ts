@@ -1,10 +1,10 @@
 /** Code that the filter and the score of PodTopologySpread share: the constraints of a pod, and the pods and nodes that count for them. */
 import {
   type DeepReadonly,
-  isTerminating,
-  type LabelMatcher,
+  LabelMatcher,
   labelSelectorMatcher,
   labelSetMatcher,
+  nothing,
   requiredNodeAffinity,
   type TopologySpreadConstraint,
   untolerated,
@@ -67,15 +67,9 @@ export function defaultConstraints(
 function selectorOf(pod: AnyPod, constraint: DeepReadonly<TopologySpreadConstraint>): LabelMatcher {
   const matcher = labelSelectorMatcher(constraint.labelSelector);
   const keys = (constraint.matchLabelKeys ?? []).filter((key) => pod.metadata.labels?.[key] !== undefined);
-  if (keys.length === 0) return matcher;
+  if (keys.length === 0 || matcher === nothing) return matcher;
   const own = labelSetMatcher(Object.fromEntries(keys.map((key) => [key, pod.metadata.labels?.[key]])));
-  return bothOf(matcher, own);
-}
-
-function bothOf(a: LabelMatcher, b: LabelMatcher): LabelMatcher {
-  const both = Object.create(a) as LabelMatcher;
-  both.matches = (labels) => a.matches(labels) && b.matches(labels);
-  return both;
+  return new LabelMatcher([...matcher.requirements, ...own.requirements]);
 }
 
 /** Whether the pods on this node count for the constraint. */
@@ -87,14 +81,4 @@ export function nodeCounter(pod: AnyPod, constraint: SpreadConstraint): (node: N
       constraint.honorsTaints &&
       untolerated(node.spec?.taints, pod.spec.tolerations, ['NoSchedule', 'NoExecute']) !== undefined
     );
-}
-
-/** Number of pods in the namespace that the selector matches, without those that are being deleted. */
-export function countMatching(node: NodeInfo, namespace: string | undefined, selector: LabelMatcher): number {
-  let count = 0;
-  for (const { pod } of node.pods()) {
-    if (pod.metadata.namespace === namespace && !isTerminating(pod) && selector.matches(pod.metadata.labels))
-      count++;
-  }
-  return count;
 }

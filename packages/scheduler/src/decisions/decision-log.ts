@@ -9,15 +9,15 @@ export interface Decision {
   readonly node?: string;
   /** What kept the pod waiting besides the rules about nodes, as a sentence. */
   readonly obstacle?: string | undefined;
-  readonly refused?: ReadonlyMap<string, Verdict>;
-  readonly scored?: readonly {
-    readonly node: string;
-    readonly scores: Readonly<Record<string, number>>;
-  }[];
+  readonly refused?: readonly (readonly [node: string, verdict: Verdict])[];
+  /** The nodes that were compared. Each rule has its scores in this order. */
+  readonly compared?: readonly string[];
+  readonly rules?: readonly RuleScores[];
 }
 
 export const DECISIONS_MAX = 1000;
-/** Only the best nodes of a large cluster are kept, because all decisions are held in memory. */
+/** A table has this many rows, and a decision keeps no more nodes than its table shows. */
+export const NODES_MAX = 100;
 const SCORED_MAX = 50;
 
 /** DECIDE-1: keeps the last decision for each of the last 1,000 pods, and drops the oldest first. */
@@ -51,9 +51,16 @@ export function placed(
   timeMs: number,
 ): Decision {
   // Stores names instead of nodes, because nodes change and the decision must not.
-  const scored = nodes.slice(0, SCORED_MAX).map((each, i) => ({
-    node: each.name,
-    scores: Object.fromEntries(rules.map(({ plugin, scores }) => [plugin, scores[i] ?? 0])),
-  }));
-  return { info, timeMs, node, refused, scored };
+  const compared = nodes.slice(0, SCORED_MAX).map(({ name }) => name);
+  return {
+    info,
+    timeMs,
+    node,
+    refused: refused
+      .entries()
+      .take(NODES_MAX - compared.length)
+      .toArray(),
+    compared,
+    rules: rules.map(({ plugin, scores }) => ({ plugin, scores: scores.slice(0, SCORED_MAX) })),
+  };
 }

@@ -2,7 +2,7 @@ import type { ClusterView, Profile } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import { prepareFilters } from '../core/select-node.ts';
-import type { Decision } from './decision-log.ts';
+import { type Decision, NODES_MAX } from './decision-log.ts';
 
 /** The table of nodes and rules that is shown to people, by the dashboard and by `kubelab why`. */
 export interface PlacementTable {
@@ -27,10 +27,8 @@ export interface NodeRow {
   readonly total?: number | undefined;
 }
 
-const NODES_MAX = 100;
-
 export function explainDecision(decision: Decision, profile: Profile, cluster: ClusterView): PlacementTable {
-  const { info, timeMs, node, obstacle, refused, scored = [] } = decision;
+  const { info, timeMs, node, obstacle, refused = [], compared = [], rules = [] } = decision;
   const head = { pod: info.key, time: new Date(timeMs).toISOString() };
   if (node === undefined) {
     const filters = prepareFilters(info, profile, cluster);
@@ -43,15 +41,16 @@ export function explainDecision(decision: Decision, profile: Profile, cluster: C
     const fits = nodes[0]?.refusedBy.length === 0;
     return { ...head, nodes, advice: [obstacle, ...(fits ? [] : adviceFor(nodes))] };
   }
-  const compared = scored.map(({ node: name, scores }): NodeRow => {
+  const scored = compared.map((name, index): NodeRow => {
+    const scores = Object.fromEntries(rules.map((rule) => [rule.plugin, rule.scores[index] ?? 0]));
     const total = Object.values(scores).reduce((sum, score) => sum + score, 0);
     return { name, refusedBy: [], scores, total };
   });
-  const rejectedNodes = [...(refused ?? [])].map(
+  const rejectedNodes = refused.map(
     ([name, { plugin, reasons }]): NodeRow => ({ name, refusedBy: [{ rule: plugin, reasons }] }),
   );
-  const sorted = compared.sort((a, b) => (b.total ?? 0) - (a.total ?? 0));
-  return { ...head, node, nodes: [...sorted, ...rejectedNodes].slice(0, NODES_MAX), advice: [] };
+  const sorted = scored.sort((a, b) => (b.total ?? 0) - (a.total ?? 0));
+  return { ...head, node, nodes: [...sorted, ...rejectedNodes], advice: [] };
 }
 
 /** Runs every rule, whereas scheduling stops at the first rejection, so that people see everything that prevents the placement. */

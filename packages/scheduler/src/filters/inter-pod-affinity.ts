@@ -37,7 +37,7 @@ export const interPodAffinity: FilterPlugin = {
 function repelledBy({ pod }: PodInfo, { nodes, objects }: ClusterView): TopologyCounts {
   const counts = new TopologyCounts();
   for (const node of nodes) {
-    for (const other of node.pods()) {
+    for (const other of node.podsWithAffinity) {
       for (const term of other.antiAffinity) {
         if (termMatches(term, pod, objects)) counts.add(node, term.topologyKey, 1);
       }

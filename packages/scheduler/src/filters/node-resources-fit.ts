@@ -18,8 +18,10 @@ export function nodeResourcesFitWith(
     wakesOn: ['NodeAdd', 'NodeAllocatable', 'AssignedPodDelete', 'AssignedPodUpdate'],
     isNodeLocal: true,
     filter(pod, { objects }) {
-      const counted = Object.fromEntries(Object.entries(pod.requests).filter(([name]) => !isIgnored(name)));
+      const names = Object.keys(pod.requests).filter((name) => !isIgnored(name));
+      const counted = Object.fromEntries(names.map((name) => [name, pod.requests[name] ?? 0]));
       return (node) => {
+        if (!isFull(node) && !names.some((name) => lacks(node, name, counted[name] ?? 0))) return undefined;
         const requests = withoutDevices(counted, node, objects.devices);
         const reasons = insufficient({ requests }, node);
         if (reasons.length === 0) return undefined;
@@ -48,11 +50,16 @@ export function withoutDevices(
 
 export function insufficient(pod: Pick<PodInfo, 'requests'>, node: NodeInfo): string[] {
   const reasons: string[] = [];
-  if (node.podCount + 1 > (node.allocatable['pods'] ?? 0)) reasons.push('Too many pods');
-  for (const [name, amount] of Object.entries(pod.requests)) {
-    if (amount > 0 && amount > (node.allocatable[name] ?? 0) - (node.requested[name] ?? 0)) {
-      reasons.push(`Insufficient ${name}`);
-    }
-  }
+  if (isFull(node)) reasons.push('Too many pods');
+  for (const [name, amount] of Object.entries(pod.requests))
+    if (lacks(node, name, amount)) reasons.push(`Insufficient ${name}`);
   return reasons;
+}
+
+function isFull(node: NodeInfo): boolean {
+  return node.podCount + 1 > (node.allocatable['pods'] ?? 0);
+}
+
+function lacks(node: NodeInfo, resource: string, amount: number): boolean {
+  return amount > 0 && amount > (node.allocatable[resource] ?? 0) - (node.requested[resource] ?? 0);
 }

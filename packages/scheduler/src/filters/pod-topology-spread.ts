@@ -1,7 +1,7 @@
 import type { ClusterView, FilterPlugin, NodeFilter } from '../core/framework.ts';
+import { podCounter } from '../core/pod-counts.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import {
-  countMatching,
   type DefaultConstraint,
   defaultConstraints,
   nodeCounter,
@@ -49,12 +49,13 @@ function checkOf(
   const { namespace, labels } = pod.metadata;
   const counts = new Map<string, number>();
   const isCounted = nodeCounter(pod, constraint);
+  const countOn = podCounter(namespace, selector);
   for (const node of cluster.nodes) {
     const domain = node.labels[topologyKey];
     // A node without all of the keys does not take part.
     if (domain === undefined || !isCounted(node) || allKeys.some((key) => node.labels[key] === undefined))
       continue;
-    counts.set(domain, (counts.get(domain) ?? 0) + countMatching(node, namespace, selector));
+    counts.set(domain, (counts.get(domain) ?? 0) + countOn(node));
   }
   const least = counts.size < minDomains ? 0 : Math.min(...counts.values());
   const self = selector.matches(labels) ? 1 : 0;

@@ -12,14 +12,16 @@ export function balancedAllocationOf(resources: readonly string[]): ScorePlugin 
       if (resources.every((name) => (requests[name] ?? 0) === 0)) return undefined;
       return {
         score({ requested, allocatable }) {
-          const counted = resources.filter((name) => (allocatable[name] ?? 0) > 0);
-          const balanceWith = (more: Readonly<Record<string, number>>) => {
-            const shares = counted.map((name) =>
-              Math.min(1, ((requested[name] ?? 0) + (more[name] ?? 0)) / (allocatable[name] ?? 0)),
-            );
-            return Math.floor((1 - standardDeviation(shares)) * SCORE_MAX);
-          };
-          const change = balanceWith(requests) - balanceWith({});
+          const before: number[] = [];
+          const after: number[] = [];
+          for (const name of resources) {
+            const capacity = allocatable[name] ?? 0;
+            if (capacity <= 0) continue;
+            const used = requested[name] ?? 0;
+            before.push(Math.min(1, used / capacity));
+            after.push(Math.min(1, (used + (requests[name] ?? 0)) / capacity));
+          }
+          const change = balanceOf(after) - balanceOf(before);
           return SCORE_MAX / 2 + Math.trunc((SCORE_MAX / 2 + change) / 2);
         },
       };
@@ -29,11 +31,14 @@ export function balancedAllocationOf(resources: readonly string[]): ScorePlugin 
 
 export const balancedAllocation = balancedAllocationOf(['cpu', 'memory']);
 
+function balanceOf(shares: readonly number[]): number {
+  return Math.floor((1 - standardDeviation(shares)) * SCORE_MAX);
+}
+
 function standardDeviation(values: readonly number[]): number {
   if (values.length < 2) return 0;
-  const [a = 0, b = 0] = values;
   // For two values it is half their distance, which this computes without rounding errors.
-  if (values.length === 2) return Math.abs(a - b) / 2;
+  if (values.length === 2) return Math.abs((values[0] ?? 0) - (values[1] ?? 0)) / 2;
   const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
   return Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / values.length);
 }

@@ -16,8 +16,11 @@ export const interPodAffinityScoreWith = (args: InterPodAffinityArgs = {}): Scor
   name: 'InterPodAffinity',
   score(pod, cluster) {
     const weights = new TopologyCounts();
-    for (const node of cluster.nodes)
-      for (const other of node.pods()) weigh({ pod, other, node }, cluster, weights, args);
+    const hasPreferences = pod.preferredAffinity.length + pod.preferredAntiAffinity.length > 0;
+    for (const node of cluster.nodes) {
+      const others = hasPreferences ? [...node.pods()] : node.podsWithAffinity;
+      for (const other of others) weigh({ pod, other, node }, cluster, weights, args);
+    }
     if (weights.isEmpty) return undefined;
     return {
       score(node) {

@@ -1,8 +1,8 @@
 import { type ClusterView, type NodeScorer, SCORE_MAX, type ScorePlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
+import { podCounter } from '../core/pod-counts.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 import {
-  countMatching,
   type DefaultConstraint,
   defaultConstraints,
   nodeCounter,
@@ -53,17 +53,19 @@ function scorerOf(pod: AnyPod, constraints: readonly SpreadConstraint[], input: 
   const rules = constraints.map((constraint) => {
     const { topologyKey, selector } = constraint;
     const isCounted = nodeCounter(pod, constraint);
-    const domains = new Set(
-      candidates.map((node) => node.labels[topologyKey]).filter((value) => value !== undefined),
-    );
-    const counts = new Map<string, number>();
-    for (const node of cluster.nodes) {
+    const countOn = podCounter(namespace, selector);
+    // The pods of each domain that has a candidate.
+    const counts = new Map<string | undefined, number>();
+    for (const node of candidates) counts.set(node.labels[topologyKey], 0);
+    counts.delete(undefined);
+    for (const node of counts.size === 0 ? [] : cluster.nodes) {
       const domain = node.labels[topologyKey];
-      if (domain === undefined || !domains.has(domain) || isLeftOut(node) || !isCounted(node)) continue;
-      counts.set(domain, (counts.get(domain) ?? 0) + countMatching(node, namespace, selector));
+      const count = counts.get(domain);
+      if (count !== undefined && !isLeftOut(node) && isCounted(node))
+        counts.set(domain, count + countOn(node));
     }
     // With many domains each has few pods, which this weight makes up for.
-    const domainCount = topologyKey === HOSTNAME ? candidates.length : domains.size;
+    const domainCount = topologyKey === HOSTNAME ? candidates.length : counts.size;
     return { ...constraint, counts, weight: Math.log(domainCount + 2) };
   });
 
