@@ -17,11 +17,14 @@ import type {
   RuntimeDeps,
 } from '../types.ts';
 import { Reflector, type ReflectorStore } from './reflector.ts';
+import { shareParts } from './share-parts.ts';
 
 export class CachedInformer<T extends KubeObject> implements Informer<T>, ReflectorStore<T> {
   readonly #cache = new Indexer<T>();
   readonly #handlers: Handlers<T>[] = [];
   readonly #reflector: Reflector<T>;
+  /** The object that a new one is most likely to resemble. */
+  #newest: T | undefined;
   #isSynced = false;
   #onSynced: (() => void)[] = [];
 
@@ -91,6 +94,8 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
       this.upsert(object, inInitialList);
       return;
     }
+    shareParts(object, known ?? this.#newest);
+    this.#newest = object;
     this.#cache.upsert(object);
     for (const handlers of this.#handlers) {
       if (known === undefined) handlers.onAdd?.(readOnly(object), inInitialList);

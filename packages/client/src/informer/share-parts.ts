@@ -1,0 +1,51 @@
+/**
+ * Lets cached objects share the parts in which they are equal. The pods of a Deployment differ in little more than their names, and two
+ * versions of one object in even less, so this saves most of a large cache's memory. Cached objects are read-only, so nobody can tell.
+ */
+
+/** Deeper parts are not compared, because a custom resource may be nested more deeply than the stack allows. */
+const DEPTH_MAX = 16;
+
+type Parts = Record<string | number, unknown>;
+
+/** Replaces each part of `object` by the part of `like` in the same place, if their JSON is the same. `like` is not changed. */
+export function shareParts(object: object, like: object | undefined): void {
+  if (like !== undefined && !Object.isFrozen(object)) shareFields(object as Parts, like as Parts, 0);
+}
+
+/** Like the two below, it returns whether both are equal as a whole. */
+function share(parts: Parts, like: Parts, key: string | number, depth: number): boolean {
+  const own = parts[key];
+  const other = like[key];
+  if (own !== other) {
+    if (!isComposite(own) || !isComposite(other) || depth === DEPTH_MAX) return false;
+    if (Array.isArray(own) !== Array.isArray(other)) return false;
+    if (!(Array.isArray(own) ? shareItems : shareFields)(own, other, depth + 1)) return false;
+  }
+  // Equal texts are two copies in memory too.
+  parts[key] = other;
+  return true;
+}
+
+function shareItems(items: Parts, like: Parts, depth: number): boolean {
+  const count = Math.min(items['length'] as number, like['length'] as number);
+  let isEqual = items['length'] === like['length'];
+  for (let index = 0; index < count; index++) isEqual = share(items, like, index, depth) && isEqual;
+  return isEqual;
+}
+
+function shareFields(fields: Parts, like: Parts, depth: number): boolean {
+  const [keys, otherKeys] = [Object.keys(fields), Object.keys(like)];
+  let isEqual = keys.length === otherKeys.length;
+  for (let index = 0; index < keys.length; index++) {
+    const key = keys[index] as string;
+    const isInPlace = key === otherKeys[index];
+    const isShared = (isInPlace || Object.hasOwn(like, key)) && share(fields, like, key, depth);
+    isEqual &&= isInPlace && isShared;
+  }
+  return isEqual;
+}
+
+function isComposite(value: unknown): value is Parts {
+  return typeof value === 'object' && value !== null;
+}
