@@ -34,7 +34,7 @@ import {
   wantedTaints,
 } from './plan.ts';
 import { NodeHeartbeats } from './heartbeats.ts';
-import { type EvictionLimits, areAllZonesDown, ZonePace, zoneOf, zonesOf } from './zones.ts';
+import { type EvictionLimits, areAllDown, ZonePace, zoneOf, zonesOf } from './zones.ts';
 
 export type NodeLifecycleFlags = EvictionLimits &
   Pick<
@@ -189,8 +189,7 @@ export function nodeLifecycleController(
   function decisionFor(node: CachedNode): { readonly decision: EvictionDecision; readonly waitMs?: number } {
     // Most passes are for Ready nodes, and need not count all the others.
     if (evictionTaintOf(node) === undefined) return { decision: 'spare' };
-    const zones = zonesOf(withLatest(node), flags, isRecentlyAlive);
-    if (areAllZonesDown(zones)) return { decision: 'spare' };
+    if (areAllDown(withLatest(node), isRecentlyAlive)) return { decision: 'spare' };
     if (hasEvictionTaint(node)) return { decision: 'evict' };
     // If a node reports itself that it is not ready, its silence need not be excused.
     const isSilent = readiness(node) === 'Unknown';
@@ -198,7 +197,9 @@ export function nodeLifecycleController(
       heartbeats.graceMs(node.metadata.name, clock.monotonic()) - heartbeats.msSinceOutage(clock.monotonic());
     if (isSilent && remainingGraceMs > 0) return { decision: 'hold', waitMs: remainingGraceMs };
     const name = zoneOf(node);
-    const zone = zones.get(name);
+    const tokenMs = pace.msUntilToken(name, clock.monotonic());
+    if (tokenMs > 0) return { decision: 'hold', waitMs: tokenMs };
+    const zone = zonesOf(withLatest(node), flags, isRecentlyAlive).get(name);
     const waitMs = zone === undefined ? undefined : pace.take(name, zone, clock.monotonic());
     if (waitMs === 0) return { decision: 'evict' };
     return waitMs === undefined ? { decision: 'hold' } : { decision: 'hold', waitMs };

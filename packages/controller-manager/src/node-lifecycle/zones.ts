@@ -34,10 +34,11 @@ export function zonesOf(
 ): Map<string, Zone> {
   const counts = new Map<string, { ready: number; size: number }>();
   for (const node of nodes) {
-    const zone = counts.get(zoneOf(node)) ?? { ready: 0, size: 0 };
+    const name = zoneOf(node);
+    const zone = counts.get(name) ?? { ready: 0, size: 0 };
     zone.size++;
     if (readiness(node) === 'True' && isRecentlyAlive(node)) zone.ready++;
-    counts.set(zoneOf(node), zone);
+    counts.set(name, zone);
   }
   const states = new Map([...counts].map(([name, { ready, size }]) => [name, stateOf(ready, size, limits)]));
   const isAllFull = [...states.values()].every((state) => state === 'FullDisruption');
@@ -50,8 +51,11 @@ export function zonesOf(
 }
 
 /** If all zones are completely disrupted, the fault is probably this process's own connection, and no pod is evicted. */
-export function areAllZonesDown(zones: ReadonlyMap<string, Zone>): boolean {
-  return zones.size > 0 && [...zones.values()].every(({ state }) => state === 'FullDisruption');
+export function areAllDown(
+  nodes: readonly CachedNode[],
+  isRecentlyAlive: (node: CachedNode) => boolean,
+): boolean {
+  return nodes.length > 0 && !nodes.some((node) => readiness(node) === 'True' && isRecentlyAlive(node));
 }
 
 function stateOf(ready: number, size: number, limits: EvictionLimits): ZoneState {
@@ -68,6 +72,11 @@ function rateOf(state: ZoneState, size: number, limits: EvictionLimits): number 
 /** A token bucket of size 1 for each zone. Each node that gets an eviction taint needs a token. */
 export class ZonePace {
   readonly #zones = new Map<string, { state: ZoneState; nextMs: number }>();
+
+  /** 0 or less if a token may be there. */
+  msUntilToken(name: string, nowMs: number): number {
+    return (this.#zones.get(name)?.nextMs ?? 0) - nowMs;
+  }
 
   /** Ms until the zone's next token, or 0 if one was taken. Undefined if the zone does not evict. */
   take(name: string, { state, evictionRate }: Zone, nowMs: number): number | undefined {
