@@ -162,6 +162,8 @@ export interface EventRecorder {
 /** The result of a `reconcile` pass: done, or another pass after some time. */
 export interface Result {
   readonly requeueAfterMs?: number;
+  /** The key gets no pass for this time. Changes meanwhile lead to one pass afterwards. */
+  readonly restMs?: number;
 }
 export const done: Result = {};
 

@@ -50,6 +50,27 @@ test('a pass runs only after the caches are filled, and again for every change',
   await running;
 });
 
+test('a key that rests gets one pass for all changes meanwhile, and holds up no other key', async () => {
+  const seen: string[] = [];
+  const { clock, client, stop, run } = setUp(async (key) => {
+    seen.push(key);
+    return { restMs: 1000 };
+  });
+  client.seed(ConfigMap, { metadata: { name: 'a' } });
+  const running = run();
+  for (const x of ['1', '2', '3']) {
+    await clock.advance(10);
+    client.mutate(ConfigMap, 'default/a', (map) => (map.data = { x }));
+  }
+  client.seed(ConfigMap, { metadata: { name: 'b' } });
+  await clock.advance(10);
+  assert.deepEqual(seen, ['default/a', 'default/b']);
+  await clock.advance(5000);
+  assert.deepEqual(seen, ['default/a', 'default/b', 'default/a']);
+  stop.abort();
+  await running;
+});
+
 test('a pass that throws is made again with growing pauses; success ends that', async () => {
   let passCount = 0;
   const { clock, client, stop, run } = setUp(async () => {

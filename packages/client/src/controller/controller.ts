@@ -1,7 +1,20 @@
 import { setMaxListeners } from 'node:events';
 import { isStatus } from '@kubelab/api';
-import { AssertionError, type MetricFamily } from '@kubelab/component-base';
-import type { Controller, ControllerSpec, InformerFactory, ObjectKey, RuntimeDeps } from '../types.ts';
+import {
+  AssertionError,
+  type Clock,
+  type Logger,
+  type MetricFamily,
+  type Timer,
+} from '@kubelab/component-base';
+import type {
+  Controller,
+  ControllerSpec,
+  InformerFactory,
+  ObjectKey,
+  ReconcileContext,
+  RuntimeDeps,
+} from '../types.ts';
 import { WorkQueue } from './work-queue.ts';
 
 /** A pass that takes longer than this is aborted by its signal. */
@@ -31,7 +44,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
 
   async function run(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
-    // This signal gets one listener for each pass of each controller.
+    // This signal gets one listener for each controller.
     setMaxListeners(0, signal);
     signal.addEventListener('abort', () => queue.shutDown(), { once: true });
     log.debug('controller started', { workers: spec.workers });
@@ -40,37 +53,66 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
 
   async function work(signal: AbortSignal): Promise<void> {
     for (let key = await queue.get(); key !== undefined; key = await queue.get()) {
-      await pass(key, signal);
-      queue.done(key);
+      const restMs = await pass(key, signal);
+      if (restMs === undefined) queue.done(key);
+      else queue.doneAfter(key, restMs);
     }
   }
 
-  async function pass(key: ObjectKey, stop: AbortSignal): Promise<void> {
-    const passLog = log.child({ key });
-    const deadline = new AbortController();
-    const stopPass = () => deadline.abort(stop.reason);
-    stop.addEventListener('abort', stopPass, { once: true });
-    const timer = clock.setTimer(PASS_TIMEOUT_MS, () => deadline.abort(new Error('pass took too long')));
+  /** Returns the time for which the key is to rest. */
+  async function pass(key: ObjectKey, stop: AbortSignal): Promise<number | undefined> {
+    const context = new PassContext(key, log, clock, stop);
     try {
-      const { requeueAfterMs } = await spec.reconcile(key, { log: passLog, signal: deadline.signal });
+      const { requeueAfterMs, restMs } = await spec.reconcile(key, context);
       queue.forget(key);
       if (requeueAfterMs !== undefined) queue.addAfter(key, requeueAfterMs);
+      return restMs;
     } catch (error) {
       if (error instanceof AssertionError) throw error;
-      if (stop.aborted) return;
+      if (stop.aborted) return undefined;
       if (error instanceof TerminalError) {
         queue.forget(key);
-        passLog.error('pass failed for good', { err: error });
-        return;
+        context.log.error('pass failed for good', { err: error });
+        return undefined;
       }
       queue.addRateLimited(key);
       // A conflict only means that the cache was outdated; the next pass will see the newer object.
-      if (isStatus(error, 'Conflict')) passLog.debug('pass met a newer object', { err: error.message });
-      else passLog.warn('pass failed', { err: error, failures: queue.failureCount(key) });
+      if (isStatus(error, 'Conflict')) context.log.debug('pass met a newer object', { err: error.message });
+      else context.log.warn('pass failed', { err: error, failures: queue.failureCount(key) });
+      return undefined;
     } finally {
-      timer.cancel();
-      stop.removeEventListener('abort', stopPass);
+      context.end();
     }
+  }
+}
+
+/** Most passes find nothing to do, and a logger and a signal would cost more than they. So both are only made when they are asked for. */
+class PassContext implements ReconcileContext {
+  readonly #key: ObjectKey;
+  readonly #parent: Logger;
+  readonly #clock: Clock;
+  readonly #stop: AbortSignal;
+  #deadline: { readonly signal: AbortSignal; readonly timer: Timer } | undefined;
+
+  constructor(key: ObjectKey, log: Logger, clock: Clock, stop: AbortSignal) {
+    this.#key = key;
+    this.#parent = log;
+    this.#clock = clock;
+    this.#stop = stop;
+  }
+  get log(): Logger {
+    return this.#parent.child({ key: this.#key });
+  }
+  get signal(): AbortSignal {
+    if (this.#deadline === undefined) {
+      const late = new AbortController();
+      const timer = this.#clock.setTimer(PASS_TIMEOUT_MS, () => late.abort(new Error('pass took too long')));
+      this.#deadline = { signal: AbortSignal.any([this.#stop, late.signal]), timer };
+    }
+    return this.#deadline.signal;
+  }
+  end(): void {
+    this.#deadline?.timer.cancel();
   }
 }
 

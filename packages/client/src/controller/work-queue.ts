@@ -29,6 +29,7 @@ export class WorkQueue {
   /** Keys whose pass is in progress. */
   readonly #processing = new Set<ObjectKey>();
   readonly #waiting = new Map<ObjectKey, { dueMs: number; timer: Timer }>();
+  readonly #resting = new Set<Timer>();
   readonly #failureCounts = new Map<ObjectKey, number>();
   readonly #getters: ((key: ObjectKey | undefined) => void)[] = [];
   #isShutDown = false;
@@ -103,10 +104,21 @@ export class WorkQueue {
     if (this.#dirty.has(key) && !this.#isShutDown) this.#offer(key);
   }
 
+  /** Like `done`, but the key counts as being processed for some more time. */
+  doneAfter(key: ObjectKey, delayMs: number): void {
+    if (this.#isShutDown) return this.done(key);
+    const timer = this.#clock.setTimer(delayMs, () => {
+      this.#resting.delete(timer);
+      this.done(key);
+    });
+    this.#resting.add(timer);
+  }
+
   /** Accepts no more keys and drops the waiting ones. Passes in progress may still call `done`. */
   shutDown(): void {
     this.#isShutDown = true;
     for (const { timer } of this.#waiting.values()) timer.cancel();
+    for (const timer of this.#resting) timer.cancel();
     this.#waiting.clear();
     this.#queue.length = 0;
     this.#dirty.clear();

@@ -13,6 +13,7 @@ import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Re
 import { type CachedRevision, hashLabelOf, History } from '../shared/history.ts';
 import { OwnedPods, podFromTemplate } from '../shared/owned-pods.ts';
 import type { CachedPod } from '../shared/pods.ts';
+import { restAfter } from '../shared/rest.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import {
   type DaemonPlan,
@@ -86,7 +87,7 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
     await history.truncate(set, own, (revision) => hasPods(revision) || hashLabelOf(revision) === hash);
     if (thrown !== undefined) throw thrown;
     const waits = [retryMs, nextCheckMs].filter((ms) => ms !== undefined);
-    return waits.length === 0 ? done : { requeueAfterMs: Math.min(...waits) };
+    return restAfter(owned.length, waits.length === 0 ? undefined : Math.min(...waits));
   }
 
   /** Returns the first error, after everything was tried. */

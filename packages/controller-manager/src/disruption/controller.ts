@@ -18,6 +18,7 @@ import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client'
 import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { CachedPod } from '../shared/pods.ts';
 import { printSelector } from '../shared/print-selector.ts';
+import { restAfter } from '../shared/rest.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
 import { budgetStatus, failedStatus, type CachedBudget } from './plan.ts';
 import { OwnerScales } from './owner-scales.ts';
@@ -53,7 +54,7 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
       if (!semanticEqual(budget.status, status))
         await client.updateStatus(PodDisruptionBudget, { ...budget, status });
       if (failure !== undefined) throw failure;
-      return status.disruptedPods === undefined ? done : { requeueAfterMs: 30_000 };
+      return restAfter(own.length, status.disruptedPods === undefined ? undefined : 30_000);
     },
   };
 

@@ -27,6 +27,7 @@ import {
 } from '@kubelab/client';
 import type { CachedService } from '../shared/endpoint-address.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
+import { restAfter } from '../shared/rest.ts';
 import { hasSelector, podsOfService, wakeServicesOf, watchServicesAndPods } from '../shared/service-watch.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../shared/trigger-time.ts';
@@ -90,7 +91,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
     await carryOut(service, plan, own, triggerTime);
     if (isByZones) tellHints(service, key, plan.hintProblem ?? '');
     else toldProblems.delete(key);
-    return done;
+    return restAfter(endpointPods.length);
   }
 
   /** Says once whether a Service has the hints that it asks for. */

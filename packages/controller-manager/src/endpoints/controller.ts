@@ -6,6 +6,7 @@
 import { Endpoints, isStatus, objectKey, Pod, semanticEqual, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { isHeadless, type CachedService } from '../shared/endpoint-address.ts';
+import { restAfter } from '../shared/rest.ts';
 import { hasSelector, podsOfService, watchServicesAndPods } from '../shared/service-watch.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../shared/trigger-time.ts';
 import { enqueueSelf } from '../shared/watching.ts';
@@ -71,7 +72,7 @@ export function endpointsController({ client, informers, events }: ControllerDep
       semanticEqual(found?.subsets ?? [], subsets) &&
       semanticEqual(found?.metadata.labels, labels) &&
       semanticEqual(annotationsBefore, ownAnnotations);
-    if (found !== undefined && isSame) return done;
+    if (found !== undefined && isSame) return restAfter(endpointPods.length);
     const annotations = {
       ...ownAnnotations,
       ...(triggerTime === undefined ? {} : { [TRIGGER_TIME]: triggerTime }),
@@ -96,7 +97,7 @@ export function endpointsController({ client, informers, events }: ControllerDep
       }
       throw error;
     }
-    return done;
+    return restAfter(endpointPods.length);
   }
 }
 

@@ -25,6 +25,7 @@ import { rfc3339 } from '@kubelab/component-base';
 import { refOf } from '../shared/objects.ts';
 import { OwnedPods, podFromTemplate } from '../shared/owned-pods.ts';
 import type { CachedPod } from '../shared/pods.ts';
+import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { ifThere } from '../shared/writes.ts';
@@ -91,7 +92,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     await writeStatus(job, { ...plan, status }); // before the finalizers are removed: JOB-1
     await allOrThrow(plan.release.map(release));
     if (error !== undefined) throw error;
-    return plan.requeueAfterMs === undefined ? done : { requeueAfterMs: plan.requeueAfterMs };
+    return restAfter(owned.length, plan.requeueAfterMs);
   }
 
   /** Returns the first error. */

@@ -30,6 +30,7 @@ import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { Cached } from '../shared/objects.ts';
 import { OwnedPods, podFromTemplate } from '../shared/owned-pods.ts';
 import type { CachedPod } from '../shared/pods.ts';
+import { restAfter } from '../shared/rest.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import {
   planReplicas,
@@ -76,19 +77,20 @@ export function replicaController(deps: ControllerDeps, kind: ReplicaKind): Cont
   async function reconcile(key: ObjectKey, { log }: ReconcileContext): Promise<Result> {
     const set = sets.get(key);
     if (set === undefined) return done;
-    const mayWrite = ownedPods.areMet(set) && set.metadata.deletionTimestamp === undefined; // RS-2
+    let isResizing = !ownedPods.areMet(set);
+    const mayWrite = !isResizing && set.metadata.deletionTimestamp === undefined; // RS-2
     const owned = await ownedPods.claim(set);
     let failed: { failure: ReplicaFailure; error: unknown } | undefined;
     if (mayWrite) {
       const plan = planReplicas(set, owned, relatedPods(set, owned), clock.now());
-      if (plan.createCount > 0 || plan.toDelete.length > 0) {
-        log.info('plan', { create: plan.createCount, delete: plan.toDelete.length });
-      }
+      isResizing = plan.createCount > 0 || plan.toDelete.length > 0;
+      if (isResizing) log.info('plan', { create: plan.createCount, delete: plan.toDelete.length });
       failed = await carryOut(set, plan);
     }
     const nextCheckMs = await writeStatus(set, owned, failed?.failure);
     if (failed !== undefined) throw failed.error;
-    return nextCheckMs === undefined ? done : { requeueAfterMs: nextCheckMs };
+    // A set that is changing its size goes on as soon as the cache shows its last writes.
+    return restAfter(isResizing ? 0 : owned.length, nextCheckMs);
   }
 
   /** The pods of all sets with the same controller, because a Deployment is to be spread over the nodes as a whole. */

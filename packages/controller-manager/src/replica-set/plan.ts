@@ -19,8 +19,6 @@ export type CachedOwner = Cached<ReplicaOwner>;
 
 /** RS-3: at most this many writes in one pass (upstream's `BurstReplicas`). */
 export const BURST_PODS_MAX = 500;
-/** Fewer creations, because the status is written once per pass, and the growth of a large set should be visible. */
-const CREATE_PODS_MAX = 100;
 
 export interface ReplicaPlan {
   readonly createCount: number;
@@ -37,12 +35,17 @@ export function planReplicas(
   // #region replicas
   const active = owned.filter(isPodActive); // They have not ended, and are not being deleted.
   const missing = wantedReplicas(owner) - active.length;
-  if (missing >= 0) return { createCount: Math.min(missing, CREATE_PODS_MAX), toDelete: [] };
+  if (missing >= 0) return { createCount: Math.min(missing, createMax(active.length)), toDelete: [] };
   const count = Math.min(-missing, BURST_PODS_MAX);
   const toDelete = podsToDelete(active, related.filter(isPodActive), count, nowMs);
   assert(toDelete.length <= BURST_PODS_MAX, 'RS-3');
   return { createCount: 0, toDelete };
   // #endregion
+}
+
+/** A pass at most doubles a set, because the status is written once per pass, and the growth of a large set should be visible. */
+function createMax(activeCount: number): number {
+  return Math.min(Math.max(100, activeCount), BURST_PODS_MAX);
 }
 
 export function wantedReplicas(owner: CachedOwner): number {

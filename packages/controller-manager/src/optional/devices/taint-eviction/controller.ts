@@ -65,7 +65,8 @@ export function deviceTaintEvictionController(
         onUpdate: (old, claim) => !semanticEqual(old.status, claim.status) && wakeUsers(claim),
       });
       pods.addHandler({
-        onUpdate: (old, pod) => old.spec.nodeName !== pod.spec.nodeName && enqueue(objectKey(pod)),
+        onUpdate: (old, pod) =>
+          old.spec.nodeName !== pod.spec.nodeName && claimsOf(pod).length > 0 && enqueue(objectKey(pod)),
         onDelete: (pod) => tolerating.delete(objectKey(pod)),
       });
       rules?.addHandler({
