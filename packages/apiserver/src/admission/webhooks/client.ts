@@ -28,6 +28,8 @@ export class WebhookClient {
   /** Throws errors with the texts of Go's client, which users know from Kubernetes. */
   async post(config: WebhookClientConfig, body: string, timeoutSeconds: number): Promise<unknown> {
     const url = urlOf(config);
+    // Go's client cleans the path. envtest relies on that: it writes URLs such as https://host//validate.
+    url.pathname = url.pathname.replaceAll(/\/+/g, '/').replace(/\/$/, '');
     url.searchParams.set('timeout', `${Math.ceil(timeoutSeconds)}s`);
     const signal = AbortSignal.timeout(Math.ceil(timeoutSeconds * 1000));
     // For a URL, the scheme's default port is left out of the address. For a Service, Kubernetes always includes it.

@@ -70,6 +70,19 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     return JSON.parse(lines.at(-1) ?? '').annotations;
   };
 
+  test("a webhook's path loses repeated slashes, and one at its end", async () => {
+    const webhooks = ['//one', '/two//deep/', '//'].map((path, index) =>
+      webhook(`w${index}`, { clientConfig: hooks.clientConfig(path) }),
+    );
+    await having('mutating', webhooks, allow, async () => {
+      await create({ name: 'cleaned' }, '?dryRun=All');
+      assert.deepEqual(
+        hooks.seen.map(({ path }) => path),
+        ['/one', '/two/deep', '/'],
+      );
+    });
+  });
+
   test('a generated name and the identity come after mutating webhooks, and before validating ones', async () => {
     await having('mutating', [webhook('m')], allow, async () => {
       const { json } = await create({ generateName: 'web-' });
