@@ -37,6 +37,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   ingress: 4,
   dashboard: 4,
   sim: 5,
+  envtest: 5,
   lab: 5,
   node: 6,
   supervisor: 7,

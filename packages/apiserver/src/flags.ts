@@ -18,11 +18,11 @@ const OWN_FLAGS = {
     type: 'string',
     description: 'the address at which others reach this server; by default the one it listens on',
   },
-  'tls-cert-file': { type: 'string', required: true, description: 'the serving certificate' },
-  'tls-private-key-file': {
+  'tls-cert-file': { type: 'string', description: 'the serving certificate' },
+  'tls-private-key-file': { type: 'string', description: 'the key of the serving certificate' },
+  'cert-dir': {
     type: 'string',
-    required: true,
-    description: 'the key of the serving certificate',
+    description: 'a folder with apiserver.crt and apiserver.key, used if --tls-cert-file is not given',
   },
   'max-requests-inflight': {
     type: 'number',

@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs';
-import type { ComponentOptions } from '@kubelab/component-base';
+import { join } from 'node:path';
+import { type ComponentContext, type ComponentOptions, UsageError } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import type { ClientTls } from '@kubelab/rpc';
 import { readIfGiven } from './flag-files.ts';
 import { type ApiServerFlags, FLAGS } from './flags.ts';
 import { GrpcListener } from './grpc/listener.ts';
+import type { TlsFiles } from './grpc/tls-listener.ts';
 import { RestListener } from './http/listener.ts';
 import { upgradeHandler } from './http/upgrade.ts';
 import { OTHER_FLAGS } from './other-flags.ts';
@@ -15,41 +17,59 @@ export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',
   summary: 'The API server serves the Kubernetes API by REST and gRPC, and keeps all objects in etcd.',
   flags: { ...OTHER_FLAGS, ...FLAGS },
-  async start({ flags, clock, log, random, signal, onStop }) {
-    // 1. The store, and everything that does not need an open port.
-    const store = createEtcdStore({ endpoints: flags['etcd-servers'], tls: etcdTls(flags), clock, log });
-    onStop(() => store.close());
-    const server = await ApiServer.create(flags, { store, clock, random, log, signal });
-    onStop(() => server.stop());
-
-    // 2. The listeners. They answer health checks at once, and other requests when the cache is loaded.
-    const tls = {
-      cert: readFileSync(flags['tls-cert-file']),
-      key: readFileSync(flags['tls-private-key-file']),
-      ...server.authorities,
-    };
-    const serving = { pipeline: server.pipeline, upgrade: upgradeHandler(server), tls, clock, log };
-    const grpc = new GrpcListener(serving);
-    const listeners: (GrpcListener | RestListener)[] = [grpc];
-    onStop(async () => void (await Promise.all(listeners.map((listener) => listener.close()))));
-    const [firstAddress = '', ...otherAddresses] = splitList(flags['bind-address']);
-    let port = flags['secure-port'];
-    for (const address of [firstAddress, ...otherAddresses]) {
-      const rest = new RestListener(serving);
-      listeners.push(rest);
-      port = await rest.listen(address, port);
-    }
-    const grpcPort = await grpc.listen(firstAddress, flags['grpc-port']);
-    // Parts stop in reverse order: first `/readyz` fails, then watches end, then the listeners close.
-    onStop(() => server.objects.cache.closeWatchers());
-    onStop(() => server.beginStop());
-    log.info('serving', { port, grpcPort, address: server.address });
-
-    // 3. The cache, and then the objects that every cluster has.
-    await server.load();
-    await server.bootstrap();
-  },
+  start: startApiServer,
 };
+
+/** Members that run in the server's process, and have its gRPC port on loopback to themselves. */
+export interface Guests {
+  readonly tls: TlsFiles;
+  /** The server is not ready until this has resolved. */
+  start(grpcUrl: string): Promise<void>;
+}
+
+export async function startApiServer(context: ComponentContext<typeof FLAGS>, guests?: Guests) {
+  const { flags, clock, log, random, signal, onStop } = context;
+  const files = servingFiles(flags);
+  // 1. The store, and everything that does not need an open port.
+  const store = createEtcdStore({ endpoints: flags['etcd-servers'], tls: etcdTls(flags), clock, log });
+  onStop(() => store.close());
+  const server = await ApiServer.create(flags, { store, clock, random, log, signal });
+  onStop(() => server.stop());
+
+  // 2. The listeners. They answer health checks at once, and other requests when the cache is loaded.
+  const tls = { cert: readFileSync(files.cert), key: readFileSync(files.key), ...server.authorities };
+  const serving = { pipeline: server.pipeline, upgrade: upgradeHandler(server), tls, clock, log };
+  const grpc = new GrpcListener({ ...serving, tls: guests?.tls ?? tls });
+  const listeners: (GrpcListener | RestListener)[] = [grpc];
+  onStop(async () => void (await Promise.all(listeners.map((listener) => listener.close()))));
+  const [firstAddress = '', ...otherAddresses] = splitList(flags['bind-address']);
+  let port = flags['secure-port'];
+  for (const address of [firstAddress, ...otherAddresses]) {
+    const rest = new RestListener(serving);
+    listeners.push(rest);
+    port = await rest.listen(address, port);
+  }
+  const grpcPort = await grpc.listen(guests === undefined ? firstAddress : '127.0.0.1', flags['grpc-port']);
+  // Parts stop in reverse order: first `/readyz` fails, then watches end, then the listeners close.
+  onStop(() => server.objects.cache.closeWatchers());
+  onStop(() => server.beginStop());
+  log.info('serving', { port, grpcPort, address: server.address });
+
+  // 3. The cache, and then the objects that every cluster has.
+  await server.load();
+  await server.bootstrap(() => guests?.start(`grpcs://127.0.0.1:${grpcPort}`));
+}
+
+/** The paths of the serving certificate and its key. */
+export function servingFiles(flags: ApiServerFlags): { readonly cert: string; readonly key: string } {
+  const { 'tls-cert-file': cert, 'tls-private-key-file': key, 'cert-dir': folder } = flags;
+  if (cert !== undefined && key !== undefined) return { cert, key };
+  if (cert === undefined && key === undefined && folder !== undefined)
+    return { cert: join(folder, 'apiserver.crt'), key: join(folder, 'apiserver.key') };
+  throw new UsageError(
+    'either both of --tls-cert-file and --tls-private-key-file are needed, or only --cert-dir',
+  );
+}
 
 function etcdTls(flags: ApiServerFlags): ClientTls | undefined {
   const ca = readIfGiven(flags['etcd-cafile']);

@@ -150,7 +150,7 @@ const GROUPS: readonly Group[] = [
       'tls-cipher-suites': '',
       'tls-curve-preferences': '',
       'tls-sni-cert-key': '',
-      'cert-dir': '/var/run/kubernetes',
+      'insecure-port': '0',
       'strict-transport-security-directives': '',
       'permit-address-sharing': 'false',
       'permit-port-sharing': 'false',

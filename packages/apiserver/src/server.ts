@@ -192,8 +192,8 @@ export class ApiServer {
     return this.objects.cache.start();
   }
 
-  /** Creates the objects that every cluster has, and starts the work in the background. After that, `/readyz` succeeds. */
-  async bootstrap(): Promise<void> {
+  /** Creates the objects that every cluster has, and starts the work in the background. After that and `hook`, `/readyz` succeeds. */
+  async bootstrap(hook?: () => Promise<void> | undefined): Promise<void> {
     const { store, objects, masterService, workers, state, signal, log } = this.#parts;
     const ensure = new Ensure(objects);
     await ensure.all([
@@ -206,6 +206,7 @@ export class ApiServer {
     await masterService.start(ensure);
     signal.throwIfAborted();
     for (const worker of workers) worker.start();
+    await hook?.();
     state.isBootstrapped = true;
     log.info('bootstrapped');
   }

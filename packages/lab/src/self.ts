@@ -17,6 +17,7 @@ const MAINS: Readonly<Record<string, string>> = {
   images: '@kubelab/images/main',
   supervisor: '@kubelab/supervisor/main',
   'shared-process': '@kubelab/supervisor/shared-process',
+  'envtest-apiserver': '@kubelab/envtest/main',
   proxy: './proxy/main.ts',
   'compose-init': './compose/main.ts',
 };

@@ -40,10 +40,8 @@ const TEST_FLAGS: TestFlags = {
   'token-auth-file': fileWith('secret-token,static-user,1,"group-a,group-b"\n'),
   'client-ca-file': fileWith(''),
   'etcd-compaction-interval': '0',
-  // These are required, but only the member reads them.
+  // This is required, but only the member reads it.
   'etcd-servers': 'unused',
-  'tls-cert-file': 'unused',
-  'tls-private-key-file': 'unused',
 };
 
 export function testFlags(flags: TestFlags = {}): ApiServerFlags {

@@ -116,6 +116,10 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     summary: 'print the environment variables for kubectl and etcdctl',
     load: async () => (await import('./env.ts')).env,
   },
+  envtest: {
+    summary: 'print a folder of programs for the tests of Go operators',
+    load: async () => (await import('./envtest.ts')).envtest,
+  },
   doctor: {
     summary: 'check whether this machine can run a lab, and how to fix it',
     load: async () => (await import('./doctor.ts')).doctor,

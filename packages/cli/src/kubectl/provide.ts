@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import type { OpenLab } from '@kubelab/lab/open';
 import { tryRun } from '@kubelab/lab/run';
@@ -10,13 +10,21 @@ import { download, kubectlUrl, RELEASE } from './download.ts';
 /** The places of kubectl in the members' image. */
 const IMAGE_PATHS = ['/usr/bin/kubectl', '/usr/local/bin/kubectl'];
 
+/** kubelab's folder in the user's cache. */
+export function userCache(): string {
+  return resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kubelab');
+}
+
+export function keptKubectl(): string {
+  return join(userCache(), `kubectl-for-${RELEASE}-${process.platform}-${process.arch}`, 'kubectl');
+}
+
 /**
  * The path of a kubectl for a machine that has none: a copy of the image's, or else the one of Kubernetes' release. It is kept in the
  * user's cache and runs on the machine itself, so that files, editors and `port-forward` work as with any kubectl.
  */
 export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<string> {
-  const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kubelab');
-  const path = join(cache, `kubectl-for-${RELEASE}-${process.platform}-${process.arch}`, 'kubectl');
+  const path = keptKubectl();
   if (existsSync(path)) return path;
   await mkdir(dirname(path), { recursive: true });
   const scratch = await mkdtemp(`${path}-`);

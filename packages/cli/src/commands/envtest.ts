@@ -1,0 +1,84 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage, UsageError } from '@kubelab/component-base';
+import { bundleMembers } from '@kubelab/lab/drivers/bundle-members';
+import { kubelabCommand } from '@kubelab/lab/self';
+import { findProgram } from '@kubelab/lab/tools';
+import { shellQuote } from '../core/shell-quote.ts';
+import { keptKubectl, userCache } from '../kubectl/provide.ts';
+import { defineCommand } from './command.ts';
+
+const NODES_MAX = 100;
+/** The variables that `./kubelab` sets for Node. */
+const VARIABLES = ['NODE_COMPILE_CACHE', 'MALLOC_ARENA_MAX'];
+
+export const envtest = defineCommand({
+  usage: 'envtest [--controllers [--nodes <count>]]',
+  summary: `Prints a folder in which controller-runtime's envtest finds kubelab's etcd and kube-apiserver:
+  export KUBEBUILDER_ASSETS="$(kubelab envtest)"`,
+  flags: {
+    controllers: {
+      type: 'boolean',
+      default: false,
+      description: 'also run the controllers, the scheduler and hollow nodes',
+    },
+    nodes: { type: 'number', description: 'the number of hollow nodes, with --controllers (default 1)' },
+  },
+  async run({ flags }) {
+    const { controllers, nodes = 1 } = flags;
+    if (!controllers && flags.nodes !== undefined) throw new UsageError('--nodes needs --controllers');
+    if (!Number.isInteger(nodes) || nodes < 0 || nodes > NODES_MAX)
+      throw new UsageError(`--nodes must be a whole number from 0 to ${NODES_MAX}`);
+    await bundleMembers();
+    const apiserver = controllers ? ['envtest-apiserver', `--nodes=${nodes}`] : ['apiserver'];
+    const folder = await writeScripts({
+      etcd: memberScript(['etcd-lite']),
+      // envtest chooses a free port for REST only.
+      'kube-apiserver': memberScript([...apiserver, '--grpc-port=0']),
+      kubectl: await kubectlScript(),
+    });
+    process.stdout.write(`${folder}\n`);
+    return 0;
+  },
+});
+
+/** The script becomes the member, so envtest's signals reach it. It names Node by its path, because a test's PATH may have any or none. */
+function memberScript(words: readonly string[]): string {
+  const { command, args } = kubelabCommand(words);
+  const help = `This is a program of kubelab. "kubelab ${words[0]} --help" lists its flags.`;
+  return [
+    '# envtest searches the help before each start for flags that kubelab does not need. No Node is started for that.',
+    `[ "$*" != --help ] || { echo ${shellQuote(help)}; exit; }`,
+    ...VARIABLES.flatMap((name) => {
+      const value = process.env[name];
+      return value === undefined ? [] : `[ -n "$${name}" ] || export ${name}=${shellQuote(value)}`;
+    }),
+    `exec ${[command, ...args].map(shellQuote).join(' ')} "$@"`,
+  ].join('\n');
+}
+
+/** Only tests that call envtest's `Kubectl()` need this one. */
+async function kubectlScript(): Promise<string> {
+  const path = (await findProgram('kubectl')) ?? [keptKubectl()].find(existsSync);
+  if (path !== undefined) return `exec ${shellQuote(path)} "$@"`;
+  return `echo 'kubectl was not found: install it and run "kubelab envtest" again, or set TEST_ASSET_KUBECTL' >&2\nexit 127`;
+}
+
+/** The folder is named after its content, so other flags or another kubelab do not change the programs of a test that is running. */
+async function writeScripts(scripts: Readonly<Record<string, string>>): Promise<string> {
+  const hash = createHash('sha256').update(JSON.stringify(scripts)).digest('hex');
+  const folder = join(userCache(), 'envtest', hash.slice(0, 12));
+  try {
+    await mkdir(folder, { recursive: true });
+    for (const [name, script] of Object.entries(scripts)) {
+      const fresh = join(folder, `.${name}.${process.pid}`);
+      await writeFile(fresh, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+      await rename(fresh, join(folder, name));
+    }
+  } catch (cause) {
+    throw new Error(`${errorMessage(cause)}; XDG_CACHE_HOME chooses another folder`, { cause });
+  }
+  return folder;
+}

@@ -1,0 +1,41 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { apiserver, startApiServer } from '@kubelab/apiserver/member';
+import type { ComponentOptions } from '@kubelab/component-base';
+import { createCredentials } from './credentials.ts';
+import { startGuests } from './guests.ts';
+
+const flagSpecs = {
+  ...apiserver.flags,
+  nodes: { type: 'number', default: 1, description: 'the number of hollow nodes' },
+} as const;
+
+export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
+  name: 'envtest-apiserver',
+  summary:
+    'The API server of "kubelab envtest --controllers": its process also runs scheduler, controllers and hollow nodes.',
+  flags: flagSpecs,
+  async start(context) {
+    const { flags, clock, onStop } = context;
+    // 1. A folder for the other members. envtest removes `--cert-dir` even if it has to kill this process.
+    const folder = await mkdtemp(join(flags['cert-dir'] ?? tmpdir(), 'kubelab-'));
+    onStop(() => rm(folder, { recursive: true, force: true }));
+
+    // 2. Their certificates.
+    const nodes = Array.from({ length: flags.nodes }, (_, index) => `node-${index + 1}`);
+    const credentials = await createCredentials(folder, nodes, clock.now());
+    const { caFile, certFile, keyFile, tls } = credentials;
+
+    // 3. The API server, which starts them before it reports that it is healthy.
+    const toKubelets = {
+      'kubelet-certificate-authority': caFile,
+      'kubelet-client-certificate': certFile,
+      'kubelet-client-key': keyFile,
+    };
+    await startApiServer(
+      { ...context, flags: { ...flags, ...toKubelets } },
+      { tls, start: (server) => startGuests(context, { server, folder, nodes, credentials }) },
+    );
+  },
+};

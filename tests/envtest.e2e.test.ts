@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { after, suite, test, type TestContext } from 'node:test';
+import { ConfigMap, Deployment, isStatus, Namespace, Node, Pod, ServiceAccount } from '@kubelab/api';
+import { eventually, freePort } from '@kubelab/component-base/testing';
+import { servingCertificate, startEnvtest } from './support/envtest.ts';
+import { execute, must, ROOT } from './support/lab.ts';
+
+const SETTLE_MS = 60_000;
+
+const home = await mkdtemp(join(tmpdir(), "kubelab user's home "));
+after(() => rm(home, { recursive: true, force: true }));
+const bin = join(home, 'bin');
+await mkdir(bin);
+await writeFile(join(bin, 'kubectl'), '#!/bin/sh\necho "the kubectl of $1"\n', { mode: 0o755 });
+
+const kubelabEnvtest = (...words: string[]) =>
+  execute(`${ROOT}/kubelab`, ['envtest', ...words], {
+    env: { XDG_CACHE_HOME: home, PATH: `${bin}:${process.env.PATH}` },
+  });
+const assetsFor = async (...words: string[]) =>
+  must('kubelab envtest', await kubelabEnvtest(...words)).trimEnd();
+const plain = await assetsFor();
+
+/** Refuses everything at `/refuse`, and redirects other paths as Go's server does. Returns the configuration that envtest would write. */
+async function refusingWebhook(t: TestContext) {
+  const { cert, key } = await servingCertificate();
+  const server = createServer({ cert, key }, (request, response) => {
+    if (!request.url?.startsWith('/refuse?')) return void response.writeHead(301).end();
+    void json(request).then((body) => {
+      const { request: asked, ...review } = body as { request: { uid: string } };
+      const answer = { uid: asked.uid, allowed: false, status: { message: 'not today' } };
+      response.writeHead(200, { 'content-type': 'application/json' });
+      return response.end(JSON.stringify({ ...review, response: answer }));
+    });
+  });
+  const port = await freePort();
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  // envtest puts a slash before a path that has one, and gives the server's own certificate as the authority.
+  const clientConfig = { url: `https://127.0.0.1:${port}//refuse`, caBundle: btoa(cert) };
+  const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }];
+  return {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'refuse' },
+    webhooks: [
+      {
+        name: 'refuse.example.com',
+        clientConfig,
+        rules,
+        sideEffects: 'None',
+        admissionReviewVersions: ['v1'],
+      },
+    ],
+  };
+}
+
+suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
+  test('two control planes run side by side, with the users, tokens and webhooks of envtest', async (t) => {
+    const [one, other] = await Promise.all([
+      startEnvtest(t, plain),
+      // Suites that give their own list of flags mostly have these.
+      startEnvtest(t, plain, {
+        etcd: ['--listen-peer-urls=http://localhost:0'],
+        apiserver: ['--advertise-address=127.0.0.1', '--insecure-port=0'],
+      }),
+    ]);
+    const metadata = { name: 'operator', namespace: 'default' };
+    await one.admin.create(ServiceAccount, { metadata });
+    assert.deepEqual((await other.admin.list(ServiceAccount)).items, []);
+    assert.deepEqual((await one.admin.list(Node)).items, []);
+
+    const refusedAs = (reason: 'Forbidden' | 'Unauthorized') => (error: unknown) => isStatus(error, reason);
+    const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };
+    const { status } = await one.admin.createSubresource<{ status: { token: string } }>(
+      ServiceAccount,
+      metadata,
+      'token',
+      request,
+    );
+    const token = { token: status.token };
+    await assert.rejects(one.clientWith(token).list(Pod), refusedAs('Forbidden'));
+    await assert.rejects(other.clientWith(token).list(Pod), refusedAs('Unauthorized'));
+    await assert.rejects(one.clientWith(await one.addUser('reader', [])).list(Pod), refusedAs('Forbidden'));
+
+    const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
+    await one.admin.raw('create', path, await refusingWebhook(t));
+    await assert.rejects(one.admin.create(ConfigMap, { metadata }), /denied the request: not today/);
+    assert.deepEqual(await Promise.all([one.stop(), other.stop()]), [
+      [0, 0],
+      [0, 0],
+    ]);
+  });
+
+  test('with --controllers Deployments run, garbage is collected and namespaces end', async (t) => {
+    const { admin, folder, stop } = await startEnvtest(t, await assetsFor('--controllers', '--nodes', '2'));
+    // A test can use the nodes as soon as the API server is healthy.
+    const nodes = (await admin.list(Node)).items;
+    assert.deepEqual(
+      nodes.map(({ metadata }) => metadata.name),
+      ['node-1', 'node-2'],
+    );
+    assert.deepEqual(
+      nodes.flatMap(({ spec }) => spec?.taints ?? []),
+      [],
+    );
+
+    await admin.create(Namespace, { metadata: { name: 'shop' }, spec: {} });
+    const web = { name: 'web', namespace: 'shop' };
+    const labels = { app: 'web' };
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'web:1' }] } };
+    await admin.create(Deployment, {
+      metadata: web,
+      spec: { replicas: 2, selector: { matchLabels: labels }, template },
+    });
+    const isAvailable = async () => (await admin.get(Deployment, web)).status?.availableReplicas === 2;
+    await eventually('both pods are available', isAvailable, SETTLE_MS);
+    assert.equal(
+      (await admin.raw<{ items: unknown[] }>('get', '/api/v1/nodes/node-2/proxy/pods')).items.length,
+      1,
+    );
+
+    await admin.delete(Deployment, web);
+    await eventually(
+      'the pods are collected',
+      async () => (await admin.list(Pod)).items.length === 0,
+      SETTLE_MS,
+    );
+    await admin.delete(Namespace, { name: 'shop' });
+    const hasEnded = async () =>
+      (await admin.list(Namespace)).items.every(({ metadata }) => metadata.name !== 'shop');
+    await eventually('the namespace has ended', hasEnded, SETTLE_MS);
+
+    assert.deepEqual(await stop(), [0, 0]);
+    assert.deepEqual(
+      (await readdir(folder)).filter((name) => name.startsWith('kubelab-')),
+      [],
+    );
+  });
+
+  test("the folder has the machine's kubectl, and is the same for the same flags", async () => {
+    assert.equal(
+      must('kubectl', await execute(join(plain, 'kubectl'), ['this machine'])),
+      'the kubectl of this machine\n',
+    );
+    await rm(join(plain, 'kubectl'));
+    assert.equal(await assetsFor(), plain);
+    assert.deepEqual((await readdir(plain)).toSorted(), ['etcd', 'kube-apiserver', 'kubectl']);
+    assert.match((await kubelabEnvtest('--nodes', '2')).stderr, /--nodes needs --controllers/);
+  });
+});
