@@ -233,3 +233,73 @@ test('a server so slow that reading and writing together exceed the renew deadli
   await clock.advance(5000);
   await a.ended;
 });
+
+/** The same API on a machine where each request takes `machine.requestMs`. */
+function onSlowMachine(server: FakeKubeClient, clock: FakeClock, machine: { requestMs: number }): KubeClient {
+  const slow = (verb: 'get' | 'create' | 'update') => ({
+    value: async (...a: unknown[]) => {
+      await clock.sleep(machine.requestMs);
+      return Reflect.apply(server[verb], server, a);
+    },
+  });
+  return Object.create(server, { get: slow('get'), create: slow('create'), update: slow('update') });
+}
+
+test('LE-4 on a slow machine the lease outlasts a stall of 6 s, and is short again when the machine is quick', async () => {
+  const { clock, server, story, run, lease } = setUp();
+  const machine = { requestMs: 300 };
+  const a = run('a', onSlowMachine(server, clock, machine));
+  await clock.advance(5000);
+  const b = run('b');
+  assert.equal(lease()?.leaseDurationSeconds, 15);
+  machine.requestMs = 6000;
+  await clock.advance(2000);
+  machine.requestMs = 1;
+  await clock.advance(15_000);
+  assert.deepEqual(story, ['a leads']);
+  assert.equal(lease()?.leaseDurationSeconds, 4);
+  a.stop.abort();
+  b.stop.abort();
+  await clock.advance(100);
+  await Promise.all([a.ended, b.ended]);
+});
+
+test('LE-4 one slow round does not make the lease longer', async () => {
+  const { clock, server, run, lease } = setUp();
+  const machine = { requestMs: 1 };
+  const a = run('a', onSlowMachine(server, clock, machine));
+  await clock.advance(5500);
+  machine.requestMs = 1200;
+  await clock.advance(1000);
+  machine.requestMs = 1;
+  for (let second = 0; second < 6; second++) {
+    await clock.advance(1000);
+    assert.equal(lease()?.leaseDurationSeconds, 4);
+  }
+  a.stop.abort();
+  await clock.advance(100);
+  await a.ended;
+});
+
+test('LE-3 LE-4 there are never two leaders while the pace changes and connections fail', async () => {
+  for (let seed = 0; seed < 20; seed++) {
+    const { clock, server, leaders, run } = setUp();
+    const random = seededRandom(seed);
+    const machine = { requestMs: 1 };
+    const { line, client } = behindLine(onSlowMachine(server, clock, machine) as FakeKubeClient, clock);
+    const a = run('a', client);
+    await clock.advance(100);
+    const b = run('b');
+    for (let step = 0; step < 300; step++) {
+      if (step % 25 === 0) machine.requestMs = random.float() < 0.5 ? 1 : 400;
+      if (step % 5 === 0) line.losesAnswers = random.float() < 0.15;
+      line.isCut = step > 100 + 5 * seed;
+      await clock.advance(200);
+      assert.ok(leaders.size <= 1, `two leaders with seed ${seed}`);
+    }
+    a.stop.abort();
+    b.stop.abort();
+    await clock.advance(20_000);
+    await Promise.all([a.ended, b.ended]);
+  }
+});

@@ -5,6 +5,7 @@
  *         clock
  *   LE-2  every write requires the resourceVersion that was read, so if two instances try to take the lease, one fails
  *   LE-3  a leader that could not renew within the renew deadline gives up before others may take its lease
+ *   LE-4  on a slow machine the lease and its deadline are longer, by the same factor; the lease itself tells the others its duration
  * This does not prevent late writes: a process that was paused (SIGSTOP) beyond its lease may still send one. Therefore all writes of
  * controllers are conditional.
  */
@@ -13,6 +14,7 @@ import { assert, errorMessage } from '@kubelab/component-base';
 import { TransportError } from '../transport/transport.ts';
 import type { LeaderElectionOptions } from '../types.ts';
 import { claim, holderOf, isHeld, observe, type Observation } from './lease-record.ts';
+import { Pace } from './pace.ts';
 
 const JITTER = 0.2;
 
@@ -36,9 +38,13 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
   const log = options.log.child({ lease: name, identity });
   const elector = new Elector(options);
 
-  const pause = (ms: number) => clock.sleep(ms, signal).catch(() => undefined);
+  let dueMs = clock.monotonic();
+  const pause = (ms: number) => {
+    dueMs = clock.monotonic() + ms;
+    return clock.sleep(ms, signal).catch(() => undefined);
+  };
   log.info('attempting to acquire leader lease');
-  while (!(await elector.tryAcquireOrRenew())) {
+  while (!(await elector.tryAcquireOrRenew(dueMs))) {
     await pause(retryPeriodMs * (1 + JITTER * options.random.float()));
     if (signal.aborted) return;
   }
@@ -50,7 +56,7 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
   while (!signal.aborted && elector.msToDeadline() > 0) {
     await pause(Math.min(retryPeriodMs, elector.msToDeadline()));
     if (signal.aborted) break;
-    if (!(await elector.tryAcquireOrRenew()) && elector.isLostToAnother()) break;
+    if (!(await elector.tryAcquireOrRenew(dueMs)) && elector.isLostToAnother()) break;
   }
 
   leading.abort(new Error('no longer the leader'));
@@ -65,14 +71,20 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
 
 class Elector {
   readonly #options: LeaderElectionOptions;
-  readonly #timeoutMs: number;
+  readonly #pace = new Pace();
   #seen: Observation | undefined;
-  #renewedAtMs = Number.NEGATIVE_INFINITY;
+  #deadlineMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeaderElectionOptions) {
     this.#options = options;
-    // Half of the deadline, so that two servers can be tried.
-    this.#timeoutMs = options.renewDeadlineMs / 2;
+  }
+
+  get #stretch(): number {
+    return this.#pace.stretch(this.#options.leaseDurationMs);
+  }
+  /** Half of the deadline, so that two servers can be tried. */
+  get #timeoutMs(): number {
+    return (this.#stretch * this.#options.renewDeadlineMs) / 2;
   }
 
   get holder(): string {
@@ -82,7 +94,7 @@ class Elector {
     return this.holder !== '' && this.holder !== this.#options.identity;
   }
   msToDeadline(): number {
-    return this.#renewedAtMs + this.#options.renewDeadlineMs - this.#options.clock.monotonic();
+    return this.#deadlineMs - this.#options.clock.monotonic();
   }
 
   tell(what: string): void {
@@ -92,18 +104,23 @@ class Elector {
   }
 
   /** Returns true if this instance holds a valid lease. Does not throw for errors of the server. */
-  async tryAcquireOrRenew(): Promise<boolean> {
-    const { clock, identity, log } = this.#options;
+  async tryAcquireOrRenew(dueMs: number): Promise<boolean> {
+    const { clock, identity, log, leaseDurationMs, renewDeadlineMs } = this.#options;
     try {
       // While this instance is the holder, the object that it wrote last is the newest, so one small call per period is enough.
       if (this.holder !== identity) await this.#look('0');
       const seen = this.#seen;
-      if (seen !== undefined && holderOf(seen) !== identity && isHeld(seen, clock.monotonic())) return false;
-      // Others count from when they see the renewal, which is later. Counting from before the write is therefore safe (LE-3).
-      const startMs = clock.monotonic();
-      await this.#write(seen);
-      this.#renewedAtMs = startMs;
-      return this.msToDeadline() > 0;
+      const isTaken = seen !== undefined && holderOf(seen) !== identity && isHeld(seen, clock.monotonic());
+      if (!isTaken) {
+        // Others count from when they see the renewal, which is later. Counting from before the write is therefore safe (LE-3).
+        const deadlineMs = clock.monotonic() + this.#stretch * renewDeadlineMs;
+        // A write whose answer is lost may have made the lease shorter.
+        if (this.holder === identity) this.#deadlineMs = Math.min(this.#deadlineMs, deadlineMs);
+        await this.#write(seen, this.#stretch * leaseDurationMs);
+        this.#deadlineMs = deadlineMs;
+      }
+      this.#pace.record(clock.monotonic() - dueMs);
+      return !isTaken && this.msToDeadline() > 0;
     } catch (error) {
       if (!isStatus(error) && !(error instanceof TransportError)) throw error;
       log.info('lease not renewed', { lease: this.#options.name, err: errorMessage(error) });
@@ -143,8 +160,8 @@ class Elector {
     }
   }
 
-  async #write(seen: Observation | undefined): Promise<void> {
-    const { client, namespace, name, identity, leaseDurationMs, clock } = this.#options;
+  async #write(seen: Observation | undefined, leaseDurationMs: number): Promise<void> {
+    const { client, namespace, name, identity, clock } = this.#options;
     const spec = claim(seen?.lease.spec, identity, leaseDurationMs, clock.now());
     const limit = { timeoutMs: this.#timeoutMs };
     const lease =
