@@ -281,6 +281,31 @@ test('NL-4 an API server that hung once gives a dead node no more time', () => {
   assert.equal(heartbeats.graceMs('node-1', 12_000 + graceMs), 30_000);
 });
 
+test('NL-4 nodes that were dead for some seconds are found as soon the next time, but one that is always late gets more time', () => {
+  const graceMs = 4_000;
+  const nodes = ['node-1', 'node-2', 'node-3'];
+  const heartbeats = new NodeHeartbeats({ graceMs, startupGraceMs: 30_000, nowMs: 0 });
+  let nowMs = 0;
+  const live = (seconds: number, but?: string) => {
+    for (let second = 0; second < seconds; second++) {
+      nowMs += 1_000;
+      for (const node of nodes) if (node !== but) heartbeats.record(node, nowMs, true);
+    }
+  };
+  const graces = () => nodes.map((node) => heartbeats.graceMs(node, nowMs));
+  for (const victim of [...nodes, ...nodes]) {
+    live(4);
+    live(6, victim);
+  }
+  live(2);
+  assert.deepEqual(graces(), [graceMs, graceMs, graceMs]);
+  for (let round = 0; round < 2; round++) {
+    live(4, 'node-1');
+    live(1);
+  }
+  assert.deepEqual(graces(), [15_000, graceMs, graceMs]);
+});
+
 test('a cluster gone dark as a whole evicts nobody', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);

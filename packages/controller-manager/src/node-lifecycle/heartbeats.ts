@@ -26,6 +26,8 @@ const PACE_AGE_MAX_MS = 500;
 
 interface NodeRecord {
   lastMs: number;
+  /** The pause that ended then. */
+  lastPauseMs: number;
   isKnownAlive: boolean;
   readonly pauses: RecentMaximum;
 }
@@ -62,7 +64,12 @@ export class NodeHeartbeats {
     this.recordContact(nowMs);
     const known = this.#nodes.get(node);
     if (known === undefined) {
-      this.#nodes.set(node, { lastMs: nowMs, isKnownAlive: false, pauses: new RecentMaximum() });
+      this.#nodes.set(node, {
+        lastMs: nowMs,
+        lastPauseMs: 0,
+        isKnownAlive: false,
+        pauses: new RecentMaximum(),
+      });
       return false;
     }
     if (!isSignOfLife) return false;
@@ -70,9 +77,14 @@ export class NodeHeartbeats {
     this.#lastNodeMs = nowMs;
     const isFirst = !known.isKnownAlive;
     const pauseMs = nowMs - known.lastMs;
-    // A longer pause was an outage, and says nothing about how often a live node is seen.
-    if (!isFirst && pauseMs <= PAUSES_PER_GRACE * this.graceMs(node, nowMs)) known.pauses.add(pauseMs, nowMs);
+    const graceMs = this.graceMs(node, nowMs);
+    // The time in which a node was dead or cut off says nothing about how often a live one is seen. A slow node is late every time, and
+    // on a slow machine the others are late too.
+    const wasAloneAway =
+      pauseMs > graceMs && known.lastPauseMs <= graceMs / 2 && this.msSinceOutage(nowMs) >= pauseMs;
+    if (!isFirst && !wasAloneAway && pauseMs <= PAUSES_PER_GRACE * graceMs) known.pauses.add(pauseMs, nowMs);
     known.lastMs = nowMs;
+    known.lastPauseMs = isFirst ? 0 : pauseMs;
     known.isKnownAlive = true;
     return isFirst;
   }
