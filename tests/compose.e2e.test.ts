@@ -10,7 +10,7 @@ import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { DEMO_NAMESPACE } from '@kubelab/dashboard';
 import { failedVisit } from '../packages/cli/src/demo/visit.ts';
 import { canListen } from '../packages/lab/src/folder/allocate.ts';
-import { reserveEngine, startEngine } from './support/engine.ts';
+import { engineMiscounted, reserveEngine, startEngine } from './support/engine.ts';
 import { checkControl } from './support/control.ts';
 import { folderForLogs } from './support/kept-logs.ts';
 import { execute, installedKubectls, type LabStatusJson, must, ownName, ROOT } from './support/lab.ts';
@@ -323,7 +323,13 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   test('down -v leaves no container, network or volume', async (t) => {
     await writeFile(join(folderForLogs(PROJECT), 'compose.log'), await composed('logs').catch(String));
     const startMs = performance.now();
-    await composed('down', '-v');
+    try {
+      await composed('down', '-v');
+    } catch (error) {
+      const fault = await engineMiscounted(`${PROJECT}_default`);
+      if (fault === false) throw error;
+      return t.skip(fault);
+    }
     seconds(t, 'down', startMs);
     const filter = `label=com.docker.compose.project=${PROJECT}`;
     for (const words of [

@@ -2,14 +2,13 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { checkControl } from './support/control.ts';
-import { reserveEngine, startEngine } from './support/engine.ts';
+import { engineMiscounted, reserveEngine, startEngine } from './support/engine.ts';
 import { checkKubectlOfImage } from './support/kubectl-command.ts';
 import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
-import { isThorough } from './support/thorough.ts';
 
 /** A small lab of the `docker` driver: members are containers, and nodes have engines of their own inside. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
@@ -229,8 +228,11 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
     });
   }
 
-  test('kubelab down leaves no container, network or volume', async () => {
-    await lab.ok(['down'], { timeoutMs: 120_000 });
+  test('kubelab down leaves no container, network or volume', async (t) => {
+    const outcome = await lab.kubelab(['down'], { timeoutMs: 120_000 });
+    const fault = outcome.code !== 0 && (await engineMiscounted(`kubelab-${lab.name}`));
+    if (fault !== false) return t.skip(fault);
+    must('down', outcome);
     assert.deepEqual(await lines('ps', '--all', '--quiet', '--filter', `label=kubelab.lab=${lab.name}`), []);
     assert.deepEqual(await lines('network', 'ls', '--quiet', '--filter', `name=kubelab-${lab.name}`), []);
     assert.deepEqual(await lines('volume', 'ls', '--quiet'), volumesBefore);

@@ -4,7 +4,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { baseImage } from '../images/base.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
@@ -17,7 +17,6 @@ import {
   startProxyTo,
 } from './support/private-registry.ts';
 import { findBusybox } from './support/test-image.ts';
-import { isThorough } from './support/thorough.ts';
 
 /** The members' image in a company's network: its build, and the pulls of its nodes. `compose.e2e.test.ts` builds it in a fresh clone. */
 const busybox = findBusybox();

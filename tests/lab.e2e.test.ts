@@ -4,11 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, suite, test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import type { Endpoints, EventList, Node, Pod } from './support/objects.ts';
 import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
-import { isThorough } from './support/thorough.ts';
 import { commandOf, labTraces } from './support/traces.ts';
 
 /** Uses a complete lab of the `netns` driver as a person would: with a real kubectl, real containers and real crashes. */

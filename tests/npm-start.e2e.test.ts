@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { isThorough } from '@kubelab/component-base/testing';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from './support/clone.ts';
 import { execute, must, TestLab } from './support/lab.ts';
-import { isThorough } from './support/thorough.ts';
 
 /** Each Node with an npm that comes with it, or came with its distribution's package. */
 const VERSIONS = isThorough

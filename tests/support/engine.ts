@@ -79,6 +79,19 @@ function daemonFlags(folder: string): string[] {
   ];
 }
 
+/**
+ * Why a check of `down` cannot be made, or false. Docker 20.10 now and then miscounts a network's containers when several of them start or
+ * stop at once (moby/moby#43286). It then refuses to remove the empty network until it is restarted.
+ */
+export async function engineMiscounted(network: string): Promise<string | false> {
+  const inside = await execute('docker', ['network', 'inspect', '--format', '{{len .Containers}}', network]);
+  if (inside.stdout.trim() !== '0') return false;
+  const { stderr } = await execute('docker', ['network', 'rm', network]);
+  return (
+    stderr.includes('has active endpoints') && 'the engine refuses to remove a network that it lists as empty'
+  );
+}
+
 /** The next engine would start the containers that a failed test has left. */
 async function removeContainers(): Promise<void> {
   const list = async (...words: string[]) =>

@@ -110,6 +110,7 @@ suite('what the engine says', () => {
       /network prune/,
       false,
     ],
+    ['error while removing network: network x id 61d4 has active endpoints', /restart the engine/, false],
     ['Error response from daemon: No such container: x', /^docker rm: No such container: x$/, false],
   ] as const;
   for (const [stderr, sentence, hasNoAnswer] of cases) {

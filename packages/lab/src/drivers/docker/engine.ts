@@ -53,6 +53,10 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
     `the engine has no network addresses left: "docker network prune" removes unused networks, ${AGAIN}`,
   ],
   [
+    /error while removing network.*has active endpoints/,
+    `the lab's network counts as used: disconnect your own containers, or restart the engine, which can miscount; ${AGAIN}`,
+  ],
+  [
     /no space left on device/,
     `the engine's disk is full: "docker system df" shows by what; make room, ${AGAIN}`,
   ],
