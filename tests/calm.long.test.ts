@@ -2,7 +2,7 @@ import { starvedLab } from './support/starved-lab.ts';
 
 const FIVE_MINUTES_MS = 5 * 60_000;
 
-starvedLab({ name: 'calm-ten', driver: 'hollow', nodes: 10, busyMs: FIVE_MINUTES_MS });
+starvedLab({ name: 'calm-ten', driver: 'hollow', nodes: 10, hogs: 20, busyMs: FIVE_MINUTES_MS });
 if (process.platform === 'linux' && process.getuid?.() === 0) {
-  starvedLab({ name: 'calm-real', driver: 'netns', nodes: 3, busyMs: FIVE_MINUTES_MS });
+  starvedLab({ name: 'calm-real', driver: 'netns', nodes: 3, hogs: 20, busyMs: FIVE_MINUTES_MS });
 }

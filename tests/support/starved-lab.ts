@@ -12,11 +12,12 @@ export interface StarvedLabOptions {
   readonly name: string;
   readonly driver: 'hollow' | 'netns';
   readonly nodes: number;
+  /** The number of processes that only compute. */
+  readonly hogs: number;
   /** Time for which the machine is busy before a node is killed. */
   readonly busyMs: number;
 }
 
-const HOGS = 20;
 const PODS_PER_NODE = 2;
 /** Time limit for noticing the dead node while the machine is slow. */
 const HEAL_MS_MAX = 120_000;
@@ -25,7 +26,7 @@ const HEAL_MS_MAX = 120_000;
 await waitForTurn('starved core');
 
 /** A lab whose members share one core with processes that only compute. No pod may be evicted except from the dead node. */
-export function starvedLab({ name, driver, nodes, busyMs }: StarvedLabOptions): void {
+export function starvedLab({ name, driver, nodes, hogs, busyMs }: StarvedLabOptions): void {
   suite(`a starved lab of ${nodes} ${driver} nodes`, { timeout: busyMs + 10 * 60_000 }, () => {
     const lab = new TestLab(name);
     after(() => lab.remove());
@@ -55,7 +56,7 @@ export function starvedLab({ name, driver, nodes, busyMs }: StarvedLabOptions): 
       };
       const before = await eventually('all pods ready', areReady, 180_000, 500);
 
-      const hog = startHog(HOGS, busyMs + HEAL_MS_MAX + 60_000);
+      const hog = startHog(hogs, busyMs + HEAL_MS_MAX + 60_000);
       try {
         await delay(busyMs);
         assert.deepEqual(uids(await pods()), uids(before), 'pods were replaced though no node died');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { must, seededRandom } from '@kubelab/component-base';
+import { isThorough } from '@kubelab/component-base/testing';
 import { EtcdError } from '@kubelab/etcd-lite';
 import { call, storeOf } from './clients/call.ts';
 import { describeRequest, type Request } from './clients/operation.ts';
@@ -11,7 +12,7 @@ import { simulate } from './simulation.ts';
 import { Lab } from './testing/lab.ts';
 import type { NodeSettings, Running, SimNode } from './world/sim-node.ts';
 
-const STREAMS = 20;
+const STREAMS = isThorough ? 20 : 4;
 const REQUESTS = 60;
 /** Longer than any stream of requests takes. */
 const LEASE_SECONDS = 100_000;
@@ -79,8 +80,8 @@ describe('whatever the configuration', () => {
     }
   });
 
-  test('SIM-1 20 seeds run twice have the same trace, byte by byte', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+  test(`SIM-1 ${STREAMS} seeds run twice have the same trace, byte by byte`, async () => {
+    for (let seed = 1; seed <= STREAMS; seed++) {
       const run = () => simulate({ seed, eventCount: 3000 });
       assert.deepEqual(await run(), await run(), `seed ${seed}`);
     }

@@ -1,10 +1,11 @@
 import { test } from 'node:test';
+import { isThorough } from '@kubelab/component-base/testing';
 import { etcd, ours, report } from '../testing/fault-targets.ts';
 import { killOften } from './faults.ts';
 
 /** Number of kills on every run of the tests; `soak.ts` makes a thousand. */
-const KILLS = Number(process.env['KILLS'] ?? 50);
-const KILLS_OF_ETCD = 6;
+const KILLS = Number(process.env['KILLS'] ?? (isThorough ? 50 : 10));
+const KILLS_OF_ETCD = isThorough ? 6 : 3;
 
 for (const [target, kills] of [
   [ours, KILLS],
