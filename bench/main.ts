@@ -6,7 +6,7 @@ import { measures } from './measures/index.ts';
 import { driversHere } from './support/drivers.ts';
 import { machine } from './support/machine.ts';
 
-const USAGE = `usage: npm run bench [-- name …] [-- --json FILE]
+const USAGE = `usage: npm run bench [-- name …] [-- --json FILE] [-- --pods N]
 ${measures.map(({ name, summary }) => `  ${name.padEnd(10)} ${summary}`).join('\n')}
 `;
 
@@ -35,7 +35,12 @@ async function main(argv: readonly string[]): Promise<number> {
   for (const measure of wanted.measures) {
     const startMs = performance.now();
     const tell = (line: string) => process.stderr.write(`  … ${measure.name}: ${line}\n`);
-    const rows = await runMeasure(measure, { drivers, tell, defer: (cleanup) => cleanups.push(cleanup) });
+    const rows = await runMeasure(measure, {
+      drivers,
+      tell,
+      pods: wanted.pods,
+      defer: (cleanup) => cleanups.push(cleanup),
+    });
     await cleanUp(cleanups);
     process.stdout.write(`${renderRows(measure.name, rows)}\n`);
     report.push({
@@ -68,18 +73,23 @@ async function cleanUp(cleanups: Cleanup[]): Promise<void> {
   for (let cleanup = cleanups.pop(); cleanup !== undefined; cleanup = cleanups.pop()) await cleanup();
 }
 
-function readArguments(argv: readonly string[]): { measures: readonly Measure[]; json?: string } | undefined {
+function readArguments(argv: readonly string[]) {
   try {
     const { values, positionals } = parseArgs({
       args: argv.filter((word) => word !== '--'), // npm passes a second separator on
       allowPositionals: true,
-      options: { json: { type: 'string' }, help: { type: 'boolean' } },
+      options: { json: { type: 'string' }, pods: { type: 'string' }, help: { type: 'boolean' } },
     });
     const unknown = positionals.find((name) => measures.every((measure) => measure.name !== name));
     if (unknown !== undefined) throw new TypeError(`there is no measure "${unknown}"`);
     if (values.help === true) throw new TypeError('measures:');
     const picked = measures.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
-    return values.json === undefined ? { measures: picked } : { measures: picked, json: values.json };
+    if (!/^[1-9]\d*$/.test(values.pods ?? '1')) throw new TypeError('--pods takes a number above zero');
+    return {
+      measures: picked,
+      json: values.json,
+      pods: values.pods === undefined ? undefined : Number(values.pods),
+    };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     process.stderr.write(`${error.message}\n${USAGE}`);

@@ -3,6 +3,7 @@ import { api } from './api.ts';
 import { heal } from './heal.ts';
 import { idle } from './idle.ts';
 import { leader } from './leader.ts';
+import { podCpu } from './pod-cpu.ts';
 import { podStart } from './pod-start.ts';
 import { ready } from './ready.ts';
 import { services } from './services.ts';
@@ -14,6 +15,7 @@ export const measures: readonly Measure[] = [
   ready,
   idle,
   podStart,
+  podCpu,
   leader,
   heal,
   services,

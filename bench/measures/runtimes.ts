@@ -25,14 +25,14 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
     const pods = await PodWatch.start(context, client);
     const samples: number[] = [];
     for (let round = 0; round <= ROUNDS; round++) {
-      const { tookMs } = await start(client, pods, [`single-${round}`], image);
+      const { tookMs } = await startPods(client, pods, [`single-${round}`], image);
       // The first pod is not counted, because it also creates what all pods share.
       if (round > 0) samples.push(tookMs);
     }
     await removeAll(client, pods);
-    const names = Array.from({ length: BURST }, (_, index) => `burst-${index}`);
+    const names = Array.from({ length: context.pods ?? BURST }, (_, index) => `burst-${index}`);
     const watched = watchReady(client);
-    const { tookMs: burstMs, running } = await start(client, pods, names, image);
+    const { tookMs: burstMs, running } = await startPods(client, pods, names, image);
     const lost = await watched.end();
     context.tell(
       `${runtime}: ${running} pods in ${(burstMs / 1000).toFixed(1)} s, node not Ready ${lost} times`,
@@ -45,7 +45,7 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
         samples,
       },
       {
-        what: `${BURST} pods at once on one node (${runtime})`,
+        what: `${names.length} pods at once on one node (${runtime})`,
         unit: 's',
         value: burstMs / 1000,
         note: `${running} run; ${lost === 0 ? 'the node stayed Ready' : `the node was not Ready ${lost} times`}`,
@@ -57,7 +57,7 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
 }
 
 /** Creates the pods and returns the milliseconds until the last of them runs. */
-async function start(
+export async function startPods(
   client: KubeClient,
   pods: PodWatch,
   names: readonly string[],

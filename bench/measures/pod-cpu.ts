@@ -1,0 +1,137 @@
+import { readFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+import { must } from '@kubelab/component-base';
+import { cpuNanoseconds, descendants } from '@kubelab/component-base/processes';
+import { kubeletFlags } from '../../packages/kubelet/src/flags.ts';
+import { cgroupStats } from '../../packages/kubelet/src/runtime/docker/cgroup-stats.ts';
+import type { Measure } from '../core/measure.ts';
+import { type BenchLab, loadImage, SMALL_LAB, startLab } from '../support/bench-lab.ts';
+import { realDriver } from '../support/drivers.ts';
+import { PodCopier } from '../support/node-cri.ts';
+import { PodWatch } from '../support/pod-watch.ts';
+import { startPods } from './runtimes.ts';
+
+const PODS = 100;
+const FIGURE = 1.15;
+/** What a start leaves to be done, such as its events, is counted with it: until the node has used next to nothing for a second. */
+const QUIET = { ms: 1_000, cpuMs: 40, tries: 10 };
+
+/**
+ * The CPU of a whole node while its kubelet starts pods that were created at once, against the CPU of its containerd alone when that is
+ * asked for the same sandboxes and containers by CRI, as many at a time as the kubelet starts. The node's cgroup is the counter, so programs
+ * that have ended are in it. Shims, runc, the network plugin and the containers are on both sides. The kubelet, what it spawns, kube-proxy,
+ * DNS and the ingress are only on ours.
+ */
+export const podCpu: Measure = {
+  name: 'pod-cpu',
+  summary: `a node's CPU for ${PODS} pods at once (or --pods), against containerd asked directly`,
+  async run(context) {
+    const ratio = { what: 'node ÷ containerd alone', unit: '×', atMost: FIGURE } as const;
+    const driver = realDriver(context.drivers);
+    if (driver === undefined) return [{ ...ratio, skipped: 'no driver with real containers works here' }];
+    const count = context.pods ?? PODS;
+    const names = (prefix: string) => Array.from({ length: count }, (_, index) => `${prefix}-${index}`);
+    const bench = await startLab(context, driver, ['--runtime', 'containerd', ...SMALL_LAB]);
+    const image = await loadImage(bench);
+    const pods = await PodWatch.start(context, bench.client);
+    // This pod stays: it is the pattern for the copies, and has made what all pods share.
+    await startPods(bench.client, pods, ['pattern'], image);
+    const processes = await processesOf(bench);
+    const copier = await PodCopier.of(processes.containerd, 'pattern');
+    context.defer(() => copier.close());
+    const perPod = async (work: () => Promise<unknown>) => {
+      const before = await cpuWhenQuiet(processes);
+      await work();
+      const after = await cpuWhenQuiet(processes);
+      return (part: keyof typeof before) => (after[part] - before[part]) / count;
+    };
+
+    const waiting = names('copy');
+    const copyAll = async () => {
+      for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) await copier.start(name);
+    };
+    const atOnce = kubeletFlags['max-parallel-starts'].default;
+    const direct = await perPod(() => Promise.all(Array.from({ length: atOnce }, copyAll)));
+    // A pod costs more the more there are, so both sides begin with the same number.
+    await copier.removeAll();
+    const ours = await perPod(async () => {
+      const { running, tookMs } = await startPods(bench.client, pods, names('pod'), image);
+      if (running < count) throw new Error(`only ${running} of ${count} pods run`);
+      context.tell(`${count} pods run after ${(tookMs / 1000).toFixed(1)} s`);
+    });
+
+    const alone = direct('node') - direct('kubelet') - direct('helpers');
+    const ms = (value: number) => `${value.toFixed(1)} ms`;
+    return [
+      {
+        what: `CPU for each of ${count} pods: containerd alone`,
+        unit: 'ms',
+        value: alone,
+        note: `of it the daemon ${ms(direct('daemon'))}, our network plugin and the launch of shims ${ms(direct('plugins'))}`,
+      },
+      {
+        what: `CPU for each of ${count} pods: the whole node`,
+        unit: 'ms',
+        value: ours('node'),
+        note: `of it the daemon ${ms(ours('daemon'))}, the kubelet ${ms(ours('kubelet'))}, other members ${ms(ours('helpers'))}`,
+      },
+      { ...ratio, value: ours('node') / alone, note: `not in it: control plane ${ms(ours('controlPlane'))}` },
+    ];
+  },
+};
+
+async function processesOf({ lab }: BenchLab) {
+  const { members } = await lab.status();
+  const all = await descendants(members.flatMap(({ pid }) => pid ?? []));
+  const onNode = await descendants(
+    members.flatMap(({ name, pid }) => (name === 'node-1' ? (pid ?? []) : [])),
+  );
+  const containerd = must(
+    onNode.find(({ words }) => words[0]?.endsWith('containerd') === true),
+    'containerd',
+  );
+  // The node's entry is the parent of containerd and of all members on the node.
+  const ours = onNode.filter(
+    ({ pid, parent }) => pid !== containerd.pid && [pid, parent].includes(containerd.parent),
+  );
+  const kubelet = must(
+    ours.find(({ words }) => words.some((word) => word.startsWith('--container-runtime-endpoint'))),
+    'the kubelet',
+  );
+  return {
+    containerd: containerd.pid,
+    kubelet: kubelet.pid,
+    helpers: ours.filter((entry) => entry !== kubelet).map(({ pid }) => pid),
+    controlPlane: all.map(({ pid }) => pid).filter((pid) => onNode.every((entry) => entry.pid !== pid)),
+  };
+}
+
+type Processes = Awaited<ReturnType<typeof processesOf>>;
+
+async function cpuWhenQuiet(processes: Processes) {
+  let last = await cpuMs(processes);
+  for (let triesLeft = QUIET.tries; ; triesLeft--) {
+    await delay(QUIET.ms);
+    const now = await cpuMs(processes);
+    if (now.node - last.node < QUIET.cpuMs || triesLeft === 0) return now;
+    last = now;
+  }
+}
+
+async function cpuMs({ containerd, kubelet, helpers, controlPlane }: Processes) {
+  // utime, stime, cutime and cstime of proc(5), in hundredths of a second.
+  const [user = 0, system = 0, ...children] = (await readFile(`/proc/${containerd}/stat`, 'utf8'))
+    .split(' ')
+    .slice(13, 17)
+    .map(Number);
+  const own = async (...pids: number[]) =>
+    (await Promise.all(pids.map(cpuNanoseconds))).reduce((sum, each) => sum + each / 1e6, 0);
+  return {
+    node: must(await cgroupStats(kubelet, 0), "the node's cgroup").cpuNanoseconds / 1e6,
+    kubelet: await own(kubelet),
+    helpers: await own(...helpers),
+    controlPlane: await own(...controlPlane),
+    daemon: (user + system) * 10,
+    plugins: children.reduce((sum, ticks) => sum + ticks * 10, 0),
+  };
+}
