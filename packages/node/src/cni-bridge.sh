@@ -1,119 +1,129 @@
 #!/bin/sh
-# CNI plugin of a kubelab node: joins pods to the node's bridge with addresses of its pod CIDRs. As `loopback` it switches lo on.
-# Needs nothing but `ip`. Numbers that are taken lie in /run, which goes with the node and all its pods.
-config=$(cat)
-field() { printf '%s' "$config" | tr -d '\n' | sed -n "s/.*\"$1\"[ ]*:[ ]*\"\([^\"]*\)\".*/\1/p"; }
-version=$(field cniVersion)
+# CNI plugin of a kubelab node: joins pods to the node's bridge with addresses of its pod CIDRs.
+# Needs nothing but `ip` and `nsenter`. Numbers that are taken lie in /run, which goes with the node and all its pods.
+#
+# It runs twice for every pod, and each program or subshell costs more than all the rest of it. So it uses the shell's own commands, its
+# functions set variables instead of printing, and `ip` runs once on each side of the pod's link.
+config=
+while read -r line || [ -n "$line" ]; do config=$config$line; done
+
+# field NAME: sets the variable NAME to the text of that field, or to nothing.
+field() {
+  value=
+  case $config in *\"$1\"*)
+    value=${config#*\"$1\"*\"}
+    value=${value%%\"*}
+    ;;
+  esac
+  eval "$1=\$value"
+}
+field cniVersion
 state=/run/kubelab-cni
 bridge=cni0
-# By its path, because some shells have a smaller `ip` of their own.
-ip=$(which ip 2>/dev/null || command -v ip)
-ip() { "$ip" "$@"; }
+host_end=v${CNI_CONTAINERID%"${CNI_CONTAINERID#????????????}"}
 
 fail() {
-  printf '{"cniVersion":"%s","code":100,"msg":"%s"}\n' "${version:-0.4.0}" "$1"
+  printf '{"cniVersion":"%s","code":100,"msg":"%s"}\n' "${cniVersion:-0.4.0}" "$1"
   exit 1
 }
-number() { IFS=. read -r a b c d <<END
-$1
-END
-  echo $(((a << 24) + (b << 16) + (c << 8) + d)); }
-address() { echo "$(($1 >> 24 & 255)).$(($1 >> 16 & 255)).$(($1 >> 8 & 255)).$(($1 & 255))"; }
-address6() { printf '%s%x' "$prefix6" "$1"; }
+# address NAME NUMBER: sets the variable NAME to that IPv4 address.
+address() { eval "$1=$(($2 >> 24 & 255)).$(($2 >> 16 & 255)).$(($2 >> 8 & 255)).$(($2 & 255))"; }
 
 if [ "$CNI_COMMAND" = VERSION ]; then
   echo '{"cniVersion":"0.4.0","supportedVersions":["0.3.0","0.3.1","0.4.0"]}'
   exit 0
 fi
-namespace=${CNI_NETNS##*/}
 
+# containerd insists on a plugin of this name. It only answers, because lo is switched on below, together with the pod's link.
 if [ "${0##*/}" = loopback ]; then
-  if [ "$CNI_COMMAND" = ADD ]; then
-    ip -n "$namespace" link set lo up || fail "lo cannot be switched on"
+  [ "$CNI_COMMAND" != ADD ] ||
     printf '{"cniVersion":"%s","interfaces":[{"name":"lo","sandbox":"%s"}],"ips":[{"version":"4","address":"127.0.0.1/8","interface":0}]}\n' \
-      "$version" "$CNI_NETNS"
-  fi
+      "$cniVersion" "$CNI_NETNS"
   exit 0
 fi
 
-host_end=v$(printf '%.12s' "$CNI_CONTAINERID")
-mkdir -p "$state/taken" "$state/pods"
+# By its path, because some shells have a smaller `ip` of their own.
+ip=ip
+IFS=:
+for folder in $PATH; do
+  [ -x "$folder/ip" ] && ip=$folder/ip && break
+done
+unset IFS
 
 release() {
-  taken=$(cat "$state/pods/$CNI_CONTAINERID" 2>/dev/null)
-  [ -n "$taken" ] && rmdir "$state/taken/$taken" 2>/dev/null
-  rm -f "$state/pods/$CNI_CONTAINERID"
+  "$ip" link delete "$host_end" 2>/dev/null
+  { read -r taken <"$state/pods/$CNI_CONTAINERID"; } 2>/dev/null &&
+    rm -f "$state/pods/$CNI_CONTAINERID" "$state/taken/$taken"
 }
 
 case $CNI_COMMAND in
-  DEL)
-    ip link delete "$host_end" 2>/dev/null
-    release
-    ;;
+  DEL) release ;;
   ADD)
-    subnet=$(field subnet)
-    prefix6=$(field prefix6)
-    mask6=$(field mask6)
+    field subnet
+    field prefix6
+    field mask6
     # An IPv6 network has room for more pods than a node can run.
     size=4096
     if [ -n "$subnet" ]; then
-      mask=${subnet#*/}
-      first=$(number "${subnet%/*}")
+      IFS=./ read -r a b c d mask <<END
+$subnet
+END
+      first=$(((a << 24) + (b << 16) + (c << 8) + d))
       size=$((1 << (32 - mask)))
-      gateway=$(address $((first + 1)))
+      address gateway $((first + 1))
     fi
-    if ! ip link show "$bridge" >/dev/null 2>&1; then
-      ip link add "$bridge" type bridge 2>/dev/null
-      [ -n "$subnet" ] && ip address add "$gateway/$mask" dev "$bridge" 2>/dev/null
-      [ -n "$prefix6" ] && ip -6 address add "$(address6 1)/$mask6" dev "$bridge" nodad 2>/dev/null
-      ip link set "$bridge" up || fail "the bridge cannot be made"
+    gateway6=${prefix6}1
+    if [ ! -e "/proc/sys/net/ipv4/conf/$bridge" ]; then
+      "$ip" link add "$bridge" type bridge 2>/dev/null
+      [ -n "$subnet" ] && "$ip" address add "$gateway/$mask" dev "$bridge" 2>/dev/null
+      [ -n "$prefix6" ] && "$ip" address add "$gateway6/$mask6" dev "$bridge" nodad 2>/dev/null
+      "$ip" link set "$bridge" up || fail "the bridge cannot be made"
     fi
+    [ -d "$state/pods" ] || mkdir -p "$state/taken" "$state/pods"
     # From behind the last number on: one that was just given back may still be remembered somewhere.
-    last=$(cat "$state/last" 2>/dev/null || echo 1)
+    { read -r last <"$state/last"; } 2>/dev/null || last=1
     tries=0
     own=
-    while [ $tries -lt $((size - 3)) ]; do
+    # With this option, making a file succeeds for one caller only.
+    set -C
+    while [ -z "$own" ] && [ $tries -lt $((size - 3)) ]; do
       tries=$((tries + 1))
       last=$((last + 1))
       [ $last -gt $((size - 2)) ] && last=2
-      # Making a folder succeeds for one caller only.
-      if mkdir "$state/taken/$last" 2>/dev/null; then
-        own=$last
-        break
-      fi
+      { true >"$state/taken/$last"; } 2>/dev/null && own=$last
     done
+    set +C
     [ -n "$own" ] || fail "no free address in $subnet"
-    echo $last >"$state/last"
+    echo "$own" >"$state/last"
     echo "$own" >"$state/pods/$CNI_CONTAINERID"
     # Pods send no larger packets than their node does. The bridge follows its ports.
     { read -r mtu </sys/class/net/eth0/mtu && [ "$mtu" -lt 1500 ]; } 2>/dev/null || mtu=1500
-    ip -batch - <<END || { release; fail "the pod's interface cannot be made"; }
-link add $host_end mtu $mtu type veth peer name $CNI_IFNAME mtu $mtu netns $namespace
-link set $host_end master $bridge up
+    "$ip" -batch - <<END || { release; fail "the pod's interface cannot be made"; }
+link add $host_end mtu $mtu master $bridge up type veth peer name $CNI_IFNAME mtu $mtu netns ${CNI_NETNS##*/}
 link set $host_end type bridge_slave hairpin on
 END
+    steps="link set lo up
+link set $CNI_IFNAME up"
     ips=
     routes=
-    ip -n "$namespace" link set "$CNI_IFNAME" up || { release; fail "the pod's interface cannot be set up"; }
+    # assign VERSION ADDRESS GATEWAY EVERYWHERE [OPTION]
+    assign() {
+      steps="$steps
+address add $2 dev $CNI_IFNAME $5
+route add $4 via $3 dev $CNI_IFNAME"
+      ips="$ips${ips:+,}{\"version\":\"$1\",\"interface\":0,\"address\":\"$2\",\"gateway\":\"$3\"}"
+      routes="$routes${routes:+,}{\"dst\":\"$4\",\"gw\":\"$3\"}"
+    }
     if [ -n "$subnet" ]; then
-      own4=$(address $((first + own)))
-      ip -n "$namespace" -batch - <<END || { release; fail "the pod's interface cannot be set up"; }
-address add $own4/$mask dev $CNI_IFNAME
-route add default via $gateway
-END
-      ips="{\"version\":\"4\",\"interface\":0,\"address\":\"$own4/$mask\",\"gateway\":\"$gateway\"}"
-      routes="{\"dst\":\"0.0.0.0/0\",\"gw\":\"$gateway\"}"
+      address own4 $((first + own))
+      assign 4 "$own4/$mask" "$gateway" 0.0.0.0/0
     fi
-    if [ -n "$prefix6" ]; then
-      own6=$(address6 "$own")
-      ip -n "$namespace" -6 -batch - <<END || { release; fail "the pod's IPv6 address cannot be set up"; }
-address add $own6/$mask6 dev $CNI_IFNAME nodad
-route add default via $(address6 1) dev $CNI_IFNAME
+    [ -z "$prefix6" ] || assign 6 "$prefix6$(printf %x "$own")/$mask6" "$gateway6" ::/0 nodad
+    # `ip -n` would also copy the node's table of mounts, which grows with every pod.
+    nsenter "-n$CNI_NETNS" "$ip" -batch - <<END || { release; fail "the pod's interface cannot be set up"; }
+$steps
 END
-      ips="$ips${ips:+,}{\"version\":\"6\",\"interface\":0,\"address\":\"$own6/$mask6\",\"gateway\":\"$(address6 1)\"}"
-      routes="$routes${routes:+,}{\"dst\":\"::/0\",\"gw\":\"$(address6 1)\"}"
-    fi
-    printf '{"cniVersion":"%s","interfaces":[{"name":"%s","sandbox":"%s"}],' "$version" "$CNI_IFNAME" "$CNI_NETNS"
+    printf '{"cniVersion":"%s","interfaces":[{"name":"%s","sandbox":"%s"}],' "$cniVersion" "$CNI_IFNAME" "$CNI_NETNS"
     printf '"ips":[%s],"routes":[%s]}\n' "$ips" "$routes"
     ;;
 esac

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { networkConfig } from './containerd.ts';
+
+const ALONE = ['--net', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child'];
+const skip =
+  spawnSync('unshare', [...ALONE, 'ip', 'link', 'add', 'type', 'bridge']).status !== 0 &&
+  'needs root and `ip`';
+
+/** Runs a script in namespaces that end with it. There `add POD` and `del POD` call the plugin as containerd does. */
+function onNode(podCidr: string, script: string): string {
+  const { plugins, ...network } = networkConfig(podCidr);
+  const prelude = `
+    mount -t tmpfs tmpfs /run && mount -t sysfs sysfs /sys || exit 1
+    call() { printf %s "$CONFIG" | CNI_COMMAND=$1 CNI_CONTAINERID=$2-0123456789abcdef CNI_NETNS=/run/netns/$2 CNI_IFNAME=eth0 sh "$PLUGIN"; }
+    add() { ip netns add $1; call ADD $1; }
+    del() { call DEL $1; }`;
+  const env = {
+    PATH: process.env['PATH'],
+    CONFIG: JSON.stringify({ ...network, ...plugins[0] }),
+    PLUGIN: join(import.meta.dirname, 'cni-bridge.sh'),
+  };
+  const { stdout, stderr } = spawnSync('unshare', [...ALONE, 'sh', '-c', `${prelude}\n${script}`], {
+    env,
+    encoding: 'utf8',
+  });
+  assert.equal(stderr, '');
+  return stdout;
+}
+
+test("a pod gets an address and a route of each family, and its node's MTU", { skip }, () => {
+  const script = `
+    ip link add eth0 mtu 1400 type bridge
+    add a
+    ip -n a address; ip -n a route; ip -n a -6 route; ip -d link show master cni0; ip address show cni0`;
+  const [result = '', ...lines] = onNode('10.244.3.0/24,fd00:3::/64', script).split('\n');
+  assert.deepEqual((JSON.parse(result) as { ips: object[] }).ips, [
+    { version: '4', interface: 0, address: '10.244.3.2/24', gateway: '10.244.3.1' },
+    { version: '6', interface: 0, address: 'fd00:3:0:0:0:0:0:2/64', gateway: 'fd00:3:0:0:0:0:0:1' },
+  ]);
+  for (const wanted of [
+    /lo: <LOOPBACK,UP/,
+    /eth0@\S+ <\S*,UP\S* mtu 1400 /,
+    /va-0123456789@\S+ <\S*,UP\S* mtu 1400 .*master cni0/,
+    /hairpin on/,
+    /default via 10\.244\.3\.1 dev eth0/,
+    /default via fd00:3::1 dev eth0/,
+    /inet 10\.244\.3\.1\/24[^]*inet6 fd00:3::1\/64/,
+  ])
+    assert.match(lines.join('\n'), wanted);
+});
+
+test('pods that start at once get different addresses, and one that is given back is used again', {
+  skip,
+}, () => {
+  const script = `
+    add a >/run/a
+    for pod in b c d e; do add $pod >/run/$pod & done; wait
+    cat /run/[a-e]; add full; del a; del a; add f`;
+  const found = onNode('10.244.3.8/29', script).match(/(?<="address":"10.244.3.)\d+|no free address/g) ?? [];
+  assert.deepEqual(found.slice(0, 5).toSorted(), ['10', '11', '12', '13', '14']);
+  assert.deepEqual(found.slice(5), ['no free address', '10']);
+});
