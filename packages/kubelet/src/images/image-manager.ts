@@ -71,8 +71,9 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
-    const present =
-      (await runtime.imageStatus(image)) ?? (policy === 'Never' ? await this.#takeLoaded(image) : undefined);
+    // Pods that arrive together share one question to the engine.
+    const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
+    const present = known ?? (policy === 'Never' ? await this.#takeLoaded(image) : undefined);
     if (present !== undefined && (policy !== 'Always' || (await this.#isCurrent(image, present)))) {
       this.#event(
         asker,
@@ -158,10 +159,10 @@ export class ImageManager {
   }
 
   /** IMAGE-1 */
-  #once(key: string, work: () => Promise<unknown>): Promise<unknown> {
+  #once<T>(key: string, work: () => Promise<T>): Promise<T> {
     const running = this.#fetching.get(key) ?? work().finally(() => this.#fetching.delete(key));
     this.#fetching.set(key, running);
-    return running;
+    return running as Promise<T>;
   }
 
   async #fetchFromAnywhere(asker: Asker, image: string): Promise<void> {

@@ -1,4 +1,4 @@
-import { mkdir, readdir, readlink, rename, rm, stat, symlink } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
@@ -62,9 +62,11 @@ export class LogFiles {
     const wanted = new Map(
       records.map((record) => [linkName(record), containerLogPath(this.#podDir, record)]),
     );
+    // A name has the container's id in it, so a link that is there is right.
+    const present = new Set(await readdir(containerDir));
     for (const [name, target] of wanted)
-      await this.#attempt(name, () => link(join(containerDir, name), target));
-    for (const name of await readdir(containerDir)) {
+      if (!present.has(name)) await this.#attempt(name, () => symlink(target, join(containerDir, name)));
+    for (const name of present) {
       if (!wanted.has(name) && knowsAllPods)
         await this.#attempt(name, () => rm(join(containerDir, name), { force: true }));
     }
@@ -148,10 +150,4 @@ export function readsLogs(pod: PodObject, podDir: string): boolean {
 function linkName({ pod, name, id }: ContainerRecord): string {
   const whole = `${pod.name}_${pod.namespace}_${name}-${id}`;
   return `${whole.slice(0, FILE_NAME_BYTES_MAX - '.log'.length)}.log`;
-}
-
-async function link(path: string, target: string): Promise<void> {
-  if ((await readlink(path).catch(() => undefined)) === target) return;
-  await rm(path, { force: true });
-  await symlink(target, path);
 }

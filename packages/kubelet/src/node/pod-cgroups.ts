@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { mkdir, readdir, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorMessage, type Logger } from '@kubelab/component-base';
@@ -43,6 +43,10 @@ export class PodCgroups {
   readonly #parent: string;
   readonly #mount: string;
   readonly #isUnified: boolean;
+  /** The weight of the burstable class when the classes were last written. */
+  #burstableShares: number | undefined;
+  /** The cgroups that hand controllers down by now. */
+  readonly #delegating = new Set<string>();
 
   constructor(options: PodCgroupsOptions) {
     this.#options = options;
@@ -132,20 +136,29 @@ export class PodCgroups {
   }
 
   async #weighClasses(): Promise<void> {
-    await this.#write(this.#parent + QOS_FOLDERS.Burstable, burstableSettings(this.#options.pods()));
+    const burstable = burstableSettings(this.#options.pods());
+    if (burstable.cpuShares === this.#burstableShares) return;
+    this.#burstableShares = undefined;
     await this.#write(this.#parent + QOS_FOLDERS.BestEffort, BEST_EFFORT_SETTINGS);
+    await this.#write(this.#parent + QOS_FOLDERS.Burstable, burstable);
+    this.#burstableShares = burstable.cpuShares;
   }
 
   async #write(cgroup: string, settings: CgroupSettings): Promise<void> {
-    for (const [file, value] of cgroupFiles(settings, cgroup, this.#isUnified ? 2 : 1)) {
-      const path = join(this.#mount, file);
-      await mkdir(dirname(path), { recursive: true });
-      await writeFile(path, value);
+    const files = cgroupFiles(settings, cgroup, this.#isUnified ? 2 : 1);
+    for (const [folder, own] of Map.groupBy(files, ([file]) => dirname(file))) {
+      const isNew = (await mkdir(join(this.#mount, folder), { recursive: true })) !== undefined;
+      for (const [file, value] of own) {
+        // A lower limit may have to wait until memory is freed. A new cgroup has none, and so is spared the cost of a thread.
+        if (isNew) writeFileSync(join(this.#mount, file), value);
+        else await writeFile(join(this.#mount, file), value);
+      }
     }
   }
 
   /** Version 2: a cgroup has the files of a controller only if its parent hands that down. */
   async #delegate(cgroup: string): Promise<void> {
+    if (this.#delegating.has(dirname(cgroup))) return;
     await mkdir(join(this.#mount, dirname(cgroup)), { recursive: true });
     await mkdir(join(this.#mount, this.#parent + QOS_FOLDERS.Burstable), { recursive: true });
     await mkdir(join(this.#mount, this.#parent + QOS_FOLDERS.BestEffort), { recursive: true });
@@ -154,5 +167,6 @@ export class PodCgroups {
       const file = join(this.#mount, ...parts.slice(0, depth), 'cgroup.subtree_control');
       await writeFile(file, '+cpu +memory');
     }
+    this.#delegating.add(dirname(cgroup));
   }
 }

@@ -161,7 +161,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       devices: [...granted.devices, ...deps.volumes.devices(pod, spec, volumes)],
       annotations: granted.annotations,
       workingDir: spec.workingDir,
-      mounts: [...mounts, ...granted.mounts, await deps.volumes.terminationLog(pod, spec, action.attempt)],
+      mounts: [...mounts, ...granted.mounts, deps.volumes.terminationLog(pod, spec, action.attempt)],
       stdin: spec.stdin ?? false,
       stdinOnce: spec.stdinOnce ?? false,
       tty: spec.tty ?? false,

@@ -1,16 +1,17 @@
 import {
-  chmod,
-  chown,
-  mkdir,
-  readdir,
-  readFile,
-  readlink,
-  rename,
-  rm,
-  symlink,
-  writeFile,
-} from 'node:fs/promises';
-import { dirname, join, normalize } from 'node:path';
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join, normalize, relative } from 'node:path';
 
 export interface ProjectedFile {
   readonly content: Uint8Array;
@@ -26,24 +27,25 @@ const DATA = '..data';
  * Writes a payload atomically, so that readers see either all old or all new files. The files are in a separate folder, to which the
  * symlink `..data` points. It is replaced by one rename. The names in the volume are symlinks through `..data`. Upstream:
  * `volume/util/atomic_writer.go`.
+ * The calls are synchronous: there are two dozen for each pod, and handing one to a thread costs several times as much as making it.
  * Invariants
  *   VOL-1  no path of a payload leaves the volume
  */
-export async function writeAtomically(folder: string, payload: Payload, groupId?: number): Promise<boolean> {
+export function writeAtomically(folder: string, payload: Payload, groupId?: number): boolean {
   for (const path of payload.keys()) checkPath(path);
-  const current = await currentFolder(folder);
-  if (current !== undefined && (await isSame(join(folder, current), payload))) return false;
-  await mkdir(folder, { recursive: true, mode: 0o755 });
+  const current = currentFolder(folder);
+  if (current !== undefined && isSame(join(folder, current), payload)) return false;
+  mkdirSync(folder, { recursive: true, mode: 0o755 });
   // The number after the present one. If a crash has left such a folder, it is deleted.
   const next = `..data-${Number(current?.split('-')[1] ?? 0) + 1}`;
-  await rm(join(folder, next), { recursive: true, force: true });
-  await writePayload(join(folder, next), payload, groupId);
+  rmSync(join(folder, next), { recursive: true, force: true });
+  writePayload(join(folder, next), payload, groupId);
   const newLink = join(folder, '..data_tmp');
-  await rm(newLink, { force: true });
-  await symlink(next, newLink);
-  await rename(newLink, join(folder, DATA));
-  await linkNames(folder, payload);
-  if (current !== undefined) await rm(join(folder, current), { recursive: true, force: true });
+  rmSync(newLink, { force: true });
+  symlinkSync(next, newLink);
+  renameSync(newLink, join(folder, DATA));
+  linkNames(folder, payload);
+  if (current !== undefined) rmSync(join(folder, current), { recursive: true, force: true });
   return true;
 }
 
@@ -52,45 +54,47 @@ function checkPath(path: string): void {
   if (!isInside || path.split('/').includes('..')) throw new Error(`invalid path "${path}" in a volume`); // VOL-1
 }
 
-async function currentFolder(folder: string): Promise<string | undefined> {
+function currentFolder(folder: string): string | undefined {
   try {
-    return await readlink(join(folder, DATA));
+    return readlinkSync(join(folder, DATA));
   } catch {
     return undefined; // the first write
   }
 }
 
-async function isSame(folder: string, payload: Payload): Promise<boolean> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => []);
-  if (entries.filter((entry) => entry.isFile()).length !== payload.size) return false;
-  for (const [path, { content }] of payload) {
-    const old = await readFile(join(folder, path)).catch(() => undefined);
-    if (old === undefined || !old.equals(content)) return false;
-  }
-  return true;
+function isSame(folder: string, payload: Payload): boolean {
+  const entries = existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
+  const files = entries
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+  const isWanted = (file: string) => {
+    const wanted = payload.get(relative(folder, file));
+    return wanted !== undefined && readFileSync(file).equals(wanted.content);
+  };
+  return files.length === payload.size && files.every(isWanted);
 }
 
-async function writePayload(folder: string, payload: Payload, groupId: number | undefined): Promise<void> {
-  await mkdir(folder, { mode: 0o755 });
-  await chmod(folder, 0o755); // regardless of the umask
+function writePayload(folder: string, payload: Payload, groupId: number | undefined): void {
+  mkdirSync(folder, { mode: 0o755 });
+  chmodSync(folder, 0o755); // regardless of the umask
   for (const [path, { content, mode }] of payload) {
     const file = join(folder, path);
-    if (path.includes('/')) await mkdir(dirname(file), { recursive: true, mode: 0o755 });
-    await writeFile(file, content);
-    if (groupId !== undefined) await chown(file, 0, groupId);
+    if (path.includes('/')) mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
+    writeFileSync(file, content);
+    if (groupId !== undefined) chownSync(file, 0, groupId);
     // If the volume has a group, it must be able to read the files.
-    await chmod(file, groupId === undefined ? mode : mode | 0o440);
+    chmodSync(file, groupId === undefined ? mode : mode | 0o440);
   }
 }
 
 /** Creates a symlink for the first element of each path, and removes outdated ones. */
-async function linkNames(folder: string, payload: Payload): Promise<void> {
+function linkNames(folder: string, payload: Payload): void {
   const wanted = new Set([...payload.keys()].map((path) => path.split('/')[0] ?? path));
-  const present = new Set(await readdir(folder));
+  const present = new Set(readdirSync(folder));
   for (const name of wanted) {
-    if (!present.has(name)) await symlink(join(DATA, name), join(folder, name));
+    if (!present.has(name)) symlinkSync(join(DATA, name), join(folder, name));
   }
   for (const name of present) {
-    if (!name.startsWith('..') && !wanted.has(name)) await rm(join(folder, name), { force: true });
+    if (!name.startsWith('..') && !wanted.has(name)) rmSync(join(folder, name), { force: true });
   }
 }

@@ -1,3 +1,4 @@
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { chmod, chown, mkdir, readdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -113,8 +114,7 @@ export class VolumeManager {
       const folder = this.#folderOf(pod, volume);
       if (this.skipsFiles) return folder;
       await this.#prepareSecrets();
-      await mkdir(folder, { recursive: true, mode: 0o755 });
-      await writeAtomically(folder, payload, groupId);
+      writeAtomically(folder, payload, groupId);
       return folder;
     }
     const folder = this.#folderOf(pod, volume);
@@ -226,12 +226,12 @@ export class VolumeManager {
   }
 
   /** An empty file to which the container may write a message. */
-  async terminationLog(pod: PodObject, container: ContainerSpec, attempt: number): Promise<Mount> {
+  terminationLog(pod: PodObject, container: ContainerSpec, attempt: number): Mount {
     const hostPath = this.#terminationLogPath(pod.metadata.uid, container.name, attempt);
     if (!this.skipsFiles) {
-      await mkdir(join(hostPath, '..'), { recursive: true });
-      await writeFile(hostPath, '');
-      await chmod(hostPath, 0o666); // the container may run as any user
+      mkdirSync(dirname(hostPath), { recursive: true });
+      writeFileSync(hostPath, '');
+      chmodSync(hostPath, 0o666); // the container may run as any user
     }
     return {
       hostPath,

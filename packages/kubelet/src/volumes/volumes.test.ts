@@ -27,22 +27,22 @@ const payload = (files: Record<string, string>): Payload =>
 describe('atomic writer', () => {
   test('readers see the old or the new: names lead through one symlink that is swapped', async () => {
     const volume = join(folder, 'atomic');
-    assert.equal(await writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), true);
+    assert.equal(writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), true);
     assert.equal(await readFile(join(volume, 'dir/b'), 'utf8'), '2');
     assert.equal(await readlink(join(volume, 'a')), '..data/a');
     assert.equal((await stat(join(volume, 'a'))).mode & 0o777, 0o640);
     const first = await readlink(join(volume, '..data'));
-    assert.equal(await writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), false);
-    assert.equal(await writeAtomically(volume, payload({ a: '3', 'dir/b': '2' })), true);
+    assert.equal(writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), false);
+    assert.equal(writeAtomically(volume, payload({ a: '3', 'dir/b': '2' })), true);
     assert.equal(await readFile(join(volume, 'a'), 'utf8'), '3');
     const names = await readdir(volume);
     assert.ok(!names.includes('gone') && !names.includes(first));
   });
 
-  test('VOL-1 a path that leaves the volume is refused', async () => {
+  test('VOL-1 a path that leaves the volume is refused', () => {
     for (const path of ['../x', '/etc/passwd', 'a/../../x', '', '..data']) {
-      await assert.rejects(
-        writeAtomically(join(folder, 'bad'), payload({ [path]: 'x' })),
+      assert.throws(
+        () => writeAtomically(join(folder, 'bad'), payload({ [path]: 'x' })),
         /invalid path/,
         path,
       );

@@ -1,4 +1,5 @@
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { containerLogPath, LABEL } from '../../core/names.ts';
@@ -60,13 +61,15 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
   const ours = { [LABEL.node]: nodeName };
   const scheme = 'containerd';
   const podUids = new Map<string, string>();
+  /** The sandbox of each container that was made here. Its status does not name it. */
+  const sandboxOf = new Map<string, string>();
   /** The pods' network is counted for their sandboxes, which CRI keeps apart from containers. */
   const sandboxIds = new Set<string>();
   /** The host names of sandboxes, from which containers get the variable HOSTNAME. */
   const hostnames = new Map<string, string>();
   /** Changed resources of containers, because the runtime only returns the initial ones. After a restart they are set again. */
   const updated = new Map<string, AppliedResources>();
-  /** The pids of containers whose counters were read. */
+  /** The pids of containers and sandboxes, for their counters. */
   const pids = new Map<string, number>();
   const ports = new PodPorts(async (podSandboxId) => {
     const { status, info } = await call<{ status: PodSandboxStatus; info: Record<string, string> }>(
@@ -100,7 +103,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     async runPodSandbox(config) {
       await images.ensurePauseImage();
       const message = sandboxMessage(config, options);
-      await mkdir(message.logDirectory, { recursive: true, mode: 0o755 });
+      mkdirSync(message.logDirectory, { recursive: true, mode: 0o755 });
       const { podSandboxId: id } = await call<{ podSandboxId: string }>('RunPodSandbox', {
         config: message,
         runtimeHandler: config.runtimeHandler ?? '',
@@ -152,6 +155,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
         ),
       });
       podUids.set(id, config.pod.uid);
+      sandboxOf.set(id, sandboxId);
       return id;
     },
     startContainer: (id) => call('StartContainer', { containerId: id }),
@@ -161,15 +165,16 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
       const path = await logPathOf(id).catch(() => '');
       await callUnlessDone('RemoveContainer', { containerId: id });
       podUids.delete(id);
+      sandboxOf.delete(id);
       updated.delete(id);
       pids.delete(id);
       if (path !== '') await rm(path, { force: true });
     },
     async containerStatus(id) {
-      const { containers } = await listed();
-      const found = containers.find((container) => container.id === id);
-      if (found === undefined) throw new RuntimeError('not-found', `no such container: ${id}`);
-      return recordOf(found);
+      const podSandboxId =
+        sandboxOf.get(id) ?? (await listed()).containers.find((found) => found.id === id)?.podSandboxId;
+      if (podSandboxId === undefined) throw new RuntimeError('not-found', `no such container: ${id}`);
+      return recordOf({ id, podSandboxId });
     },
     async updateContainerResources(id, resources) {
       await call('UpdateContainerResources', { containerId: id, linux: resourcesMessage(resources) });
@@ -205,8 +210,13 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
         {
           channel,
           clock,
-          podUidOf: async (id) =>
-            podUids.get(id) ?? (await self.listStates()).find((entry) => entry.id === id)?.podUid,
+          pids,
+          // An unknown start is that of a sandbox which is just being made, or of somebody else's container.
+          podUidOf: async (id, type) =>
+            podUids.get(id) ??
+            (type === 'started'
+              ? undefined
+              : (await self.listStates()).find((entry) => entry.id === id)?.podUid),
           isRunning: async (id) => {
             const { status } = await call<{ status: ContainerStatus }>('ContainerStatus', {
               containerId: id,
@@ -332,7 +342,10 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     return { sandboxes: items, containers };
   }
 
-  async function recordOf({ id, podSandboxId }: ListedContainer): Promise<ContainerRecord> {
+  async function recordOf({
+    id,
+    podSandboxId,
+  }: Pick<ListedContainer, 'id' | 'podSandboxId'>): Promise<ContainerRecord> {
     const { status } = await call<{ status: ContainerStatus }>('ContainerStatus', { containerId: id });
     podUids.set(id, podOf(status.labels).uid);
     const record = containerRecord(status, podSandboxId, scheme);
@@ -377,13 +390,13 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     config: PodSandboxConfig,
     ips: readonly string[],
   ): Promise<void> {
-    await mkdir(hostsFolder(sandboxId), { recursive: true });
+    mkdirSync(hostsFolder(sandboxId), { recursive: true });
     const { hostname, domainname, hostAliases, namespaces } = config;
     const own = hostsFile({ ips, hostname, domainname, hostAliases });
     const text = namespaces.hostNetwork
       ? `${await readFile('/etc/hosts', 'utf8').catch(() => '')}\n${own}`
       : own;
-    await writeFile(join(hostsFolder(sandboxId), 'hosts'), text, { mode: 0o644 });
+    writeFileSync(join(hostsFolder(sandboxId), 'hosts'), text, { mode: 0o644 });
   }
 }
 

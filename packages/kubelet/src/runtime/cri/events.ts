@@ -23,9 +23,11 @@ export interface EventSource {
   readonly channel: Channel;
   readonly clock: Clock;
   /** Returns the uid of the container's pod; undefined if it is not one of this node. */
-  readonly podUidOf: (id: string) => Promise<string | undefined>;
+  readonly podUidOf: (id: string, type: RuntimeEvent['type']) => Promise<string | undefined>;
   /** Whether the runtime still shows the container or sandbox as running. */
   readonly isRunning?: (id: string) => Promise<boolean>;
+  /** Gets the pid of each container and sandbox while it runs. CRI only tells it together with the whole specification. */
+  readonly pids?: Map<string, number>;
   readonly listStates: () => Promise<readonly StateEntry[]>;
 }
 
@@ -48,9 +50,10 @@ async function followEvents(
   onEvent: (event: RuntimeEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const { channel, podUidOf } = source;
+  const { channel, pids, podUidOf } = source;
   const proto = loadProto('containerd-events');
   const task = proto.message<{ containerId: string }>('containerd.services.events.v1.TaskEvent');
+  const start = proto.message<{ pid: number }>('containerd.services.events.v1.TaskStart');
   const exit = proto.message<{ containerId: string; id: string }>('containerd.services.events.v1.TaskExit');
   const stream = channel.serverStream<Envelope>(
     proto.service('containerd.services.events.v1.Events'),
@@ -70,7 +73,9 @@ async function followEvents(
       if (ended !== containerId) return; // the end of a command within the container
     }
     const { containerId: id } = task.decode(bytes);
-    const podUid = await podUidOf(id);
+    if (type === 'started') pids?.set(id, start.decode(bytes).pid);
+    if (type === 'died') pids?.delete(id);
+    const podUid = await podUidOf(id, type);
     if (podUid !== undefined && type === 'died') await recorded(source, id);
     if (podUid !== undefined) onEvent({ type, podUid, id });
   };

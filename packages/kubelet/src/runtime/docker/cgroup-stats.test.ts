@@ -8,14 +8,14 @@ import { statsV2 } from './cgroup-stats.ts';
 test('figures of cgroup v2 have the units of version 1', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'cgroup-'));
   t.after(() => rm(folder, { recursive: true }));
-  assert.equal(await statsV2(folder, 5), undefined); // the container has just ended
+  assert.equal(statsV2(folder, 5), undefined); // the container has just ended
   const files = {
     'memory.current': '5000\n',
     'memory.stat': 'anon 3000\nfile 1900\ninactive_file 1000\npgfault 7\npgmajfault 2\n',
     'cpu.stat': 'usage_usec 12\nuser_usec 8\nsystem_usec 4\nnr_periods 3\nnr_throttled 1\nthrottled_usec 6\n',
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
-  assert.deepEqual(await statsV2(folder, 5), {
+  assert.deepEqual(statsV2(folder, 5), {
     atMs: 5,
     cpuNanoseconds: 12_000,
     userNanoseconds: 8_000,
@@ -32,5 +32,5 @@ test('figures of cgroup v2 have the units of version 1', async (t) => {
   });
   // The root of the machine has no figure of its own.
   await rm(join(folder, 'memory.current'));
-  assert.equal((await statsV2(folder, 5))?.memoryBytes, 4900);
+  assert.equal(statsV2(folder, 5)?.memoryBytes, 4900);
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ContainerStats, InterfaceStats } from '../types.ts';
@@ -18,28 +19,25 @@ export async function cgroupStats(
   containerId = '',
   root = '/',
 ): Promise<ContainerStats | undefined> {
-  const membership = await read(join(root, `proc/${pid}/cgroup`));
+  // This one may wait for a lock that the start of a container holds. The counters are read synchronously, which costs much less.
+  const membership = await readFile(join(root, `proc/${pid}/cgroup`), 'utf8').catch(() => undefined);
   if (membership?.includes(containerId) !== true) return undefined;
   const folders = await cgroupFolders(membership, root);
   const unified = folders.has('memory') ? undefined : folders.get(UNIFIED);
-  const counted = unified === undefined ? await statsV1(folders, nowMs) : await statsV2(unified, nowMs);
+  const counted = unified === undefined ? statsV1(folders, nowMs) : statsV2(unified, nowMs);
   if (counted === undefined) return undefined;
-  const [processes, interfaces] = await Promise.all([
-    readIn(unified ?? folders.get('pids'), 'pids.current'),
-    read(join(root, `proc/${pid}/net/dev`)),
-  ]);
+  const processes = readIn(unified ?? folders.get('pids'), 'pids.current');
+  const interfaces = read(join(root, `proc/${pid}/net/dev`));
   const network = interfaceStats(interfaces ?? '');
   return { ...counted, network, ...(processes === undefined ? {} : { processCount: Number(processes) }) };
 }
 
-async function statsV1(folders: ReadonlyMap<string, string>, nowMs: number): Promise<Counted | undefined> {
-  const [usage, stat, nanoseconds, split, throttled] = await Promise.all([
-    readIn(folders.get('memory'), 'memory.usage_in_bytes'),
-    readIn(folders.get('memory'), 'memory.stat'),
-    readIn(folders.get('cpuacct'), 'cpuacct.usage'),
-    readIn(folders.get('cpuacct'), 'cpuacct.stat'),
-    readIn(folders.get('cpu'), 'cpu.stat'),
-  ]);
+function statsV1(folders: ReadonlyMap<string, string>, nowMs: number): Counted | undefined {
+  const usage = readIn(folders.get('memory'), 'memory.usage_in_bytes');
+  const stat = readIn(folders.get('memory'), 'memory.stat');
+  const nanoseconds = readIn(folders.get('cpuacct'), 'cpuacct.usage');
+  const split = readIn(folders.get('cpuacct'), 'cpuacct.stat');
+  const throttled = readIn(folders.get('cpu'), 'cpu.stat');
   if (usage === undefined || nanoseconds === undefined) return undefined;
   const memoryOf = fields(stat);
   const cpuOf = fields(split);
@@ -61,12 +59,10 @@ async function statsV1(folders: ReadonlyMap<string, string>, nowMs: number): Pro
 }
 
 /** Reads the files of a cgroup of version 2. */
-export async function statsV2(folder: string, nowMs: number): Promise<Counted | undefined> {
-  const [usage, stat, cpu] = await Promise.all([
-    read(join(folder, 'memory.current')),
-    read(join(folder, 'memory.stat')),
-    read(join(folder, 'cpu.stat')),
-  ]);
+export function statsV2(folder: string, nowMs: number): Counted | undefined {
+  const usage = read(join(folder, 'memory.current'));
+  const stat = read(join(folder, 'memory.stat'));
+  const cpu = read(join(folder, 'cpu.stat'));
   if (cpu === undefined) return undefined;
   const memoryOf = fields(stat);
   const cpuOf = fields(cpu);
@@ -124,13 +120,13 @@ export function interfaceStats(table: string): InterfaceStats[] {
   });
 }
 
-async function readIn(folder: string | undefined, file: string): Promise<string | undefined> {
+function readIn(folder: string | undefined, file: string): string | undefined {
   return folder === undefined ? undefined : read(join(folder, file));
 }
 
-async function read(path: string): Promise<string | undefined> {
+function read(path: string): string | undefined {
   try {
-    return (await readFile(path, 'utf8')).trim();
+    return readFileSync(path, 'utf8').trim();
   } catch {
     // The process has ended, or this hierarchy is not mounted here.
     return undefined;
