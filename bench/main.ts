@@ -1,13 +1,18 @@
 import { writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { type Measure, type Row, verdictOf } from './core/measure.ts';
+import { type Choices, type Measure, type Row, verdictOf } from './core/measure.ts';
 import { HEADER, renderRows } from './core/table.ts';
+import { BESIDE_ROWS } from './measures/beside.ts';
 import { measures } from './measures/index.ts';
 import { driversHere } from './support/drivers.ts';
 import { machine } from './support/machine.ts';
 
 const USAGE = `usage: npm run bench [-- name …] [-- --json FILE] [-- --pods N]
 ${measures.map(({ name, summary }) => `  ${name.padEnd(10)} ${summary}`).join('\n')}
+flags of beside:
+  --rows A,B  only some of ${BESIDE_ROWS.join(', ')}
+  --rounds N  the number of rounds (default 3)
+  --alone     only kubelab's programs, with their values instead of ratios
 `;
 
 type Cleanup = () => Promise<void> | void;
@@ -35,11 +40,13 @@ async function main(argv: readonly string[]): Promise<number> {
   for (const measure of wanted.measures) {
     const startMs = performance.now();
     const tell = (line: string) => process.stderr.write(`  … ${measure.name}: ${line}\n`);
+    const defer = (cleanup: Cleanup) => void cleanups.push(cleanup);
     const rows = await runMeasure(measure, {
       drivers,
-      tell,
+      choices: wanted.choices,
       pods: wanted.pods,
-      defer: (cleanup) => cleanups.push(cleanup),
+      tell,
+      defer,
     });
     await cleanUp(cleanups);
     process.stdout.write(`${renderRows(measure.name, rows)}\n`);
@@ -73,23 +80,41 @@ async function cleanUp(cleanups: Cleanup[]): Promise<void> {
   for (let cleanup = cleanups.pop(); cleanup !== undefined; cleanup = cleanups.pop()) await cleanup();
 }
 
-function readArguments(argv: readonly string[]) {
+interface Wanted {
+  readonly measures: readonly Measure[];
+  readonly choices: Choices;
+  readonly pods: number | undefined;
+  readonly json: string | undefined;
+}
+
+const OPTIONS = {
+  json: { type: 'string' },
+  rows: { type: 'string' },
+  rounds: { type: 'string', default: '3' },
+  pods: { type: 'string' },
+  alone: { type: 'boolean', default: false },
+  help: { type: 'boolean' },
+} as const;
+
+function readArguments(argv: readonly string[]): Wanted | undefined {
   try {
     const { values, positionals } = parseArgs({
       args: argv.filter((word) => word !== '--'), // npm passes a second separator on
       allowPositionals: true,
-      options: { json: { type: 'string' }, pods: { type: 'string' }, help: { type: 'boolean' } },
+      options: OPTIONS,
     });
     const unknown = positionals.find((name) => measures.every((measure) => measure.name !== name));
     if (unknown !== undefined) throw new TypeError(`there is no measure "${unknown}"`);
     if (values.help === true) throw new TypeError('measures:');
     const picked = measures.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
-    if (!/^[1-9]\d*$/.test(values.pods ?? '1')) throw new TypeError('--pods takes a number above zero');
-    return {
-      measures: picked,
-      json: values.json,
-      pods: values.pods === undefined ? undefined : Number(values.pods),
-    };
+    const rows = values.rows?.split(',') ?? [];
+    const unknownRow = rows.find((row) => !BESIDE_ROWS.includes(row));
+    if (unknownRow !== undefined) throw new TypeError(`there is no row "${unknownRow}"`);
+    for (const name of ['rounds', 'pods'] as const)
+      if (!/^[1-9]\d*$/.test(values[name] ?? '1')) throw new TypeError(`--${name} takes a number above zero`);
+    const pods = values.pods === undefined ? undefined : Number(values.pods);
+    const choices = { rows, rounds: Number(values.rounds), isAlone: values.alone };
+    return { measures: picked, choices, pods, json: values.json };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     process.stderr.write(`${error.message}\n${USAGE}`);

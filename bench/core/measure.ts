@@ -17,12 +17,22 @@ export interface Row {
   readonly samples?: readonly number[];
 }
 
+/** What the command line chooses of the measure `beside`. */
+export interface Choices {
+  /** The names of the rows; none means all. */
+  readonly rows: readonly string[];
+  readonly rounds: number;
+  /** Only kubelab's programs run, and the rows have their values instead of ratios. */
+  readonly isAlone: boolean;
+}
+
 /** The functions and facts that a measure gets from the benchmark program. */
 export interface BenchContext {
   /** All drivers; the text says why one does not work on this machine. */
   readonly drivers: ReadonlyMap<DriverName, string | undefined>;
   /** `--pods`, for the measures whose size can be chosen. */
   readonly pods?: number | undefined;
+  readonly choices: Choices;
   /** The cleanup runs when the measure ends, whether it fails or not, in reverse order. */
   defer(cleanup: () => Promise<void> | void): void;
   /** Prints a line of progress. */

@@ -1,5 +1,6 @@
 import type { Measure } from '../core/measure.ts';
 import { api } from './api.ts';
+import { beside } from './beside.ts';
 import { heal } from './heal.ts';
 import { idle } from './idle.ts';
 import { leader } from './leader.ts';
@@ -20,6 +21,7 @@ export const measures: readonly Measure[] = [
   heal,
   services,
   api,
+  beside,
   store,
   thousand,
 ];

@@ -25,7 +25,7 @@ const COMMANDS: Readonly<Record<StoreProgram, readonly string[]>> = {
  * The environment in which `./kubelab` starts every process, together with the flag above: compiled code is cached, and freed memory is not
  * kept for each thread.
  */
-const KUBELAB_ENVIRONMENT = {
+export const KUBELAB_ENVIRONMENT = {
   NODE_COMPILE_CACHE: fileURLToPath(new URL('../../node_modules/.cache/kubelab', import.meta.url)),
   MALLOC_ARENA_MAX: '1',
 };

@@ -1,0 +1,38 @@
+import type { Plane } from './plane.ts';
+import { cpuMs, PODS, SERVERS, settledCpuMs, TEMPLATE, type Trial } from './trial.ts';
+
+/** All controllers run, and no scheduler. Their start is not counted: they have made the pod of another Deployment before. */
+export const deployment: Trial = {
+  figures: {
+    deployment: { what: 'Deployment until its last pod is made, wall', unit: 's', atMost: 0.8 },
+    'deployment-controllers': { what: 'controllers, for a pod of the Deployment', unit: 'ms' },
+    'deployment-servers': { what: 'API server and store, for a pod of the Deployment', unit: 'ms' },
+  },
+
+  async run(plane, { pods }) {
+    plane.add('controller-manager');
+    const made = await plane.wire.watch(`${PODS}?watch=1`, 'json');
+    await createDeployment(plane, 'first', 1);
+    await made.received(1);
+    const controllersMs = await settledCpuMs(plane, ['controller-manager']);
+    const serversMs = await settledCpuMs(plane, SERVERS);
+    const startMs = performance.now();
+    await createDeployment(plane, 'bench', pods);
+    await made.received(1 + pods);
+    return {
+      deployment: (performance.now() - startMs) / 1000,
+      'deployment-servers': ((await settledCpuMs(plane, SERVERS)) - serversMs) / pods,
+      'deployment-controllers': ((await cpuMs(plane, ['controller-manager'])) - controllersMs) / pods,
+    };
+  },
+};
+
+function createDeployment({ wire }: Plane, name: string, replicas: number): Promise<unknown> {
+  const labels = { app: name };
+  return wire.send('POST', '/apis/apps/v1/namespaces/default/deployments', {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name },
+    spec: { replicas, selector: { matchLabels: labels }, template: { ...TEMPLATE, metadata: { labels } } },
+  });
+}

@@ -1,0 +1,132 @@
+import type { Plane } from './plane.ts';
+import { byWorkers, cpuMs, createPod, megabytes, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
+import { type Format, FORMATS, type Wire } from './wire.ts';
+
+/** The number of requests for a figure about single pods, if there are that many. */
+const REQUESTS_MAX = 1000;
+const LISTS = 20;
+/** The number of changes that 1 and that 1,000 watchers are sent. */
+const CHANGES = { 1: 200, 1000: 20 } as const;
+
+const MERGE = { 'content-type': 'application/strategic-merge-patch+json' };
+const APPLY = { 'content-type': 'application/apply-patch+yaml' };
+
+/** The CPU of API server and store for each kind of request, from their start on: nothing is warmed up. */
+export const requests: Trial = {
+  figures: {
+    create: { what: 'create', unit: 'ms', atMost: 0.8 },
+    get: { what: 'get', unit: 'ms', atMost: 0.39 },
+    'list-json': { what: 'list as JSON', unit: 'ms', atMost: 0.17 },
+    'list-protobuf': { what: 'list as protobuf', unit: 'ms', atMost: 0.3 },
+    patch: { what: 'patch', unit: 'ms', atMost: 0.58 },
+    apply: { what: 'apply', unit: 'ms', atMost: 0.64 },
+    memory: { what: 'memory of API server and store with the pods', unit: 'MB', atMost: 0.55 },
+    bind: { what: 'binding', unit: 'ms' },
+    status: { what: 'patch of the status', unit: 'ms' },
+    'watch-json-1': { what: 'patch with 1 watcher, JSON', unit: 'ms' },
+    'watch-protobuf-1': { what: 'patch with 1 watcher, protobuf', unit: 'ms' },
+    'watch-json-1000': { what: 'patch with 1,000 watchers, JSON', unit: 'ms' },
+    'watch-protobuf-1000': { what: 'patch with 1,000 watchers, protobuf', unit: 'ms' },
+  },
+
+  async run(plane, { pods }, isWanted) {
+    const { wire } = plane;
+    const values: Record<string, number> = {};
+    const each = async (row: string, request: (wire: Wire, name: string) => Promise<unknown>) => {
+      if (!isWanted(row)) return;
+      const count = Math.min(pods, REQUESTS_MAX);
+      const work = () => byWorkers(count, (i) => request(wire, `p-${i}`));
+      values[row] = (await costMs(plane, work)) / count;
+    };
+
+    await settledCpuMs(plane, SERVERS);
+    values['create'] = (await costMs(plane, () => byWorkers(pods, (i) => createPod(plane, `p-${i}`)))) / pods;
+    await each('get', get);
+    for (const format of ['json', 'protobuf'] as const)
+      if (isWanted(`list-${format}`)) values[`list-${format}`] = await listMs(plane, format);
+    await each('patch', patch);
+    await each('apply', apply);
+    values['memory'] = await megabytes(plane, SERVERS);
+    await each('bind', bind);
+    await each('status', reportRunning);
+    for (const count of [1, 1000] as const)
+      for (const format of ['json', 'protobuf'] as const) {
+        const row = `watch-${format}-${count}`;
+        if (isWanted(row)) values[row] = await changeMs(plane, format, count);
+      }
+    return values;
+  },
+};
+
+async function costMs(plane: Plane, work: () => Promise<unknown>): Promise<number> {
+  const beforeMs = await cpuMs(plane, SERVERS);
+  await work();
+  return (await settledCpuMs(plane, SERVERS)) - beforeMs;
+}
+
+async function listMs(plane: Plane, format: Format): Promise<number> {
+  const work = async () => {
+    for (let i = 0; i < LISTS; i++)
+      await plane.wire.send('GET', PODS, undefined, { accept: FORMATS[format] });
+  };
+  return (await costMs(plane, work)) / LISTS;
+}
+
+/** Every watcher has a change before the next one is made, so that no server can send several at once. */
+async function changeMs(plane: Plane, format: Format, count: keyof typeof CHANGES): Promise<number> {
+  const { wire } = plane;
+  const written = Buffer.concat(await patch(wire, 'p-0', `${format}-${count}`)).toString();
+  const { metadata } = JSON.parse(written) as { metadata: { resourceVersion: string } };
+  const watches = await wire.watch(
+    `${PODS}?watch=1&resourceVersion=${metadata.resourceVersion}`,
+    format,
+    count,
+  );
+  await settledCpuMs(plane, SERVERS);
+  const spentMs = await costMs(plane, async () => {
+    for (let i = 1; i <= CHANGES[count]; i++) {
+      await patch(wire, 'p-0', `${i}`);
+      await watches.received(i * count);
+    }
+  });
+  watches.close();
+  return spentMs / CHANGES[count];
+}
+
+function get(wire: Wire, name: string) {
+  return wire.send('GET', `${PODS}/${name}`);
+}
+
+function patch(wire: Wire, name: string, step = 'patched') {
+  return wire.send('PATCH', `${PODS}/${name}`, { metadata: { labels: { step } } }, MERGE);
+}
+
+function apply(wire: Wire, name: string) {
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, annotations: { step: 'applied' } } };
+  return wire.send('PATCH', `${PODS}/${name}?fieldManager=bench`, pod, APPLY);
+}
+
+function bind(wire: Wire, name: string) {
+  const binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name }, target: { name: 'node-1' } };
+  return wire.send('POST', `${PODS}/${name}/binding`, binding);
+}
+
+const TIME = '2025-01-01T00:00:00Z';
+const RUNNING = {
+  phase: 'Running',
+  startTime: TIME,
+  podIP: '10.244.0.2',
+  podIPs: [{ ip: '10.244.0.2' }],
+  conditions: ['Initialized', 'ContainersReady', 'Ready'].map((type) => ({
+    type,
+    status: 'True',
+    lastTransitionTime: TIME,
+  })),
+  containerStatuses: [
+    { name: 'web', image: 'bench:1', ready: true, started: true, state: { running: { startedAt: TIME } } },
+  ],
+};
+
+function reportRunning(wire: Wire, name: string) {
+  return wire.send('PATCH', `${PODS}/${name}/status`, { status: RUNNING }, MERGE);
+}

@@ -1,0 +1,82 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { cpuNanoseconds } from '@kubelab/component-base/processes';
+import type { Part } from '@kubelab/lab/core/upstream';
+import type { Unit } from '../core/measure.ts';
+import { sum } from '../core/stats.ts';
+import { rssMegabytes } from '../support/usage.ts';
+import type { Plane } from './plane.ts';
+
+export interface Size {
+  readonly pods: number;
+  readonly nodes: number;
+}
+
+export interface Figure {
+  readonly what: string;
+  readonly unit: Unit;
+  /** The target for ours ÷ theirs. */
+  readonly atMost?: number;
+}
+
+/** Work for a new control plane, and the figures that it gives, by the names that `--rows` takes. */
+export interface Trial {
+  readonly figures: Readonly<Record<string, Figure>>;
+  /** Figures that are not wanted may be left out. */
+  run(plane: Plane, size: Size, isWanted: (row: string) => boolean): Promise<Record<string, number>>;
+}
+
+export const SERVERS: readonly Part[] = ['apiserver', 'etcd'];
+export const PODS = '/api/v1/namespaces/default/pods';
+
+const REQUESTS_AT_ONCE = 8;
+const QUIET_MS = 100;
+const QUIET_CPU_MS = 10;
+const QUIET_TRIES_MAX = 50;
+
+export async function cpuMs(plane: Plane, parts: readonly Part[]): Promise<number> {
+  return sum(await Promise.all(plane.pidsOf(parts).map(cpuNanoseconds))) / 1e6;
+}
+
+/** The CPU that the programs have used once they are quiet again, so that the work which they put off counts too. */
+export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promise<number> {
+  let usedMs = await cpuMs(plane, parts);
+  for (let i = 0, beforeMs = -Infinity; usedMs - beforeMs > QUIET_CPU_MS && i < QUIET_TRIES_MAX; i++) {
+    await delay(QUIET_MS);
+    [beforeMs, usedMs] = [usedMs, await cpuMs(plane, parts)];
+  }
+  return usedMs;
+}
+
+/** Resident memory. A proportional size would favour kubelab, whose programs share Node's file with the benchmark. */
+export async function megabytes(plane: Plane, parts: readonly Part[]): Promise<number> {
+  return sum(await Promise.all(plane.pidsOf(parts).map(rssMegabytes)));
+}
+
+/** Works through the numbers below `count` as a controller with several workers does. */
+export async function byWorkers(count: number, work: (i: number) => Promise<unknown>): Promise<void> {
+  let next = 0;
+  const worker = async () => {
+    while (next < count) await work(next++);
+  };
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, worker));
+}
+
+export const TEMPLATE = {
+  metadata: { labels: { app: 'bench' } },
+  spec: {
+    containers: [
+      {
+        name: 'web',
+        image: 'bench:1',
+        env: [{ name: 'PORT', value: '8080' }],
+        ports: [{ containerPort: 8080 }],
+        resources: { requests: { cpu: '10m', memory: '16Mi' } },
+      },
+    ],
+  },
+};
+
+export function createPod({ wire }: Plane, name: string): Promise<unknown> {
+  const metadata = { ...TEMPLATE.metadata, name };
+  return wire.send('POST', PODS, { apiVersion: 'v1', kind: 'Pod', metadata, spec: TEMPLATE.spec });
+}

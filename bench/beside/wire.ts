@@ -1,0 +1,157 @@
+import { once } from 'node:events';
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  type IncomingHttpHeaders,
+} from 'node:http2';
+
+export interface Identity {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+export const FORMATS = { json: 'application/json', protobuf: 'application/vnd.kubernetes.protobuf' } as const;
+export type Format = keyof typeof FORMATS;
+
+const WATCHES_PER_CONNECTION = 50;
+/** The windows of client-go's connections. With Node's own, a server would spend its time waiting for room to send. */
+const STREAM_WINDOW_BYTES = 4 * 1024 * 1024;
+const CONNECTION_WINDOW_BYTES = 1024 * 1024 * 1024;
+const SILENCE_MS = 120_000;
+
+/** A client over HTTP/2 that costs little itself, because it does not decode the answers. */
+export class Wire {
+  readonly #server: string;
+  readonly #identity: Identity;
+  readonly #sessions = new Map<number, ClientHttp2Session>();
+
+  constructor(server: string, identity: Identity) {
+    this.#server = server;
+    this.#identity = identity;
+  }
+
+  /** Resolves with the pieces of the answer. Throws unless it is a success in the format that was asked for. */
+  async send(
+    method: string,
+    path: string,
+    body?: object,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<Buffer[]> {
+    const all = { ':method': method, ':path': path, 'content-type': FORMATS.json, ...headers };
+    const stream = this.#session(0).request(all);
+    if (body !== undefined) stream.end(JSON.stringify(body));
+    const pieces: Buffer[] = [];
+    let answer: IncomingHttpHeaders = {};
+    stream.on('data', (piece: Buffer) => pieces.push(piece));
+    stream.once('response', (given) => (answer = given));
+    await once(stream, 'close');
+    if (stream.readableEnded && isAccepted(answer, headers['accept'])) return pieces;
+    const text = Buffer.concat(pieces).toString('utf8', 0, 300);
+    throw new Error(
+      `${method} ${path}: status ${String(answer[':status'])}, reset ${stream.rstCode}: ${text}`,
+    );
+  }
+
+  /** Opens `count` watches of the same path. Resolves when the server has accepted them all. */
+  async watch(path: string, format: Format, count = 1): Promise<Watches> {
+    const streams: ClientHttp2Stream[] = [];
+    // Connections are opened one after the other, because upstream's server gives up on a client that is slow to greet it.
+    for (let index = 1; streams.length < count; index++) {
+      const session = this.#session(index);
+      const length = Math.min(WATCHES_PER_CONNECTION, count - streams.length);
+      streams.push(...(await Promise.all(Array.from({ length }, () => openWatch(session, path, format)))));
+    }
+    return new Watches(streams, format);
+  }
+
+  close(): void {
+    for (const session of this.#sessions.values()) session.destroy();
+  }
+
+  #session(index: number): ClientHttp2Session {
+    const known = this.#sessions.get(index);
+    if (known !== undefined && !known.destroyed && !known.closed) return known;
+    const settings = { initialWindowSize: STREAM_WINDOW_BYTES };
+    const session = connect(this.#server, { ...this.#identity, settings, maxSessionMemory: 1024 });
+    session.once('connect', () => session.setLocalWindowSize(CONNECTION_WINDOW_BYTES));
+    // The session's streams report the error.
+    session.on('error', () => undefined);
+    session.setTimeout(SILENCE_MS, () => session.destroy());
+    this.#sessions.set(index, session);
+    return session;
+  }
+}
+
+async function openWatch(
+  session: ClientHttp2Session,
+  path: string,
+  format: Format,
+): Promise<ClientHttp2Stream> {
+  const stream = session.request({ ':path': path, accept: FORMATS[format] });
+  const first = await Promise.race([once(stream, 'response'), once(stream, 'close')]);
+  const [answer = {}] = first as [IncomingHttpHeaders?];
+  if (!isAccepted(answer, FORMATS[format]))
+    throw new Error(`watch ${path}: status ${String(answer[':status'])}`);
+  return stream;
+}
+
+function isAccepted(answer: IncomingHttpHeaders, type = ''): boolean {
+  return Number(answer[':status']) < 300 && (answer['content-type'] ?? '').startsWith(type);
+}
+
+/** Open watches, and the number of events that they have received together. */
+export class Watches {
+  readonly #streams: readonly ClientHttp2Stream[];
+  #eventCount = 0;
+  #hasEnded = false;
+  #wake: () => void = () => undefined;
+
+  constructor(streams: readonly ClientHttp2Stream[], format: Format) {
+    this.#streams = streams;
+    for (const stream of streams) {
+      const countEvents = format === 'json' ? countLines : frameCounter();
+      stream.on('data', (piece: Buffer) => {
+        this.#eventCount += countEvents(piece);
+        this.#wake();
+      });
+      // An error closes the stream.
+      stream.on('error', () => undefined);
+      stream.once('close', () => {
+        this.#hasEnded = true;
+        this.#wake();
+      });
+    }
+  }
+
+  async received(eventCount: number): Promise<void> {
+    while (this.#eventCount < eventCount) {
+      if (this.#hasEnded)
+        throw new Error(`a watch has ended after ${this.#eventCount} of ${eventCount} events`);
+      await new Promise<void>((resolve) => (this.#wake = resolve));
+    }
+  }
+
+  close(): void {
+    for (const stream of this.#streams) stream.close();
+  }
+}
+
+function countLines(piece: Buffer): number {
+  let count = 0;
+  for (let at = piece.indexOf(0x0a); at >= 0; at = piece.indexOf(0x0a, at + 1)) count++;
+  return count;
+}
+
+/** Counts the events of one protobuf watch, each of which begins with its length in four bytes. */
+function frameCounter(): (piece: Buffer) => number {
+  let rest: Buffer = Buffer.alloc(0);
+  return (piece) => {
+    let count = 0;
+    rest = rest.length === 0 ? piece : Buffer.concat([rest, piece]);
+    for (; rest.length >= 4 && rest.length >= 4 + rest.readUInt32BE(); count++)
+      rest = rest.subarray(4 + rest.readUInt32BE());
+    return count;
+  };
+}
