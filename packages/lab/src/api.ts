@@ -41,23 +41,38 @@ export async function adminAccess({ folder, plan }: DriverLab) {
  * The API's answer to a GET request of the lab's administrator, as text. For resources that the typed client does not support, such as
  * logs.
  */
-export async function readApiText(lab: DriverLab, path: string): Promise<string> {
+export function readApiText(lab: DriverLab, path: string): Promise<string> {
+  return ask(lab, path);
+}
+
+/** Sends a merge patch as the lab's administrator. Like `readApiText`, it spares a command the time that the typed client takes to load. */
+export async function patchObject(lab: DriverLab, path: string, patch: object): Promise<void> {
+  await ask(lab, path, JSON.stringify(patch));
+}
+
+async function ask(lab: DriverLab, path: string, patch?: string): Promise<string> {
   const { url: server, identity } = await adminAccess(lab);
   const url = `${server}${path}`;
+  const verb =
+    patch === undefined
+      ? {}
+      : { method: 'PATCH', headers: { 'content-type': 'application/merge-patch+json' } };
   return new Promise((resolve, reject) => {
-    const outgoing = request(url, { ...identity, timeout: ANSWER_MS }, (response) => {
+    const outgoing = request(url, { ...identity, ...verb, timeout: ANSWER_MS }, (response) => {
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => (text += part));
-      response.on('end', () =>
-        response.statusCode === 200
-          ? resolve(text)
-          : reject(new Error(`${path}: ${response.statusCode} ${text}`)),
-      );
+      response
+        .once('error', reject)
+        .on('end', () =>
+          response.statusCode === 200
+            ? resolve(text)
+            : reject(new Error(`${path}: ${response.statusCode} ${text}`)),
+        );
     });
     outgoing.once('timeout', () =>
       outgoing.destroy(new Error(`${path}: no answer within ${ANSWER_MS / 1000} s`)),
     );
     outgoing.once('error', reject);
-    outgoing.end();
+    outgoing.end(patch);
   });
 }

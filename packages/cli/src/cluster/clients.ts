@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
+import type { KubeClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
 import { fromHost, membersOf } from '@kubelab/lab/core/plan';
 import type { OutsideStore } from '@kubelab/lab/core/upstream';
@@ -16,6 +16,7 @@ export function adminKubeconfig({ folder, plan }: DriverLab): string {
 
 /** A client of the API as the lab's administrator. */
 export async function adminClient(lab: DriverLab): Promise<KubeClient> {
+  const { createClient, loadKubeconfig } = await import('@kubelab/client');
   const config = await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' });
   return createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
 }

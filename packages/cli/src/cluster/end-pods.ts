@@ -5,6 +5,7 @@ import { askSupervisor } from '@kubelab/lab/drivers/supervisor-protocol';
 import type { OpenLab } from '@kubelab/lab/open';
 import { tryRun } from '@kubelab/lab/run';
 import { adminClient } from './clients.ts';
+import { STOPPING } from './nodes.ts';
 
 /**
  * Tells the node's kubelet that the node is shutting down, so that it ends the pods in their order and then exits. `$1` is the kubeconfig
@@ -22,9 +23,6 @@ for pid in $(ls /proc); do
       exit 0 ;;
   esac
 done`;
-
-/** The taint of a node that is being stopped, so that the replacements of its pods are placed elsewhere. */
-export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 
 /** Adds the taint to a node or removes it. A lab whose API does not answer can still be stopped and started. */
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {

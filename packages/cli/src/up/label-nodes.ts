@@ -1,28 +1,22 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Node } from '@kubelab/api';
+import { patchObject } from '@kubelab/lab/api';
 import { MARKS_FILE, marksPatch } from '@kubelab/lab/core/node-marks';
 import { membersOf } from '@kubelab/lab/core/plan';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import type { OpenLab } from '@kubelab/lab/open';
-import { adminClient } from '../cluster/clients.ts';
-import { setStopping, STOPPING } from '../cluster/end-pods.ts';
+import { listNodes, NODES_PATH, STOPPING } from '../cluster/nodes.ts';
 
 /** Sets the labels and taints from the lab's configuration on new nodes. */
 export async function labelNodes(lab: OpenLab): Promise<void> {
-  const client = await adminClient(lab);
-  try {
-    const nodes = new Map((await client.list(Node)).items.map((node) => [node.metadata.name, node]));
-    for (const member of membersOf(lab.plan, 'node')) {
-      const { name, node: settings = {} } = member;
-      const node = nodes.get(name);
-      if (node?.spec.taints?.some(({ key }) => key === STOPPING.key) === true)
-        await setStopping(lab, member, false);
-      const patch = node === undefined ? undefined : marksPatch(node, settings);
-      if (patch !== undefined) await client.patch(Node, { name }, patch, { type: 'merge' });
-    }
-  } finally {
-    client.close();
+  const nodes = new Map((await listNodes(lab)).map((node) => [node.metadata.name, node]));
+  for (const member of membersOf(lab.plan, 'node')) {
+    const { name, node: settings = {} } = member;
+    const node = nodes.get(name);
+    if (node?.spec.taints?.some(({ key }) => key === STOPPING.key) === true)
+      await (await import('../cluster/end-pods.ts')).setStopping(lab, member, false);
+    const patch = node === undefined ? undefined : marksPatch(node, settings);
+    if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
   }
   await recordMarks(lab);
 }

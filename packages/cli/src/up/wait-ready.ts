@@ -1,13 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { getCondition, Node } from '@kubelab/api';
+import type { Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
 import type { OpenLab } from '@kubelab/lab/open';
-import { adminClient, storeClient } from '../cluster/clients.ts';
+import { storeClient } from '../cluster/clients.ts';
+import { listNodes } from '../cluster/nodes.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { FailingMembers } from './failing.ts';
 
-const POLL_MS = 100;
+/** The pause between two questions is a share of the time waited so far, within these bounds. */
+const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
 /** The longest start on a cold machine that also has to compile. */
 export const READY_MS = 180_000;
 
@@ -42,7 +44,7 @@ async function until(
     if (failure !== undefined) missing = `${missing} (${failure})`;
     if (missing !== last) tell(missing);
     last = missing;
-    await delay(POLL_MS);
+    await delay(Math.min(POLL.maxMs, Math.max(POLL.minMs, POLL.share * (performance.now() - startMs))));
   }
   throw new Error(`${what} not within ${waitMs / 1000} s: ${last}`);
 }
@@ -85,24 +87,19 @@ export async function nodesReady(
   sinceMs: number,
 ): Promise<void> {
   const { lab } = waiter;
-  const client = await adminClient(lab);
   const expected = expectedNodes(lab);
-  try {
-    await until('all nodes were Ready', waiter, async () => {
-      waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
-      const nodes = await client.list(Node);
-      const ready = new Set(
-        nodes.items
-          .filter((node) => isReady(node, started.has(node.metadata.name) ? sinceMs : 0))
-          .map((node) => node.metadata.name),
-      );
-      const missing = expected.filter(({ name }) => !ready.has(name));
-      waiter.failing.awaited = missing;
-      return missing.length === 0 ? undefined : `waiting for ${missing.map(({ name }) => name).join(', ')}`;
-    });
-  } finally {
-    client.close();
-  }
+  await until('all nodes were Ready', waiter, async () => {
+    waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
+    const nodes = await listNodes(lab);
+    const ready = new Set(
+      nodes
+        .filter((node) => isReady(node, started.has(node.metadata.name) ? sinceMs : 0))
+        .map((node) => node.metadata.name),
+    );
+    const missing = expected.filter(({ name }) => !ready.has(name));
+    waiter.failing.awaited = missing;
+    return missing.length === 0 ? undefined : `waiting for ${missing.map(({ name }) => name).join(', ')}`;
+  });
 }
 
 /** Nodes that take part by themselves. Another one waits for the Node object that somebody makes for it. */
@@ -131,7 +128,7 @@ export async function dnsReady(waiter: Waiter): Promise<void> {
 const CLOCK_SLACK_MS = 2000;
 
 function isReady(node: Node, sinceMs: number): boolean {
-  const ready = getCondition(node.status?.conditions, 'Ready');
+  const ready = node.status?.conditions?.find(({ type }) => type === 'Ready');
   return (
     ready?.status === 'True' &&
     Date.parse(ready.lastHeartbeatTime ?? '') >= Math.max(0, sinceMs - CLOCK_SLACK_MS)
