@@ -18,6 +18,10 @@ import { repeatSession, sessionsOf } from './support/transcript.ts';
 const kubectls = installedKubectls(['1.33', '1.32', '1.31', '1.30', '1.29', '1.28', '1.27']);
 const kubectl = [...kubectls.values()][0];
 
+/** The same members as in the usual lab, in one process. */
+const LIGHT = ['--light', '--nodes=3', '--etcd=3', '--apiservers=2', '--timings=lab'];
+const shape = process.argv[1]?.endsWith('light.long.test.ts') === true ? LIGHT : [];
+
 const isOnPath = (await findProgram('kubectl')) !== undefined;
 const port = await freePort();
 
@@ -65,7 +69,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
 
   test('up brings it up, with the API also on a port without credentials', async (t) => {
     const startMs = performance.now();
-    await lab.ok(['up', '--driver', 'hollow', '--insecure-port', String(port)]);
+    await lab.ok(['up', '--driver', 'hollow', '--insecure-port', String(port), ...shape]);
     t.diagnostic(`lab ready: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
     const answer = (await (await fetch(`http://127.0.0.1:${port}/api/v1/nodes`)).json()) as {
       items: unknown[];

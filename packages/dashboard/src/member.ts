@@ -49,7 +49,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
   name: 'dashboard',
   summary: 'Serves the page that shows the lab live: nodes, pods, members, objects.',
   flags,
-  async start({ flags, log, clock, onStop }) {
+  async start({ flags, log, clock, onStop, hasOwnProcess }) {
     const [, host, port] = /^(.+):(\d+)$/.exec(flags.listen) ?? [];
     if (host === undefined) throw new UsageError(`"${flags.listen}" is not host:port`);
     const [ca = '', cert = '', key = ''] = await Promise.all(
@@ -76,9 +76,10 @@ export const dashboard: ComponentOptions<typeof flags> = {
       server.once('error', reject);
       server.listen(Number(port), host, resolve);
     });
-    const buildTimer = clock.setTimer(BUILD_DELAY_MS, () => void build.state());
+    // Light labs come by the dozen and are rarely looked at, so their page is only built for its first visitor.
+    const buildTimer = hasOwnProcess ? clock.setTimer(BUILD_DELAY_MS, () => void build.state()) : undefined;
     onStop(() => {
-      buildTimer.cancel();
+      buildTimer?.cancel();
       server.close();
       for (const socket of sockets) socket.destroy();
     });

@@ -1,4 +1,5 @@
 import type { MemberPlan } from './core/plan.ts';
+import { requireOwnContainers } from './drivers/docker/shared-container.ts';
 import { noteFault } from './last-fault.ts';
 import { type OpenLab, setDown } from './open.ts';
 
@@ -19,6 +20,7 @@ export async function operate(
   members: readonly MemberPlan[],
   operation: Operation,
 ): Promise<void> {
+  if (operation !== 'start') requireOwnContainers(lab.plan, members);
   const names = members.map(({ name }) => name);
   if (['kill', 'pause', 'cut'].includes(operation)) await noteFault(lab.folder.images, names[0] ?? '');
   if (operation === 'start') {

@@ -1,11 +1,13 @@
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
 import { findMember, type LabPlan, type MemberPlan } from '@kubelab/lab/core/plan';
+import { SUPERVISOR } from '@kubelab/lab/core/shared-processes';
 import { firstToStart, withoutStandby } from '@kubelab/lab/core/standby';
 import { processSpec } from '@kubelab/lab/drivers/process-spec';
 import type { LabFolder, LabState } from '@kubelab/lab/folder/folder';
 import { Keeper, type Spawn } from '@kubelab/lab/processes/keeper';
 import { recordPids } from '@kubelab/lab/processes/leftovers';
 import { spawnProcess } from '@kubelab/lab/processes/spawn';
+import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
 
 /**
@@ -22,6 +24,8 @@ export class KeptMembers {
   readonly clock: Clock;
   readonly log: Logger;
   readonly keeper: Keeper;
+  /** Runs the members of a light lab in this process. */
+  readonly host: MemberHost;
   #recorded = Promise.resolve();
   #isRecordDue = false;
   #standbyTimer: Timer | undefined;
@@ -30,9 +34,11 @@ export class KeptMembers {
     this.folder = folder;
     this.clock = clock;
     this.log = log;
+    this.host = new MemberHost(clock);
     const sharedProcesses = new SharedProcesses(clock);
     const spawn: Spawn = (name, spec) => {
       this.#record();
+      if (spec.shared?.process === SUPERVISOR) return this.host.start(spec.shared);
       return spec.shared === undefined
         ? spawnProcess(name, spec)
         : sharedProcesses.start(name, spec.shared, spec);

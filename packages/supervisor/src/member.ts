@@ -19,7 +19,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
   name: 'supervisor',
   summary: "Keeps a lab's members running and answers the kubelab command on a socket in the lab's folder.",
   flags: supervisorFlags,
-  async start({ flags, env, log, clock, onStop, stop }) {
+  async start({ flags, env, log, clock, onStop, stop, fatal }) {
     const folder = new LabFolder(flags.name, labHome(env));
     // 1. End the members of a supervisor that died, because they hold the ports.
     await endLeftovers(folder.path, log);
@@ -28,6 +28,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const members = new KeptMembers(folder, clock, log);
     onStop(() => members.stopAll());
     const plan = await members.startAll();
+    if (plan.light === true) members.host.takeOverProcess(fatal);
 
     // 3. Begin the other duties a moment later. Their code is not loaded before.
     const duty = (name: keyof typeof duties, failure: string) =>

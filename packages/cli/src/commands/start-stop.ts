@@ -1,4 +1,5 @@
 import { listNames } from '@kubelab/lab/core/member-ranges';
+import { requireOwnContainers } from '@kubelab/lab/drivers/docker/shared-container';
 import { ensurePki } from '@kubelab/lab/folder/pki';
 import { openLab, requireMembers, setDown } from '@kubelab/lab/open';
 import { inTurns, operate } from '@kubelab/lab/operate';
@@ -47,6 +48,7 @@ export const stop = defineCommand({
       return 0;
     }
     const members = requireMembers(lab.plan, words);
+    requireOwnContainers(lab.plan, members);
     const names = members.map(({ name }) => name);
     await setDown(lab, (down) => [...down, ...names]);
     await inTurns(members, async (member) => {

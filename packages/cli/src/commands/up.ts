@@ -25,6 +25,11 @@ const flags = {
     description:
       "a YAML file that describes the lab, in kubelab's, kind's or k3d's format (docs/configuration.md)",
   },
+  light: {
+    type: 'boolean',
+    description:
+      'run the members of a new lab in one process; by default one of each kind, and a hollow node (docs/library.md)',
+  },
   nodes: {
     type: 'number',
     description:
@@ -39,7 +44,7 @@ const flags = {
   timings: {
     type: 'string',
     description:
-      "how fast failures are acted on: lab (within seconds, the default) or kubernetes (upstream's timeouts)",
+      "how fast failures are acted on: lab (within seconds, the default), light (five times slower) or kubernetes (upstream's timeouts)",
   },
   runtime: {
     type: 'string',

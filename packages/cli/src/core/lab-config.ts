@@ -25,7 +25,8 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
   const config: LabConfig = {
     name: fields.text('name'),
     driver: fields.choice('driver', ['docker', 'netns', 'hollow']),
-    timings: fields.choice('timings', ['lab', 'kubernetes']),
+    light: fields.flag('light'),
+    timings: fields.choice('timings', ['lab', 'light', 'kubernetes']),
     runtime: fields.choice('runtime', ['docker', 'containerd']),
     etcd: fields.number('etcd', 1, CONTROL_PLANE_MAX),
     apiservers: fields.number('apiservers', 1, CONTROL_PLANE_MAX),

@@ -64,12 +64,13 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
 }
 
 function flagsOf(options: LabOptions): string[] {
-  const { driver, nodes, etcd, apiservers, timings, config, flags = [] } = options;
+  const { driver, light, nodes, etcd, apiservers, timings, config, flags = [] } = options;
   const hasFile = config !== undefined;
   // Settings of a configuration file must not be overridden by defaults.
   const values = {
     config,
     driver,
+    light,
     timings,
     nodes: nodes ?? (hasFile ? undefined : 1),
     etcd: etcd ?? (hasFile ? undefined : 1),

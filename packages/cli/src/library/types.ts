@@ -4,14 +4,16 @@ export interface LabOptions {
   readonly name?: string;
   /** The default is `docker` where an engine answers, otherwise `netns`, otherwise `hollow` (no containers). */
   readonly driver?: 'docker' | 'netns' | 'hollow';
+  /** Runs the members in one process. The default driver is then `hollow`. */
+  readonly light?: boolean;
   /** The default is 1. */
   readonly nodes?: number;
   /** The number of store members. The default is 1. */
   readonly etcd?: number;
   /** The default is 1. */
   readonly apiservers?: number;
-  /** `kubernetes` selects upstream's timings. */
-  readonly timings?: 'lab' | 'kubernetes';
+  /** `kubernetes` selects upstream's timings. The default is `lab`, and in a light lab the slower `light`. */
+  readonly timings?: 'lab' | 'light' | 'kubernetes';
   /** The path of a configuration file, as for `kubelab up --config`. */
   readonly config?: string;
   /** Further flags of `kubelab up`. */

@@ -1,5 +1,6 @@
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { leadsUnelected } from '@kubelab/lab/core/light';
 import { fromHost, type MemberKind, membersOf } from '@kubelab/lab/core/plan';
 import { upstreamProgram } from '@kubelab/lab/core/upstream';
 import type { MemberState } from '@kubelab/lab/drivers/driver';
@@ -122,9 +123,9 @@ async function readApi(lab: OpenLab): Promise<ApiReport> {
       ...(await upstreamLeaders(lab)),
     ]);
     const elected = [...membersOf(lab.plan, 'scheduler'), ...membersOf(lab.plan, 'controller-manager')];
-    const roles = elected.map(({ name }): [string, Role] => [
-      name,
-      { role: holders.has(name) ? 'leader' : 'follower' },
+    const roles = elected.map((member): [string, Role] => [
+      member.name,
+      { role: holders.has(member.name) || leadsUnelected(lab.plan, member) ? 'leader' : 'follower' },
     ]);
     const podsOn = Map.groupBy(pods.items, (pod) => pod.spec.nodeName);
     const reports = nodes.items.map((node) => reportNode(node, podsOn.get(node.metadata.name) ?? []));

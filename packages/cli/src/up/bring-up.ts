@@ -79,7 +79,12 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
         task: (_, step) => open.driver.prepare(open, (line) => (step.output = line)),
       },
       { title: `${first.length} members`, task: () => open.driver.start(open, first) },
-      { title: 'Store has a leader', task: (_, step) => storeReady(waiter(step)) },
+      {
+        title: 'Store has a leader',
+        // A light lab is ready in about the time that the store's client takes to load.
+        enabled: () => open.plan.light !== true,
+        task: (_, step) => storeReady(waiter(step)),
+      },
       {
         title: `The lab's roles in kube-apiserver, and ${needed.length - first.length} more members`,
         enabled: () => isUpstream(open.plan, 'apiserver'),

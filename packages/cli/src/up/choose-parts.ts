@@ -57,7 +57,7 @@ export const partFlags = {
 } as const satisfies FlagSpecs;
 
 export type PartFlags = Flags<typeof partFlags> & { readonly etcd?: number | undefined };
-type Wanted = Pick<LabRequest, 'driver' | 'controlPlanePods' | 'ipFamily' | 'network'>;
+type Wanted = Pick<LabRequest, 'driver' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network'>;
 
 const ANSWER_MS = 60_000;
 
@@ -80,6 +80,11 @@ export async function chooseParts(
       '"--upstream all" names all four',
     );
   const store = storeOf(flags, config) ?? current?.store;
+  if (parts.length > 0 && wanted.light === true)
+    throw new UsageError(
+      "a light lab is one process, in which upstream's programs cannot run",
+      'leave out "--light" or "--upstream"',
+    );
   if (parts.length > 0) requireProcesses("upstream's programs", wanted);
   if (store !== undefined) requireProcesses('a store outside the lab', wanted);
   if (store !== undefined && (parts.includes('etcd') || (flags.etcd ?? config.etcd) !== undefined))

@@ -3,7 +3,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { after, test } from 'node:test';
-import { readConfigFile } from './request.ts';
+import { planLab } from '@kubelab/lab/core/planning';
+import { testAllocator } from '@kubelab/lab/testing/plans';
+import { readConfigFile, requestOf, type UpFlags } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
 after(() => rm(folder, { recursive: true }));
@@ -25,4 +27,22 @@ test("a lab's file past a limit is refused with that limit", async () => {
   await assert.rejects(read('['.repeat(1000)), /lab\.yaml is nested deeper than 100 levels/);
   await assert.rejects(read('\n'.repeat(200_001)), /lab\.yaml has more than 200000 words and signs/);
   await assert.rejects(read(`[&a x, ${'*a, '.repeat(1001)}]`), /lab\.yaml has more than 1000 aliases/);
+});
+
+test('a light lab is small and hollow unless more is asked for, and stays what it is', async () => {
+  const none = { notices: [] };
+  const wanted = requestOf('lab', {}, await read('light: true'), undefined);
+  assert.deepEqual([wanted.driver, wanted.nodes, wanted.etcd, wanted.apiservers], ['hollow', 1, 1, 1]);
+  assert.equal(requestOf('lab', { light: true, driver: 'netns' }, none, undefined).driver, 'netns');
+  const plan = planLab({ ...wanted, driver: 'hollow' }, testAllocator());
+  assert.equal(requestOf('lab', { nodes: 2 }, none, plan).light, true);
+  const refused: readonly (readonly [UpFlags, typeof plan | undefined, RegExp])[] = [
+    [{ light: false }, plan, /lab "lab" is a light one/],
+    [{ light: true }, { ...plan, light: undefined }, /lab "lab" is not a light one/],
+    [{ apiservers: 2 }, plan, /takes no further API servers/],
+    [{ light: true, 'control-plane': 'pods' }, undefined, /one process, and no pods/],
+    [{ light: true, driver: 'docker', etcd: 3 }, undefined, /has one store member and one API server/],
+  ];
+  for (const [flags, current, message] of refused)
+    assert.throws(() => requestOf('lab', flags, none, current), message);
 });

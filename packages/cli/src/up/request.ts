@@ -25,6 +25,7 @@ import { apiListener } from './listen.ts';
 
 /** The flags of `up`. */
 export interface UpFlags {
+  readonly light?: boolean | undefined;
   readonly nodes?: number | undefined;
   readonly etcd?: number | undefined;
   readonly apiservers?: number | undefined;
@@ -45,6 +46,9 @@ export interface UpFlags {
 
 const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
+/** What a new lab has if nothing else is asked for. */
+const USUAL = { driver: undefined, timings: 'lab', nodes: 3, etcd: 3, apiservers: 2 } as const;
+const LIGHT = { driver: 'hollow', timings: 'light', nodes: 1, etcd: 1, apiservers: 1 } as const;
 
 /** Reads a lab's configuration file. Paths in it are relative to the file, and in a file of kind to the working folder. */
 export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
@@ -93,6 +97,8 @@ export function requestOf(
   current: LabPlan | undefined,
 ): Omit<LabRequest, 'driver'> & { readonly driver: DriverName | undefined } {
   const driver = driverName(flags.driver) ?? config.driver;
+  const light = isLight(name, flags, config, current);
+  const usual = light ? LIGHT : USUAL;
   const have = (kind: MemberKind) => (current === undefined ? undefined : membersOf(current, kind).length);
   const etcd = count('etcd', flags.etcd ?? config.etcd, CONTROL_PLANE_MAX);
   if (current !== undefined) {
@@ -117,15 +123,18 @@ export function requestOf(
     name,
     ipFamily,
     runtime: runtime ?? current?.runtime,
-    driver: current?.driver ?? driver,
-    timings: timingsName(flags.timings) ?? config.timings ?? 'lab',
+    light,
+    driver: current?.driver ?? driver ?? usual.driver,
+    timings: timingsName(flags.timings) ?? config.timings ?? usual.timings,
     nodes:
       count('nodes', flags.nodes ?? config.nodes?.length, HOLLOW_NODES_MAX) ??
-      (current === undefined ? 3 : workerCount(current)),
+      (current === undefined ? usual.nodes : workerCount(current)),
     controlPlanePods: controlPlanePods(name, flags['control-plane'], current),
-    etcd: etcd ?? have('etcd') ?? 3,
+    etcd: etcd ?? have('etcd') ?? usual.etcd,
     apiservers:
-      count('apiservers', flags.apiservers ?? config.apiservers, CONTROL_PLANE_MAX) ?? have('apiserver') ?? 2,
+      count('apiservers', flags.apiservers ?? config.apiservers, CONTROL_PLANE_MAX) ??
+      have('apiserver') ??
+      usual.apiservers,
     nodeCpu: quantity('node-cpu', flags['node-cpu'], NODE_CPU_MIN) ?? current?.nodeCpu ?? '4',
     nodeMemory:
       quantity('node-memory', flags['node-memory'], NODE_MEMORY_MIN) ?? current?.nodeMemory ?? '4Gi',
@@ -152,6 +161,29 @@ function switches(
 ): readonly string[] | undefined {
   const all = [...(file ?? []), ...flags];
   return all.length === 0 ? undefined : all;
+}
+
+/** Whether the members share one process. This cannot be changed for an existing lab. */
+function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPlan | undefined): boolean {
+  const light = flags.light ?? config.light ?? current?.light === true;
+  if (light && flags['control-plane'] === 'pods')
+    throw new UsageError(
+      'the control plane of a light lab is one process, and no pods',
+      'choose one of them',
+    );
+  const copies = Math.max(flags.etcd ?? config.etcd ?? 1, flags.apiservers ?? config.apiservers ?? 1);
+  if (light && copies > 1 && (flags.driver ?? config.driver) === 'docker')
+    throw new UsageError(
+      'a light lab of containers has one store member and one API server',
+      '"--driver netns" and "--driver hollow" can have more',
+    );
+  if (current === undefined) return light;
+  if (light !== (current.light === true))
+    throw new UsageError(`lab "${name}" is ${light ? 'not ' : ''}a light one`, 'another --name');
+  const have = membersOf(current, 'apiserver').length;
+  if (light && (flags.apiservers ?? config.apiservers ?? have) > have)
+    throw new UsageError('a light lab takes no further API servers', 'choose their number when it is made');
+  return light;
 }
 
 /** Whether the control plane runs as pods. This cannot be changed for an existing lab. */
@@ -194,8 +226,8 @@ function ipFamilyName(text: string | undefined): LabIpFamily | undefined {
 }
 
 function timingsName(text: string | undefined): Timings | undefined {
-  if (text === undefined || text === 'lab' || text === 'kubernetes') return text;
-  throw new UsageError(`invalid argument "${text}" for "--timings" flag`, 'lab or kubernetes');
+  if (text === undefined || text === 'lab' || text === 'light' || text === 'kubernetes') return text;
+  throw new UsageError(`invalid argument "${text}" for "--timings" flag`, 'lab, light or kubernetes');
 }
 
 function count(flag: string, value: number | undefined, most: number): number | undefined {

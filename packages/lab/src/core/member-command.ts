@@ -2,6 +2,7 @@ import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { controlUrl, dashboardFlags } from './dashboard-command.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
+import { leadsUnelected } from './light.ts';
 import { clocksOf, clocksOfLab, type Clocks } from './timings.ts';
 import { fromHost, hostAddress, inside, type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 import { isPart, isUpstream, upstreamProgram, withArgs } from './upstream.ts';
@@ -220,6 +221,7 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
   return flagList({
     kubeconfig: `${paths.config}/${member.kind}.conf`,
     ...servingPort(member),
+    'leader-elect': leadsUnelected(plan, member) ? false : undefined,
     'leader-elect-identity': member.name,
     'leader-elect-lease-duration': `${leaderElection.lease}s`,
     'leader-elect-renew-deadline': `${leaderElection.renew}s`,

@@ -45,6 +45,8 @@ export interface LabPlan extends PartChoices {
   readonly driver: DriverName;
   /** True if the nodes are hollow only because no other driver worked when the lab was made. */
   readonly isFallback?: boolean | undefined;
+  /** True if the members share one process, except for real nodes. */
+  readonly light?: boolean | undefined;
   readonly timings: Timings;
   /** The members' network, `10.89.N.0/24`. Not used by `hollow`. */
   readonly memberCidr: string;

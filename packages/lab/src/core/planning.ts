@@ -29,6 +29,7 @@ import { isUpstream, type PartChoices } from './upstream.ts';
 export interface LabRequest {
   readonly name: string;
   readonly driver: DriverName;
+  readonly light?: boolean | undefined;
   readonly timings: Timings;
   readonly nodes: number;
   readonly etcd: number;
@@ -105,6 +106,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
   const empty: LabPlan = {
     name: request.name,
     driver: request.driver,
+    ...(request.light === true ? { light: true } : {}),
     timings: request.timings,
     memberCidr: `10.89.${request.driver === 'hollow' ? 0 : allocate.subnet()}.0/24`,
     ...(request.ipFamily === undefined || request.ipFamily === 'ipv4' ? {} : { ipFamily: request.ipFamily }),
@@ -234,6 +236,9 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
         kind === 'lb' ? balancerPorts(allocate) : registryPort(kind, allocate);
       if (kind === 'etcd') published.client = allocate.port();
       if (kind === 'dashboard') published.http = allocate.pagePort();
+      // The balancer of a light lab is in the API server's container.
+      if (kind === 'lb' && plan.light === true)
+        return { name, kind, index, ports: { ...ports, rest: 7443 }, published };
       return { name, kind, index, ports, published };
     }
   }

@@ -2,7 +2,7 @@ import type { OutsideStore, Part, PartArgs } from './upstream.ts';
 
 /** The drivers that run members, and the sets of timings. */
 export type DriverName = 'docker' | 'netns' | 'hollow';
-export type Timings = 'lab' | 'kubernetes';
+export type Timings = 'lab' | 'light' | 'kubernetes';
 /** The container runtimes of real nodes. */
 export type NodeRuntime = 'docker' | 'containerd';
 /** The address families of a lab, in kind's words. */
@@ -63,6 +63,7 @@ export interface RegistrySettings {
 export interface LabConfig {
   readonly name?: string | undefined;
   readonly driver?: DriverName | undefined;
+  readonly light?: boolean | undefined;
   readonly timings?: Timings | undefined;
   readonly runtime?: NodeRuntime | undefined;
   readonly etcd?: number | undefined;

@@ -1,6 +1,6 @@
 import { type LabPlan, membersOf, type Timings } from './plan.ts';
 
-/** The timings of a lab. Both sets run the same code. Values are seconds unless the name says otherwise. */
+/** The timings of a lab. All sets run the same code. Values are seconds unless the name says otherwise. */
 export interface Clocks {
   /**
    * The heartbeat interval of the store's Raft. Members notice the death of a peer by its broken connection, so fewer heartbeats do no harm
@@ -29,7 +29,7 @@ export interface Clocks {
   readonly largeClusterSizeThreshold: number;
 }
 
-const CLOCKS: Readonly<Record<Timings, Clocks>> = {
+const CLOCKS: Readonly<Record<Exclude<Timings, 'light'>, Clocks>> = {
   lab: {
     storeHeartbeatMs: 200,
     storeElectionMs: 1000,
@@ -64,21 +64,23 @@ const CLOCKS: Readonly<Record<Timings, Clocks>> = {
   },
 };
 
-export function clocksOf(timings: Timings): Clocks {
-  return CLOCKS[timings];
-}
-
 /** Each renewal is a write to the store, so a larger lab renews less often. */
 const RENEWALS_PER_SECOND = 100;
 /** With longer intervals, the pods of a dead node would not run elsewhere within half a minute. */
 const SLOWDOWN_MAX = 5;
 
+export function clocksOf(timings: Timings): Clocks {
+  return timings === 'light' ? withSlowerNodes(SLOWDOWN_MAX) : CLOCKS[timings];
+}
+
 /** The timings of this lab. Those of nodes are slower with more than 100 of them. */
 export function clocksOfLab(plan: LabPlan): Clocks {
-  const clocks = CLOCKS[plan.timings];
-  if (plan.timings !== 'lab') return clocks;
   const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));
-  if (slowdown <= 1) return clocks;
+  return plan.timings === 'lab' && slowdown > 1 ? withSlowerNodes(slowdown) : clocksOf(plan.timings);
+}
+
+function withSlowerNodes(slowdown: number): Clocks {
+  const clocks = CLOCKS.lab;
   return {
     ...clocks,
     nodeLease: clocks.nodeLease * slowdown,

@@ -26,5 +26,6 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
     internalServer: `https://${inside(balancer, 'rest')}`,
     apiServiceIp: nthAddress(plan.serviceCidr, 1),
     clusterDomain: plan.clusterDomain,
+    tokenKey: plan.light === true ? 'ec' : 'rsa',
   };
 }

@@ -3,6 +3,7 @@ import { CONTAINER_PATHS, HOSTED_PATHS } from '@kubelab/lab/drivers/docker/conta
 import { CutMarks } from '@kubelab/lab/drivers/docker/cut-marks';
 import { docker } from '@kubelab/lab/drivers/docker/engine';
 import { hostedProcesses, moveManifest, signalHosted } from '@kubelab/lab/drivers/docker/hosted-processes';
+import { refuseAlone } from '@kubelab/lab/drivers/docker/shared-container';
 import type { MemberState } from '@kubelab/lab/drivers/driver';
 import { lastFault } from '@kubelab/lab/last-fault';
 import type { Operation } from '@kubelab/lab/operate';
@@ -43,7 +44,9 @@ export function containerLab(images: string): LabControl {
       const containers = await list(await ownLab());
       const found = memberOfPod(containers.map(shownMember), podName);
       const container = containers.find(({ member }) => member === found?.member.name);
-      return found && container && { log: logOfContainer(container.id), component: found.component };
+      if (found === undefined || container === undefined) return undefined;
+      const component = container.isShared === true ? container.command[0] : found.component;
+      return { log: logOfContainer(container.id), component };
     },
     async usage() {
       return usageOfContainers(await list(await ownLab()));
@@ -54,6 +57,7 @@ export function containerLab(images: string): LabControl {
       if (host !== undefined) return actOnHosted(host, member, operation);
       const container = containers.find((each) => each.member === member);
       if (container === undefined) throw new Error(`no member "${member}" in this lab`);
+      if (container.isShared === true) refuseAlone(member);
       // A member that was taken off the network returns to the network of the others.
       const network = [container, ...containers].flatMap(({ networks }) => networks)[0] ?? '';
       await act(container, operation, network);
@@ -71,14 +75,14 @@ export function containerLab(images: string): LabControl {
  * further copy is needed.
  */
 async function storeOfContainers(containers: readonly Container[]): Promise<StoreAccess> {
-  const stores = containers.flatMap(({ id, state, member, hosted }) =>
+  const stores = containers.flatMap(({ id, state, member, hosted, isShared }) =>
     [member, ...hosted]
       .filter((name) => kindOf(name) === 'etcd')
       .map((name) => ({
         name,
         id,
         state,
-        config: name === member ? CONTAINER_PATHS.config : HOSTED_PATHS.config(name),
+        config: name === member && isShared !== true ? CONTAINER_PATHS.config : HOSTED_PATHS.config(name),
       })),
   );
   const source = stores.find(({ state }) => state === 'running');

@@ -20,7 +20,11 @@ export async function usageOfContainers(containers: readonly Container[]): Promi
   return measured.flatMap(({ id, pod: { metadata, spec } }) => {
     const usage = found.find(([short]) => id.startsWith(short))?.[1];
     const container = spec.containers[0]?.name ?? '';
-    return usage === undefined ? [] : [{ pod: metadata.name, container, ...usage }];
+    if (usage === undefined) return [];
+    // Members that share a container get equal parts of it.
+    const part = (whole: number) => Math.round(whole / measured.filter((each) => each.id === id).length);
+    const [cpuNanoCores, memoryBytes] = [part(usage.cpuNanoCores), part(usage.memoryBytes)];
+    return [{ pod: metadata.name, container, cpuNanoCores, memoryBytes }];
   });
 }
 

@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { MEMBER_KINDS, type MemberKind } from '@kubelab/lab/core/plan';
 import { docker } from '@kubelab/lab/drivers/docker/engine';
 import { COMPOSE_LABELS, LABELS } from '@kubelab/lab/drivers/docker/objects';
+import { commandsIn } from '@kubelab/lab/drivers/docker/shared-container';
 import type { ShownMember } from '../core/member-pods.ts';
 
 /** A member's container as the engine describes it. */
@@ -21,6 +22,8 @@ export interface Container {
   readonly exitCode: number;
   /** Members that run as pods of this node. */
   readonly hosted: readonly string[];
+  /** True if other members are in the same container. It is listed once for each. */
+  readonly isShared?: boolean;
 }
 
 export interface OwnContainer {
@@ -108,5 +111,17 @@ export async function list({ filter, memberLabel }: OwnContainer): Promise<Conta
       exitCode: state.ExitCode,
       hosted: (labels[LABELS.hosted] ?? '').split(',').filter(Boolean),
     }))
+    .flatMap(eachMember)
     .filter(({ member }) => kindOf(member) !== undefined);
+}
+
+function eachMember(container: Container): Container[] {
+  const commands = commandsIn(container.command);
+  if (commands === undefined) return [container];
+  return Object.entries(commands).map(([member, command]) => ({
+    ...container,
+    member,
+    command,
+    isShared: true,
+  }));
 }

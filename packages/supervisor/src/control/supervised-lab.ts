@@ -1,4 +1,5 @@
 import type { Clock } from '@kubelab/component-base';
+import { leadsUnelected } from '@kubelab/lab/core/light';
 import { requireOwnPart, upstreamProgram } from '@kubelab/lab/core/upstream';
 import type { LabFolder } from '@kubelab/lab/folder/folder';
 import { lastFault } from '@kubelab/lab/last-fault';
@@ -46,7 +47,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
             isCut: isCut === true,
             store: state === 'running' ? stores.get(member.name) : undefined,
             program: upstreamProgram(lab.plan, member.kind),
-            ...(leaders.includes(member.name) ? { isLeader: true } : {}),
+            ...(leaders.includes(member.name) || leadsUnelected(lab.plan, member) ? { isLeader: true } : {}),
           };
         }),
       };

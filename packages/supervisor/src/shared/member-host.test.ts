@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite, type TestContext, test } from 'node:test';
 import { type ComponentContext, type FlagSpecs, realClock } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { MemberHost } from './member-host.ts';
 
 /** Two members in this process. Each echoes on a port that it never closes, ticks, and logs when it stops. */
@@ -105,4 +105,23 @@ suite('members that share a process', () => {
     assert.deepEqual(a.messages(), ['started', 'lost the lease']);
     assert.deepEqual(b.messages(), ['started', 'stopped']);
   });
+});
+
+test('members wait for the starts of the store and the API server, and can be killed meanwhile', async () => {
+  const begun: string[] = [];
+  const store = Promise.withResolvers<void>();
+  const host = new MemberHost(new FakeClock(), (name, argv) => {
+    const start = () => (begun.push(name), name === 'etcd-lite' ? store.promise : Promise.resolve());
+    return Promise.resolve({ member: { name, summary: '', flags: {}, start }, argv });
+  });
+  const start = (name: string) => host.start({ process: 'all', words: [name], logFile: '', cutFile: '' });
+  for (const name of ['etcd-lite', 'apiserver', 'scheduler']) start(name);
+  const killed = start('lb');
+  killed.signal('SIGKILL');
+  await killed.ended;
+  await eventually('the store has begun', () => begun.length > 0);
+  assert.deepEqual(begun, ['etcd-lite']);
+  store.resolve();
+  await eventually('the others have begun', () => begun.length > 2);
+  assert.deepEqual(begun, ['etcd-lite', 'apiserver', 'scheduler']);
 });

@@ -8,6 +8,11 @@ import { loadProgram } from './programs.ts';
 /** The time that the parts of a member get for their stop, once it has crashed or was killed. */
 const CLEAN_UP_MS = 3000;
 
+/** The store starts first, then the API servers, then all others. */
+const EARLY = ['etcd-lite', 'apiserver'];
+/** A member waits this long for the starts of earlier ones, which may themselves wait for members that are down. */
+const TURN_MS = 10_000;
+
 /** Runs members in this process. To their keeper each of them looks like a process. */
 export class MemberHost {
   readonly #clock: Clock;
@@ -20,10 +25,18 @@ export class MemberHost {
   }
 
   start(spec: SharedSpec): RunningProcess {
-    const member = new HostedMember(spec, this.#clock, this.#load);
+    const member = new HostedMember(spec, this.#clock, this.#load, this.#turnOf(spec));
     this.#members.add(member);
     void member.ended.then(() => this.#members.delete(member));
     return member;
+  }
+
+  /** A first call that comes too early would cost its member a back-off, which is longer than the start that it has missed. */
+  async #turnOf({ words: [component = ''] }: SharedSpec): Promise<void> {
+    const earlier = EARLY.includes(component) ? EARLY.slice(0, EARLY.indexOf(component)) : EARLY;
+    const awaited = [...this.#members].filter((member) => earlier.includes(member.component));
+    if (awaited.length > 0)
+      await atMost(this.#clock, TURN_MS, Promise.all(awaited.map(({ started }) => started)));
   }
 
   lookAtCutFiles(): void {
@@ -41,6 +54,9 @@ export class MemberHost {
 
 class HostedMember implements RunningProcess {
   readonly pid = process.pid;
+  readonly component: string;
+  /** Resolves when the start is over, in whichever way. */
+  readonly started: Promise<void>;
   readonly ended: Promise<string>;
   readonly #spec: SharedSpec;
   readonly #enclosure: Enclosure;
@@ -52,22 +68,20 @@ class HostedMember implements RunningProcess {
   #shutDown: (() => void) | undefined;
   #stopParts = (): Promise<void> => Promise.resolve();
 
-  constructor(spec: SharedSpec, clock: Clock, load: typeof loadProgram) {
+  constructor(spec: SharedSpec, clock: Clock, load: typeof loadProgram, turn: Promise<void>) {
     this.#spec = spec;
+    this.component = spec.words[0] ?? '';
     this.#log = this.#logger(spec.process, false);
     this.#enclosure = new Enclosure(clock, (msg, err) => this.#fail(msg, err));
-    const started = this.#enclosure
-      .run(() => this.#start(load))
+    this.started = this.#enclosure
+      .run(() => this.#start(load, turn))
       .catch((err: unknown) => this.#fail('start failed', err));
     this.ended = this.#end.promise.then(async (how) => {
       // A start that is under way may still add parts.
       const stopped = this.#enclosure.run(() =>
-        Promise.all([this.#stopParts(), started.then(this.#stopParts)]),
+        Promise.all([this.#stopParts(), this.started.then(this.#stopParts)]),
       );
-      const late = Promise.withResolvers<void>();
-      const timer = clock.setTimer(CLEAN_UP_MS, late.resolve);
-      await Promise.race([stopped, late.promise]);
-      timer.cancel();
+      await atMost(clock, CLEAN_UP_MS, stopped);
       this.#enclosure.close();
       return how;
     });
@@ -91,9 +105,10 @@ class HostedMember implements RunningProcess {
     this.#enclosure.setCut(isCut);
   }
 
-  async #start(load: typeof loadProgram): Promise<void> {
+  async #start(load: typeof loadProgram, turn: Promise<void>): Promise<void> {
     const [component = '', ...words] = this.#spec.words;
     const { member, argv } = await load(component, words, (shutDown) => (this.#shutDown = shutDown));
+    await Promise.race([turn, this.#end.promise]);
     this.#log = this.#logger(
       member.name,
       Number(argv.findLast((word) => word.startsWith('--v='))?.slice(4)) >= 4,
@@ -134,4 +149,11 @@ class HostedMember implements RunningProcess {
     };
     return createLogger(component, isVerbose ? 'debug' : 'info', [{ write }]);
   }
+}
+
+async function atMost(clock: Clock, ms: number, work: Promise<unknown>): Promise<void> {
+  const late = Promise.withResolvers<void>();
+  const timer = clock.setTimer(ms, late.resolve);
+  await Promise.race([work, late.promise]);
+  timer.cancel();
 }

@@ -1,10 +1,15 @@
-import { type ComponentOptions, UsageError } from '@kubelab/component-base';
-import type { RunningProcess } from '@kubelab/lab/processes/keeper';
+import { type ComponentOptions, must, UsageError } from '@kubelab/component-base';
+import type { MemberCommands } from '@kubelab/lab/drivers/docker/shared-container';
+import { Keeper, type RunningProcess } from '@kubelab/lab/processes/keeper';
 import { MemberHost } from './member-host.ts';
 import type { Ended, Order } from './messages.ts';
 
 const flags = {
   name: { type: 'string', description: 'the name of the process in the plan, for those who read "ps"' },
+  members: {
+    type: 'string',
+    description: 'for a process without a supervisor: the command of each member, as JSON by their names',
+  },
 } as const;
 
 /** A process that holds several members. It outlives its supervisor, as members with a process of their own do. */
@@ -12,10 +17,21 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
   name: 'shared-process',
   summary: "Runs several members of a lab in one process, as the lab's supervisor tells it.",
   flags,
-  start({ clock, fatal, onStop }) {
-    if (process.send === undefined) throw new UsageError("only a lab's supervisor starts this process");
+  start({ flags, clock, log, fatal, onStop }) {
+    if (process.send === undefined && flags.members === undefined)
+      throw new UsageError("only a lab's supervisor starts this process");
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);
+    if (flags.members !== undefined) {
+      // The container of a light lab keeps its members running itself, and has one log for all.
+      const keeper = new Keeper((_, { shared }) => host.start(must(shared)), clock, log);
+      onStop(() => keeper.stopAll());
+      for (const [name, words] of Object.entries(JSON.parse(flags.members) as MemberCommands)) {
+        const shared = { process: 'shared-process', words, logFile: '/dev/stderr', cutFile: '' };
+        keeper.start(name, { command: '', args: [], shared });
+      }
+      return Promise.resolve();
+    }
     const members = new Map<string, RunningProcess>();
     process.on('message', (order: Order) => {
       const { name } = order;

@@ -2,9 +2,10 @@ import { createHash } from 'node:crypto';
 import { quantityValue } from '@kubelab/api/quantity';
 import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6 } from '../../core/ip-family.ts';
-import { memberCommand } from '../../core/member-command.ts';
+import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan } from '../../core/plan.ts';
 import { LABELS } from './objects.ts';
+import { sharedCommand, sharingWith } from './shared-container.ts';
 
 /** The folders inside every member's container. */
 export const CONTAINER_PATHS = { config: '/etc/kubelab', data: '/var/lib/kubelab' } as const;
@@ -42,9 +43,8 @@ export interface ContainerContext {
 }
 
 export function containerName(plan: LabPlan, member: MemberPlan): string {
-  return (
-    plan.compose?.containers[member.name] ?? `${plan.compose?.project ?? machineName(plan)}-${member.name}`
-  );
+  const name = member.process ?? member.name;
+  return plan.compose?.containers[name] ?? `${plan.compose?.project ?? machineName(plan)}-${name}`;
 }
 
 export function dataVolumeName(plan: LabPlan, member: MemberPlan): string {
@@ -84,19 +84,25 @@ export function containerSpec(
 }
 
 function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
-  const labels = [...context.labels, `${LABELS.member}=${member.name}`];
+  const name = member.process ?? member.name;
+  const labels = [...context.labels, `${LABELS.member}=${name}`];
   const words = [
-    ['--name', containerName(plan, member), '--hostname', member.name],
+    ['--name', containerName(plan, member), '--hostname', name],
     labels.flatMap((label) => ['--label', label]),
-    ['--network', networkName(plan), '--network-alias', member.name],
+    ['--network', networkName(plan)],
+    sharingWith(plan, member).flatMap((each) => ['--network-alias', each.name]),
     // A container that ends by itself is restarted, but not one that was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
     ['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
-    ['--volume', `${context.config(member.name)}:${CONTAINER_PATHS.config}:ro`],
+    sharingWith(plan, member).flatMap((each) => [
+      '--volume',
+      `${context.config(each.name)}:${pathsOf(each).config}:ro`,
+    ]),
     ['--security-opt', WITHOUT_SELINUX_LABEL],
-    publishedPorts(member),
-    apiPublish(plan, member),
+    sharingWith(plan, member).flatMap((each) => [...publishedPorts(each), ...apiPublish(plan, each)]),
   ].flat();
+  if (member.process !== undefined)
+    return [...words, ...sharedWords(plan, sharingWith(plan, member), context)];
   const command = memberCommand(plan, member, CONTAINER_PATHS);
   switch (member.kind) {
     case 'etcd':
@@ -119,6 +125,17 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     default:
       return [...words, context.image, ...command];
   }
+}
+
+function pathsOf({ name, process }: MemberPlan): MemberPaths {
+  return process === undefined ? CONTAINER_PATHS : { ...CONTAINER_PATHS, config: HOSTED_PATHS.config(name) };
+}
+
+/** Of the members that share a container, only the store has data. */
+function sharedWords(plan: LabPlan, members: readonly MemberPlan[], context: ContainerContext): string[] {
+  const volumes = members.flatMap((each) => (each.kind === 'etcd' ? dataVolume(plan, each, context) : []));
+  const commands = members.map((each) => [each.name, memberCommand(plan, each, pathsOf(each))] as const);
+  return [...volumes, context.image, ...sharedCommand(Object.fromEntries(commands))];
 }
 
 /** Publishes the API on an address that other machines reach. If this is all addresses, loopback is already included. */

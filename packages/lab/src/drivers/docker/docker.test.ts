@@ -6,6 +6,7 @@ import { relocatePlan } from '../../core/relocate-plan.ts';
 import { CommandError } from '../../run.ts';
 import { type ContainerContext, containerSpec } from './containers.ts';
 import { explain } from './engine.ts';
+import { commandsIn, requireOwnContainers } from './shared-container.ts';
 
 const request: LabRequest = {
   name: 'lab',
@@ -42,6 +43,24 @@ function spec(name: string, change: Partial<ContainerContext> = {}, lab = plan) 
 }
 
 suite('containers of a lab', () => {
+  test("a light lab's control plane is one container, without the engine's socket and with no port twice", () => {
+    const light = planLab({ ...request, light: true }, allocator);
+    const shared = light.members.filter(({ process }) => process !== undefined);
+    const { hash, words } = spec('etcd-1', {}, light);
+    assert.deepEqual(
+      light.members.filter(({ name }) => spec(name, {}, light).hash !== hash).map(({ name }) => name),
+      ['images-1', 'node-1'],
+    );
+    assert.deepEqual(
+      Object.keys(commandsIn(words.slice(words.indexOf(context.image) + 1)) ?? {}),
+      shared.map(({ name }) => name),
+    );
+    assert.doesNotMatch(words.join(' '), /docker\.sock/);
+    const ports = shared.flatMap((member) => Object.values(member.ports));
+    assert.equal(new Set(ports).size, ports.length);
+    assert.throws(() => requireOwnContainers(light, shared), /etcd-1 shares its container/);
+  });
+
   test('every container carries the labels by which it is found again, and listens on loopback only', () => {
     for (const { name } of plan.members) {
       const text = spec(name).words.join(' ');

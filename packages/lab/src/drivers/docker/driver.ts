@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { controlPlaneNodes, hostedBy, manifestName } from '../../core/control-plane-pods.ts';
+import { memberCommand } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { tryRun } from '../../run.ts';
 import {
@@ -15,6 +16,7 @@ import {
 import { moveManifestAway, nodeConfigFolder } from '../manifest-files.ts';
 import { cutContainer, reconnectContainer } from './cable.ts';
 import {
+  CONTAINER_PATHS,
   type ContainerContext,
   containerName,
   containerSpec,
@@ -30,6 +32,7 @@ import { ensureImage, removeImages } from './image.ts';
 import { ensureNetwork } from './network.ts';
 import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
 import { engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
+import { onlyLinesOf, sharingWith } from './shared-container.ts';
 import { takeFilesBack } from './take-back.ts';
 
 /** Maps the engine's container states to member states. */
@@ -89,9 +92,10 @@ export class DockerDriver implements Driver {
       socket: await engineSocket(),
     };
     const containers = await containersOf(plan);
+    const onePerContainer = new Map(members.map((member) => [containerName(plan, member), member])).values();
     // All members start at once, because they wait for one another.
     await Promise.all(
-      members.map((member) => startMember(plan, member, context, containers.get(member.name))),
+      onePerContainer.map((member) => startMember(plan, member, context, containers.get(member.name))),
     );
   }
 
@@ -186,14 +190,18 @@ export class DockerDriver implements Driver {
   async stopAll({ plan }: DriverLab): Promise<void> {
     const up = [...(await containersOf(plan)).values()].filter(({ state }) => state !== 'down');
     const paused = up.filter(({ state }) => state === 'paused');
-    if (paused.length > 0) await docker('unpause', ...paused.map(({ id }) => id));
+    if (paused.length > 0) await docker('unpause', ...new Set(paused.map(({ id }) => id)));
     // The store stops last, because members that write to it would otherwise wait in vain.
-    const stores = new Set(membersOf(plan, 'etcd').map(({ name, host }) => host ?? name));
+    const stores = new Set(
+      membersOf(plan, 'etcd').flatMap(
+        (store) => store.host ?? sharingWith(plan, store).map(({ name }) => name),
+      ),
+    );
     for (const wave of [
       up.filter(({ member }) => !stores.has(member)),
       up.filter(({ member }) => stores.has(member)),
     ]) {
-      if (wave.length > 0) await docker('stop', ...wave.map(({ id }) => id));
+      if (wave.length > 0) await docker('stop', ...new Set(wave.map(({ id }) => id)));
     }
   }
 
@@ -204,14 +212,14 @@ export class DockerDriver implements Driver {
       return Promise.resolve(hostedLog(hostContainer(plan, member), pod, isContainerd, follow));
     }
     const options = follow ? ['--follow', '--tail', '100'] : [];
-    return Promise.resolve(containerLog(containerName(plan, member), options));
+    return Promise.resolve(containerLog(plan, member, options));
   }
 
   async lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]> {
     const { plan } = lab;
     if (isHosted(member))
       return (await tryRun(await this.logCommand(lab, member, false)))?.split('\n').slice(-50) ?? [];
-    const text = await tryRun(containerLog(containerName(plan, member), ['--tail', '50']));
+    const text = await tryRun(containerLog(plan, member, ['--tail', '50']));
     return text?.split('\n') ?? [];
   }
 
@@ -261,8 +269,10 @@ function streamsFlag({ isHere = false }: TerminalOptions): string {
 }
 
 /** Members log to stderr, and `docker logs` would pass that on to its own, past a pipe. */
-function containerLog(container: string, options: readonly string[]): string[] {
-  return ['sh', '-c', 'exec "$@" 2>&1', 'sh', 'docker', 'logs', ...options, container];
+function containerLog(plan: LabPlan, member: MemberPlan, options: readonly string[]): string[] {
+  const words = ['docker', 'logs', ...options, containerName(plan, member)];
+  if (member.process === undefined) return ['sh', '-c', 'exec "$@" 2>&1', 'sh', ...words];
+  return onlyLinesOf(memberCommand(plan, member, CONTAINER_PATHS), words);
 }
 
 function isHosted({ host }: MemberPlan): boolean {
@@ -336,5 +346,15 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
         restarts: Number(restarts),
       };
     });
-  return new Map(containers.map((container) => [container.member, container]));
+  return new Map(
+    containers.flatMap((container) => {
+      const sharing = plan.members
+        .filter(({ process }) => process === container.member)
+        .map(({ name }) => name);
+      return (sharing.length === 0 ? [container.member] : sharing).map((member) => [
+        member,
+        { ...container, member },
+      ]);
+    }),
+  );
 }

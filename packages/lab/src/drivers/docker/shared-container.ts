@@ -1,0 +1,43 @@
+/** In a light lab of containers, one container holds the members that share a process. Pure. */
+import { UsageError } from '@kubelab/component-base';
+import type { LabPlan, MemberPlan } from '../../core/plan.ts';
+
+/** The command of each member, by its name. */
+export type MemberCommands = Readonly<Record<string, readonly string[]>>;
+
+const FLAG = '--members=';
+
+export function sharedCommand(commands: MemberCommands): string[] {
+  return ['shared-process', `${FLAG}${JSON.stringify(commands)}`];
+}
+
+/** Undefined if this is not the command of a shared container. */
+export function commandsIn([component, flag]: readonly string[]): MemberCommands | undefined {
+  if (component !== 'shared-process' || flag === undefined) return undefined;
+  return JSON.parse(flag.slice(FLAG.length)) as MemberCommands;
+}
+
+/** The members in the container of this one, which is among them. */
+export function sharingWith(plan: LabPlan, member: MemberPlan): MemberPlan[] {
+  return member.process === undefined
+    ? [member]
+    : plan.members.filter(({ process }) => process === member.process);
+}
+
+/** The engine only knows the container, and no supervisor is there to act on one member in it. */
+export function refuseAlone(member: string): never {
+  throw new UsageError(
+    `${member} shares its container with the whole control plane of this light lab, and can only start and end with it`,
+    'a lab without "--light", or with "--driver netns" or "--driver hollow", can act on it alone',
+  );
+}
+
+export function requireOwnContainers({ driver }: LabPlan, members: readonly MemberPlan[]): void {
+  for (const { name, process } of members)
+    if (driver === 'docker' && process !== undefined) refuseAlone(name);
+}
+
+/** Filters the log that `words` print for the member with this command. A shared container has one member of each kind. */
+export function onlyLinesOf([component]: readonly string[], words: readonly string[]): string[] {
+  return ['sh', '-c', '"$@" 2>&1 | grep --line-buffered -F "$0"', `"component":"${component}"`, ...words];
+}

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, suite, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+import { installedKubectls, TestLab } from './support/lab.ts';
+
+// The tests of hollow labs take a light one when this file runs them.
+await import('./hollow.e2e.test.ts');
+
+const [kubectl] = installedKubectls(['1.33']).values();
+
+suite('a light lab', { timeout: 540_000, skip: kubectl === undefined && 'no kubectl is installed' }, () => {
+  const [lab, copy] = [new TestLab('light'), new TestLab('light-copy')];
+  for (const each of [lab, copy]) {
+    each.kubectlPath = kubectl ?? 'kubectl';
+    after(() => each.remove());
+  }
+  const processCount = async (of: TestLab) => new Set((await of.status()).members.map(({ pid }) => pid)).size;
+  const placeOfPod = (of: TestLab) =>
+    of.kubectlOk(['get', 'pods', '--field-selector=status.phase=Running', '-o=jsonpath={..nodeName}']);
+
+  test('its file makes it, and "up" adds a node to the same process', async () => {
+    const file = join(lab.home, 'lab.yaml');
+    await writeFile(file, 'light: true');
+    await lab.ok(['up', '--config', file]);
+    await lab.kubectlOk(['create', 'deployment', 'web', '--image=web']);
+    await lab.kubectlOk(['rollout', 'status', 'deployment/web']);
+    await lab.ok(['up', '--nodes', '2']);
+    assert.equal(await processCount(lab), 1);
+  });
+
+  test('each member has its own log, and the page answers', async () => {
+    assert.match(await lab.ok(['logs', 'scheduler-1']), /^(\{.*"component":"scheduler".*\}\n)+$/);
+    const page = await fetch((await lab.ok(['open'])).trim(), { redirect: 'manual' });
+    assert.ok(page.status < 400, `status ${page.status}`);
+  });
+
+  test('the pod of a killed node comes back on the other one', async () => {
+    await lab.ok(['kill', 'node-1']);
+    await eventually('it runs there', async () => (await placeOfPod(lab)).includes('node-2'), 90_000);
+  });
+
+  test('it keeps its objects over a stop, and in a backup, whose lab is light too', async () => {
+    await lab.ok(['stop']);
+    await lab.ok(['start']);
+    const file = join(lab.home, 'backup.tgz');
+    await lab.ok(['backup', file]);
+    await copy.ok(['restore', file]);
+    assert.match(await placeOfPod(copy), /node-2/);
+    assert.equal(await processCount(copy), 1);
+  });
+});
