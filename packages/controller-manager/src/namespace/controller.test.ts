@@ -7,9 +7,9 @@ import { serviceAccountController } from '../service-account/controller.ts';
 import { podSpec, startHarness } from '../testing/harness.ts';
 import { namespaceController } from './controller.ts';
 
-const going = (client: FakeKubeClient) =>
+const going = (client: FakeKubeClient, name = 'shop') =>
   client.seed(Namespace, {
-    metadata: { name: 'shop', deletionTimestamp: '2026-01-01T00:00:00Z' },
+    metadata: { name, deletionTimestamp: '2026-01-01T00:00:00Z' },
     spec: { finalizers: ['kubernetes'] },
     status: { phase: 'Terminating' },
   });
@@ -32,6 +32,16 @@ test('NS-1 a namespace is emptied, then let go; its neighbours keep theirs', asy
     client.objects(ConfigMap).map(({ metadata }) => metadata.name),
     ['b'],
   );
+});
+
+test('NS-1 a kind that was added just after the end of one namespace is emptied in the next', async (t) => {
+  const { client, quiet, stop } = await start(going);
+  t.after(stop);
+  client.served.push(ServiceAccount);
+  client.seed(ServiceAccount, { metadata: { name: 'a', namespace: 'shed' } });
+  going(client, 'shed');
+  await quiet();
+  assert.deepEqual(client.objects(ServiceAccount), []);
 });
 
 test('NS-3 a pod that takes its time keeps the namespace and all else in it, and its end wakes us', async (t) => {

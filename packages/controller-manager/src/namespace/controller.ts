@@ -25,7 +25,10 @@ const POD_GONE_DELAY_MS = 50;
 export function namespaceController({ client, informers, clock }: ControllerDeps): ControllerSpec {
   const namespaces = informers.of(Namespace);
   const pods = informers.of(Pod);
-  let known: { readonly discovery: Discovery; readonly atMs: number } | undefined;
+  /** `going` has the uids of the namespaces that took no new objects any more when the discovery began. */
+  let known:
+    | { readonly discovery: Discovery; readonly atMs: number; readonly going: ReadonlySet<string> }
+    | undefined;
 
   return {
     name: 'namespace',
@@ -43,7 +46,7 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
       if (namespace === undefined || !isGoing(namespace)) return done;
       if (!(namespace.spec.finalizers ?? []).includes(FINALIZER)) return done;
 
-      const report = await deleteContent(client, name, await discovery());
+      const report = await deleteContent(client, name, await discoveryFor(namespace));
       if (isEmptied(report)) {
         await finalize(namespace);
         return done;
@@ -56,11 +59,18 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
     },
   };
 
-  async function discovery(): Promise<Discovery> {
+  /** A discovery from before the namespace's deletion may lack kinds that it holds (NS-1). */
+  async function discoveryFor({ metadata }: Cached<Namespace>): Promise<Discovery> {
     const nowMs = clock.monotonic();
-    const isFresh = known !== undefined && nowMs - known.atMs < DISCOVERY_MAX_AGE_MS;
+    const isFresh = known?.going.has(metadata.uid) === true && nowMs - known.atMs < DISCOVERY_MAX_AGE_MS;
     if (known === undefined || !isFresh || known.discovery.failures.length > 0) {
-      known = { discovery: await discover(client), atMs: nowMs };
+      const going = new Set(
+        namespaces
+          .list()
+          .filter(isGoing)
+          .map((each) => each.metadata.uid),
+      );
+      known = { discovery: await discover(client), atMs: nowMs, going };
     }
     return known.discovery;
   }

@@ -31,9 +31,11 @@ export interface RecordedEvent {
 const SERVED: readonly ResourceType[] = [Pod, ConfigMap, Namespace, ReplicaSet, Deployment];
 
 /** The API server in memory, with discovery of some resources. */
-class DiscoverableClient extends FakeKubeClient {
+export class DiscoverableClient extends FakeKubeClient {
+  readonly served = [...SERVED];
+
   override raw<R>(verb: 'get' | 'create', path: string, body?: unknown): Promise<R> {
-    const groups = [...new Set(SERVED.map(({ group }) => group))].filter((group) => group !== '');
+    const groups = [...new Set(this.served.map(({ group }) => group))].filter((group) => group !== '');
     if (path === '/apis') {
       const answer = groups.map((name) => ({
         name,
@@ -42,7 +44,7 @@ class DiscoverableClient extends FakeKubeClient {
       }));
       return Promise.resolve({ groups: answer } as R);
     }
-    const served = SERVED.filter(
+    const served = this.served.filter(
       ({ apiVersion }) => path === `/api/${apiVersion}` || path === `/apis/${apiVersion}`,
     );
     if (served.length === 0) return super.raw(verb, path, body);
@@ -61,7 +63,7 @@ class DiscoverableClient extends FakeKubeClient {
 
 /** Controllers with an API server in memory and a clock that the test controls. */
 export interface Harness {
-  readonly client: FakeKubeClient;
+  readonly client: DiscoverableClient;
   readonly clock: FakeClock;
   readonly deps: ControllerDeps;
   readonly events: RecordedEvent[];
@@ -79,7 +81,7 @@ export interface HarnessOptions {
   /** Number of processes that consider themselves the leader, each with its own caches. */
   readonly leaders?: number;
   /** Creates objects before the controllers start. */
-  prepare?(client: FakeKubeClient): void;
+  prepare?(client: DiscoverableClient): void;
 }
 
 export async function startHarness(
