@@ -6,7 +6,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { after, suite, test, type TestContext } from 'node:test';
-import { ConfigMap, Deployment, isStatus, Namespace, Node, Pod, ServiceAccount } from '@kubelab/api';
+import {
+  ConfigMap,
+  CustomResourceDefinition,
+  Deployment,
+  isStatus,
+  Namespace,
+  Node,
+  Pod,
+  type ResourceType,
+  ServiceAccount,
+} from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { servingCertificate, startEnvtest } from './support/envtest.ts';
 import { execute, must, ROOT } from './support/lab.ts';
@@ -59,6 +70,28 @@ async function refusingWebhook(t: TestContext) {
       },
     ],
   };
+}
+
+const Shop: ResourceType = {
+  group: 'example.com',
+  version: 'v1',
+  apiVersion: 'example.com/v1',
+  resource: 'shops',
+  kind: 'Shop',
+  namespaced: false,
+};
+
+/** Installs a definition after the start and waits until discovery shows it, as envtest does. */
+async function defineAndMakeShop(admin: KubeClient) {
+  const versions = [
+    { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
+  ];
+  await admin.create(CustomResourceDefinition, {
+    metadata: { name: 'shops.example.com' },
+    spec: { group: 'example.com', scope: 'Cluster', names: { kind: 'Shop', plural: 'shops' }, versions },
+  });
+  await eventually('shops are served', () => admin.raw('get', '/apis/example.com/v1'), SETTLE_MS);
+  return admin.create(Shop, { metadata: { name: 'shop' } });
 }
 
 suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
@@ -114,9 +147,11 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     await admin.create(Namespace, { metadata: { name: 'shop' }, spec: {} });
     const web = { name: 'web', namespace: 'shop' };
     const labels = { app: 'web' };
+    const { uid } = (await defineAndMakeShop(admin)).metadata;
+    const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Shop', name: 'shop', uid }];
     const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'web:1' }] } };
     await admin.create(Deployment, {
-      metadata: web,
+      metadata: { ...web, ownerReferences },
       spec: { replicas: 2, selector: { matchLabels: labels }, template },
     });
     const isAvailable = async () => (await admin.get(Deployment, web)).status?.availableReplicas === 2;
@@ -126,7 +161,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
       1,
     );
 
-    await admin.delete(Deployment, web);
+    await admin.delete(Shop, { name: 'shop' });
     await eventually(
       'the pods are collected',
       async () => (await admin.list(Pod)).items.length === 0,

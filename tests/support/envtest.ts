@@ -53,7 +53,7 @@ export async function startEnvtest(
     let log = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => (log += text));
     const hasSettled = async () => child.exitCode !== null || (await statusOf(health)) === 200;
-    await eventually(`${name} is healthy`, hasSettled, START_MS).catch(() => assert.fail(log));
+    await eventually(`${name} is healthy`, hasSettled, START_MS, 100).catch(() => assert.fail(log));
     assert.equal(child.exitCode, null, log);
   }
 

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { ConfigMap, type OwnerReference } from '@kubelab/api';
-import type { FakeKubeClient } from '@kubelab/client/testing';
+import { test, type TestContext } from 'node:test';
+import {
+  ConfigMap,
+  CustomResourceDefinition,
+  errors,
+  type OwnerReference,
+  ServiceAccount,
+} from '@kubelab/api';
+import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import fc from 'fast-check';
 import { type Harness, startHarness } from '../testing/harness.ts';
 import { garbageCollector } from './controller.ts';
@@ -124,6 +130,52 @@ test('K3 an owner of a kind nobody serves counts as alive', async (t) => {
   t.after(stop);
   await pass(60_000);
   assert.deepEqual(names(client), ['b']);
+});
+
+/** A collector that has run for a while when a definition adds a kind, for which ServiceAccounts stand here. */
+async function withNewKind(t: TestContext) {
+  const stop = new AbortController();
+  const harness = await startHarness((deps) => [garbageCollector(deps, { signal: stop.signal })], {
+    prepare: (client) => client.served.push(CustomResourceDefinition),
+  });
+  t.after(() => stop.abort(new Error('test is over')));
+  t.after(harness.stop);
+  const { client, pass } = harness;
+  await pass(61_000);
+  client.served.push(ServiceAccount);
+  const spec = {
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { kind: 'Widget', plural: 'widgets' },
+    versions: [],
+  };
+  client.seed(CustomResourceDefinition, { metadata: { name: 'widgets.example.com' }, spec });
+  const owner = { name: 'a', namespace: 'default' };
+  client.seed(ServiceAccount, { metadata: { ...owner, uid: uidOf('a') } });
+  seed(client, 'b', [{ ...ref('a'), kind: 'ServiceAccount' }]);
+  await harness.quiet();
+  return { client, pass, owner };
+}
+
+test('a kind is collected as soon as its definition is there, not only after the next periodic discovery', async (t) => {
+  const { client, pass, owner } = await withNewKind(t);
+  await pass(500);
+  assert.deepEqual(names(client), ['b']);
+  await client.delete(ServiceAccount, owner);
+  await pass(500);
+  assert.deepEqual(names(client), []);
+});
+
+test('an owner that is deleted before its new kind could be listed takes its dependents with it', async (t) => {
+  const { client, pass, owner } = await withNewKind(t);
+  client.intercept(
+    failing({ verb: 'list', resource: 'serviceaccounts' }, errors.serviceUnavailable('down'), 1000),
+  );
+  for (let step = 0; step < 10; step++) await pass(500);
+  assert.deepEqual(names(client), ['b']);
+  await client.delete(ServiceAccount, owner);
+  await pass(1000);
+  assert.deepEqual(names(client), []);
 });
 
 test('Orphan lets the dependents go and keeps them', async (t) => {

@@ -24,7 +24,10 @@ const WORKERS = 20;
 /** This key is not a uid: it makes the controller look for new resources. */
 const DISCOVERY = 'discovery';
 const DISCOVERY_PERIOD_MS = 60_000;
+/** Definitions often come many at a time, and one discovery finds all of them. */
+const DISCOVERY_DELAY_MS = 250;
 const SYNC_RETRY_MS = 200;
+const UNLISTED_OWNER_RETRY_MS = 1000;
 const LISTING_TIMEOUT_MS = 30_000;
 
 export function garbageCollector(
@@ -43,6 +46,7 @@ export function garbageCollector(
     look: (uids) => {
       for (const uid of uids) enqueue(uid);
     },
+    onApiChange: () => enqueue(DISCOVERY, DISCOVERY_DELAY_MS),
   });
 
   return {
@@ -77,8 +81,10 @@ export function garbageCollector(
     const areThere = owners.every((owner) => owner !== undefined && owner.state !== 'waits-for-dependents');
     if (areThere && strange.length === 0) return done;
     if (owners.includes(undefined) && isStillListing()) return { requeueAfterMs: SYNC_RETRY_MS };
+    // If an owner is deleted before its kind has been listed, no watch tells of it.
+    const mayMissOwner = owners.includes(undefined) && !monitors.hasSynced();
     await collect(node);
-    return done;
+    return mayMissOwner ? { requeueAfterMs: UNLISTED_OWNER_RETRY_MS } : done;
   }
 
   /** An owner in another namespace does not count, which nobody would guess from the deletion of the dependent alone. */

@@ -45,6 +45,20 @@ const SHARED: readonly ResourceType[] = [
 /** These are short-lived or never have owners, so watching them would not be worth the cost. */
 const IGNORED = new Set(['events', 'events.events.k8s.io']);
 
+/** The objects of these resources add others to the API. */
+const EXTENDING = new Set([
+  'customresourcedefinitions.apiextensions.k8s.io',
+  'apiservices.apiregistration.k8s.io',
+]);
+
+interface MonitorsOptions {
+  readonly graph: OwnerGraph;
+  readonly signal: AbortSignal;
+  readonly look: (uids: readonly string[]) => void;
+  /** Called when the API may have other resources than before. */
+  readonly onApiChange: () => void;
+}
+
 interface Monitor {
   hasSynced(): boolean;
   stop(): void;
@@ -53,29 +67,23 @@ interface Monitor {
 /** Watches every resource that can be deleted, and updates the graph. Only the necessary metadata of each object is kept. */
 export class Monitors {
   readonly #deps: ControllerDeps;
-  readonly #graph: OwnerGraph;
-  readonly #look: (uids: readonly string[]) => void;
-  readonly #signal: AbortSignal;
+  readonly #options: MonitorsOptions;
   readonly #running = new Map<string, Monitor>();
 
-  constructor(
-    deps: ControllerDeps,
-    options: { graph: OwnerGraph; signal: AbortSignal; look: (uids: readonly string[]) => void },
-  ) {
+  constructor(deps: ControllerDeps, options: MonitorsOptions) {
     this.#deps = deps;
-    this.#graph = options.graph;
-    this.#signal = options.signal;
-    this.#look = options.look;
+    this.#options = options;
   }
 
   /** To be called before the informers start. */
   watchShared(): void {
+    const { graph, look } = this.#options;
     for (const type of SHARED) {
       const informer = this.#deps.informers.of(type);
       informer.addHandler({
-        onAdd: (object) => this.#look(this.#graph.upsert(nodeOf(type, object))),
-        onUpdate: (_old, object) => this.#look(this.#graph.upsert(nodeOf(type, object))),
-        onDelete: ({ metadata }) => this.#look(this.#graph.remove(metadata.uid)),
+        onAdd: (object) => look(graph.upsert(nodeOf(type, object))),
+        onUpdate: (_old, object) => look(graph.upsert(nodeOf(type, object))),
+        onDelete: ({ metadata }) => look(graph.remove(metadata.uid)),
       });
       this.#running.set(idOf(type), { hasSynced: () => informer.hasSynced(), stop: () => undefined });
     }
@@ -98,8 +106,13 @@ export class Monitors {
 
   #start(type: ResourceType): Monitor {
     const stop = new AbortController();
-    const store = new GraphStore(type, this.#graph, this.#look);
-    const signal = AbortSignal.any([stop.signal, this.#signal]);
+    const { graph, look, onApiChange } = this.#options;
+    const isExtending = EXTENDING.has(idOf(type));
+    const store = new GraphStore(type, graph, (uids) => {
+      if (isExtending) onApiChange();
+      look(uids);
+    });
+    const signal = AbortSignal.any([stop.signal, this.#options.signal]);
     const reflector = new Reflector(this.#deps.client, type, store, this.#deps);
     void reflector.run(signal);
     return { hasSynced: () => store.hasSynced, stop: () => stop.abort(new Error('no longer served')) };
