@@ -1,66 +1,25 @@
-import {
-  type CallOptions,
-  Client,
-  type ClientDuplexStream,
-  type ClientReadableStream,
-  type ClientUnaryCall,
-  connectivityState,
-  Metadata,
-  type ServiceDefinition,
-} from '@grpc/grpc-js';
-import { must, realClock } from '@kubelab/component-base';
-import { clientCredentials } from './credentials.ts';
-import { RpcError, rpcErrorFrom, StatusCode } from './status.ts';
-import { type ClientTls, hostPort } from './tls.ts';
+import { Duplex, type Readable } from 'node:stream';
+import { errorMessage, must } from '@kubelab/component-base';
+import { type CallReceiver, type ClientCall, REFUSED, type UnaryOptions } from './grpc-client/call.ts';
+import { type ChannelOptions, ClientConnection } from './grpc-client/connection.ts';
+import { frameOf } from './grpc-server/message-reader.ts';
+import type { MethodDefinition, ServiceDefinition } from './proto.ts';
+import { RpcError, StatusCode, UnsentError } from './status.ts';
 
-export interface ChannelOptions {
-  readonly tls?: ClientTls | undefined;
-  /** A ping is sent after this much silence, to notice a peer that hangs. 0 turns pings off. */
-  readonly keepaliveTimeMs?: number;
-  readonly keepaliveTimeoutMs?: number;
-  /** The longest pause between two attempts to connect. */
-  readonly reconnectBackoffMaxMs?: number;
-}
+/** Emits `data` for each answer, and `end` after the last one. If the call fails or is cancelled, `error` with an `RpcError` comes before. */
+export type AnswerStream<Res> = { read(size?: number): Res | null; cancel(): void } & Readable;
+export type CallStream<Req, Res> = { write(message: Req): boolean } & AnswerStream<Res> & Duplex;
 
-export interface UnaryOptions {
-  readonly metadata?: Metadata | Readonly<Record<string, string>> | undefined;
-  readonly timeoutMs?: number | undefined;
-  readonly signal?: AbortSignal | undefined;
-}
-
-const RECONNECT_BACKOFF_MIN_MS = 100;
-const RECONNECT_BACKOFF_MAX_MS = 1000;
-const KEEPALIVE_TIME_MS = 10_000;
-const KEEPALIVE_TIMEOUT_MS = 5000;
-
-/** A connection to one server, kept open as long as there are calls. */
+/** The calls to one server. A call makes a new connection if there is none. */
 export class Channel {
   readonly url: string;
-  readonly #client: Client;
+  readonly #options: ChannelOptions;
+  #connection: ClientConnection | undefined;
+  #isClosed = false;
 
   constructor(url: string, options: ChannelOptions = {}) {
     this.url = url;
-    const { tls } = options;
-    const keepaliveTimeMs = options.keepaliveTimeMs ?? KEEPALIVE_TIME_MS;
-    this.#client = new Client(hostPort(url), clientCredentials(url, tls), {
-      'grpc.max_receive_message_length': -1,
-      'grpc.max_send_message_length': -1,
-      'grpc.initial_reconnect_backoff_ms': RECONNECT_BACKOFF_MIN_MS,
-      'grpc.max_reconnect_backoff_ms': options.reconnectBackoffMaxMs ?? RECONNECT_BACKOFF_MAX_MS,
-      'grpc.service_config_disable_resolution': 1,
-      // The name is resolved again before each attempt, because a restarted container may have another address.
-      'grpc.dns_min_time_between_resolutions_ms': RECONNECT_BACKOFF_MAX_MS,
-      'grpc.enable_channelz': 0,
-      'grpc.enable_http_proxy': 0,
-      'grpc.use_local_subchannel_pool': 1,
-      ...(keepaliveTimeMs === 0
-        ? {}
-        : {
-            'grpc.keepalive_time_ms': keepaliveTimeMs,
-            'grpc.keepalive_timeout_ms': options.keepaliveTimeoutMs ?? KEEPALIVE_TIMEOUT_MS,
-          }),
-      ...(tls?.serverName === undefined ? {} : { 'grpc.ssl_target_name_override': tls.serverName }),
-    });
+    this.#options = options;
   }
 
   unary<Res>(
@@ -71,23 +30,22 @@ export class Channel {
   ): Promise<Res> {
     const method = must(service[rpc], rpc);
     return new Promise((resolve, reject) => {
-      let call: ClientUnaryCall | undefined;
-      const cancel = (): void => call?.cancel();
-      options.signal?.addEventListener('abort', cancel, { once: true });
-      call = this.#client.makeUnaryRequest(
-        method.path,
-        method.requestSerialize,
-        method.responseDeserialize,
-        request,
-        metadataOf(options),
-        callOptions(options),
-        (error, value: Res | undefined) => {
-          options.signal?.removeEventListener('abort', cancel);
-          if (error === null) resolve(must(value, 'response'));
-          else reject(rpcErrorFrom(error));
-        },
-      );
-      if (options.signal?.aborted === true) call.cancel();
+      const frame = frameOf(method.requestSerialize(request));
+      const send = (isFirst: boolean): void => {
+        let answer: Uint8Array | undefined;
+        const call = this.#start(method, options, {
+          message: (bytes) => (answer = bytes),
+          end: (error) => {
+            const isRefused = error instanceof UnsentError && error.details === REFUSED;
+            if (isRefused && isFirst && !this.#isClosed) return send(false);
+            const result = error ?? decoded(method, answer);
+            if (result instanceof RpcError) reject(result);
+            else resolve(result as Res);
+          },
+        });
+        call.withStream((stream) => stream.end(frame));
+      };
+      send(true);
     });
   }
 
@@ -95,31 +53,39 @@ export class Channel {
     service: ServiceDefinition,
     rpc: string,
     request: object,
-    metadata: Metadata = new Metadata(),
-  ): ClientReadableStream<Res> {
-    const method = must(service[rpc], rpc);
-    return this.#client.makeServerStreamRequest(
-      method.path,
-      method.requestSerialize,
-      method.responseDeserialize,
-      request,
-      metadata,
-    );
+    options: UnaryOptions = {},
+  ): AnswerStream<Res> {
+    return this.bidi<object, Res>(service, rpc, options).end(request);
   }
 
-  bidi<Req, Res>(
-    service: ServiceDefinition,
-    rpc: string,
-    options: UnaryOptions = {},
-  ): ClientDuplexStream<Req, Res> {
+  bidi<Req, Res>(service: ServiceDefinition, rpc: string, options: UnaryOptions = {}): CallStream<Req, Res> {
     const method = must(service[rpc], rpc);
-    return this.#client.makeBidiStreamRequest(
-      method.path,
-      method.requestSerialize,
-      method.responseDeserialize,
-      metadataOf(options),
-      callOptions(options),
-    );
+    const call = this.#start(method, options, {
+      message(bytes) {
+        const answer = decoded(method, bytes);
+        if (answer instanceof RpcError) call.fail(answer);
+        else if (!messages.push(answer)) call.withStream((stream) => stream.pause());
+      },
+      end(error) {
+        messages.push(null);
+        // Destroying the stream would drop the answers that were not read yet.
+        if (error !== undefined && !messages.destroyed) messages.emit('error', error);
+      },
+    });
+    const messages = new Duplex({
+      objectMode: true,
+      read: () => call.withStream((stream) => stream.resume()),
+      write(request: object, _encoding, done) {
+        const frame = frameOf(method.requestSerialize(request));
+        call.withStream((stream) => (stream.write(frame) ? done() : stream.once('drain', done)));
+      },
+      final: (done) => call.withStream((stream) => stream.end(() => done())),
+      destroy(error, done) {
+        call.cancel();
+        done(error);
+      },
+    });
+    return Object.assign(messages, { cancel: call.cancel });
   }
 
   /** Uses a bidirectional stream as a call: sends one request and resolves to the first answer. */
@@ -129,34 +95,41 @@ export class Channel {
     request: object,
     options: UnaryOptions = {},
   ): Promise<Res> {
-    const stream = this.bidi<object, Res>(service, rpc, options);
+    const stream = this.serverStream<Res>(service, rpc, request, options);
     return new Promise((resolve, reject) => {
       stream.once('data', (answer: Res) => {
         resolve(answer);
         stream.cancel();
       });
-      stream.on('error', (error) => reject(rpcErrorFrom(error)));
+      stream.on('error', reject);
       stream.on('end', () => reject(new RpcError(StatusCode.UNAVAILABLE, 'stream ended without an answer')));
-      stream.write(request);
-      stream.end();
     });
   }
 
   /** True while connected. A call made at another time waits until the connection is there or has failed. */
   get isReady(): boolean {
-    return this.#client.getChannel().getConnectivityState(false) === connectivityState.READY;
+    return this.#connection?.isReady === true;
   }
 
   close(): void {
-    this.#client.close();
+    this.#isClosed = true;
+    this.#connection?.close();
+  }
+
+  #start({ path }: MethodDefinition, options: UnaryOptions, receiver: CallReceiver): ClientCall {
+    if (this.#isClosed) throw new Error('the channel has been closed');
+    if (this.#connection === undefined || this.#connection.isOver)
+      this.#connection = new ClientConnection(this.url, this.#options, this.#connection?.failure);
+    return this.#connection.start(path, options, receiver);
   }
 }
 
-function metadataOf({ metadata }: UnaryOptions): Metadata {
-  return metadata instanceof Metadata ? metadata : Metadata.fromHttp2Headers(metadata ?? {});
-}
-
-function callOptions({ timeoutMs }: UnaryOptions): CallOptions {
-  // grpc-js takes deadlines as wall-clock times.
-  return timeoutMs === undefined ? {} : { deadline: realClock.now() + timeoutMs };
+/** The answer, or the error that it is. */
+function decoded(method: MethodDefinition, bytes: Uint8Array | undefined): unknown {
+  if (bytes === undefined) return new RpcError(StatusCode.INTERNAL, 'No message received');
+  try {
+    return method.responseDeserialize(bytes);
+  } catch (error) {
+    return new RpcError(StatusCode.INTERNAL, `Response message parsing error: ${errorMessage(error)}`);
+  }
 }

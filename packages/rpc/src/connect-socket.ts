@@ -1,10 +1,14 @@
 import net from 'node:net';
-import nodeTls from 'node:tls';
+import nodeTls, { type SecureContext } from 'node:tls';
 import { lookupOnce } from '@kubelab/component-base/lookup';
 import { type ClientTls, hostPort, isSecure } from './tls.ts';
 
-/** Opens a connection to the host of `url`. With TLS, `protocol` is offered by ALPN. */
+/** Reading certificates and keys costs more than an attempt to reach a server that is not there yet. */
+const contexts = new WeakMap<ClientTls, SecureContext>();
+
+/** Opens a connection to the host of `url`, or to the socket `unix:///path`. With TLS, `protocol` is offered by ALPN. */
 export function connectSocket(url: string, given: ClientTls | undefined, protocol: string): net.Socket {
+  if (url.startsWith('unix:')) return net.connect({ path: url.replace(/^unix:(\/\/)?/, '') });
   const tls = given?.current?.() ?? given;
   const { hostname } = new URL(url);
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
@@ -12,12 +16,19 @@ export function connectSocket(url: string, given: ClientTls | undefined, protoco
   if (!isSecure(url)) return net.connect(target);
   return nodeTls.connect({
     ...target,
-    ...(tls === undefined ? {} : { ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) }),
+    ...(tls === undefined ? {} : { secureContext: contextOf(tls) }),
     // SNI allows host names only, no addresses. The certificate is verified against the host in either case.
     ...(tls?.serverName === undefined && net.isIP(host) !== 0 ? {} : { servername: tls?.serverName ?? host }),
     ALPNProtocols: [protocol],
     rejectUnauthorized: tls?.skipVerify !== true,
   });
+}
+
+function contextOf(tls: ClientTls): SecureContext {
+  const context =
+    contexts.get(tls) ?? nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) });
+  contexts.set(tls, context);
+  return context;
 }
 
 function pem(value: string | Uint8Array | undefined): string | Buffer | undefined {

@@ -1,5 +1,6 @@
-import { type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
-import { Channel, type ChannelOptions } from './channel.ts';
+import { type CallStream, Channel } from './channel.ts';
+import type { Metadata } from './grpc-client/call.ts';
+import type { ChannelOptions } from './grpc-client/connection.ts';
 import {
   type CallRequest,
   type CallResponse,
@@ -10,7 +11,7 @@ import {
 import { loadProto } from './proto.ts';
 import type { Init } from './wire.ts';
 
-export type KubeWatchCall = ClientDuplexStream<Init<WatchRequest>, WatchResponse>;
+export type KubeWatchCall = CallStream<Init<WatchRequest>, WatchResponse>;
 
 export interface KubeApiCallOptions {
   /** `Bearer …`, for callers without a client certificate. */
@@ -43,7 +44,5 @@ export function kubeApiClient(url: string, options: ChannelOptions = {}): KubeAp
 }
 
 function metadataOf(authorization: string | undefined): Metadata {
-  const metadata = new Metadata();
-  if (authorization !== undefined) metadata.set('authorization', authorization);
-  return metadata;
+  return authorization === undefined ? {} : { authorization };
 }

@@ -1,16 +1,30 @@
 import { fileURLToPath } from 'node:url';
-import type { ServiceDefinition } from '@grpc/grpc-js';
 import { must } from '@kubelab/component-base';
 import protobuf from 'protobufjs';
 import { acceptWireForm, type Codec, codecOf, useWireDefaults } from './wire.ts';
 
 const PROTO_FOLDER = fileURLToPath(new URL('../../../proto/', import.meta.url));
 
+/** One RPC with the codecs of its messages. Its fields have the names that grpc-js gives them. */
+export interface MethodDefinition {
+  /** `/etcdserverpb.KV/Range` */
+  readonly path: string;
+  readonly requestStream: boolean;
+  readonly responseStream: boolean;
+  readonly requestSerialize: (message: unknown) => Buffer;
+  readonly requestDeserialize: (bytes: Uint8Array) => unknown;
+  readonly responseSerialize: (message: unknown) => Buffer;
+  readonly responseDeserialize: (bytes: Uint8Array) => unknown;
+}
+
+/** The RPCs of a service by their names. */
+export type ServiceDefinition = Readonly<Record<string, MethodDefinition>>;
+
 /** A `.proto` file with its imports, ready for use. */
 export interface Proto {
   /** The codec of a message by its full name: `mvccpb.KeyValue`. */
   message<T>(name: string): Codec<T>;
-  /** The definition that grpc-js needs to serve or call a service, by its full name: `etcdserverpb.KV`. */
+  /** The definition that is needed to serve or call a service, by its full name: `etcdserverpb.KV`. */
   service(name: string): ServiceDefinition;
 }
 
@@ -82,7 +96,7 @@ function serviceDefinition(
   service: protobuf.Service,
   codec: (type: protobuf.Type) => Codec<unknown>,
 ): ServiceDefinition {
-  const methods: [string, ServiceDefinition[string]][] = service.methodsArray.map((method) => {
+  const methods = service.methodsArray.map((method) => {
     method.resolve();
     const request = codec(must(method.resolvedRequestType, `request type of ${method.fullName}`));
     const response = codec(must(method.resolvedResponseType, `response type of ${method.fullName}`));
@@ -97,9 +111,8 @@ function serviceDefinition(
         responseSerialize: response.encode,
         responseFrame: response.encodeFrame,
         responseDeserialize: response.decode,
-        originalName: method.name.charAt(0).toLowerCase() + method.name.slice(1),
-      },
-    ];
+      } as MethodDefinition,
+    ] as const;
   });
   return Object.fromEntries(methods);
 }

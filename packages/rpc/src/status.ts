@@ -1,4 +1,4 @@
-/** gRPC's status codes by name. Defined here, so that servers need not load grpc-js. */
+/** gRPC's status codes by name. */
 export const StatusCode = {
   OK: 0,
   CANCELLED: 1,
@@ -35,6 +35,9 @@ export class RpcError extends Error {
   }
 }
 
+/** The failure of a call that no server has received, so that it may be repeated whatever it does. */
+export class UnsentError extends RpcError {}
+
 /** `isRpcError(err, 'UNAVAILABLE', 'CANCELLED')`; without names, any `RpcError`. */
 export function isRpcError(error: unknown, ...names: StatusName[]): error is RpcError {
   return (
@@ -47,7 +50,7 @@ export function statusName(code: number): string {
   return Object.entries(StatusCode).find(([, known]) => known === code)?.[0] ?? String(code);
 }
 
-/** Converts an error of grpc-js or of a handler. One without a status becomes UNKNOWN. */
+/** Converts an error of a handler. One without a status becomes UNKNOWN. */
 export function rpcErrorFrom(error: unknown): RpcError {
   if (error instanceof RpcError) return error;
   if (error instanceof Error && 'code' in error && typeof error.code === 'number') {

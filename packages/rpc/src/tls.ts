@@ -40,7 +40,7 @@ export function isSecure(url: string): boolean {
 }
 
 /**
- * Converts `https://10.0.0.1:2379` to `10.0.0.1:2379`, the form in which grpc-js takes targets and addresses to listen on. The path of a
+ * Converts `https://10.0.0.1:2379` to `10.0.0.1:2379`, the form of addresses to listen on. The path of a
  * Unix socket stays as it is.
  */
 export function hostPort(url: string): string {

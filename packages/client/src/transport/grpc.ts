@@ -1,4 +1,4 @@
-import { isRpcError, rpcErrorFrom } from '@kubelab/rpc';
+import { isRpcError, StatusCode, UnsentError } from '@kubelab/rpc';
 import { type KubeApiClient, kubeApiClient, type KubeWatchCall } from '@kubelab/rpc/client';
 import type { CallRequest, WatchResponse } from '@kubelab/rpc/kube-api';
 import type { ClientConfig } from '../types.ts';
@@ -101,18 +101,10 @@ function parse(json: Uint8Array): unknown {
   return JSON.parse(Buffer.from(json.buffer, json.byteOffset, json.byteLength).toString('utf8'));
 }
 
-/** grpc-js only says in the error's text that nothing was sent. Any other error is treated as if the request had been sent. */
-const NOTHING_SENT = /^(No connection established|Name resolution failed|Failed to connect)/;
-
 function lossOf(server: string, error: unknown): TransportError {
-  const isGrpc = error instanceof Error && 'code' in error && typeof error.code === 'number';
-  if (!isGrpc) throw error;
-  // Streams emit grpc-js' errors, while calls reject with an `RpcError`.
-  const failure = rpcErrorFrom(error);
-  const isUnsent = isRpcError(failure, 'UNAVAILABLE') && NOTHING_SENT.test(failure.details);
-  return new TransportError(server, failure.details, {
-    maybeSent: !isUnsent,
-    timedOut: isRpcError(failure, 'DEADLINE_EXCEEDED'),
-    cause: error,
-  });
+  if (!isRpcError(error)) throw error;
+  const { details } = error;
+  const timedOut = error.code === StatusCode.DEADLINE_EXCEEDED;
+  const maybeSent = timedOut || !(error instanceof UnsentError);
+  return new TransportError(server, details, { maybeSent, timedOut, cause: error });
 }

@@ -1,10 +1,10 @@
-import type { ServiceDefinition } from '@grpc/grpc-js';
 import { type Clock, must } from '@kubelab/component-base';
 import type {
   BidiHandler,
   FramedDefinition,
   GrpcServer,
   ServerStreamHandler,
+  ServiceDefinition,
   ServiceHandlers,
   UnaryHandler,
 } from '@kubelab/rpc';

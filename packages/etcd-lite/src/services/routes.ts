@@ -1,9 +1,9 @@
-import type { ServiceDefinition } from '@grpc/grpc-js';
 import type {
   BidiHandler,
   CallInfo,
   GrpcServer,
   ServerStreamHandler,
+  ServiceDefinition,
   ServiceHandlers,
   UnaryHandler,
 } from '@kubelab/rpc';

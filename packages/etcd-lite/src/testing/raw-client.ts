@@ -1,4 +1,3 @@
-import { Metadata } from '@grpc/grpc-js';
 import { type ClientTls, isRpcError, statusName } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import { type AuthenticateResponse, etcdServices, type WatchResponse } from '@kubelab/rpc/etcd';
@@ -21,8 +20,7 @@ export class RawClient {
     request: object = {},
     headers: Headers = {},
   ): Promise<Res> {
-    const metadata = metadataOf(headers);
-    return this.#channel.unary<Res>(etcdServices[service], rpc, request, { metadata, timeoutMs: 10_000 });
+    return this.#channel.unary<Res>(etcdServices[service], rpc, request, { metadata: headers, timeoutMs: 10_000 });
   }
 
   /** `OK`, or the code and text of the error. */
@@ -37,8 +35,7 @@ export class RawClient {
     request: object,
     headers: Headers = {},
   ): Promise<Res> {
-    const metadata = metadataOf(headers);
-    return this.#channel.exchange<Res>(etcdServices[service], rpc, request, { metadata, timeoutMs: 10_000 });
+    return this.#channel.exchange<Res>(etcdServices[service], rpc, request, { metadata: headers, timeoutMs: 10_000 });
   }
 
   /** `OK`, or the reason why the watch was cancelled at once. */
@@ -66,10 +63,4 @@ export async function outcomeOf(asked: Promise<unknown>): Promise<string> {
     if (!isRpcError(error)) throw error;
     return `${statusName(error.code)} ${error.details}`;
   }
-}
-
-function metadataOf(headers: Headers): Metadata {
-  const metadata = new Metadata();
-  for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
-  return metadata;
 }

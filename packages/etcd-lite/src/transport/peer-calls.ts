@@ -1,6 +1,6 @@
 import type { ClientTls } from '@kubelab/rpc';
+import { Channel } from '@kubelab/rpc/client';
 import { peerService } from '../wire.ts';
-import { openChannel } from './open-channel.ts';
 
 /** Calls a peer URL. These RPCs are also open to callers that are not members. */
 export type PeerCall = <T>(
@@ -13,7 +13,7 @@ export type PeerCall = <T>(
 /** Opens a connection for each call, because calls are rare, and a member that was unreachable must be found as soon as it runs. */
 export function peerCalls(tls: ClientTls | undefined): PeerCall {
   return async <T>(url: string, rpc: 'Describe' | 'Join', request: object, timeoutMs: number) => {
-    const channel = await openChannel(url, tls, { keepaliveTimeMs: 0 });
+    const channel = new Channel(url, { tls, keepaliveTimeMs: 0 });
     try {
       return await channel.unary<T>(peerService, rpc, request, { timeoutMs });
     } finally {

@@ -1,11 +1,9 @@
-import type { ClientDuplexStream } from '@grpc/grpc-js';
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
 import { type ClientTls, type Init, MessageStream } from '@kubelab/rpc';
-import type { Channel } from '@kubelab/rpc/client';
+import { type CallStream, Channel } from '@kubelab/rpc/client';
 import { Histogram } from '../core/histogram.ts';
 import { peerService, raftMessagesCodec, type SnapshotChunk, type WireMessage } from '../wire.ts';
 import { DATA_LOST_TEXT, REMOVED_TEXT } from './caller.ts';
-import { openChannel } from './open-channel.ts';
 import type { Incarnations, PeerQuestion } from './peer-types.ts';
 
 export interface PeerLinkOptions {
@@ -28,7 +26,7 @@ export interface PeerLinkOptions {
   readonly onDataLossDetected: () => void;
 }
 
-export type SnapshotStream = ClientDuplexStream<Init<SnapshotChunk>, object>;
+export type SnapshotStream = CallStream<Init<SnapshotChunk>, object>;
 
 /** The HTTP path and the protocol name for streams of Raft messages. */
 export const RAFT_PATH = '/raft/stream';
@@ -51,7 +49,7 @@ export class PeerLink {
   #urls: readonly string[];
   #url: string;
   /** The channel for calls outside of the stream. */
-  #channel: { readonly url: string; readonly opening: Promise<Channel> } | undefined;
+  #channel: Channel | undefined;
   #stream: MessageStream | undefined;
   #retryTimer: Timer | undefined;
   #failureCount = 0;
@@ -103,14 +101,12 @@ export class PeerLink {
   }
 
   async ask<T>(question: PeerQuestion, request: object, timeoutMs: number): Promise<T> {
-    const channel = await this.#channelThere();
-    return channel.unary<T>(peerService, question, request, { metadata: this.#metadata, timeoutMs });
+    return this.#channelThere().unary<T>(peerService, question, request, { metadata: this.#metadata, timeoutMs });
   }
 
   /** Opens a separate stream for one snapshot. */
-  async snapshotStream(): Promise<SnapshotStream> {
-    const channel = await this.#channelThere();
-    return channel.bidi(peerService, 'Snapshot', { metadata: this.#metadata });
+  snapshotStream(): SnapshotStream {
+    return this.#channelThere().bidi(peerService, 'Snapshot', { metadata: this.#metadata });
   }
 
   /** Sets the URLs at which the other member may be reached from now on. */
@@ -128,25 +124,16 @@ export class PeerLink {
     this.#isClosed = true;
     this.#retryTimer?.cancel();
     this.#stream?.cancel();
-    this.#closeChannel();
+    this.#channel?.close();
   }
 
-  #channelThere(): Promise<Channel> {
-    const url = this.#url;
-    if (this.#channel?.url === url) return this.#channel.opening;
-    this.#closeChannel();
-    const opening = openChannel(url, this.#options.tls, {
-      // After a partition, TCP itself would take long to notice that the connection works again.
-      keepaliveTimeMs: KEEPALIVE_TIME_MS,
-      keepaliveTimeoutMs: KEEPALIVE_TIME_MS,
-      reconnectBackoffMaxMs: RECONNECT_MAX_MS,
-    });
-    this.#channel = { url, opening };
-    return opening;
-  }
-
-  #closeChannel(): void {
-    void this.#channel?.opening.then((channel) => channel.close());
+  #channelThere(): Channel {
+    if (this.#channel?.url === this.#url) return this.#channel;
+    this.#channel?.close();
+    // After a partition, TCP itself would take long to notice that the connection works again.
+    const pings = { keepaliveTimeMs: KEEPALIVE_TIME_MS, keepaliveTimeoutMs: KEEPALIVE_TIME_MS };
+    this.#channel = new Channel(this.#url, { tls: this.#options.tls, ...pings });
+    return this.#channel;
   }
 
   #open(): void {
@@ -161,7 +148,6 @@ export class PeerLink {
         if (this.#failureCount > 0) this.#options.log.info('peer connected', { peer: this.#options.to });
         this.#failureCount = 0;
         this.#activeSinceMs ??= this.#options.clock.monotonic();
-        void this.#channelThere();
       },
       onRoundTrip: (ms) => this.roundTrips.observe(ms / 1000),
       onEnd: (err) => this.#broken(err),

@@ -1,4 +1,3 @@
-import { Metadata } from '@grpc/grpc-js';
 import type { Init } from '../wire.ts';
 import { type CallOptions, Endpoints, type EtcdClientOptions } from './endpoints.ts';
 import { etcdServices } from './services.ts';
@@ -105,7 +104,7 @@ export class EtcdClient {
 
   #at<Res>(endpoint: string | undefined, rpc: string, request: object, options: CallOptions): Promise<Res> {
     const channel = endpoint === undefined ? this.#endpoints.current : this.#endpoints.of(endpoint);
-    return this.#endpoints.asUser(channel, new Metadata(), (metadata) =>
+    return this.#endpoints.asUser(channel, {}, (metadata) =>
       channel.unary(etcdServices.Maintenance, rpc, request, {
         metadata,
         timeoutMs: options.timeoutMs ?? STATUS_TIMEOUT_MS,

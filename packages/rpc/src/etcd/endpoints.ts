@@ -1,6 +1,6 @@
-import { Metadata } from '@grpc/grpc-js';
 import { type Clock, type Logger, must } from '@kubelab/component-base';
 import { Channel } from '../channel.ts';
+import type { Metadata } from '../grpc-client/call.ts';
 import { isRpcError, RpcError, StatusCode } from '../status.ts';
 import type { ClientTls } from '../tls.ts';
 import { isDiskFull, isRetryableRead, isRetryableWrite } from './errors.ts';
@@ -147,7 +147,7 @@ export class Endpoints {
       const timeoutMs = Math.max(1, Math.min(leftMs, attemptTimeoutMs(kind, channel, attempt)));
       const suspectTimer = this.#clock.setTimer(SUSPECT_MS, () => this.#suspect(channel));
       try {
-        return await this.asUser(channel, requireLeader(), (metadata) => ask(channel, timeoutMs, metadata));
+        return await this.asUser(channel, REQUIRE_LEADER, (metadata) => ask(channel, timeoutMs, metadata));
       } catch (error) {
         // CANCELLED that does not come from the caller means that the server was shut down during the call.
         const isCutOff = isRpcError(error, 'CANCELLED') && options.signal?.aborted !== true;
@@ -182,11 +182,7 @@ export class Endpoints {
 }
 
 /** Metadata by which a member without a leader refuses at once instead of letting the call wait. */
-export function requireLeader(): Metadata {
-  const metadata = new Metadata();
-  metadata.set('hasleader', 'true');
-  return metadata;
-}
+export const REQUIRE_LEADER: Metadata = { hasleader: 'true' };
 
 function attemptTimeoutMs(kind: CallKind, channel: Channel, attempt: number): number {
   if (kind === 'read') return READ_ATTEMPT_MS * 2 ** attempt;

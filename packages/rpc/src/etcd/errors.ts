@@ -1,4 +1,4 @@
-import { isRpcError, type RpcError, StatusCode } from '../status.ts';
+import { isRpcError, type RpcError, StatusCode, UnsentError } from '../status.ts';
 
 /** The texts by which clients recognize etcd's errors. */
 export const EtcdText = {
@@ -42,10 +42,6 @@ export function isRetryableRead(error: unknown): boolean {
  */
 export function isRetryableWrite(error: unknown): boolean {
   if (!isRpcError(error)) return false;
-  if (error.details === EtcdText.tooManyRequests) return true;
-  if (error.code === StatusCode.DEADLINE_EXCEEDED) return error.details.includes('Waiting for LB pick');
-  if (error.code !== StatusCode.UNAVAILABLE) return false;
-  return error.details === EtcdText.noLeader || NEVER_SENT.test(error.details);
+  if (error instanceof UnsentError || error.details === EtcdText.tooManyRequests) return true;
+  return error.code === StatusCode.UNAVAILABLE && error.details === EtcdText.noLeader;
 }
-
-const NEVER_SENT = /^(No connection established|Name resolution failed|The channel has been closed)/;

@@ -1,5 +1,5 @@
-import type { Metadata } from '@grpc/grpc-js';
 import type { Channel } from '../channel.ts';
+import type { Metadata } from '../grpc-client/call.ts';
 import { isRpcError } from '../status.ts';
 import type { AuthenticateResponse } from './auth-messages.ts';
 import { etcdServices } from './services.ts';
@@ -48,8 +48,7 @@ export class Login {
   async addTo(metadata: Metadata, channel: Channel): Promise<Metadata> {
     this.#token ??= this.#authenticate(channel);
     const token = await this.#token;
-    if (token !== '') metadata.set('token', token);
-    return metadata;
+    return token === '' ? metadata : { ...metadata, token };
   }
 
   /** Forgets the token if a call was refused with a text that a new token may cure. Returns true if the call is worth repeating. */

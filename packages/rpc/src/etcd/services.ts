@@ -2,7 +2,7 @@ import { loadProto } from '../proto.ts';
 
 const proto = loadProto('etcd-services');
 
-/** The definitions of etcd's services for grpc-js. */
+/** The definitions of etcd's services. */
 export const etcdServices = {
   KV: proto.service('etcdserverpb.KV'),
   Watch: proto.service('etcdserverpb.Watch'),

@@ -1,9 +1,9 @@
-import type { ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
-import type { Channel } from '../channel.ts';
+import type { CallStream, Channel } from '../channel.ts';
+import type { Metadata } from '../grpc-client/call.ts';
 import { RpcError, rpcErrorFrom, StatusCode } from '../status.ts';
 import type { Init } from '../wire.ts';
-import { type Endpoints, requireLeader } from './endpoints.ts';
+import { type Endpoints, REQUIRE_LEADER } from './endpoints.ts';
 import { EtcdText } from './errors.ts';
 import type * as pb from './messages.ts';
 import { etcdServices } from './services.ts';
@@ -50,7 +50,7 @@ export class WatchStream {
   readonly #log: Logger;
   readonly #clock: Clock;
   #nextRevision: number;
-  #stream: ClientDuplexStream<Init<pb.WatchRequest>, pb.WatchResponse> | undefined;
+  #stream: CallStream<Init<pb.WatchRequest>, pb.WatchResponse> | undefined;
   #channel: Channel;
   #isCreated = false;
   #isProgressWanted = false;
@@ -95,8 +95,8 @@ export class WatchStream {
     this.#isCreated = false;
     this.#channel = this.#endpoints.current;
     const { login } = this.#endpoints;
-    if (login === undefined) return this.#open(requireLeader());
-    login.addTo(requireLeader(), this.#channel).then(
+    if (login === undefined) return this.#open(REQUIRE_LEADER);
+    login.addTo(REQUIRE_LEADER, this.#channel).then(
       (metadata) => this.#open(metadata),
       (error: unknown) => this.#retry(undefined, rpcErrorFrom(error)),
     );

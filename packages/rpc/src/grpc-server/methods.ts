@@ -1,6 +1,6 @@
-import type { ServiceDefinition } from '@grpc/grpc-js';
 import { must } from '@kubelab/component-base';
 import type { BidiHandler, ServerStreamHandler, ServiceHandlers, UnaryHandler } from '../handlers.ts';
+import type { ServiceDefinition } from '../proto.ts';
 import { RpcError, StatusCode } from '../status.ts';
 import { frameOf } from './message-reader.ts';
 

@@ -1,8 +1,8 @@
 import type { Server as HttpServer, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import http2 from 'node:http2';
 import type { Socket } from 'node:net';
-import type { ServiceDefinition } from '@grpc/grpc-js';
 import type { ServiceHandlers } from '../handlers.ts';
+import type { ServiceDefinition } from '../proto.ts';
 import type { Upgrade } from '../message-stream/accept.ts';
 import type { ServerTls } from '../tls.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';

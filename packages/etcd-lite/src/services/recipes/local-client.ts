@@ -1,6 +1,5 @@
-import type { ServiceDefinition } from '@grpc/grpc-js';
 import { must } from '@kubelab/component-base';
-import { type CallInfo, type Init, RpcError, StatusCode, type UnaryHandler } from '@kubelab/rpc';
+import { type CallInfo, type Init, RpcError, type ServiceDefinition, StatusCode, type UnaryHandler } from '@kubelab/rpc';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,

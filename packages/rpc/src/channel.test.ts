@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { promisify } from 'node:util';
+import * as grpc from '@grpc/grpc-js';
+import { eventually } from '@kubelab/component-base/testing';
+import { Channel } from './channel.ts';
+import { echoServer, services } from './grpc-server/testing/echo-server.ts';
+import { RpcError, StatusCode, UnsentError } from './status.ts';
+
+const { kv, lease } = services;
+const ODD_TEXT = ' 100 % größer ';
+
+async function ownServer(t: TestContext, port = 0) {
+  const { server, events } = echoServer();
+  t.after(() => server.stop(0));
+  return { server, events, port: await server.listen(`127.0.0.1:${port}`) };
+}
+
+function channelTo(t: TestContext, url: string, keepaliveTimeMs = 0): Channel {
+  const channel = new Channel(url, { keepaliveTimeMs, keepaliveTimeoutMs: keepaliveTimeMs });
+  t.after(() => channel.close());
+  return channel;
+}
+
+/** Passes connections on to a port, until it is told to drop them or to let them hang. */
+async function relayTo(t: TestContext, port: number) {
+  const sockets: Socket[] = [];
+  const relay = createServer((near) => {
+    const far = createConnection(port, '127.0.0.1');
+    for (const socket of [near, far]) sockets.push(socket.on('error', () => undefined));
+    near.pipe(far).pipe(near);
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  const drop = () => sockets.forEach((socket) => socket.destroy());
+  t.after(() => (relay.close(), drop()));
+  const url = `http://127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  return { url, drop, hang: () => sockets.forEach((socket) => socket.unpipe()) };
+}
+
+/** Checks the code of a failure, and whether it promises that no server has received the call. */
+function failure(code: number, isUnsent: boolean) {
+  return (error: unknown) => {
+    assert.ok(error instanceof RpcError);
+    assert.deepEqual([error.code, error instanceof UnsentError], [code, isUnsent], error.details);
+    return true;
+  };
+}
+
+test('a channel calls a server of grpc-js, on a Unix socket', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-rpc-'));
+  const url = `unix://${join(folder, 'socket')}`;
+  const server = new grpc.Server();
+  t.after(() => (server.forceShutdown(), rm(folder, { recursive: true })));
+  const Range: grpc.handleUnaryCall<{ key: Buffer }, object> = ({ request, metadata }, answer) =>
+    answer(null, { count: Number(metadata.get('add')[0]) + request.key.length, kvs: [request] });
+  const Put: grpc.handleUnaryCall<object, object> = (_, answer) => answer({ code: 5, details: ODD_TEXT });
+  const LeaseKeepAlive: grpc.handleBidiStreamingCall<object, object> = (call) => void call.pipe(call);
+  server.addService(kv, { Range, Put });
+  server.addService(lease, { LeaseKeepAlive });
+  await promisify(server.bindAsync.bind(server))(url, grpc.ServerCredentials.createInsecure());
+
+  const channel = channelTo(t, url);
+  const key = Buffer.alloc(300_000, 'large');
+  const options = { metadata: { add: '7' }, timeoutMs: 60_000 };
+  const found = await channel.unary<{ count: number; kvs: { key: Buffer }[] }>(kv, 'Range', { key }, options);
+  assert.deepEqual([found.count, found.kvs[0]?.key], [300_007, key]);
+  await assert.rejects(channel.unary(kv, 'Put', {}), { code: StatusCode.NOT_FOUND, details: ODD_TEXT });
+  await assert.rejects(channel.unary(kv, 'Txn', {}), failure(StatusCode.UNIMPLEMENTED, false));
+  const stream = channel.bidi<{ ID: number }, { ID: number }>(lease, 'LeaseKeepAlive');
+  const ids = Array.from({ length: 100 }, (_, i) => i + 1);
+  for (const ID of ids) stream.write({ ID });
+  stream.end();
+  assert.deepEqual(await stream.map(({ ID }: { ID: number }) => ID).toArray(), ids);
+});
+
+test('a client of grpc-js calls the server', async (t) => {
+  const { port } = await ownServer(t);
+  const Kv = grpc.makeGenericClientConstructor(kv, 'KV');
+  const client = new Kv(`127.0.0.1:${port}`, grpc.credentials.createInsecure(), { 'grpc.enable_http_proxy': 0 });
+  t.after(() => client.close());
+  const ask = (rpc: string) =>
+    promisify(client[rpc] as (request: object, done: (error: unknown, answer: { count: number }) => void) => void).call(client, { key: Buffer.from(ODD_TEXT) });
+  assert.equal((await ask('Range')).count, Buffer.byteLength(ODD_TEXT));
+  await assert.rejects(ask('DeleteRange'), { code: StatusCode.NOT_FOUND, details: ODD_TEXT });
+});
+
+test('a call to a server that is not there is unsent, and the next one finds the server', async (t) => {
+  const { server, port } = await ownServer(t);
+  await server.stop(0);
+  const channel = channelTo(t, `http://127.0.0.1:${port}`);
+  await assert.rejects(channel.unary(kv, 'Range', {}), failure(StatusCode.UNAVAILABLE, true));
+  await ownServer(t, port);
+  await eventually('an answer', () => channel.unary(kv, 'Range', {}).then(Boolean, () => false));
+  assert.ok(channel.isReady);
+});
+
+test('a deadline that passes before the server has said anything leaves the call unsent', async (t) => {
+  const mute = createServer((socket) => socket.on('error', () => undefined).resume());
+  await once(mute.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => mute.close());
+  const channel = channelTo(t, `http://127.0.0.1:${(mute.address() as AddressInfo).port}`);
+  await assert.rejects(channel.unary(kv, 'Put', {}, { timeoutMs: 20 }), failure(StatusCode.DEADLINE_EXCEEDED, true));
+});
+
+test('a cancelled call and one past its deadline end on the server too', async (t) => {
+  const { port, events } = await ownServer(t);
+  const channel = channelTo(t, `http://127.0.0.1:${port}`);
+  const stopper = new AbortController();
+  const put = channel.unary(kv, 'Put', {}, { signal: stopper.signal });
+  await channel.unary(kv, 'Range', {});
+  stopper.abort();
+  await assert.rejects(put, failure(StatusCode.CANCELLED, false));
+  await eventually('the end of the handler', () => events.includes('put aborted'));
+  await assert.rejects(channel.unary(kv, 'Put', {}, { timeoutMs: 20 }), failure(StatusCode.DEADLINE_EXCEEDED, false));
+});
+
+for (const fault of ['drop', 'hang'] as const) {
+  test(`calls on connections that ${fault} fail with an unknown outcome`, async (t) => {
+    const relay = await relayTo(t, (await ownServer(t)).port);
+    const channel = channelTo(t, relay.url, fault === 'hang' ? 500 : 0);
+    const put = assert.rejects(channel.unary(kv, 'Put', {}), failure(StatusCode.UNAVAILABLE, false));
+    const stream = channel.bidi(lease, 'LeaseKeepAlive');
+    const broken = assert.rejects(once(stream, 'end'), failure(StatusCode.UNAVAILABLE, false));
+    stream.write({ ID: 1 });
+    await Promise.race([once(stream, 'data'), broken]).catch(() => undefined);
+    relay[fault]();
+    await Promise.all([put, broken]);
+  });
+}
