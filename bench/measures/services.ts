@@ -134,7 +134,7 @@ async function measure(
   return [
     ...spread(`${what} on ${nodes.length} nodes`, samples, FIGURE_S),
     {
-      what: `${what}: CPU of kube-proxy a node`,
+      what: `${what}: CPU of the helpers of a node`,
       unit: 'ms',
       value: milliseconds,
       note: `median time ${median(samples).toFixed(2)} s`,
@@ -142,12 +142,11 @@ async function measure(
   ];
 }
 
-/** The pid of the node's kube-proxy on this machine. */
+/** The pid on this machine of the process with the node's kube-proxy. */
 async function proxyOf(lab: BenchLab['lab'], node: string): Promise<number> {
   const pid = (await lab.status()).members.find(({ name }) => name === node)?.pid;
-  const found = (await descendants(pid === undefined ? [] : [pid])).find(
-    ({ words: [program = '', ...words] }) =>
-      program.endsWith('node') && words.some((word) => /kube-proxy(\/src\/main\.ts|\.js)$/.test(word)),
+  const found = (await descendants(pid === undefined ? [] : [pid])).find(({ words }) =>
+    words.some((word) => word.startsWith('--kube-proxy-arg=')),
   );
   if (found === undefined) throw new Error(`${node} has no kube-proxy`);
   return found.pid;

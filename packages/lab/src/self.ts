@@ -14,6 +14,7 @@ const MAINS: Readonly<Record<string, string>> = {
   dashboard: '@kubelab/dashboard/main',
   'docker-api': '@kubelab/kubelet/docker-api',
   node: '@kubelab/node/main',
+  'node-helpers': '@kubelab/node/helpers',
   images: '@kubelab/images/main',
   supervisor: '@kubelab/supervisor/main',
   'shared-process': '@kubelab/supervisor/shared-process',

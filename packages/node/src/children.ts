@@ -5,7 +5,7 @@ import type { NodeFlags } from './flags.ts';
 
 /** One process of a node: either `kubelab` with these words or another program. */
 export interface ChildCommand {
-  readonly name: 'kubelet' | 'kube-proxy' | 'dns' | 'ingress' | 'dockerd' | 'containerd';
+  readonly name: 'kubelet' | 'kube-proxy' | 'dns' | 'ingress' | 'node-helpers' | 'dockerd' | 'containerd';
   /** Absent means kubelab itself. */
   readonly program?: string;
   readonly args: readonly string[];
@@ -93,6 +93,14 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     words[name] = value.join('=');
   }
   return { name: 'kubelet', args: ['kubelet', ...flagWords(words)] };
+}
+
+/** One process for kube-proxy, DNS and the ingress, with the flags that each would have alone. */
+export function helpersCommand(flags: NodeFlags, own: NodeAddresses): ChildCommand {
+  const words = [proxyCommand, dnsCommand, ingressCommand]
+    .map((command) => command(flags, own))
+    .flatMap(({ name, args }) => args.slice(1).map((word) => word.replace('--', `--${name}-arg=`)));
+  return { name: 'node-helpers', args: ['node-helpers', ...words] };
 }
 
 export function proxyCommand(flags: NodeFlags, { nodeIp }: NodeAddresses): ChildCommand {

@@ -12,15 +12,7 @@ import {
 import { Keeper } from '@kubelab/lab/processes/keeper';
 import { spawnProcess } from '@kubelab/lab/processes/spawn';
 import { kubelabCommand } from '@kubelab/lab/self';
-import {
-  type ChildCommand,
-  dnsCommand,
-  dockerdCommand,
-  ingressCommand,
-  kubeletCommand,
-  podCidrFile,
-  proxyCommand,
-} from './children.ts';
+import { type ChildCommand, dockerdCommand, helpersCommand, kubeletCommand, podCidrFile } from './children.ts';
 import { nodeFlags } from './flags.ts';
 import { prepareContainerd } from './containerd.ts';
 import { placeMounts, prepareNode } from './prepare.ts';
@@ -65,16 +57,14 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     keep(kubeletCommand(flags, own));
     if (isHollow) return;
     const podCidr = await waitForFile(podCidrFile(flags), clock, signal);
-    // 3. Start the engine, whose bridge uses the pod CIDR, and the processes for Services, DNS and Ingresses.
+    // 3. Start the engine, whose bridge uses the pod CIDR, and the process for Services, DNS and Ingresses.
     const isContainerd = flags.runtime === 'containerd';
     keep(
       isContainerd
         ? await prepareContainerd(flags, podCidr, withMachineSettings(await readMachineConfig(), engine))
         : dockerdCommand(flags, podCidr, engine.env, await podMtu()),
     );
-    keep(proxyCommand(flags, own));
-    keep(dnsCommand(flags, own));
-    keep(ingressCommand(flags, own));
+    keep(helpersCommand(flags, own));
     log.info('node processes started', { nodeIp: own.nodeIp, podCidr });
   },
 };

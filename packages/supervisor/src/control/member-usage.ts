@@ -35,14 +35,17 @@ export class MemberMeter {
   async measure(members: readonly MeasuredMember[]): Promise<MemberUsage[]> {
     const found = await Promise.all(
       members.map(async (member) => {
-        const processes = member.kind === 'node' ? await descendants([member.pid]) : [];
-        const parts = podsOfMember(member, () => []).map(async ({ pod: { metadata, spec } }) => {
-          const container = spec.containers[0]?.name ?? '';
-          const pid = member.kind === 'node' ? processOf(container, processes) : member.pid;
-          const usage = pid === undefined ? undefined : await this.#usageOf(pid);
-          return usage === undefined ? [] : [{ pod: metadata.name, container, ...usage }];
-        });
-        return (await Promise.all(parts)).flat();
+        const pods = podsOfMember(member, () => []);
+        const pid = member.kind === 'node' ? (await descendants([member.pid])).find(isHelpers)?.pid : member.pid;
+        const usage = pid === undefined || pods.length === 0 ? undefined : await this.#usageOf(pid);
+        if (usage === undefined) return [];
+        // The pods of a node share a process. Each is given an equal part, so that their sum is true.
+        return pods.map(({ pod: { metadata, spec } }) => ({
+          pod: metadata.name,
+          container: spec.containers[0]?.name ?? '',
+          cpuNanoCores: Math.round(usage.cpuNanoCores / pods.length),
+          memoryBytes: Math.round(usage.memoryBytes / pods.length),
+        }));
       }),
     );
     return found.flat();
@@ -73,10 +76,9 @@ export class MemberMeter {
   }
 }
 
-/** The process of a node that is this component: `kube-proxy`, or a bundle `kube-proxy.js`. */
-function processOf(component: string, processes: readonly ProcessEntry[]): number | undefined {
-  const isIt = (word: string) => word === component || word.endsWith(`/${component}.js`);
-  return processes.find(({ words }) => words.some(isIt))?.pid;
+/** The process of a node's kube-proxy and DNS is the only one with their flags, whichever file it was started from. */
+function isHelpers({ words }: ProcessEntry): boolean {
+  return words.some((word) => word.startsWith('--kube-proxy-arg='));
 }
 
 /** Answers as a kubelet does at `/stats/summary`, without the node. */
