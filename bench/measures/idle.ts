@@ -1,20 +1,17 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { basename } from 'node:path';
-import type { TestLab } from '../../tests/support/lab.ts';
 import type { Measure, Row } from '../core/measure.ts';
 import { sum } from '../core/stats.ts';
 import { startLab } from '../support/bench-lab.ts';
 import { bestDriver } from '../support/drivers.ts';
-import { cpuSeconds, descendants, type ProcessEntry, pssMegabytes } from '@kubelab/component-base/processes';
+import { type LabProcess, labProcesses } from '../support/lab-processes.ts';
+import { cpuSeconds, pssMegabytes } from '@kubelab/component-base/processes';
 
 const SETTLE_S = 15;
 const WINDOW_S = 20;
-const MEMORY_MB = 1200;
-const CPU_PERCENT = 5;
+const MEMORY_MB = 550;
+const CPU_PERCENT = 3;
 
-interface Sample {
-  readonly component: string;
-  readonly isOurs: boolean;
+interface Sample extends LabProcess {
   readonly megabytes: number;
   readonly cpuPercent: number;
 }
@@ -27,7 +24,7 @@ export const idle: Measure = {
     const { lab, driver } = await startLab(context, bestDriver(context.drivers));
     context.tell(`settling for ${SETTLE_S} s, then measuring for ${WINDOW_S} s`);
     await delay(SETTLE_S * 1000);
-    const samples = await sampleAll(await processesOf(lab));
+    const samples = await sampleAll(await labProcesses(lab));
     const ours = samples.filter(({ isOurs }) => isOurs);
     const rows = [...Map.groupBy(ours, ({ component }) => component)].map(([component, own]) =>
       componentRow(component, own),
@@ -36,19 +33,7 @@ export const idle: Measure = {
   },
 };
 
-/** The members, the processes that supervise them, and all descendants. */
-async function processesOf(lab: TestLab): Promise<ProcessEntry[]> {
-  const pids = (await lab.status()).members.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
-  const members = await descendants(pids);
-  const parents = new Set(members.filter(({ pid }) => pids.includes(pid)).map(({ parent }) => parent));
-  const supervisor = (await descendants([...parents])).find(
-    ({ pid, words }) =>
-      parents.has(pid) && words.some((word) => /supervisor(\/src\/main\.ts|\.js)$/.test(word)),
-  );
-  return supervisor === undefined ? members : descendants([supervisor.pid]);
-}
-
-async function sampleAll(processes: readonly ProcessEntry[]): Promise<Sample[]> {
+async function sampleAll(processes: readonly LabProcess[]): Promise<Sample[]> {
   const before = new Map<number, number>();
   for (const { pid } of processes) before.set(pid, (await cpuSeconds(pid)) ?? 0);
   const startMs = performance.now();
@@ -60,28 +45,9 @@ async function sampleAll(processes: readonly ProcessEntry[]): Promise<Sample[]> 
     const megabytes = await pssMegabytes(entry.pid);
     if (cpu === undefined || megabytes === undefined) continue;
     const cpuPercent = (100 * (cpu - (before.get(entry.pid) ?? 0))) / seconds;
-    samples.push({ ...nameOf(entry), megabytes, cpuPercent });
+    samples.push({ ...entry, megabytes, cpuPercent });
   }
   return samples;
-}
-
-/**
- * `packages/kubelet/src/main.ts` is the kubelet, `packages/node/src/main.ts` the node's entry, `members/current/kubelet.js` the
- * kubelet's bundle. The programs that hold a node's namespaces (`unshare`, `sh`) have the entry's command line in theirs. All other
- * processes belong to the engine.
- */
-function nameOf({ words }: ProcessEntry): Pick<Sample, 'component' | 'isOurs'> {
-  const program = basename(words[0] ?? '');
-  const main = words
-    .map((word) =>
-      /(?:packages\/([\w-]+)\/src\/(?:([\w-]+)\/)?main\.ts|members\/current\/([\w-]+)\.js)$/.exec(word),
-    )
-    .find(Boolean);
-  if (main === undefined || main === null) return { component: program, isOurs: false };
-  return {
-    component: program === 'node' ? (main[3] ?? main[2] ?? main[1] ?? program) : program,
-    isOurs: true,
-  };
 }
 
 function componentRow(component: string, samples: readonly Sample[]): Row {

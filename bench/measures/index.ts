@@ -1,6 +1,7 @@
 import type { Measure } from '../core/measure.ts';
 import { api } from './api.ts';
 import { beside } from './beside.ts';
+import { growth } from './growth.ts';
 import { heal } from './heal.ts';
 import { idle } from './idle.ts';
 import { leader } from './leader.ts';
@@ -15,6 +16,7 @@ import { thousand } from './thousand.ts';
 export const measures: readonly Measure[] = [
   ready,
   idle,
+  growth,
   podStart,
   podCpu,
   leader,

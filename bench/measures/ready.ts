@@ -1,8 +1,9 @@
+import { cpus } from 'node:os';
 import { errorMessage } from '@kubelab/component-base';
 import { engineUnavailable, startEngine } from '../../tests/support/engine.ts';
 import { TestLab } from '../../tests/support/lab.ts';
 import type { BenchContext, Measure, Row } from '../core/measure.ts';
-import { median } from '../core/stats.ts';
+import { median, sum } from '../core/stats.ts';
 import type { DriverName } from '../support/drivers.ts';
 
 const ROUNDS = 3;
@@ -12,7 +13,7 @@ const FIGURES: Readonly<Record<DriverName, number>> = { netns: 12, docker: 20, h
 /** `kubelab up` of a new lab, from the command to its end: nodes Ready, DNS answering. The first run also builds what is missing. */
 export const ready: Measure = {
   name: 'ready',
-  summary: 'time from "kubelab up" to a lab that can be used, for each driver',
+  summary: 'time and CPU from "kubelab up" to a lab that can be used, for each driver',
   async run(context) {
     const rows: Row[] = [];
     for (const driver of ['hollow', 'netns', 'docker'] as const) {
@@ -23,8 +24,16 @@ export const ready: Measure = {
         continue;
       }
       try {
-        const samples = await rounds(context, driver);
-        rows.push({ what: `${driver}, median of ${ROUNDS}`, ...figure, value: median(samples), samples });
+        const { seconds, cpu } = await rounds(context, driver);
+        rows.push(
+          { what: `${driver}, median of ${ROUNDS}`, ...figure, value: median(seconds), samples: seconds },
+          {
+            what: `${driver}, CPU of the whole machine meanwhile`,
+            unit: 's',
+            value: median(cpu),
+            samples: cpu,
+          },
+        );
       } catch (error) {
         // The other drivers are measured even if this one fails.
         rows.push({ what: driver, ...figure, failed: lastLine(errorMessage(error)) });
@@ -48,16 +57,26 @@ async function reasonAgainst(context: BenchContext, driver: DriverName): Promise
   return undefined;
 }
 
-async function rounds(context: BenchContext, driver: DriverName): Promise<number[]> {
-  const samples: number[] = [];
+async function rounds(
+  context: BenchContext,
+  driver: DriverName,
+): Promise<{ seconds: number[]; cpu: number[] }> {
+  const seconds: number[] = [];
+  const cpu: number[] = [];
   for (let round = 1; round <= ROUNDS; round++) {
     const lab = new TestLab('bench');
     context.defer(() => lab.remove());
-    const startMs = performance.now();
+    const [startMs, busyBefore] = [performance.now(), busySeconds()];
     await lab.ok(['up', '--driver', driver], { timeoutMs: UP_MS });
-    samples.push((performance.now() - startMs) / 1000);
-    context.tell(`${driver}, round ${round}: ${samples.at(-1)?.toFixed(1)} s`);
+    seconds.push((performance.now() - startMs) / 1000);
+    cpu.push(busySeconds() - busyBefore);
+    context.tell(`${driver}, round ${round}: ${seconds.at(-1)?.toFixed(1)} s`);
     await lab.remove();
   }
-  return samples;
+  return { seconds, cpu };
+}
+
+/** The work of all cores so far. A start also costs CPU in engines, in the kernel and in programs that have ended. */
+function busySeconds(): number {
+  return sum(cpus().map(({ times }) => times.user + times.nice + times.sys + times.irq)) / 1000;
 }

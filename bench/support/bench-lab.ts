@@ -28,12 +28,13 @@ export async function startLab(
   context: BenchContext,
   driver: DriverName,
   words: readonly string[] = [],
+  env: Readonly<Record<string, string>> = {},
 ): Promise<BenchLab> {
   // Two benchmarks on one machine must not share a lab's namespaces.
   const lab = new TestLab('bench');
   context.defer(() => lab.remove());
   const startMs = performance.now();
-  await lab.ok(['up', '--driver', driver, ...words], { timeoutMs: UP_MS });
+  await lab.ok(['up', '--driver', driver, ...words], { timeoutMs: UP_MS, env });
   const readySeconds = (performance.now() - startMs) / 1000;
   const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'kubelab-bench' });
   const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });

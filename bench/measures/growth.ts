@@ -1,0 +1,102 @@
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { Deployment, Event, Pod } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { eventually } from '@kubelab/component-base/testing';
+import type { Measure, Row } from '../core/measure.ts';
+import { type BenchLab, createDeployment, loadImage, SELECTOR, startLab } from '../support/bench-lab.ts';
+import { labProcesses } from '../support/lab-processes.ts';
+
+const PODS = Number(process.env['BENCH_PODS'] ?? 600);
+const REST_S = Number(process.env['BENCH_REST_SECONDS'] ?? 10);
+const PODS_AT_ONCE = 200;
+const WAIT_MS = 120_000;
+/** Events and old revisions are kept for a time on purpose. Here that time is short, so that only what stays for ever is seen. */
+const KEPT_S = 3;
+/** Compiled code comes and goes. */
+const NOISE_MB = 2;
+
+type Heaps = ReadonlyMap<string, number>;
+
+/** What the processes of a hollow lab hold before and after many pods were made and deleted, and after a time of rest. */
+export const growth: Measure = {
+  name: 'growth',
+  summary: `growth of each process over ${PODS} pods (BENCH_PODS) and ${REST_S} s of rest (BENCH_REST_SECONDS)`,
+  async run(context) {
+    const folder = await mkdtemp(join(tmpdir(), 'kubelab-heaps-'));
+    context.defer(() => rm(folder, { recursive: true }));
+    const probe = new URL('../support/heap-probe.ts', import.meta.url).href;
+    const env = { NODE_OPTIONS: `--expose-gc --import=${probe}`, KUBELAB_BENCH_HEAPS: folder };
+    const kept = ['event-ttl', 'etcd-compaction-interval'].map(
+      (flag) => `--apiserver-arg=${flag}=${KEPT_S}s`,
+    );
+    const bench = await startLab(context, 'hollow', kept, env);
+    const churn = async (pods: number): Promise<Heaps> => {
+      context.tell(`${pods} pods are made and deleted`);
+      for (let made = 0; made < pods; made += PODS_AT_ONCE) await makeAndDelete(bench);
+      await forgotten(bench.client);
+      return heapsOf(bench, folder);
+    };
+    // The first pods fill the buffers of fixed size, and have the code compiled.
+    const before = await churn(Math.min(PODS, 2000));
+    const after = await churn(PODS);
+    await delay(REST_S * 1000);
+    const rested = await heapsOf(bench, folder);
+    return [rowOf(`over ${PODS} pods`, before, after), rowOf(`over ${REST_S} s of rest`, after, rested)];
+  },
+};
+
+async function makeAndDelete(bench: BenchLab): Promise<void> {
+  const { client } = bench;
+  const count = async (fieldSelector = '') =>
+    (await client.list(Pod, { namespace: 'default', labelSelector: SELECTOR, fieldSelector })).items.length;
+  await createDeployment(client, await loadImage(bench), PODS_AT_ONCE);
+  await eventually(
+    'running pods',
+    async () => (await count('status.phase=Running')) === PODS_AT_ONCE,
+    WAIT_MS,
+    500,
+  );
+  await client.delete(Deployment, { namespace: 'default', name: 'bench' });
+  await eventually('no pods', async () => (await count()) === 0, WAIT_MS, 500);
+}
+
+async function forgotten(client: KubeClient): Promise<void> {
+  const isEmpty = async () =>
+    (await client.list(Event, { namespace: 'default', limit: 1 })).items.length === 0;
+  await eventually('no events', isEmpty, WAIT_MS, 500);
+  await delay(2 * KEPT_S * 1000);
+}
+
+/** Megabytes by the name and the id of each process. */
+async function heapsOf({ lab }: BenchLab, folder: string): Promise<Heaps> {
+  const heaps = new Map<string, number>();
+  for (const { pid, component, isOurs } of await labProcesses(lab)) {
+    if (!isOurs) continue;
+    const path = join(folder, String(pid));
+    process.kill(pid, 'SIGWINCH');
+    await eventually(`the report of ${component}`, () => existsSync(path), WAIT_MS);
+    heaps.set(`${component} ${pid}`, Number(await readFile(path, 'utf8')) / 2 ** 20);
+    await rm(path);
+  }
+  return heaps;
+}
+
+function rowOf(when: string, before: Heaps, after: Heaps): Row {
+  const grown = [...after].map(([name, megabytes]) => ({ name, by: megabytes - (before.get(name) ?? 0) }));
+  const most = grown.toSorted((a, b) => b.by - a.by);
+  return {
+    what: `the process that grows most ${when}`,
+    unit: 'MB',
+    value: most[0]?.by ?? 0,
+    atMost: NOISE_MB,
+    samples: most.map(({ by }) => by),
+    note: most
+      .slice(0, 5)
+      .map(({ name, by }) => `${name.split(' ')[0]} ${by.toFixed(1)}`)
+      .join(', '),
+  };
+}

@@ -1,0 +1,42 @@
+import { basename } from 'node:path';
+import { descendants, type ProcessEntry } from '@kubelab/component-base/processes';
+import type { TestLab } from '../../tests/support/lab.ts';
+
+export interface LabProcess {
+  readonly pid: number;
+  readonly component: string;
+  /** False for the processes of engines and containers. */
+  readonly isOurs: boolean;
+}
+
+/** The members, the processes that supervise them, and all descendants. */
+export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
+  const pids = (await lab.status()).members.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
+  const members = await descendants(pids);
+  const parents = new Set(members.filter(({ pid }) => pids.includes(pid)).map(({ parent }) => parent));
+  const supervisor = (await descendants([...parents])).find(
+    ({ pid, words }) =>
+      parents.has(pid) && words.some((word) => /supervisor(\/src\/main\.ts|\.js)$/.test(word)),
+  );
+  const all = supervisor === undefined ? members : await descendants([supervisor.pid]);
+  return all.map((entry) => ({ pid: entry.pid, ...nameOf(entry) }));
+}
+
+/**
+ * `packages/kubelet/src/main.ts` is the kubelet, `packages/node/src/main.ts` the node's entry, `members/current/kubelet.js` the
+ * kubelet's bundle. The programs that hold a node's namespaces (`unshare`, `sh`) have the entry's command line in theirs. All other
+ * processes belong to the engine.
+ */
+function nameOf({ words }: ProcessEntry): Pick<LabProcess, 'component' | 'isOurs'> {
+  const program = basename(words[0] ?? '');
+  const main = words
+    .map((word) =>
+      /(?:packages\/([\w-]+)\/src\/(?:([\w-]+)\/)?main\.ts|members\/current\/([\w-]+)\.js)$/.exec(word),
+    )
+    .find(Boolean);
+  if (main === undefined || main === null) return { component: program, isOurs: false };
+  return {
+    component: program === 'node' ? (main[3] ?? main[2] ?? main[1] ?? program) : program,
+    isOurs: true,
+  };
+}
