@@ -11,7 +11,7 @@ import { bundle } from './bundle.ts';
 const ROOT = resolve(import.meta.dirname, '../..');
 
 // Node does not strip types from files below `node_modules`.
-await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.' });
+await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.', withPackages: false });
 // The file only contains types, so it can be used as a declaration file without changes.
 await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.ts'));
 const page = join(ROOT, 'packages/dashboard/page/build.ts');

@@ -2,14 +2,17 @@ import { rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { type Plugin, rolldown } from 'rolldown';
 import { COMPONENTS, sourceOf } from '../../packages/lab/src/self.ts';
+import { builtinsOnDemand, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-start.ts';
 
 /**
  * Bundles the sources into one JavaScript file for each process, for the command and for the library, with their common code in further
- * files. Only kubelab's own sources are bundled; other packages are installed as usual.
+ * files.
  */
 const ROOT = resolve(import.meta.dirname, '../..');
 const CLI = join(ROOT, 'packages/cli/src');
 const OWN = /^(@kubelab\/|raft-consensus$)/;
+/** These look for files beside their own, or are optional native modules of other packages. */
+const NEVER_BUNDLED = /^(node:|dockerode$|bufferutil$|utf-8-validate$)/;
 /** Worker threads need files of their own. */
 const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
 
@@ -18,6 +21,8 @@ export interface BundleOptions {
   readonly command: string;
   /** The folder, relative to the bundle's, with the files that start further processes. */
   readonly siblings: string;
+  /** Whether other packages are bundled too, which saves finding their hundreds of files. A bundle that is published has only ours. */
+  readonly withPackages: boolean;
 }
 
 export async function bundle(target: string, options: BundleOptions): Promise<void> {
@@ -30,8 +35,12 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   const build = await rolldown({
     input: entries,
     platform: 'node',
-    external: (id) => !OWN.test(id) && !id.startsWith('.') && !id.startsWith('entry:') && !isAbsolute(id),
-    plugins: [entryFiles(options), places(target)],
+    external: (id) =>
+      options.withPackages
+        ? NEVER_BUNDLED.test(id)
+        : !OWN.test(id) && !id.startsWith('.') && !id.startsWith('entry:') && !isAbsolute(id),
+    plugins: [entryFiles(options), places(target), tablesAsFiles, builtinsOnDemand],
+    treeshake: TREESHAKE,
     // Otherwise the code of an entry that others import too is moved elsewhere, where it does not know that Node was started with it.
     preserveEntrySignatures: 'allow-extension',
     onLog: (level, log) => {
@@ -40,6 +49,7 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   });
   await rm(target, { recursive: true, force: true });
   const { output } = await build.write({
+    ...SMALL_TEXT,
     dir: target,
     format: 'esm',
     chunkFileNames: 'shared/[name]-[hash].js',
@@ -89,7 +99,7 @@ function places(target: string): Plugin {
   return {
     name: 'places',
     transform(code, id) {
-      if (!isAbsolute(id) || !code.includes('import.meta')) return null;
+      if (!id.endsWith('.ts') || !code.includes('import.meta')) return null;
       const place = relative(dirname(target), id);
       // META is a placeholder until all occurrences are replaced.
       const at = (path: string) => `new URL(${JSON.stringify(path)}, META)`;

@@ -1,19 +1,25 @@
 import { mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sourcesHash } from '../../packages/lab/src/drivers/bundle-members.ts';
 import { BUNDLES } from '../../packages/lab/src/main-file.ts';
 import { bundle } from './bundle.ts';
 
 /**
- * Bundles the sources for the members of this checkout's labs: `node scripts/package/members.ts NAME`. A running member continues to load
+ * Bundles the sources for the members of this checkout's labs: `node scripts/package/members.ts HASH`. A running member continues to load
  * parts of the bundle from which it was started, so older bundles are kept for a while. New members use the current one.
  */
 const KEPT_MS = 30 * 24 * 3_600_000;
-const [name = 'latest'] = process.argv.slice(2);
+const [name = sourcesHash()] = process.argv.slice(2);
 
 await mkdir(BUNDLES, { recursive: true });
 const target = join(BUNDLES, name);
 const own = `${target}.${process.pid}`;
-await bundle(own, { command: './kubelab', siblings: '../current' });
+await bundle(own, { command: './kubelab', siblings: '../current', withPackages: true });
+// The name promises what the bundles contain.
+if (sourcesHash() !== name) {
+  await rm(own, { recursive: true });
+  throw new Error('the sources were changed while they were bundled');
+}
 // Another lab may have built the same sources at the same time.
 await rename(own, target).catch(() => rm(own, { recursive: true }));
 await symlink(name, `${own}.link`);
@@ -21,5 +27,7 @@ await rename(`${own}.link`, join(BUNDLES, 'current'));
 for (const entry of await readdir(BUNDLES)) {
   const path = join(BUNDLES, entry);
   if (entry === 'current' || entry === name) continue;
-  if (Date.now() - (await stat(path)).mtimeMs > KEPT_MS) await rm(path, { recursive: true });
+  // The entry may be one that another lab was about to rename.
+  const found = await stat(path).catch(() => undefined);
+  if (found !== undefined && Date.now() - found.mtimeMs > KEPT_MS) await rm(path, { recursive: true });
 }

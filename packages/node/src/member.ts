@@ -12,7 +12,13 @@ import {
 import { Keeper } from '@kubelab/lab/processes/keeper';
 import { spawnProcess } from '@kubelab/lab/processes/spawn';
 import { kubelabCommand } from '@kubelab/lab/self';
-import { type ChildCommand, dockerdCommand, helpersCommand, kubeletCommand, podCidrFile } from './children.ts';
+import {
+  type ChildCommand,
+  dockerdCommand,
+  helpersCommand,
+  kubeletCommand,
+  podCidrFile,
+} from './children.ts';
 import { nodeFlags } from './flags.ts';
 import { prepareContainerd } from './containerd.ts';
 import { placeMounts, prepareNode } from './prepare.ts';

@@ -81,10 +81,14 @@ test('a channel calls a server of grpc-js, on a Unix socket', async (t) => {
 test('a client of grpc-js calls the server', async (t) => {
   const { port } = await ownServer(t);
   const Kv = grpc.makeGenericClientConstructor(kv, 'KV');
-  const client = new Kv(`127.0.0.1:${port}`, grpc.credentials.createInsecure(), { 'grpc.enable_http_proxy': 0 });
+  const client = new Kv(`127.0.0.1:${port}`, grpc.credentials.createInsecure(), {
+    'grpc.enable_http_proxy': 0,
+  });
   t.after(() => client.close());
   const ask = (rpc: string) =>
-    promisify(client[rpc] as (request: object, done: (error: unknown, answer: { count: number }) => void) => void).call(client, { key: Buffer.from(ODD_TEXT) });
+    promisify(
+      client[rpc] as (request: object, done: (error: unknown, answer: { count: number }) => void) => void,
+    ).call(client, { key: Buffer.from(ODD_TEXT) });
   assert.equal((await ask('Range')).count, Buffer.byteLength(ODD_TEXT));
   await assert.rejects(ask('DeleteRange'), { code: StatusCode.NOT_FOUND, details: ODD_TEXT });
 });
@@ -104,7 +108,10 @@ test('a deadline that passes before the server has said anything leaves the call
   await once(mute.listen(0, '127.0.0.1'), 'listening');
   t.after(() => mute.close());
   const channel = channelTo(t, `http://127.0.0.1:${(mute.address() as AddressInfo).port}`);
-  await assert.rejects(channel.unary(kv, 'Put', {}, { timeoutMs: 20 }), failure(StatusCode.DEADLINE_EXCEEDED, true));
+  await assert.rejects(
+    channel.unary(kv, 'Put', {}, { timeoutMs: 20 }),
+    failure(StatusCode.DEADLINE_EXCEEDED, true),
+  );
 });
 
 test('a cancelled call and one past its deadline end on the server too', async (t) => {
@@ -116,7 +123,10 @@ test('a cancelled call and one past its deadline end on the server too', async (
   stopper.abort();
   await assert.rejects(put, failure(StatusCode.CANCELLED, false));
   await eventually('the end of the handler', () => events.includes('put aborted'));
-  await assert.rejects(channel.unary(kv, 'Put', {}, { timeoutMs: 20 }), failure(StatusCode.DEADLINE_EXCEEDED, false));
+  await assert.rejects(
+    channel.unary(kv, 'Put', {}, { timeoutMs: 20 }),
+    failure(StatusCode.DEADLINE_EXCEEDED, false),
+  );
 });
 
 for (const fault of ['drop', 'hang'] as const) {

@@ -26,7 +26,8 @@ export function connectSocket(url: string, given: ClientTls | undefined, protoco
 
 function contextOf(tls: ClientTls): SecureContext {
   const context =
-    contexts.get(tls) ?? nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) });
+    contexts.get(tls) ??
+    nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) });
   contexts.set(tls, context);
   return context;
 }

@@ -19,6 +19,14 @@ export {
   kubeApiServer,
   type KubeWatchStream,
 } from './serve-kube-api.ts';
-export { isRpcError, RpcError, rpcErrorFrom, StatusCode, type StatusName, statusName, UnsentError } from './status.ts';
+export {
+  isRpcError,
+  RpcError,
+  rpcErrorFrom,
+  StatusCode,
+  type StatusName,
+  statusName,
+  UnsentError,
+} from './status.ts';
 export { type ClientTls, hostPort, isSecure, type ServerTls } from './tls.ts';
 export { type Codec, EMPTY_BYTES, type Init, type Int64, int64, WireForm } from './wire.ts';

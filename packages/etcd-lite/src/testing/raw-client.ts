@@ -20,7 +20,10 @@ export class RawClient {
     request: object = {},
     headers: Headers = {},
   ): Promise<Res> {
-    return this.#channel.unary<Res>(etcdServices[service], rpc, request, { metadata: headers, timeoutMs: 10_000 });
+    return this.#channel.unary<Res>(etcdServices[service], rpc, request, {
+      metadata: headers,
+      timeoutMs: 10_000,
+    });
   }
 
   /** `OK`, or the code and text of the error. */
@@ -35,7 +38,10 @@ export class RawClient {
     request: object,
     headers: Headers = {},
   ): Promise<Res> {
-    return this.#channel.exchange<Res>(etcdServices[service], rpc, request, { metadata: headers, timeoutMs: 10_000 });
+    return this.#channel.exchange<Res>(etcdServices[service], rpc, request, {
+      metadata: headers,
+      timeoutMs: 10_000,
+    });
   }
 
   /** `OK`, or the reason why the watch was cancelled at once. */

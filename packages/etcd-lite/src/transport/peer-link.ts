@@ -101,7 +101,10 @@ export class PeerLink {
   }
 
   async ask<T>(question: PeerQuestion, request: object, timeoutMs: number): Promise<T> {
-    return this.#channelThere().unary<T>(peerService, question, request, { metadata: this.#metadata, timeoutMs });
+    return this.#channelThere().unary<T>(peerService, question, request, {
+      metadata: this.#metadata,
+      timeoutMs,
+    });
   }
 
   /** Opens a separate stream for one snapshot. */

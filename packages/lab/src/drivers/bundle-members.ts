@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { readlink } from 'node:fs/promises';
+import { readlink, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { lastError } from '../core/last-error.ts';
@@ -9,13 +9,38 @@ import { lastError } from '../core/last-error.ts';
 /** Only a checkout has this folder. A published package contains its bundles. */
 const CHECKOUT = resolve(import.meta.dirname, '../../../..');
 const BUNDLER = join(CHECKOUT, 'scripts/package/members.ts');
-const SOURCES = ['packages/*/src/**/*.ts', 'scripts/package/*.ts', 'package-lock.json'];
+const BUNDLES = join(CHECKOUT, '.cache/members');
+/** The script `kubelab` looks for changes in the same places. */
+const SOURCES = [
+  'packages/*/src/**/*.{ts,json}',
+  'packages/*/package.json',
+  'scripts/package/*.ts',
+  'package-lock.json',
+];
+/** Some file systems round the times of files down by this much. */
+const FILE_TIME_MS = 2000;
 
 /** Bundles a checkout's sources for the members of labs if they have changed since the last time. */
 export async function bundleMembers(): Promise<void> {
   if (process.env['KUBELAB_SOURCES'] !== undefined || !existsSync(BUNDLER)) return;
+  // The script `kubelab` only starts this file if it has found no change.
+  if (process.argv[1] === join(BUNDLES, 'current/kubelab.js')) return;
+  const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
-  if ((await readlink(join(CHECKOUT, '.cache/members/current')).catch(() => '')) === hash) return;
+  if ((await readlink(join(BUNDLES, 'current')).catch(() => '')) !== hash) await runBundler(hash);
+  // Without the mark the command runs from the sources.
+  await markChecked(hash, before).catch(() => undefined);
+}
+
+/** Leaves a file in the bundles that names the checkout, with a time at which they were made of its sources. */
+async function markChecked(hash: string, time: Date): Promise<void> {
+  const own = join(BUNDLES, `checked.${process.pid}`);
+  await writeFile(own, `${CHECKOUT}\n`);
+  await utimes(own, time, time);
+  await rename(own, join(BUNDLES, hash, 'checked')).catch(() => rm(own));
+}
+
+async function runBundler(hash: string): Promise<void> {
   // The bundler runs in a process of its own, so that its memory is freed afterwards.
   const words = ['--disable-warning=ExperimentalWarning', BUNDLER, hash];
   try {

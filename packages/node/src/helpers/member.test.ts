@@ -10,7 +10,13 @@ import { serveObjects } from '@kubelab/client/testing';
 test('a helper works and logs under its own name while others cannot start and are tried again', async (t) => {
   const services = [{ metadata: { name: 'web', namespace: 'default' }, spec: { clusterIP: '10.96.0.71' } }];
   const kubeconfig = await serveObjects(t, { services });
-  const dns = [`kubeconfig=${kubeconfig}`, 'node-ip=127.0.0.1', 'port=0', 'secure-port=0', 'upstream=127.0.0.1:1'];
+  const dns = [
+    `kubeconfig=${kubeconfig}`,
+    'node-ip=127.0.0.1',
+    'port=0',
+    'secure-port=0',
+    'upstream=127.0.0.1:1',
+  ];
   // The others lack their kubeconfigs, so they end before they touch the machine.
   const words = [join(import.meta.dirname, 'main.ts'), ...dns.map((word) => `--dns-arg=${word}`)];
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'pipe'] });

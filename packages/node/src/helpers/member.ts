@@ -13,7 +13,12 @@ const BACKOFF_MIN_MS = 1000;
 const BACKOFF_MAX_MS = 30_000;
 
 const flagOf = (name: string) =>
-  ({ type: 'list', keepsCommas: true, default: [], description: `a flag of ${name}, as name=value` }) as const;
+  ({
+    type: 'list',
+    keepsCommas: true,
+    default: [],
+    description: `a flag of ${name}, as name=value`,
+  }) as const;
 
 const flags = {
   'kube-proxy-arg': flagOf('kube-proxy'),

@@ -1,4 +1,9 @@
-import { type ClientHttp2Session, type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2';
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  constants,
+  type IncomingHttpHeaders,
+} from 'node:http2';
 import { unescape } from 'node:querystring';
 import { errorMessage, realClock, type Timer } from '@kubelab/component-base';
 import { CONTENT_TYPE } from '../grpc-server/headers.ts';
@@ -66,7 +71,9 @@ export class ClientCall {
     if (timeoutMs <= TIMEOUT_MS_MAX)
       this.#timer = realClock.setTimer(timeoutMs, () => {
         const Failure = this.#stream === undefined ? UnsentError : RpcError;
-        this.fail(new Failure(StatusCode.DEADLINE_EXCEEDED, `Deadline exceeded after ${Math.round(timeoutMs)} ms`));
+        this.fail(
+          new Failure(StatusCode.DEADLINE_EXCEEDED, `Deadline exceeded after ${Math.round(timeoutMs)} ms`),
+        );
       });
     signal?.addEventListener('abort', this.cancel);
   }
@@ -121,7 +128,9 @@ export class ClientCall {
       status = statusOf(headers);
       const { ':status': http = 0 } = headers;
       if (status === undefined && http !== 200)
-        this.fail(new RpcError(CODE_OF_HTTP[http] ?? StatusCode.UNKNOWN, `Received HTTP status code ${http}`));
+        this.fail(
+          new RpcError(CODE_OF_HTTP[http] ?? StatusCode.UNKNOWN, `Received HTTP status code ${http}`),
+        );
     });
     stream.on('data', (piece: Buffer) => {
       this.#carrier.heard();
@@ -161,9 +170,8 @@ function statusOf({ 'grpc-status': code, 'grpc-message': message = '' }: Incomin
 }
 
 /** Why a stream has ended without a status. */
-function lossOf({ rstCode = 0 }: ClientHttp2Stream, session: ClientHttp2Session): RpcError {
-  if (rstCode === constants.NGHTTP2_REFUSED_STREAM)
-    return new UnsentError(StatusCode.UNAVAILABLE, REFUSED);
+function lossOf({ rstCode }: ClientHttp2Stream, session: ClientHttp2Session): RpcError {
+  if (rstCode === constants.NGHTTP2_REFUSED_STREAM) return new UnsentError(StatusCode.UNAVAILABLE, REFUSED);
   if (session.destroyed) return new RpcError(StatusCode.UNAVAILABLE, 'Connection dropped');
   if (rstCode === constants.NGHTTP2_CANCEL) return new RpcError(StatusCode.CANCELLED, 'Call cancelled');
   return new RpcError(StatusCode.INTERNAL, `Received RST_STREAM with code ${rstCode}`);

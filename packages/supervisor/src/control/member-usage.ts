@@ -36,7 +36,8 @@ export class MemberMeter {
     const found = await Promise.all(
       members.map(async (member) => {
         const pods = podsOfMember(member, () => []);
-        const pid = member.kind === 'node' ? (await descendants([member.pid])).find(isHelpers)?.pid : member.pid;
+        const pid =
+          member.kind === 'node' ? (await descendants([member.pid])).find(isHelpers)?.pid : member.pid;
         const usage = pid === undefined || pods.length === 0 ? undefined : await this.#usageOf(pid);
         if (usage === undefined) return [];
         // The pods of a node share a process. Each is given an equal part, so that their sum is true.

@@ -1,5 +1,12 @@
 import { must } from '@kubelab/component-base';
-import { type CallInfo, type Init, RpcError, type ServiceDefinition, StatusCode, type UnaryHandler } from '@kubelab/rpc';
+import {
+  type CallInfo,
+  type Init,
+  RpcError,
+  type ServiceDefinition,
+  StatusCode,
+  type UnaryHandler,
+} from '@kubelab/rpc';
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+
+const FILES = [
+  'package-lock.json',
+  'node_modules/.kubelab-lock',
+  'packages/cli/package.json',
+  'packages/cli/src/main.ts',
+  'packages/cli/src/deep/table.json',
+  'scripts/package/bundle.ts',
+  'older.ts',
+];
+
+const CHANGES: Readonly<Record<string, (at: (path: string) => string) => void>> = {
+  'an edit': (at) => fs.appendFileSync(at('packages/cli/src/deep/table.json'), ' '),
+  'a deletion': (at) => fs.rmSync(at('packages/cli/src/deep/table.json')),
+  'an older file put in place': (at) => fs.renameSync(at('older.ts'), at('packages/cli/src/main.ts')),
+  'an edit that keeps the old time': (at) => fs.utimesSync(at('scripts/package/bundle.ts'), 1, 1),
+  'a copy of the bundles of another checkout': (at) => fs.writeFileSync(at('.cache/members/current/checked'), '/other\n'),
+};
+
+for (const [name, change] of Object.entries(CHANGES)) {
+  test(`the command runs from the bundles, and from the sources after ${name}`, async (t) => {
+    const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'kubelab checkout ')));
+    t.after(() => fs.rmSync(root, { recursive: true }));
+    const at = (path: string) => join(root, path);
+    const write = (path: string, text: string) => {
+      fs.mkdirSync(dirname(at(path)), { recursive: true });
+      fs.writeFileSync(at(path), text, { mode: 0o755 });
+      return fs.statSync(at(path)).ctimeMs;
+    };
+    for (const path of FILES) write(path, '');
+    // This Node only tells the file that it was given.
+    write('node_modules/.bin/node', '#!/bin/sh\nfor last; do :; done; printf %s "${last##*/}"');
+    write('kubelab', fs.readFileSync(join(import.meta.dirname, '../../kubelab'), 'utf8'));
+    const checkedMs = write('.cache/members/current/checked', `${root}\n`);
+    const started = (env = {}) =>
+      execFileSync('sh', [at('kubelab')], { env: { PATH: process.env['PATH'], ...env }, encoding: 'utf8' });
+    assert.deepEqual([started(), started({ KUBELAB_SOURCES: '1' })], ['kubelab.js', 'main.ts']);
+    await eventually('a later time for files', () => write('clock', 'tick') > checkedMs);
+    change(at);
+    assert.equal(started(), 'main.ts');
+  });
+}

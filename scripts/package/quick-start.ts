@@ -1,0 +1,46 @@
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import type { InputOptions, OutputOptions, Plugin } from 'rolldown';
+
+/**
+ * What makes a process start sooner and take less memory from a bundle than from its sources. Nothing here is needed for a bundle to work.
+ * Names and the division into lines stay, so that stack traces can be read. ADR 0058 has what each part buys.
+ */
+const isOwn = (id: string) => !id.includes('/node_modules/');
+
+/** None of our modules acts on another when it is loaded. A process therefore gets the modules that it uses, and not all of an `index.ts`. */
+export const TREESHAKE: InputOptions['treeshake'] = {
+  moduleSideEffects: (id, isExternal) => (isExternal ? !id.startsWith('node:') : isOwn(id) ? false : undefined),
+};
+
+/** V8 keeps the text of every file, and takes two bytes for each character if a single one needs them. */
+export const SMALL_TEXT: OutputOptions = {
+  comments: false,
+  minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+};
+
+/** Tables stay JSON files, which are parsed faster than JavaScript and whose text is not kept. */
+export const tablesAsFiles: Plugin = {
+  name: 'tables-as-files',
+  load(id) {
+    if (!id.endsWith('.json') || !isOwn(id)) return null;
+    const source = JSON.stringify(JSON.parse(readFileSync(id, 'utf8')));
+    const file = this.emitFile({ type: 'asset', name: basename(id), source });
+    const code = `import { readFileSync } from 'node:fs';
+      export default JSON.parse(readFileSync(new URL(import.meta.ROLLUP_FILE_URL_${file}), 'utf8'));`;
+    return { code, moduleType: 'js' };
+  },
+};
+
+/** An `import` of one of Node's modules reads all of its exports, and Node loads further modules for some of them. */
+export const builtinsOnDemand: Plugin = {
+  name: 'builtins-on-demand',
+  renderChunk: (code) =>
+    code.replaceAll(
+      /^import (?:([\w$]+),? )?(?:(\{[^}]*\}) )?from ("node:[\w/]+");$/gm,
+      (_, whole: string | undefined, names: string | undefined, id: string) =>
+        [whole, names?.replaceAll(' as ', ': ')]
+          .flatMap((target) => (target === undefined ? [] : `const ${target} = process.getBuiltinModule(${id});`))
+          .join('\n'),
+    ),
+};
