@@ -21,7 +21,8 @@ const CHANGES: Readonly<Record<string, (at: (path: string) => string) => void>> 
   'a deletion': (at) => fs.rmSync(at('packages/cli/src/deep/table.json')),
   'an older file put in place': (at) => fs.renameSync(at('older.ts'), at('packages/cli/src/main.ts')),
   'an edit that keeps the old time': (at) => fs.utimesSync(at('scripts/package/bundle.ts'), 1, 1),
-  'a copy of the bundles of another checkout': (at) => fs.writeFileSync(at('.cache/members/current/checked'), '/other\n'),
+  'a copy of the bundles of another checkout': (at) =>
+    fs.writeFileSync(at('.cache/members/current/checked'), '/other\n'),
 };
 
 for (const [name, change] of Object.entries(CHANGES)) {

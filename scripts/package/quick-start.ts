@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { InputOptions, OutputOptions, Plugin } from 'rolldown';
+import type { OutputOptions, Plugin, TreeshakingOptions } from 'rolldown';
 
 /**
  * What makes a process start sooner and take less memory from a bundle than from its sources. Nothing here is needed for a bundle to work.
@@ -9,8 +9,9 @@ import type { InputOptions, OutputOptions, Plugin } from 'rolldown';
 const isOwn = (id: string) => !id.includes('/node_modules/');
 
 /** None of our modules acts on another when it is loaded. A process therefore gets the modules that it uses, and not all of an `index.ts`. */
-export const TREESHAKE: InputOptions['treeshake'] = {
-  moduleSideEffects: (id, isExternal) => (isExternal ? !id.startsWith('node:') : isOwn(id) ? false : undefined),
+export const TREESHAKE: TreeshakingOptions = {
+  moduleSideEffects: (id, isExternal) =>
+    isExternal ? !id.startsWith('node:') : isOwn(id) ? false : undefined,
 };
 
 /** V8 keeps the text of every file, and takes two bytes for each character if a single one needs them. */
@@ -40,7 +41,9 @@ export const builtinsOnDemand: Plugin = {
       /^import (?:([\w$]+),? )?(?:(\{[^}]*\}) )?from ("node:[\w/]+");$/gm,
       (_, whole: string | undefined, names: string | undefined, id: string) =>
         [whole, names?.replaceAll(' as ', ': ')]
-          .flatMap((target) => (target === undefined ? [] : `const ${target} = process.getBuiltinModule(${id});`))
+          .flatMap((target) =>
+            target === undefined ? [] : `const ${target} = process.getBuiltinModule(${id});`,
+          )
           .join('\n'),
     ),
 };

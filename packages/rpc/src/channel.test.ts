@@ -59,7 +59,8 @@ test('a channel calls a server of grpc-js, on a Unix socket', async (t) => {
   const Range: grpc.handleUnaryCall<{ key: Buffer }, object> = ({ request, metadata }, answer) =>
     answer(null, { count: Number(metadata.get('add')[0]) + request.key.length, kvs: [request] });
   const Put: grpc.handleUnaryCall<object, object> = (_, answer) => answer({ code: 5, details: ODD_TEXT });
-  const LeaseKeepAlive: grpc.handleBidiStreamingCall<object, object> = (call) => void call.pipe(call);
+  const LeaseKeepAlive: grpc.handleBidiStreamingCall<object, object> = (call) =>
+    void call.on('data', (request: object) => call.write(request)).on('end', () => call.end());
   server.addService(kv, { Range, Put });
   server.addService(lease, { LeaseKeepAlive });
   await promisify(server.bindAsync.bind(server))(url, grpc.ServerCredentials.createInsecure());

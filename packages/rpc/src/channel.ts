@@ -6,7 +6,7 @@ import { frameOf } from './grpc-server/message-reader.ts';
 import type { MethodDefinition, ServiceDefinition } from './proto.ts';
 import { RpcError, StatusCode, UnsentError } from './status.ts';
 
-/** Emits `data` for each answer, and `end` after the last one. If the call fails or is cancelled, `error` with an `RpcError` comes before. */
+/** Emits `data` for each answer, and `end` after the last one. If the call fails or is cancelled, `error` comes before that. */
 export type AnswerStream<Res> = { read(size?: number): Res | null; cancel(): void } & Readable;
 export type CallStream<Req, Res> = { write(message: Req): boolean } & AnswerStream<Res> & Duplex;
 

@@ -12,7 +12,7 @@ export interface MethodDefinition {
   readonly requestStream: boolean;
   readonly responseStream: boolean;
   readonly requestSerialize: (message: unknown) => Buffer;
-  readonly requestDeserialize: (bytes: Uint8Array) => unknown;
+  readonly requestDeserialize: (bytes: Buffer) => unknown;
   readonly responseSerialize: (message: unknown) => Buffer;
   readonly responseDeserialize: (bytes: Uint8Array) => unknown;
 }

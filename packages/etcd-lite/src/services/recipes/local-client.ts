@@ -19,6 +19,7 @@ import {
   type TxnRequest,
   type TxnResponse,
   type WatchCreateRequest,
+  type WatchRequest,
   type WatchResponse,
 } from '@kubelab/rpc/etcd';
 import type { Member } from '../../shell/member.ts';
@@ -96,7 +97,7 @@ export class LocalClient {
     const session = new WatchSession(this.#services.member, { send }, PROGRESS_INTERVAL_MS, this.#call);
     signal.addEventListener('abort', onGone);
     try {
-      session.request(requestDeserialize(requestSerialize({ createRequest })));
+      session.request(requestDeserialize(requestSerialize({ createRequest })) as WatchRequest);
       while (!signal.aborted) {
         const next = waiting.shift();
         if (next !== undefined && waiting.length === 0) session.drained();
