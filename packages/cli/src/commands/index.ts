@@ -50,7 +50,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./member-ops.ts')).reconnect,
   },
   why: {
-    summary: 'explain why a pod is on its node, or why it is pending',
+    summary: 'explain why a pod does not run, or what holds up another object',
     load: async () => (await import('./why.ts')).why,
   },
   prometheus: {

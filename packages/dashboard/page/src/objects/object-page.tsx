@@ -6,6 +6,7 @@ import { useStore } from '../api/store.ts';
 import { link, route } from '../shell/route.ts';
 import { ObjectActions } from './actions.tsx';
 import { Events } from './events.tsx';
+import { Explained } from './explanation.tsx';
 import { type AnyObject, type Kind, kindParts, objectParts, objectPath } from './kinds.ts';
 import { Logs } from './logs.tsx';
 import { Owners } from './owners.tsx';
@@ -94,6 +95,9 @@ export function ObjectPage({ kind, namespace, name }: Props) {
       </nav>
       {error !== undefined && <p class="notice is-bad">{error}</p>}
       {object === undefined && error === undefined && <p class="quiet">Reading …</p>}
+      {at === undefined && (tab === 'overview' || tab === 'why') && (
+        <Explained subject={{ ...kind, namespace, name }} />
+      )}
       {object !== undefined && tab === 'overview' && <Overview kind={kind} object={object} />}
       {object !== undefined && tab === 'yaml' && <YamlEditor path={path} object={object} onSaved={refresh} />}
       {object !== undefined && tab === 'logs' && <Logs kind={kind} object={object} />}

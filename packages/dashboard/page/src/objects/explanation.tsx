@@ -1,0 +1,48 @@
+import { useEffect, useState } from 'preact/hooks';
+import { explain } from '../../../src/core/why/explain.ts';
+import type { Explanation, Subject } from '../../../src/core/why/facts.ts';
+import { gather } from '../../../src/core/why/gather.ts';
+import { ApiError, kube } from '../api/http.ts';
+
+const REFRESH_MS = 5000;
+
+/** What holds up an object, as `kubelab why` says it. Shows nothing while all is well, or to a user who may not read the facts. */
+export function Explained({ subject }: { subject: Subject }) {
+  const [explanation, setExplanation] = useState<Explanation | undefined>();
+  useEffect(() => {
+    let isShown = true;
+    const ask = async () => {
+      const found = await gather(read, subject, Date.now()).then(explain, () => undefined);
+      if (isShown) setExplanation(found);
+    };
+    void ask();
+    const timer = setInterval(() => void (document.hidden || ask()), REFRESH_MS);
+    return () => {
+      isShown = false;
+      clearInterval(timer);
+    };
+  }, [JSON.stringify(subject)]);
+  if (explanation === undefined) return null;
+  const { answer, evidence, next } = explanation;
+  return (
+    <section class="card block explanation" aria-label="Why">
+      <p class="why-head">{answer}</p>
+      {evidence.map((line) => (
+        <p key={line} class="quiet">
+          {line}
+        </p>
+      ))}
+      <p>
+        <b>Next:</b>{' '}
+        {next.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}
+      </p>
+    </section>
+  );
+}
+
+function read<T>(path: string): Promise<T | undefined> {
+  return kube<T>(path).catch((error: unknown) => {
+    if (error instanceof ApiError && (error.code === 404 || error.code === 410)) return undefined;
+    throw error;
+  });
+}

@@ -1,0 +1,131 @@
+/** Why one container of a pod is not ready. Pure. */
+import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
+import { because, eventText, type Explanation, type Facts, findEvent, kubectl, said } from './facts.ts';
+
+const IMAGE_STEPS: Readonly<Record<string, string>> = {
+  InvalidImageName: 'Correct the name of the image.',
+  ErrImageNeverPull: 'Give the nodes the image with `kubelab load`, or change `imagePullPolicy: Never`.',
+  ErrImagePull: "Check the image's name and the pod's `imagePullSecrets`, or use `kubelab load`.",
+};
+/** Exit codes after SIGKILL and SIGTERM. */
+const KILLED = new Set([137, 143]);
+
+export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explanation {
+  const { who, spec, own } = containerOf(facts, status.name);
+  const { waiting, running, terminated } = status.state ?? {};
+  const reason = waiting?.reason ?? '';
+  const state = said(`state ${reason}`, waiting?.message);
+  const imageStep = IMAGE_STEPS[reason === 'ImagePullBackOff' ? 'ErrImagePull' : reason];
+  if (imageStep !== undefined)
+    return because('image', `${who} cannot get its image "${spec?.image}".`, [state], imageStep);
+  if (/^(CreateContainer\w*|RunContainer|PostStartHook)Error$/.test(reason)) {
+    const failed = because('start', `${who} cannot be started.`, [state], "Correct the container's spec.");
+    return missingObject(facts, waiting?.message, state) ?? failed;
+  }
+  const blocked = waiting === undefined || reason === 'CrashLoopBackOff' ? undefined : whyNotCreated(facts);
+  if (blocked !== undefined) return blocked;
+  const last = terminated ?? status.lastState?.terminated;
+  if (running === undefined && last !== undefined) return whyEnded(facts, status, last);
+  const logs = kubectl(facts, 'logs', facts.subject.name, '-c', status.name);
+  const probe = status.started === true ? 'Readiness' : 'Startup';
+  const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
+  if (running !== undefined && failure !== undefined) {
+    const answer = `${who} runs, but fails its ${probe.toLowerCase()} probe.`;
+    return because('probe', answer, [eventText(failure)], `Compare the probe with what ${logs} shows.`);
+  }
+  if (running !== undefined && last !== undefined) return whyEnded(facts, status, last);
+  const answer = running === undefined ? `${who} is being created.` : `${who} runs, and is not ready yet.`;
+  return because('starting', answer, [eventText(own.events[0])], running ? `Wait, or see ${logs}.` : 'Wait.');
+}
+
+/** Explains the end of a container's run. */
+export function whyEnded(
+  facts: Facts<Pod>,
+  { name, restartCount, state }: ContainerStatus,
+  end: ContainerStateTerminated,
+): Explanation {
+  const { who, spec, own } = containerOf(facts, name);
+  const ended = said(`${end.reason}, exit code ${end.exitCode}, restarts: ${restartCount}`, end.message);
+  const previous = state?.terminated === undefined ? ['--previous'] : [];
+  const logs = kubectl(facts, 'logs', facts.subject.name, '-c', name, ...previous);
+  if (end.reason === 'OOMKilled') {
+    const limit = (spec?.resources?.limits ?? facts.object?.spec.resources?.limits)?.['memory'];
+    const what = limit === undefined ? 'was left' : `its limit of ${limit}`;
+    const next = `Raise \`resources.${limit === undefined ? 'requests' : 'limits'}.memory\`, or make the program use less.`;
+    return because('memory', `${who} was killed because it needed more memory than ${what}.`, [ended], next);
+  }
+  if (end.reason === 'StartError' || end.reason === 'ContainerCannotRun')
+    return because('start', `${who} cannot run its command.`, [ended], 'Correct `command`, or the image.');
+  const kill = findEvent(own, ['Killing'], /failed (liveness|startup) probe/);
+  // Events that repeat are dropped after a while, so an older one counts too if the container was killed.
+  if (kill && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
+    const probe = kill.message?.includes('liveness') === true ? 'Liveness' : 'Startup';
+    const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
+    const answer = `${who} was killed because it failed its ${probe.toLowerCase()} probe.`;
+    const next = `Compare the probe with what ${logs} shows. A slow program needs a higher \`failureThreshold\`.`;
+    return because('probe', answer, [eventText(failure ?? kill), ended], next);
+  }
+  const hook = findEvent(own, ['FailedPostStartHook']);
+  if (hook !== undefined && KILLED.has(end.exitCode)) {
+    const answer = `${who} was killed because its postStart hook failed.`;
+    return because('start', answer, [eventText(hook), ended], 'Correct `lifecycle.postStart`.');
+  }
+  if (end.exitCode !== 0)
+    return because('crash', `${who} ended with exit code ${end.exitCode}.`, [ended], `Read ${logs}.`);
+  if (facts.object?.spec.restartPolicy !== 'Always')
+    return because('completed', `${who} has done its work.`, [ended], `Read ${logs}.`);
+  const next = 'Give it a command that keeps running, or run it as a Job.';
+  return because('crash', `${who} ended without an error, but is expected to keep running.`, [ended], next);
+}
+
+/** What the whole pod needs before any container is created. Only events tell of it. */
+function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
+  const needs: Readonly<Record<string, readonly [cause: string, what: string]>> = {
+    FailedMount: ['volume', 'a volume cannot be mounted'],
+    FailedAttachVolume: ['volume', 'a volume cannot be attached to its node'],
+    FailedCreatePodSandBox: ['sandbox', 'its node cannot make its sandbox'],
+    FailedPrepareDynamicResources: ['device', 'its devices cannot be prepared'],
+  };
+  // A container that was created since shows that the trouble is over.
+  const event = findEvent(facts, [...Object.keys(needs), 'Created']);
+  const [cause, what] = needs[event?.reason ?? ''] ?? [];
+  if (cause === undefined) return undefined;
+  const answer = `Pod ${facts.subject.name} does not start because ${what}.`;
+  const next = 'Mend what the event names. The kubelet keeps trying.';
+  return (
+    missingObject(facts, event?.message, eventText(event)) ?? because(cause, answer, [eventText(event)], next)
+  );
+}
+
+function missingObject(facts: Facts, message = '', evidence?: string): Explanation | undefined {
+  const [, word, name = ''] = /\b(secret|configmap) "([^"]+)" not found/.exec(message) ?? [];
+  const [, key, keyKind, keyOwner] = /couldn't find key (\S+) in (\w+) [^/]+\/(\S+)/.exec(message) ?? [];
+  const pod = `Pod ${facts.subject.name}`;
+  if (keyKind !== undefined && keyOwner !== undefined) {
+    const cause = keyKind.toLowerCase();
+    const next = `Add it with ${kubectl(facts, 'edit', cause, keyOwner)}. The pod then starts by itself.`;
+    return because(
+      cause,
+      `${pod} needs the key ${key}, which ${keyKind} ${keyOwner} lacks.`,
+      [evidence],
+      next,
+    );
+  }
+  if (word === undefined) return undefined;
+  const [kind, ...type] = word === 'secret' ? ['Secret', 'generic'] : ['ConfigMap'];
+  const create = kubectl(facts, 'create', word, ...type, name, '--from-literal=KEY=VALUE');
+  const next = `Create it, for example with ${create}. The pod then starts by itself.`;
+  return because(word, `${pod} needs the ${kind} ${name}, which its namespace lacks.`, [evidence], next);
+}
+
+/** `own` has only the events about this container. */
+function containerOf(facts: Facts<Pod>, name: string) {
+  const isNamed = (container: { readonly name: string }) => container.name === name;
+  const init = facts.object?.spec.initContainers?.find(isNamed);
+  const events = facts.events.filter(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${name}}`));
+  return {
+    who: `${init === undefined ? 'Container' : 'Init container'} ${name} of pod ${facts.subject.name}`,
+    spec: init ?? facts.object?.spec.containers.find(isNamed),
+    own: { ...facts, events },
+  };
+}

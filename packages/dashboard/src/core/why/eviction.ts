@@ -1,0 +1,122 @@
+/** Who has ended a pod from outside, and why. Pure. */
+import type { Pod } from '@kubelab/api';
+import { conditionOf } from '../objects.ts';
+import { because, eventText, type Explanation, type Facts, findEvent, said } from './facts.ts';
+
+/** Tried in order on `reason: message` of the pod's status, of its condition DisruptionTarget, and of its events. */
+const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, next: string])[] = [
+  [
+    /^Evicted: .*The node had condition/,
+    'node-pressure',
+    'was refused by its node, which was short of resources',
+    '`kubectl describe node` shows the pressure. A new pod is taken when it has ended.',
+  ],
+  [
+    /^Evicted: The node was low on resource: memory/,
+    'node-pressure',
+    'was evicted because its node was short of memory',
+    'Pods that use more than they request go first: raise `resources.requests.memory`, or add a node.',
+  ],
+  [
+    /^Evicted: The node was low on resource: pids/,
+    'node-pressure',
+    'was evicted because its node was short of process ids',
+    'Find the program that starts so many processes, or give this pod a higher priority.',
+  ],
+  [
+    /^Evicted: The node was low on resource/,
+    'node-pressure',
+    "was evicted because its node's disk was nearly full",
+    'Free the disk, and request `ephemeral-storage` for what the pod writes.',
+  ],
+  [
+    /^Evicted: Usage of EmptyDir/,
+    'storage-limit',
+    'was evicted because it wrote more into an emptyDir than its limit',
+    "Raise the volume's `sizeLimit`, or write less.",
+  ],
+  [
+    /^Evicted: .*ephemeral/,
+    'storage-limit',
+    'was evicted because its files and logs grew beyond its limit',
+    'Raise `resources.limits.ephemeral-storage`, or write to a claim.',
+  ],
+  [
+    /^DeadlineExceeded/,
+    'deadline',
+    'was ended because its time was over',
+    'Raise `activeDeadlineSeconds`, or find what makes it slow.',
+  ],
+  [
+    /^(Terminated|NodeShutdown)/,
+    'node-shutdown',
+    'was ended because its node shut down',
+    'Start the node with `kubelab start`. Only a pod of a workload is replaced.',
+  ],
+  [
+    /^(PreemptionByScheduler|Preempted)/,
+    'preemption',
+    'was evicted to make room for a pod of higher priority',
+    'Give it a higher `priorityClassName`, or add a node.',
+  ],
+  [
+    /^(EvictionByEvictionAPI)/,
+    'drain',
+    'was evicted through the API, as `kubectl drain` does it',
+    '`kubectl get nodes` shows cordoned nodes. A PodDisruptionBudget limits such evictions.',
+  ],
+  [
+    /^(DeletionByTaintManager|TaintManagerEviction: Marking)/,
+    'taint',
+    'was evicted by a NoExecute taint of its node, which a node also gets when it stops answering',
+    '`kubelab status` shows whether the node runs, and `kubectl describe node` its taints. A toleration lets a pod stay.',
+  ],
+  [
+    /^(DeletionByDeviceTaintManager|DeviceTaintManagerEviction: Marking)/,
+    'device-taint',
+    'was evicted by a NoExecute taint of one of its devices',
+    'Remove the taint, or tolerate it in the ResourceClaim.',
+  ],
+  [
+    /^DeletionByPodGC/,
+    'node-deleted',
+    'was removed because its node was deleted',
+    'Create it again. Only a pod of a workload is replaced.',
+  ],
+  [
+    /^\S+: Pod was rejected/,
+    'refused',
+    'was refused by its node',
+    'Leave `nodeName` to the scheduler, or give the node what the message names.',
+  ],
+];
+
+/** Undefined for a pod that nothing has evicted. */
+export function whyEvicted(facts: Facts<Pod>): Explanation | undefined {
+  const { status, metadata } = facts.object ?? {};
+  const disruption = conditionOf({ status }, 'DisruptionTarget');
+  // An eviction that was called off leaves its event behind, so events only count for a pod that does go.
+  const isGoing = facts.isGone || metadata?.deletionTimestamp !== undefined;
+  const reasons = [
+    'Evicted',
+    'DeadlineExceeded',
+    'Preempted',
+    'TaintManagerEviction',
+    'DeviceTaintManagerEviction',
+  ];
+  const event = isGoing ? findEvent(facts, reasons) : undefined;
+  const signs = [
+    ['status', status],
+    ['condition', isGoing && disruption?.status === 'True' ? disruption : undefined],
+    ['event', event],
+  ] as const;
+  for (const [source, { reason = '', message } = {}] of signs) {
+    const sign = said(reason, message);
+    const ending = ENDINGS.find(([pattern]) => pattern.test(sign));
+    if (ending === undefined) continue;
+    const [, cause, what, next] = ending;
+    const evidence = [`${source} ${sign}`, source === 'condition' ? eventText(event) : undefined];
+    return because(cause, `Pod ${facts.subject.name} ${what}.`, evidence, next);
+  }
+  return undefined;
+}

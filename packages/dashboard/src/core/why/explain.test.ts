@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { after, before, suite, test } from 'node:test';
+import { ConfigMap, Event, Node, Pod, type PodCondition } from '@kubelab/api';
+import { must, realClock } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
+import { evictionMessage, pressureRefusal } from '../../../../kubelet/src/core/eviction.ts';
+import { storageProblem } from '../../../../kubelet/src/core/eviction-for-storage.ts';
+import { HollowRuntime } from '../../../../kubelet/src/runtime/hollow/hollow-runtime.ts';
+import { startTestKubelet, type TestKubelet, testPod } from '../../../../kubelet/src/testing/test-kubelet.ts';
+import { explain, renderExplanation } from './explain.ts';
+import type { Facts } from './facts.ts';
+import { PODS } from './gather.ts';
+
+/** The pods and events here are a kubelet's own. Troubles that need containers or controllers are in tests/why.long.test.ts. */
+suite('why a pod does not run', () => {
+  let node: TestKubelet;
+  const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
+  const imageStatus = runtime.imageStatus.bind(runtime);
+  runtime.imageStatus = async (name) => (name === 'absent:1' ? undefined : imageStatus(name));
+  runtime.pullImage = () => Promise.reject(new Error('not\nfound \u001b[2J'));
+  before(async () => {
+    node = await startTestKubelet({ runtime });
+  });
+  after(async () => {
+    await node.stop();
+    runtime.close();
+  });
+
+  const factsOf = (name: string): Facts<Pod> => ({
+    subject: { ...PODS, namespace: 'default', name },
+    nowMs: realClock.now(),
+    object: node.client.objects(Pod).find(({ metadata }) => metadata.name === name),
+    isGone: false,
+    events: node.client
+      .objects(Event)
+      .filter(({ involvedObject }) => involvedObject.name === name)
+      .toReversed(),
+    node: node.client.objects(Node)[0],
+  });
+  const textOf = (facts: Facts) => {
+    const found = explain(facts);
+    return found === undefined ? '' : `${found.cause}: ${renderExplanation(found)}`;
+  };
+  const answers = (name: string, wanted: RegExp) =>
+    eventually(`the answer about ${name}`, () => {
+      assert.match(textOf(factsOf(name)), wanted);
+      return must(factsOf(name).object);
+    });
+  const run = async (...words: Parameters<typeof testPod>) => {
+    await node.client.create(Pod, testPod(...words));
+    return answers(words[0], /^$/);
+  };
+
+  test('what a container lacks is named, with the step that provides it', async () => {
+    await node.client.create(ConfigMap, { metadata: { name: 'few', namespace: 'default' }, data: {} });
+    const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'few', key: 'a' } } }];
+    const cases = [
+      [testPod('image', {}, { image: 'absent:1' }), /^image: .*"absent:1"\.\n.*not found ␛\[2J\nNext: Check/],
+      [testPod('key', {}, { env }), /^configmap: .*key a, which ConfigMap few lacks[^]*edit configmap few`/],
+      [
+        testPod('mount', { volumes: [{ name: 'v', secret: { secretName: 'a b' } }] }),
+        /^secret: .*\n {2}event FailedMount.*\n.*create secret generic 'a b' /,
+      ],
+      [testPod('class', { runtimeClassName: 'none' }), /^sandbox: .*\n.*RuntimeClass "none" not found/],
+      [testPod('gate', { readinessGates: [{ conditionType: 'lb' }] }), /^readiness-gate: .*\n.*"lb"/],
+      [testPod('big', {}, { resources: { requests: { cpu: '99' } } }), /^refused: .*\n {2}status OutOfcpu/],
+      [testPod('late', { activeDeadlineSeconds: 0 }), /^deadline: /],
+      [testPod('job', { restartPolicy: 'Never' }), /^completed: /],
+    ] as const;
+    for (const [pod] of cases) await node.client.create(Pod, pod);
+    for (const [pod, wanted] of cases) await answers(must(pod.metadata.name), wanted);
+  });
+
+  test('an init container that fails is blamed, and not the containers that wait for it', async () => {
+    const pod = testPod('init', { initContainers: [{ name: 'setup', image: 'busybox:test' }] });
+    const annotations = { 'hollow.kubelab.dev/exit-code': '7' };
+    await node.client.create(Pod, { ...pod, metadata: { ...pod.metadata, annotations } });
+    await answers(
+      'init',
+      /^crash: Init container setup of pod init ended with exit code 7[^]*-c setup --previous`/,
+    );
+  });
+
+  test("each of the kubelet's evictions has its own answer", async () => {
+    const limits = { 'ephemeral-storage': '1Ki' };
+    const model = await run('model', {}, { resources: { limits } });
+    const usage = { memoryBytes: 0, diskBytes: 0, processCount: 0, containers: new Map() };
+    const short = (signal: 'memory.available' | 'nodefs.inodesFree' | 'pid.available') => {
+      const threshold = { signal, value: { amount: 100 }, graceMs: 0 };
+      return evictionMessage(model, { threshold, measured: { available: 1, capacity: 1000 } }, usage);
+    };
+    const written = { volumeBytes: new Map(), containerBytes: new Map([['web', 2048]]) };
+    const cases = [
+      [short('memory.available'), /^node-pressure: .*short of memory/],
+      [short('nodefs.inodesFree'), /^node-pressure: .*disk was nearly full/],
+      [short('pid.available'), /^node-pressure: .*short of process ids/],
+      [pressureRefusal(model, new Set(['DiskPressure']), true), /^node-pressure: .*refused by its node/],
+      [storageProblem(model, written), /^storage-limit: .*files and logs/],
+    ] as const;
+    for (const [index, [message, wanted]] of cases.entries()) {
+      const name = `evicted-${index}`;
+      node.kubelet.pods.evict(await run(name), { reason: 'Evicted', message: must(message) }, 0);
+      await answers(name, wanted);
+      await eventually('its event', () => factsOf(name).events.some(({ reason }) => reason === 'Evicted'));
+      assert.match(textOf({ ...factsOf(name), object: undefined, isGone: true }), wanted);
+    }
+  });
+
+  test('a pod that is being deleted waits for its node, its containers or a finalizer', async () => {
+    const pod = await run('leaving');
+    const facts = factsOf('leaving');
+    const leaving = (metadata: object, conditions: PodCondition[] = []): Facts<Pod> => ({
+      ...facts,
+      object: {
+        ...pod,
+        metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z', ...metadata },
+        status: { conditions },
+      },
+    });
+    const graceful = { deletionGracePeriodSeconds: 30 };
+    assert.match(textOf(leaving(graceful)), /^ending: .*have 30 s to end/);
+    assert.match(
+      textOf(leaving({ finalizers: ['orphan', 'a/b'] })),
+      /^finalizer: .* a\/b [^]*finalizers\/1"/,
+    );
+    const silent = { ...must(facts.node), status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
+    assert.match(textOf({ ...leaving(graceful), node: silent }), /^node: The end .* cannot be confirmed/);
+    assert.match(textOf({ ...facts, node: silent }), /^node: .*not ready[^]*`kubelab start node-1`/);
+    const causes = ['PreemptionByScheduler', 'DeletionByDeviceTaintManager', 'DeletionByPodGC'].map(
+      (reason) => explain(leaving(graceful, [{ type: 'DisruptionTarget', status: 'True', reason }]))?.cause,
+    );
+    assert.deepEqual(causes, ['preemption', 'device-taint', 'node-deleted']);
+  });
+});
