@@ -1,9 +1,34 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+import { GrpcServer } from './grpc-server/server.ts';
 import { kubeApiClient } from './kube-api-client.ts';
-import type { WatchResponse } from './kube-api.ts';
-import { kubeApiServer } from './serve-kube-api.ts';
+import { type CallRequest, type CallResponse, KUBE_API_SERVICE, type WatchResponse } from './kube-api.ts';
+import { loadProto } from './proto.ts';
+import { type KubeApiHandlers, kubeApiServer } from './serve-kube-api.ts';
+import { isRpcError, UnsentError } from './status.ts';
+
+const LONG_MS = 60_000;
+const ok = (text: string): CallResponse => ({ code: 200, body: Buffer.from(text), warnings: [] });
+const serverOf = (call: KubeApiHandlers['call']) =>
+  kubeApiServer({
+    call: async (request, info) => (request.verb === 'list' ? ok('') : call(request, info)),
+    watch: (stream) => stream.ended,
+  });
+
+/** Returns a function that makes a call to the server and resolves to the text of the answer. */
+async function callerOf(t: TestContext, server: GrpcServer) {
+  const client = kubeApiClient(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
+  t.after(() => {
+    client.close();
+    return server.stop(0);
+  });
+  // The first call makes the connection, and later ones share a stream.
+  await client.call({ verb: 'list', path: '/first' });
+  return async (request: Partial<CallRequest>, authorization?: string, timeoutMs = LONG_MS) =>
+    String((await client.call({ verb: 'get', ...request }, { authorization, timeoutMs })).body);
+}
 
 test('a call carries its fields there and back, and a watch stream both directions', async () => {
   const server = kubeApiServer({
@@ -46,4 +71,78 @@ test('a call carries its fields there and back, and a watch stream both directio
   watch.end();
   client.close();
   await server.stop(200);
+});
+
+test('calls that share a stream overtake each other, fail alone, and keep their own credentials', async (t) => {
+  const slow = Promise.withResolvers<void>();
+  const server = serverOf(async ({ path }, info) => {
+    if (path === '/slow') await slow.promise;
+    if (path === '/broken') throw new Error('it broke');
+    return ok(`${path} ${info.header('authorization')}`);
+  });
+  const call = await callerOf(t, server);
+  const first = call({ path: '/slow' }, 'Bearer a');
+  assert.equal(await call({ path: '/quick' }, 'Bearer a'), '/quick Bearer a');
+  await assert.rejects(call({ path: '/broken' }, 'Bearer a'), /it broke/);
+  assert.equal(await call({ path: '/quick' }, 'Bearer b'), '/quick Bearer b');
+  assert.equal(await call({ path: '/quick' }), '/quick undefined');
+  slow.resolve();
+  assert.equal(await first, '/slow Bearer a');
+});
+
+test('a body that is too large for the server fails no other call', async (t) => {
+  const call = await callerOf(t, serverOf(({ body }) => Promise.resolve(ok(`${body.length}`))));
+  const large = call({ verb: 'create', body: Buffer.alloc(5 << 20) });
+  const others = Array.from({ length: 200 }, (_, size) => call({ verb: 'create', body: Buffer.alloc(size) }));
+  await assert.rejects(large, (error) => isRpcError(error, 'RESOURCE_EXHAUSTED'));
+  assert.deepEqual((await Promise.all(others)).map(Number), [...others.keys()]);
+});
+
+test('the handler of a call whose time is over is told so', async (t) => {
+  const told: Promise<unknown>[] = [];
+  const server = serverOf(async ({ path }, { signal }) => {
+    if (path === '/never') await (told[0] = once(signal, 'abort'));
+    return ok('');
+  });
+  const call = await callerOf(t, server);
+  await assert.rejects(call({ path: '/never' }, undefined, 1), (error) => isRpcError(error, 'DEADLINE_EXCEEDED'));
+  await call({});
+  assert.equal((await Promise.all(told)).length, 1);
+});
+
+test('a server that stops answers the calls that it has, and later ones count as not sent', async (t) => {
+  const [begun, may] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const server = serverOf(async () => {
+    begun.resolve();
+    await may.promise;
+    return ok('late');
+  });
+  const call = await callerOf(t, server);
+  const answer = call({});
+  await begun.promise;
+  const stopped = server.stop(LONG_MS);
+  const isRefused = () => call({ verb: 'list' }).then(() => false, (error) => error instanceof UnsentError);
+  await eventually('the client knows of the stop', isRefused);
+  await assert.rejects(call({}), UnsentError);
+  may.resolve();
+  assert.equal(await answer, 'late');
+  await stopped;
+});
+
+test('a call whose connection breaks may have been sent', async (t) => {
+  const server = serverOf(() => server.stop(0).then(() => new Promise(() => undefined)));
+  const call = await callerOf(t, server);
+  await assert.rejects(call({}), (error) => isRpcError(error) && !(error instanceof UnsentError));
+});
+
+test('a server of an older version, which only knows single calls, gets each call once', async (t) => {
+  const server = new GrpcServer();
+  const paths: string[] = [];
+  server.addService(loadProto('kubelab-api').service(KUBE_API_SERVICE), {
+    unary: { Call: ({ path }: CallRequest) => ok(`${paths.push(path)}`) },
+  });
+  const call = await callerOf(t, server);
+  await Promise.all([call({ path: '/a' }), call({ path: '/b' })]);
+  await call({ path: '/c' });
+  assert.deepEqual(paths, ['/first', '/a', '/b', '/c']);
 });

@@ -25,11 +25,11 @@ export async function callServers(
   const { servers, clock } = deps;
   const isRead = request.verb === 'get' || request.verb === 'list';
   const deadlineMs = clock.monotonic() + timeoutMs;
-  let lastError: Error = new TransportError('', 'no server', { maybeSent: false });
+  let lastError: Error | undefined;
 
-  for (let attempt = 0; ; attempt++) {
+  for (;;) {
     const { server, waitMs } = servers.pick();
-    if (attempt > 0 && clock.monotonic() + waitMs >= deadlineMs) throw lastError;
+    if (lastError !== undefined && clock.monotonic() + waitMs >= deadlineMs) throw lastError;
     if (waitMs > 0) await clock.sleep(Math.min(waitMs, deadlineMs - clock.monotonic()));
 
     const startMs = clock.monotonic();
