@@ -67,7 +67,10 @@ export function kubeApiClient(url: string, options: ChannelOptions = {}): KubeAp
   function sharedFor(authorization: string | undefined): SharedCalls {
     if (shared === undefined || shared.isOver || shared.authorization !== authorization) {
       shared?.end();
-      shared = new SharedCalls(channel.bidi(service, 'Calls', { metadata: metadataOf(authorization) }), authorization);
+      shared = new SharedCalls(
+        channel.bidi(service, 'Calls', { metadata: metadataOf(authorization) }),
+        authorization,
+      );
     }
     return shared;
   }

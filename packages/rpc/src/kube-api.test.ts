@@ -91,7 +91,10 @@ test('calls that share a stream overtake each other, fail alone, and keep their 
 });
 
 test('a body that is too large for the server fails no other call', async (t) => {
-  const call = await callerOf(t, serverOf(({ body }) => Promise.resolve(ok(`${body.length}`))));
+  const call = await callerOf(
+    t,
+    serverOf(({ body }) => Promise.resolve(ok(`${body.length}`))),
+  );
   const large = call({ verb: 'create', body: Buffer.alloc(5 << 20) });
   const others = Array.from({ length: 200 }, (_, size) => call({ verb: 'create', body: Buffer.alloc(size) }));
   await assert.rejects(large, (error) => isRpcError(error, 'RESOURCE_EXHAUSTED'));
@@ -105,7 +108,9 @@ test('the handler of a call whose time is over is told so', async (t) => {
     return ok('');
   });
   const call = await callerOf(t, server);
-  await assert.rejects(call({ path: '/never' }, undefined, 1), (error) => isRpcError(error, 'DEADLINE_EXCEEDED'));
+  await assert.rejects(call({ path: '/never' }, undefined, 1), (error) =>
+    isRpcError(error, 'DEADLINE_EXCEEDED'),
+  );
   await call({});
   assert.equal((await Promise.all(told)).length, 1);
 });
@@ -121,7 +126,11 @@ test('a server that stops answers the calls that it has, and later ones count as
   const answer = call({});
   await begun.promise;
   const stopped = server.stop(LONG_MS);
-  const isRefused = () => call({ verb: 'list' }).then(() => false, (error) => error instanceof UnsentError);
+  const isRefused = () =>
+    call({ verb: 'list' }).then(
+      () => false,
+      (error) => error instanceof UnsentError,
+    );
   await eventually('the client knows of the stop', isRefused);
   await assert.rejects(call({}), UnsentError);
   may.resolve();

@@ -23,7 +23,9 @@ export class SharedCalls {
       else this.#waiting.get(id)?.reject(new RpcError(StatusCode.UNKNOWN, failure));
     });
     stream.on('error', (error) => this.#failAll(error));
-    stream.on('end', () => this.#failAll(new RpcError(StatusCode.UNAVAILABLE, 'stream ended without an answer')));
+    stream.on('end', () =>
+      this.#failAll(new RpcError(StatusCode.UNAVAILABLE, 'stream ended without an answer')),
+    );
   }
 
   async call(request: Init<CallRequest>, timeoutMs: number): Promise<CallResponse> {
@@ -33,7 +35,9 @@ export class SharedCalls {
     this.#waiting.set(id, answer);
     this.#stream.write({ id, request });
     const timer = setTimeout(() => {
-      answer.reject(new RpcError(StatusCode.DEADLINE_EXCEEDED, `Deadline exceeded after ${Math.round(timeoutMs)} ms`));
+      answer.reject(
+        new RpcError(StatusCode.DEADLINE_EXCEEDED, `Deadline exceeded after ${Math.round(timeoutMs)} ms`),
+      );
       this.#stream.write({ id });
     }, timeoutMs);
     try {
