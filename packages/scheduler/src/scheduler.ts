@@ -18,6 +18,7 @@ import {
   type Random,
   type Timer,
 } from '@kubelab/component-base';
+import { rememberingResults } from './core/alike-pods.ts';
 import { SchedulerCache } from './core/cache.ts';
 import { fitMessage } from './core/fit-message.ts';
 import type { BindPlugin, ClusterEvent, ClusterObjects, PreBindPlugin, Profile } from './core/framework.ts';
@@ -105,7 +106,9 @@ export class Scheduler {
   constructor(deps: SchedulerDeps, options: SchedulerOptions) {
     const { client, informers, clock } = deps;
     this.#deps = deps;
-    this.#profiles = new Map(options.profiles.map((profile) => [profile.schedulerName, profile]));
+    this.#profiles = new Map(
+      options.profiles.map((profile) => [profile.schedulerName, rememberingResults(profile)]),
+    );
     const wakes = new Map(
       options.profiles.flatMap(({ filters }) => filters.map(({ name, wakesOn }) => [name, wakesOn])),
     );

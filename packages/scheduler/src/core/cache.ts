@@ -23,7 +23,11 @@ export class SchedulerCache {
 
   /** Nodes whose Node object is known. */
   nodes(): readonly NodeInfo[] {
-    return (this.#known ??= [...this.#nodes.values()].filter(({ isKnown }) => isKnown));
+    if (this.#known === undefined) {
+      this.#known = [...this.#nodes.values()].filter(({ isKnown }) => isKnown);
+      for (const [position, node] of this.#known.entries()) node.position = position;
+    }
+    return this.#known;
   }
   node(name: string): NodeInfo | undefined {
     const info = this.#nodes.get(name);

@@ -29,8 +29,16 @@ export interface Rejection {
 
 export type NodeFilter = (node: NodeInfo) => Rejection | undefined;
 
-export interface FilterPlugin {
+export interface Rule {
   readonly name: string;
+  /**
+   * Optional, and only for speed: everything besides the node itself and its pods that decides the result for a node, as JSON. Pods that
+   * are alike in it share their results (`alike-pods.ts`). Undefined if the result for this pod depends on more.
+   */
+  readonly dependsOn?: (pod: PodInfo) => unknown;
+}
+
+export interface FilterPlugin extends Rule {
   /** The events after which a pod that this plugin rejected may fit. Without one of them, it is only retried by the five-minute flush. */
   readonly wakesOn: readonly ClusterEvent[];
   /**
@@ -45,13 +53,12 @@ export interface FilterPlugin {
 }
 
 export interface NodeScorer {
-  score(node: NodeInfo): number;
+  readonly score: (node: NodeInfo) => number;
   /** Converts raw scores, in the order of the nodes, to the range 0 to 100. */
   normalize?(scores: readonly number[]): number[];
 }
 
-export interface ScorePlugin {
-  readonly name: string;
+export interface ScorePlugin extends Rule {
   /** Returns undefined if the rule has no preference for this pod. `nodes` are those that passed the filters. */
   score(pod: PodInfo, cluster: ClusterView, nodes: readonly NodeInfo[]): NodeScorer | undefined;
 }

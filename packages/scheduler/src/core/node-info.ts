@@ -4,6 +4,15 @@ import { hasPodAffinity, type PodInfo } from './pod-info.ts';
 
 export type AnyNode = DeepReadonly<Node>;
 
+interface NodeState {
+  /** Of `pod-counts.ts`. */
+  counts: Map<string, number> | undefined;
+}
+
+/** Rules ask every node for these, which is quicker if the empty ones are the same. */
+const NO_IMAGES: ReadonlyMap<string, number> = new Map();
+const NO_PODS: readonly PodInfo[] = [];
+
 /**
  * One node with the pods on it (bound, or assumed to be) and the sums over them.
  * Invariant
@@ -11,12 +20,14 @@ export type AnyNode = DeepReadonly<Node>;
  */
 export class NodeInfo {
   readonly name: string;
+  /** Its index in the cache's list of nodes. */
+  position = 0;
+  #state: NodeState = { counts: undefined };
   #node: AnyNode | undefined;
   #allocatable: ResourceAmounts = {};
-  #imageBytes: ReadonlyMap<string, number> = new Map();
+  #imageBytes: ReadonlyMap<string, number> = NO_IMAGES;
   readonly #pods = new Map<string, PodInfo>();
-  #withAffinity: readonly PodInfo[] = [];
-  #counts: Map<string, number> | undefined;
+  #withAffinity: readonly PodInfo[] = NO_PODS;
   readonly #requested: ResourceAmounts = {};
   readonly #nonZero = { cpu: 0, memory: 0 };
 
@@ -58,18 +69,20 @@ export class NodeInfo {
   get podsWithAffinity(): readonly PodInfo[] {
     return this.#withAffinity;
   }
-  /** Where `pod-counts.ts` remembers numbers about the pods. It is empty again when one of them comes, changes or goes. */
-  get counts(): Map<string, number> {
-    return (this.#counts ??= new Map());
+  /** Another object after each change of the node or its pods, so that what is remembered about them cannot be outdated. */
+  get state(): NodeState {
+    return this.#state;
   }
 
   setNode(node: AnyNode | undefined): void {
+    this.#state = { counts: undefined };
     this.#node = node;
     this.#allocatable = resourceAmounts(node?.status?.allocatable ?? node?.status?.capacity);
     const images = node?.status?.images ?? [];
-    this.#imageBytes = new Map(
-      images.flatMap(({ names, sizeBytes }) => (names ?? []).map((name) => [name, sizeBytes ?? 0])),
+    const sizes = images.flatMap(({ names, sizeBytes }) =>
+      (names ?? []).map((name) => [name, sizeBytes ?? 0] as const),
     );
+    this.#imageBytes = sizes.length === 0 ? NO_IMAGES : new Map(sizes);
   }
 
   addPod(info: PodInfo): void {
@@ -95,7 +108,7 @@ export class NodeInfo {
   }
 
   #count(info: PodInfo, sign: 1 | -1): void {
-    this.#counts = undefined;
+    this.#state = { counts: undefined };
     for (const [name, amount] of Object.entries(info.requests)) {
       this.#requested[name] = (this.#requested[name] ?? 0) + sign * amount;
     }

@@ -1,6 +1,6 @@
 /**
  * Counts the pods on a node that a selector matches. Spreading asks this about every node for every pod, although only one node changes
- * between two pods of a Deployment. So the counts of a node are remembered until its pods change.
+ * between two pods of a Deployment. So the counts of a node are remembered until it changes.
  */
 import { isTerminating, type LabelMatcher } from '@kubelab/api';
 import type { NodeInfo } from './node-info.ts';
@@ -27,7 +27,7 @@ export function podCounter(
   const key = JSON.stringify([namespace, selector.isEmpty, selector.requirements]);
   return (node) => {
     if (node.podCount === 0) return 0;
-    const { counts } = node;
+    const counts = (node.state.counts ??= new Map<string, number>());
     let count = counts.get(key);
     if (count === undefined) {
       if (counts.size === SELECTORS_MAX) counts.clear();

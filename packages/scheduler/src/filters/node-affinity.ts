@@ -15,6 +15,7 @@ export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): Filter
     name: 'NodeAffinity',
     wakesOn: ['NodeAdd', 'NodeLabel'],
     isNodeLocal: true,
+    dependsOn: ({ pod }) => [pod.spec.nodeSelector, pod.spec.affinity?.nodeAffinity],
     nodeNames: ({ pod }) => namedNodes(pod),
     filter({ pod }) {
       const matches = requiredNodeAffinity(pod);

@@ -17,6 +17,9 @@ export function nodeResourcesFitWith(
     name: 'NodeResourcesFit',
     wakesOn: ['NodeAdd', 'NodeAllocatable', 'AssignedPodDelete', 'AssignedPodUpdate'],
     isNodeLocal: true,
+    // Whether an extended resource counts depends on the drivers too.
+    dependsOn: ({ requests }) =>
+      Object.keys(requests).some((name) => name.includes('/')) ? undefined : requests,
     filter(pod, { objects }) {
       const names = Object.keys(pod.requests).filter((name) => !isIgnored(name));
       const counted = Object.fromEntries(names.map((name) => [name, pod.requests[name] ?? 0]));

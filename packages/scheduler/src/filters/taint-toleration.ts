@@ -8,6 +8,7 @@ export const taintToleration: FilterPlugin = {
   name: 'TaintToleration',
   wakesOn: ['NodeAdd', 'NodeTaint'],
   isNodeLocal: true,
+  dependsOn: ({ pod }) => [pod.spec.tolerations],
   filter({ pod }) {
     return ({ node }) => {
       const taint = untolerated(node.spec?.taints, pod.spec.tolerations, EFFECTS);

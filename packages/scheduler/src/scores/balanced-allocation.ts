@@ -7,6 +7,7 @@ import { SCORE_MAX, type ScorePlugin } from '../core/framework.ts';
 export function balancedAllocationOf(resources: readonly string[]): ScorePlugin {
   return {
     name: 'NodeResourcesBalancedAllocation',
+    dependsOn: ({ requests }) => requests,
     score({ requests }) {
       // A pod without requests does not change the balance.
       if (resources.every((name) => (requests[name] ?? 0) === 0)) return undefined;

@@ -5,6 +5,7 @@ import { scaleToMax } from '../core/normalize.ts';
 /** Sums the weights of the matching preferred node affinity terms: the pod's own, and those that the configuration adds. */
 export const nodeAffinityScoreWith = (added: DeepReadonly<NodeAffinity> = {}): ScorePlugin => ({
   name: 'NodeAffinity',
+  dependsOn: ({ pod }) => [pod.spec.affinity?.nodeAffinity],
   score({ pod }) {
     const preferred = [added, pod.spec.affinity?.nodeAffinity].flatMap(
       (affinity) => affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [],

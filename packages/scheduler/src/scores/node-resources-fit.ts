@@ -72,6 +72,7 @@ function strategyPlugin(
 ): ScorePlugin {
   return {
     name: 'NodeResourcesFit',
+    dependsOn: ({ nonZero, requests }) => [nonZero, requests],
     score({ nonZero, requests }) {
       const counted = resources.filter(({ name }) => OF_EVERY_POD.has(name) || (requests[name] ?? 0) > 0);
       return {

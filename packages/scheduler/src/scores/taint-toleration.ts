@@ -5,6 +5,7 @@ import { scaleToMax } from '../core/normalize.ts';
 /** Prefers nodes with fewer untolerated PreferNoSchedule taints. */
 export const taintTolerationScore: ScorePlugin = {
   name: 'TaintToleration',
+  dependsOn: ({ pod }) => [pod.spec.tolerations],
   score({ pod }) {
     const tolerations = (pod.spec.tolerations ?? []).filter(
       ({ effect = '' }) => effect === '' || effect === 'PreferNoSchedule',

@@ -1,0 +1,63 @@
+/**
+ * Spares rules the nodes that have not changed. Pods mostly come in runs of alike ones, and between two of them only one node changes. So
+ * for a rule that says what it `dependsOn`, the results for the last pod are kept, and hold for the next one that is alike in this. The
+ * scheduler decides the same without this file, but needs more CPU for it (docs/adr/0057-what-a-pod-costs-the-scheduler.md).
+ */
+import type { ClusterView, FilterPlugin, Profile, Rejection, ScorePlugin } from './framework.ts';
+import type { NodeInfo } from './node-info.ts';
+
+export function rememberingResults(profile: Profile): Profile {
+  return {
+    ...profile,
+    filters: profile.filters.map(rememberingFilter),
+    scores: profile.scores.map(({ plugin, weight }) => ({ plugin: rememberingScore(plugin), weight })),
+  };
+}
+
+function rememberingFilter(plugin: FilterPlugin): FilterPlugin {
+  if (plugin.dependsOn === undefined) return plugin;
+  const remember = createMemory<Rejection | undefined>();
+  return {
+    ...plugin,
+    filter(pod, cluster) {
+      const check = plugin.filter(pod, cluster);
+      return typeof check === 'function' ? remember(plugin.dependsOn?.(pod), cluster, check) : check;
+    },
+  };
+}
+
+function rememberingScore(plugin: ScorePlugin): ScorePlugin {
+  if (plugin.dependsOn === undefined) return plugin;
+  const remember = createMemory<number>();
+  return {
+    ...plugin,
+    score(pod, cluster, nodes) {
+      const scorer = plugin.score(pod, cluster, nodes);
+      return scorer && { ...scorer, score: remember(plugin.dependsOn?.(pod), cluster, scorer.score) };
+    },
+  };
+}
+
+type Judge<T> = (node: NodeInfo) => T;
+
+function createMemory<T>(): (needs: unknown, cluster: ClusterView, judge: Judge<T>) => Judge<T> {
+  // Both lists are by the nodes' positions. A result holds for the very state of a node that stands beside it, so nodes may move.
+  let last = { likeness: '', states: [] as (object | undefined)[], results: [] as (T | undefined)[] };
+  return (needs, { nodes }, judge) => {
+    if (needs === undefined) return judge;
+    const likeness = JSON.stringify(needs);
+    if (likeness !== last.likeness || nodes.length > last.states.length)
+      last = { likeness, states: nodes.map(() => undefined), results: nodes.map(() => undefined) };
+    const { states, results } = last;
+    return (node) => {
+      const { position, state } = node;
+      if (states[position] === state) return results[position] as T;
+      const result = judge(node);
+      if (position < states.length) {
+        states[position] = state;
+        results[position] = result;
+      }
+      return result;
+    };
+  };
+}
