@@ -37,6 +37,8 @@ export interface KubeletContext extends KubeletOptions {
   readonly nodes: Informer<Node>;
   /** The pods of this node. The list exists before every other part, so that each of them can ask it. */
   readonly workers: PodWorkers;
+  /** False if the node spares the API server the writes that only say that all goes well. */
+  readonly tellsProgress: boolean;
   readonly events: EventRecorder;
   readonly event: PodEvent;
 }
@@ -51,10 +53,16 @@ export function createContext(options: KubeletOptions): KubeletContext {
     : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
   const workers = new PodWorkers();
   const runtime = keepingLogs({ ...options, workers });
-  const events = createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });
+  const recorder = createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });
+  const tellsProgress = !runtime.isHollow || flags['hollow-progress'];
+  const events: EventRecorder = {
+    event(about, type, reason, message) {
+      if (tellsProgress || type !== 'Normal') recorder.event(about, type, reason, message);
+    },
+  };
   const event: PodEvent = (pod, type, reason, message, container) => {
     const fieldPath = containerFieldPath(pod, container);
     events.event({ apiVersion: 'v1', kind: 'Pod', metadata: pod.metadata, fieldPath }, type, reason, message);
   };
-  return { ...options, nodeName, informers, nodes, workers, runtime, events, event };
+  return { ...options, nodeName, informers, nodes, workers, runtime, tellsProgress, events, event };
 }

@@ -146,6 +146,11 @@ export const kubeletFlags = {
     description:
       'whether a hollow node fetches tokens and writes the files of pods, which no process there reads',
   },
+  'hollow-progress': {
+    type: 'boolean',
+    default: true,
+    description: 'whether a hollow node records Normal events, and reports a pod that it is about to start',
+  },
   'pod-logs-dir': {
     type: 'string',
     default: '/var/log/pods',

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readdir } from 'node:fs/promises';
 import { afterEach, test } from 'node:test';
 import { Event, getCondition, Lease, Node, Pod } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
@@ -314,4 +315,23 @@ test('30 pods at once all run, and the lease is renewed meanwhile', async () => 
   );
   const ips = new Set(running.client.objects(Pod).map(({ status }) => status?.podIP));
   assert.equal(ips.size, 30);
+});
+
+test('a hollow node without files and progress runs pods, and still says why one cannot start', async () => {
+  const test = await start({ flags: { 'hollow-pod-files': false, 'hollow-progress': false } });
+  const token = { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
+  const volumeMounts = [{ name: 'token', mountPath: '/token', subPath: 'token' }];
+  await test.client.create(Pod, testPod('runs', { volumes: [token] }, { volumeMounts }));
+  await test.client.create(Pod, testPod('no-map', { volumes: [{ name: 'v', configMap: { name: 'none' } }] }));
+  await test.client.create(Pod, testPod('no-class', { runtimeClassName: 'none' }));
+  await isPhase(test, 'runs', 'Running');
+  const reasons = () => new Set(test.client.objects(Event).map(({ reason }) => reason));
+  await eventually('both warnings', () => reasons().size >= 2);
+  assert.deepEqual(reasons(), new Set(['FailedMount', 'FailedCreatePodSandBox']));
+  for (const name of ['no-map', 'no-class'])
+    await eventually(
+      `${name} waits`,
+      () => podOf(test, name)?.status?.containerStatuses?.[0]?.state?.waiting,
+    );
+  assert.deepEqual(await readdir(test.rootDir), []);
 });

@@ -28,8 +28,8 @@ export interface Kubelet {
   readonly volumes: VolumeManager;
   /** Probe results, for `/metrics/probes`. */
   readonly probes: Tally;
-  /** Runs until the signal is aborted. The pods keep running. */
-  run(signal: AbortSignal): Promise<void>;
+  /** Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered and knows its pods. */
+  run(signal: AbortSignal, onJoined?: () => void): Promise<void>;
   /** To be called before the node ends. Resolves when its pods have ended or their time is over. */
   shutDown(periods: ShutdownPeriods): Promise<void>;
 }
@@ -74,7 +74,7 @@ export async function createKubelet(options: KubeletOptions): Promise<Kubelet> {
   // What keeps the machine from filling up. Containers without processes use nothing of it.
   const caretakers = runtime.isHollow ? [] : createCaretakers(context, reporter, volumes);
 
-  async function run(signal: AbortSignal): Promise<void> {
+  async function run(signal: AbortSignal, onJoined?: () => void): Promise<void> {
     // 1. What works without an API server: the container runtime and static pods.
     const loops = [pods.run(signal)];
     for (const part of parts) await part.start?.(signal);
@@ -98,6 +98,7 @@ export async function createKubelet(options: KubeletOptions): Promise<Kubelet> {
     await informers.waitForSync(signal);
     await registerDrivers(context, parts, signal);
     pods.onSynced();
+    onJoined?.();
 
     // 4. The routes to the pods of other nodes.
     if (flags['manage-network']) loops.push(network.run(signal));

@@ -1,9 +1,11 @@
-import type { ComponentContext, ComponentOptions } from '@kubelab/component-base';
+import { type ComponentContext, type ComponentOptions, realClock } from '@kubelab/component-base';
 import { connectAsNode } from './certificates/client-identity.ts';
 import { readKubeletConfig } from './config-file.ts';
+import { Semaphore } from './core/semaphore.ts';
 import { kubeletFlags } from './flags.ts';
 import { findImageSources } from './images/image-sources.ts';
 import { createKubelet } from './kubelet.ts';
+import { Pause } from './loops.ts';
 import { shutdownPeriods } from './node/graceful-shutdown.ts';
 import { nodeFacts } from './node/node-facts.ts';
 import { PodCidrFile } from './node/pod-cidr.ts';
@@ -26,9 +28,32 @@ export function kubeletUntil(onShutdown: (listener: () => void) => void): Member
   return { ...kubelet, start: (context) => start(context, onShutdown) };
 }
 
+/** The kubelets of one process that join the cluster at a time. If hundreds did, their requests would time out and be repeated. */
+const JOINING_MAX = 8;
+/** A kubelet that cannot join, perhaps because it is cut off, lets the next one try after this time. */
+const TURN_MS = 10_000;
+
+/** Makes kubelets like `kubeletUntil` does, for one process. They start in turns. */
+export function kubeletsInTurns(): typeof kubeletUntil {
+  const turns = new Semaphore(JOINING_MAX);
+  return (onShutdown) => ({
+    ...kubelet,
+    start: (context) =>
+      turns.run(async () => {
+        const { signal } = context;
+        signal.throwIfAborted();
+        const turn = new Pause();
+        await start(context, onShutdown, () => turn.wake());
+        // The member's own clock stands still while it is paused.
+        await turn.take(realClock, TURN_MS, signal);
+      }),
+  });
+}
+
 async function start(
   context: ComponentContext<typeof kubeletFlags>,
   onShutdown?: (listener: () => void) => void,
+  onJoined?: () => void,
 ) {
   const { flags, clock, log, random, signal, onStop, beforeStop, fatal } = context;
 
@@ -65,7 +90,7 @@ async function start(
     isNodeShutdown = true;
     context.stop();
   });
-  agent.run(signal).catch((err: unknown) => {
+  agent.run(signal, onJoined).catch((err: unknown) => {
     if (!signal.aborted) fatal('kubelet failed', err);
   });
 }

@@ -42,6 +42,8 @@ const NODE_OPTIONS = [
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // An API server creates many short-lived objects for each request. With a larger young generation fewer of them are copied.
   apiserver: ['--min-semi-space-size=8', '--max-semi-space-size=8'],
+  // The young generation grows when hundreds of nodes are busy.
+  'shared-process': ['--max-semi-space-size=16'],
   // The dashboard mostly passes data on, so the optimizing compiler is not worth its memory there.
   dashboard: ['--no-opt'],
 };

@@ -1,4 +1,4 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   type CertificateRequest,
@@ -14,6 +14,8 @@ import { DASHBOARD_USER } from './names.ts';
 export interface PkiPlan {
   readonly lab: string;
   readonly members: readonly PkiMember[];
+  /** A hollow node is only a kubelet, and fetches no images. */
+  readonly areNodesHollow?: boolean | undefined;
   /** URL that the administrator's kubeconfig names (the balancer on loopback). */
   readonly publicServer: string;
   /** URLs that members use in their kubeconfigs; components may override them by `--master`. */
@@ -151,14 +153,14 @@ export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number)
         organizations: ['system:nodes'],
         usages: ['client'],
       } as const;
-      await store.file(`${at}/pki/ca.crt`, ca.cert);
       await store.pair(`${at}/pki/kubelet`, ca, {
         ...serving(member, []),
         organizations: ['system:nodes'],
         usages: ['server'],
       });
-      await store.pair(`${at}/pki/kubelet-client`, ca, identity);
       await clientMember(member, 'kubelet.conf', identity.commonName, identity.organizations);
+      if (plan.areNodesHollow === true) return;
+      await store.pair(`${at}/pki/kubelet-client`, ca, identity);
       await clientMember(member, 'kube-proxy.conf', 'system:kube-proxy');
       await clientMember(member, 'dns.conf', 'system:kube-dns');
       await clientMember(member, 'ingress.conf', 'kubelab:ingress');
@@ -208,7 +210,7 @@ function serving(
   };
 }
 
-/** Creates files below one folder, each only if it does not exist yet. */
+/** Creates the missing files below one folder. Its calls block, because a large lab would otherwise open thousands of files at once. */
 class PkiFolder {
   readonly #folder: string;
   readonly #nowMs: number;
@@ -239,8 +241,8 @@ class PkiFolder {
 
   async file(path: string, text: string): Promise<void> {
     const target = join(this.#folder, path);
-    await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-    await writeFile(target, text, { mode: 0o600 });
+    mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
+    writeFileSync(target, text, { mode: 0o600 });
   }
 
   async #keyPair(path: string, make: () => Promise<KeyPair>): Promise<KeyPair> {
@@ -254,7 +256,7 @@ class PkiFolder {
 
   async #read(path: string): Promise<string | undefined> {
     try {
-      return await readFile(join(this.#folder, path), 'utf8');
+      return readFileSync(join(this.#folder, path), 'utf8');
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
       throw error;

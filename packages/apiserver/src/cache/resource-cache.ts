@@ -1,4 +1,4 @@
-import type { KubeObject } from '@kubelab/api';
+import type { KubeObject, Pod } from '@kubelab/api';
 import { CacheEntry, type WatchEventType } from './entry.ts';
 import { type CacheEvent, History } from './history.ts';
 import { SortedKeys } from './sorted-keys.ts';
@@ -13,6 +13,8 @@ export class ResourceCache {
   readonly #entries = new Map<string, CacheEntry>();
   readonly #keys = new SortedKeys();
   readonly #watchers = new Set<Watcher>();
+  /** The same watches by the node whose pods they follow, so that a pod's event is not offered to every kubelet. */
+  readonly #watchersByNode = new Map<string | undefined, Set<Watcher>>();
   readonly #indexFunctions = new Map<string, IndexFunction>();
   /** index name → value → keys */
   readonly #indexes = new Map<string, Map<string, Set<string>>>();
@@ -205,17 +207,34 @@ export class ResourceCache {
   }
 
   #open(options: Omit<ConstructorParameters<typeof Watcher>[0], 'onClose'>): Watcher {
-    const watcher = new Watcher({ ...options, onClose: (closed) => void this.#watchers.delete(closed) });
+    const { nodeName } = options.filter;
+    const alike = this.#watchersByNode.get(nodeName) ?? new Set();
+    const onClose = (closed: Watcher) => {
+      this.#watchers.delete(closed);
+      if (alike.delete(closed) && alike.size === 0) this.#watchersByNode.delete(nodeName);
+    };
+    const watcher = new Watcher({ ...options, onClose });
     this.#watchers.add(watcher);
+    this.#watchersByNode.set(nodeName, alike.add(watcher));
     return watcher;
   }
 
   #publish(event: CacheEvent): void {
     this.#version++;
     this.#history.push(event);
-    for (const watcher of this.#watchers) watcher.offer(event);
+    for (const node of this.#nodesConcerned(event))
+      for (const watcher of this.#watchersByNode.get(node) ?? []) watcher.offer(event);
     event.previous?.release();
     if (event.type === 'delete') event.entry.release();
+  }
+
+  /** Undefined stands for the watches that name no node. Without others the event's object need not be parsed. */
+  #nodesConcerned({ entry, previous }: CacheEvent): Iterable<string | undefined> {
+    if (this.#watchersByNode.size === Number(this.#watchersByNode.has(undefined))) return [undefined];
+    return new Set([
+      undefined,
+      ...[entry, previous].map((each) => (each?.object as Pod | undefined)?.spec?.nodeName),
+    ]);
   }
 
   #index(entry: CacheEntry, add: boolean): void {

@@ -48,6 +48,8 @@ export interface WatchFilter {
   readonly keyPrefix: string;
   /** The complete key, if the watch is for one object. */
   readonly key?: string | undefined;
+  /** The node of an exact condition `spec.nodeName=x` on pods, for which there are indexes. */
+  readonly nodeName?: string | undefined;
   matches(entry: CacheEntry): boolean;
 }
 

@@ -14,8 +14,6 @@ import type { WatchFilter } from '../cache/watcher.ts';
 export interface Selection extends WatchFilter {
   /** Whether labels or fields restrict the selection in addition to the key. */
   readonly isNarrowed: boolean;
-  /** The node of an exact condition `spec.nodeName=x` on pods, for which there is an index. */
-  readonly nodeName: string | undefined;
   /** The rest of the selection if it names fields of a custom resource, which only the requested version is sure to have. */
   readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
 }

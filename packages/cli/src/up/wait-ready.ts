@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import { type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { listNames } from '@kubelab/lab/core/member-ranges';
+import { type MemberPlan, membersOf, NODES_MAX } from '@kubelab/lab/core/plan';
 import type { OpenLab } from '@kubelab/lab/open';
 import { storeClient } from '../cluster/clients.ts';
 import { listNodes } from '../cluster/nodes.ts';
@@ -98,7 +99,10 @@ export async function nodesReady(
     );
     const missing = expected.filter(({ name }) => !ready.has(name));
     waiter.failing.awaited = missing;
-    return missing.length === 0 ? undefined : `waiting for ${missing.map(({ name }) => name).join(', ')}`;
+    if (missing.length === 0) return undefined;
+    // A list of many nodes takes CPU that those which are missing need.
+    if (expected.length > NODES_MAX) await delay(expected.length);
+    return `waiting for ${listNames(missing.map(({ name }) => name))}`;
   });
 }
 

@@ -8,6 +8,8 @@ export class CidrSet {
   readonly #cluster: IpNetwork;
   readonly #partBits: number;
   readonly #partSize: bigint;
+  /** The parts of the networks that were taken at the last call. Parsing all of them for each new node would take seconds. */
+  #parsed = new Map<string, readonly [from: number, to: number]>();
   /** Number of nodes for which the cluster CIDR has room. */
   readonly size: number;
 
@@ -30,10 +32,11 @@ export class CidrSet {
   /** The first part that does not overlap with any of `taken`; undefined if there is none. */
   firstFree(taken: Iterable<string>): string | undefined {
     const used = new Set<number>();
-    for (const cidr of taken) {
-      const [from, to] = this.#partsOf(cidr);
+    const before = this.#parsed;
+    this.#parsed = new Map();
+    for (const cidr of taken) this.#parsed.set(cidr, before.get(cidr) ?? this.#partsOf(cidr));
+    for (const [from, to] of this.#parsed.values())
       for (let index = from; index <= to; index++) used.add(index);
-    }
     for (let index = 0; index < this.size; index++) if (!used.has(index)) return this.#at(index);
     return undefined;
   }

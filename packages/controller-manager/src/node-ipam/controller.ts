@@ -67,8 +67,8 @@ export function nodeIpamController(
         return { requeueAfterMs: FULL_RETRY_MS };
       }
       assert(!podCIDRs.some((cidr) => taken.has(cidr)), 'IPAM-1');
-      const { uid, resourceVersion } = node.metadata;
-      const patch = { metadata: { uid, resourceVersion }, spec: { podCIDR, podCIDRs } };
+      // No version is named, because others write to a new Node too. The API server refuses to change a network.
+      const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs } };
       // The network is taken before the write, so that no other pass chooses it meanwhile.
       justGiven.set(name, podCIDRs);
       await client.patch(Node, refOf(node), patch, { type: 'merge' }).catch((error: unknown) => {

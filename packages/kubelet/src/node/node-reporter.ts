@@ -166,6 +166,7 @@ export class NodeReporter {
     };
     try {
       const node = await client.create(Node, { metadata, spec, status: await this.#status(undefined) });
+      this.#writtenAtMs = this.#context.clock.monotonic();
       this.#tellChanges(undefined, node);
       return node;
     } catch (error) {

@@ -59,7 +59,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   await Promise.race([fetched, view.ending]); // if the pod is deleted meanwhile, it does not wait for the image
 
   const ready = await sandbox.catch((error: unknown) => sandboxFailed(worker, error));
-  if (ready === undefined) return false;
+  if (ready === undefined) return waiting(worker, before);
   let runtime = ready;
   view.runtime = runtime;
   if (view.isEnding) return true;
@@ -68,7 +68,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     (error: unknown) => claimsFailed(worker, error),
   );
   const paths = await volumes.catch((error: unknown) => volumesFailed(worker, error));
-  if (!hasDevices) return false;
+  if (!hasDevices) return waiting(worker, runtime);
   if (paths !== undefined) waker.succeeded(WHOLE_POD);
   let startedCount = 0;
   for (const { action, image, objects } of paths === undefined ? [] : prepared) {
@@ -91,6 +91,12 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   await view.readMessages(runtime); // a short job may have ended already
   view.tell(runtime);
   return startedCount > 0;
+}
+
+/** Reports a pod that cannot start now, unless that was done before the attempt. */
+function waiting({ deps, view }: Worker, runtime: PodRuntime): false {
+  if (!deps.tellsProgress) view.tell(runtime);
+  return false;
 }
 
 async function sandboxFor(

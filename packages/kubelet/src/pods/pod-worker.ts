@@ -181,7 +181,8 @@ export class PodWorker implements WorkerHandle {
     if (plan.isFinished) return this.#end(runtime);
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
     // Reports early, at the same time as the work: that the pod has arrived, what it waits for, and how removed containers had ended.
-    if (!view.hasReportedStatus || !hasWork || plan.newSandbox !== undefined) view.tell(runtime);
+    const isNews = this.#deps.tellsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
+    if (isNews || !hasWork) view.tell(runtime);
     if (hasWork) await this.#carryOut(worker, plan, runtime);
     await this.#refreshVolumes();
     await this.#forgetOldRuns();

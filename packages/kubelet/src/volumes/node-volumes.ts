@@ -31,14 +31,13 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
       pod,
       (pod.status?.podIPs ?? []).map(({ ip }) => ip),
     );
-  const skipsFiles = runtime.isHollow && !flags['hollow-pod-files'];
   return new VolumeManager({
-    skipsFiles,
+    skipsFiles: runtime.isHollow && !flags['hollow-pod-files'],
     rootDir,
     client,
     hasOwnMounts,
     guard: hostPathGuard(facts.ownPaths),
-    sources: { objects, tokens: skipsFiles ? { token: () => Promise.resolve('') } : tokens, fields },
+    sources: { objects, tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
     csi: parts.find(({ volumes }) => volumes !== undefined)?.volumes,
     devices: hasOwnMounts ? new BlockDevices(rootDir) : undefined,

@@ -8,7 +8,7 @@ import { VolumeError } from './volume-error.ts';
 
 export interface PayloadSources {
   readonly objects: ObjectStore;
-  readonly tokens: Pick<TokenManager, 'token'>;
+  readonly tokens: TokenManager;
   fields(pod: PodObject): FieldContext;
 }
 

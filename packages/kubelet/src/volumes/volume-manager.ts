@@ -109,6 +109,9 @@ export class VolumeManager {
     if (volume.nfs !== undefined) return this.#nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []);
     if (volume.csi !== undefined)
       return (await this.#options.csi?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
+    // Every pod has a volume with a token, which would cost two requests.
+    const hasToken = volume.projected?.sources?.some((source) => source.serviceAccountToken !== undefined);
+    if (this.skipsFiles && hasToken === true) return this.#folderOf(pod, volume);
     const payload = await volumePayload(pod, volume, sources);
     if (payload !== undefined) {
       const folder = this.#folderOf(pod, volume);

@@ -4,7 +4,15 @@ import { controlUrl, dashboardFlags } from './dashboard-command.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
 import { leadsUnelected } from './light.ts';
 import { clocksOf, clocksOfLab, type Clocks } from './timings.ts';
-import { fromHost, hostAddress, inside, type LabPlan, type MemberPlan, membersOf } from './plan.ts';
+import {
+  fromHost,
+  hostAddress,
+  inside,
+  type LabPlan,
+  type MemberPlan,
+  membersOf,
+  NODES_MAX,
+} from './plan.ts';
 import { isPart, isUpstream, upstreamProgram, withArgs } from './upstream.ts';
 import { upstreamFlags } from './upstream-flags.ts';
 
@@ -348,7 +356,9 @@ function registryAddresses(plan: LabPlan, member: MemberPlan): string | undefine
 
 function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks: Clocks): string[] {
   const images = membersOf(plan, 'images')[0];
-  const args = Object.entries(member.node?.kubeletExtraArgs ?? {});
+  // Steps and events would be two thirds of the writes for a pod.
+  const terse = membersOf(plan, 'node').length > NODES_MAX ? { 'hollow-progress': false } : {};
+  const args = Object.entries({ ...terse, ...member.node?.kubeletExtraArgs });
   const flags = flagList({
     name: member.name,
     runtime: plan.driver === 'hollow' ? 'hollow' : (plan.runtime ?? 'docker'),

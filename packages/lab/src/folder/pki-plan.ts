@@ -9,6 +9,7 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
   if (balancer === undefined) throw new Error('the plan has no balancer');
   return {
     lab: plan.name,
+    areNodesHollow: plan.driver === 'hollow',
     members: plan.members.map((member) => ({
       name: member.name,
       kind: member.kind,

@@ -4,6 +4,9 @@ type Member = ComponentOptions<FlagSpecs>;
 /** Takes the function that the member wants to be called in place of SIGPWR. */
 type OnShutdown = (listener: () => void) => void;
 
+// The kubelets of a process take turns with each other.
+let kubelets: ((onShutdown: OnShutdown) => Member) | undefined;
+
 /** The members that can share a process, by the first word of their command. Each is loaded when it is first needed. */
 const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Member>>> = {
   'etcd-lite': async () => (await import('@kubelab/etcd-lite/member')).etcdLite,
@@ -12,7 +15,10 @@ const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Membe
   scheduler: async () => (await import('@kubelab/scheduler/member')).scheduler,
   'controller-manager': async () => (await import('@kubelab/controller-manager/member')).controllerManager,
   dashboard: async () => (await import('@kubelab/dashboard/member')).dashboard,
-  kubelet: async (onShutdown) => (await import('@kubelab/kubelet/member')).kubeletUntil(onShutdown),
+  kubelet: async (onShutdown) => {
+    const { kubeletsInTurns } = await import('@kubelab/kubelet/member');
+    return (kubelets ??= kubeletsInTurns())(onShutdown);
+  },
 };
 
 /** The member that a command starts, with its arguments. A hollow node is nothing but its kubelet. */

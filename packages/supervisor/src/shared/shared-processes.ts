@@ -49,7 +49,7 @@ export class SharedProcesses {
       members.delete(name);
       if (members.size > 0) return announce?.(how);
       this.#running.delete(processName);
-      process.signal('SIGKILL');
+      process.signal('SIGTERM');
       void process.ended.then(() => announce?.(how));
     });
     const shared = { process, members };
