@@ -37,7 +37,7 @@ suite('many nodes', () => {
     assert.deepEqual(clocksOfLab(hollow(100)), clocksOf('lab'));
     assert.deepEqual(
       [101, 400, 1000].map((nodes) => clocksOfLab(hollow(nodes)).nodeLease),
-      [8, 16, 20],
+      [8, 16, 28],
     );
     assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
   });

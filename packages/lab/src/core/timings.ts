@@ -67,7 +67,7 @@ const CLOCKS: Readonly<Record<Exclude<Timings, 'light'>, Clocks>> = {
 /** Each renewal is a write to the store, so a larger lab renews less often. */
 const RENEWALS_PER_SECOND = 100;
 /** With longer intervals, the pods of a dead node would not run elsewhere within half a minute. */
-const SLOWDOWN_MAX = 5;
+const SLOWDOWN_MAX = 7;
 
 export function clocksOf(timings: Timings): Clocks {
   return timings === 'light' ? withSlowerNodes(SLOWDOWN_MAX) : CLOCKS[timings];
@@ -86,7 +86,8 @@ function withSlowerNodes(slowdown: number): Clocks {
     nodeLease: clocks.nodeLease * slowdown,
     nodeStatusUpdate: clocks.nodeStatusUpdate * slowdown,
     nodeMonitorPeriodMs: clocks.nodeMonitorPeriodMs * slowdown,
-    nodeMonitorGraceMs: clocks.nodeMonitorGraceMs * slowdown,
+    // Three renewals are missed, as in a small lab.
+    nodeMonitorGraceMs: clocks.nodeMonitorGraceMs + 3000 * (slowdown - 1),
     nodeStartupGraceMs: CLOCKS.kubernetes.nodeStartupGraceMs,
   };
 }

@@ -8,16 +8,6 @@ const running = new AsyncLocalStorage<Enclosure>();
 // The guard belongs to the process, because it changes Node's own classes.
 let isGuarded = false;
 
-const GRID_MS = 250;
-const ON_GRID_FROM_MS = 1500;
-
-/** Long delays end together with those of other members, so that the Leases of many nodes share a write to the store's disk. */
-function onGrid(clock: Clock, delayMs: number): number {
-  return delayMs < ON_GRID_FROM_MS
-    ? delayMs
-    : delayMs + GRID_MS - ((clock.now() + delayMs) % GRID_MS);
-}
-
 /**
  * The timers and the TCP sockets of one member in a shared process. It stands in for what the kernel does to a whole process.
  * SHARE-1: a fault of one member touches no timer and no socket of another.
@@ -118,7 +108,7 @@ export class Enclosure implements SocketGuard {
       if (this.#held !== undefined) this.#held.push(fire);
       else if (this.#timers.delete(timer)) fn();
     };
-    const inner = clock.setTimer(onGrid(clock, delayMs), fire);
+    const inner = clock.setTimer(delayMs, fire);
     const timer: Timer = {
       cancel: () => {
         this.#timers.delete(timer);
