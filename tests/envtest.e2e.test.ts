@@ -10,6 +10,7 @@ import {
   ConfigMap,
   CustomResourceDefinition,
   Deployment,
+  Endpoints,
   isStatus,
   Namespace,
   Node,
@@ -98,16 +99,18 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
   test('two control planes run side by side, with the users, tokens and webhooks of envtest', async (t) => {
     const [one, other] = await Promise.all([
       startEnvtest(t, plain),
-      // Suites that give their own list of flags mostly have these.
+      // Public suites pass these flags of their own.
       startEnvtest(t, plain, {
         etcd: ['--listen-peer-urls=http://localhost:0'],
-        apiserver: ['--advertise-address=127.0.0.1', '--insecure-port=0'],
+        apiserver: ['--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none'],
       }),
     ]);
     const metadata = { name: 'operator', namespace: 'default' };
     await one.admin.create(ServiceAccount, { metadata });
     assert.deepEqual((await other.admin.list(ServiceAccount)).items, []);
     assert.deepEqual((await one.admin.list(Node)).items, []);
+    assert.equal((await one.admin.list(Endpoints)).items.length, 1);
+    assert.deepEqual((await other.admin.list(Endpoints)).items, []);
 
     const refusedAs = (reason: 'Forbidden' | 'Unauthorized') => (error: unknown) => isStatus(error, reason);
     const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };

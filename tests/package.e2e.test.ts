@@ -3,8 +3,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { Node } from '@kubelab/api';
 import { waitForTurn } from '@kubelab/component-base/testing';
 import { MACHINE_PATH } from './support/clone.ts';
+import { startEnvtest } from './support/envtest.ts';
 import { execute, must, ROOT } from './support/lab.ts';
 
 /** Installs the published package into an empty folder, without access to the checkout. */
@@ -49,6 +51,12 @@ suite('the installed package', { timeout: 600_000 }, () => {
        await lab.down();`,
     );
     assert.equal((await run('node', ['lab.js'])).trim(), 'down true');
+  });
+
+  test('its programs for envtest run a cluster', async (t) => {
+    const words = [`XDG_CACHE_HOME=${folder}/cache`, join('node_modules', '.bin', 'kubelab'), 'envtest'];
+    const { admin } = await startEnvtest(t, (await run('env', [...words, '--controllers'])).trimEnd());
+    assert.equal((await admin.list(Node)).items.length, 1);
   });
 
   test('its command knows its components, and calls itself by its name', async () => {

@@ -18,6 +18,13 @@ const OWN_FLAGS = {
     type: 'string',
     description: 'the address at which others reach this server; by default the one it listens on',
   },
+  'endpoint-reconciler-type': {
+    type: 'string',
+    default: 'lease',
+    description:
+      'lease lists this server in the endpoints of the Service kubernetes, and none leaves them alone',
+    check: ([type]) => (type === 'lease' || type === 'none' ? undefined : 'must be lease or none'),
+  },
   'tls-cert-file': { type: 'string', description: 'the serving certificate' },
   'tls-private-key-file': { type: 'string', description: 'the key of the serving certificate' },
   'cert-dir': {

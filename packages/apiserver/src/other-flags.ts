@@ -99,7 +99,6 @@ const GROUPS: readonly Group[] = [
     why: 'API servers of one cluster have the same version, and each has a lease that lists it in the endpoints',
     flags: {
       'apiserver-count': '',
-      'endpoint-reconciler-type': 'lease',
       'kubernetes-service-node-port': '0',
       'peer-ca-file': '',
       'peer-advertise-ip': '',
@@ -150,7 +149,6 @@ const GROUPS: readonly Group[] = [
       'tls-cipher-suites': '',
       'tls-curve-preferences': '',
       'tls-sni-cert-key': '',
-      'insecure-port': '0',
       'strict-transport-security-directives': '',
       'permit-address-sharing': 'false',
       'permit-port-sharing': 'false',

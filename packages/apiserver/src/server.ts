@@ -137,6 +137,7 @@ async function createParts(flags: ApiServerFlags, deps: ApiServerDeps) {
     clusterIP,
     address,
     port: flags['secure-port'],
+    keepsEndpoints: flags['endpoint-reconciler-type'] === 'lease',
   });
   const workers = [
     new Compactor(base, flags['etcd-compaction-interval']),

@@ -31,6 +31,7 @@ export interface MasterServiceOptions {
   /** The address at which this server can be reached. */
   readonly address: string;
   readonly port: number;
+  readonly keepsEndpoints: boolean;
   readonly store: Store;
   readonly objects: Objects;
   readonly allocator: ServiceAllocator;
@@ -54,9 +55,10 @@ export class MasterService {
 
   /** Creates the Service, and then keeps its endpoints up to date. */
   async start(ensure: Ensure): Promise<void> {
-    this.#isRunning = true;
+    const { keepsEndpoints } = this.#options;
+    this.#isRunning = keepsEndpoints;
     await this.#ensureService(ensure);
-    await this.#reconcileForever();
+    if (keepsEndpoints) await this.#reconcileForever();
   }
 
   async stop(): Promise<void> {
