@@ -1,4 +1,5 @@
-import { pino } from 'pino';
+import { mkdirSync, openSync, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
 
 /** One JSON object a line on stderr: `{ts, level, component, msg, …}`. The message is a constant, data goes into fields. */
 export interface Logger {
@@ -18,6 +19,9 @@ export type LogOutput = string | number | { write(line: string): void };
 
 /** Lines that could not be written are kept up to this size; later ones are dropped. */
 const UNWRITTEN_BYTES_MAX = 1 << 20;
+/** The pause before the next attempt to write to a pipe that is full. */
+const FULL_PIPE_MS = 10;
+const LEVELS: readonly LogLevel[] = ['error', 'warn', 'info', 'debug'];
 
 /** A logger for one process. `--v` of upstream maps to levels: 0 to 3 info, from 4 on debug. */
 export function createLogger(
@@ -25,37 +29,68 @@ export function createLogger(
   level: LogLevel = 'info',
   outputs: readonly LogOutput[] = [2],
 ): Logger {
-  const destinations = outputs.map((dest) => {
-    if (typeof dest === 'object') return dest;
-    const stream = pino.destination({ dest, sync: true, mkdir: true, maxLength: UNWRITTEN_BYTES_MAX });
-    // A full disk or a reader that went away is no reason to end the process. Unwritten lines are tried again with the next one.
-    stream.on('error', () => undefined);
-    return stream;
-  });
-  const base = pino(
-    {
-      level,
-      base: { component },
-      timestamp: () => `,"ts":"${new Date().toISOString()}"`,
-      formatters: { level: (label) => ({ level: label }) },
-      // Logs the cause as a field of its own. pino's default serializer would also append it to the message, which mostly contains it
-      // already.
-      serializers: { err: pino.stdSerializers.errWithCause },
-    },
-    destinations.length === 1 && destinations[0] !== undefined
-      ? destinations[0]
-      : pino.multistream(destinations.map((stream) => ({ stream, level: 'trace' as const }))),
-  );
-  return wrap(base);
+  const sinks = outputs.map((output) => (typeof output === 'object' ? output : sinkOf(output)));
+  const loggerWith = (common: LogFields): Logger => {
+    const at = (own: LogLevel): Logger['info'] => {
+      if (LEVELS.indexOf(own) > LEVELS.indexOf(level)) return () => undefined;
+      return (msg, fields) => {
+        const line = lineOf({ level: own, ts: new Date().toISOString(), ...common, ...fields, msg });
+        for (const sink of sinks) sink.write(line);
+      };
+    };
+    const child = (fields: LogFields) => loggerWith({ ...common, ...fields });
+    return { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug'), child };
+  };
+  return loggerWith({ component });
 }
 
-function wrap(base: pino.Logger): Logger {
+/** JSON that also takes errors, bigints, and objects that contain themselves. */
+function lineOf(entry: LogFields): string {
+  const path: { readonly value: unknown; readonly shown: unknown }[] = [];
+  function show(this: LogFields, key: string, json: unknown): unknown {
+    const value = this[key];
+    if (typeof json === 'bigint') return Number.isSafeInteger(Number(json)) ? Number(json) : String(json);
+    if (typeof json !== 'object' || json === null) return json;
+    while (path.length > 0 && path.at(-1)?.shown !== this) path.pop();
+    if (path.some((outer) => outer.value === value)) return '[Circular]';
+    const shown = value instanceof Error ? fieldsOf(value) : json;
+    path.push({ value, shown });
+    return shown;
+  }
+  return `${JSON.stringify(entry, show)}\n`;
+}
+
+function fieldsOf(error: Error): LogFields {
+  const { message, stack, cause } = error;
+  const aggregateErrors: unknown = error instanceof AggregateError ? error.errors : undefined;
   return {
-    error: (msg, fields = {}) => base.error(fields, msg),
-    warn: (msg, fields = {}) => base.warn(fields, msg),
-    info: (msg, fields = {}) => base.info(fields, msg),
-    debug: (msg, fields = {}) => base.debug(fields, msg),
-    child: (fields) => wrap(base.child(fields)),
+    type: error.constructor.name,
+    message,
+    stack,
+    aggregateErrors,
+    cause,
+    ...Object.fromEntries(Object.entries(error)),
+  };
+}
+
+/** Each line is written before the call returns, so that the last one of a process is not lost. */
+function sinkOf(output: string | number): { write(line: string): void } {
+  if (typeof output === 'string') mkdirSync(dirname(output), { recursive: true });
+  const fd = typeof output === 'string' ? openSync(output, 'a') : output;
+  let unwritten = Buffer.alloc(0);
+  return {
+    write(line) {
+      if (unwritten.length < UNWRITTEN_BYTES_MAX) unwritten = Buffer.concat([unwritten, Buffer.from(line)]);
+      while (unwritten.length > 0) {
+        try {
+          unwritten = unwritten.subarray(writeSync(fd, unwritten));
+        } catch (error) {
+          // A full disk or a reader that went away is no reason to end the process. The rest is tried again with the next line.
+          if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FULL_PIPE_MS);
+        }
+      }
+    },
   };
 }
 
