@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
 import { assert as invariant, AssertionError, must } from './assert.ts';
-import { rfc3339, rfc3339Micro } from './clock.ts';
+import { msToBeat, rfc3339, rfc3339Micro } from './clock.ts';
 import { Secret } from './log.ts';
 import { randomSuffix, seededRandom } from './random.ts';
 import { realDisk } from './real-disk.ts';
@@ -89,4 +89,17 @@ suite('the rest of the base', () => {
     assert.deepEqual(await realDisk.list(join(folder, 'none')), []);
     await rm(folder, { recursive: true });
   });
+});
+
+test('short periods meet at the same moments, and long ones keep their own', () => {
+  const cases = [
+    [7000, 1000],
+    [7300, 1000],
+    [7999, 1000],
+    [7300, 10_000],
+  ] as const;
+  assert.deepEqual(
+    cases.map(([nowMs, periodMs]) => msToBeat(nowMs, periodMs)),
+    [1000, 700, 1001, 10_000],
+  );
 });

@@ -24,6 +24,20 @@ export function rfc3339Micro(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`;
 }
 
+/** Longer periods are those of large clusters, whose members must not all come at once. */
+const BEAT_MS_MAX = 1000;
+
+/**
+ * The time until work with this period is due again, which is at the next multiple of the period on the wall clock. Members that renew their
+ * leases at the same moment share the store's messages and writes, and wake the servers once. A timer may fire a little early, so a beat
+ * that is very near counts as the present one.
+ */
+export function msToBeat(nowMs: number, periodMs: number): number {
+  if (periodMs > BEAT_MS_MAX) return periodMs;
+  const leftMs = periodMs - (nowMs % periodMs);
+  return leftMs < periodMs / 20 ? leftMs + periodMs : leftMs;
+}
+
 /** `sleep` on any clock, built from its timer. */
 export function sleepOn(
   clock: Pick<Clock, 'setTimer'>,

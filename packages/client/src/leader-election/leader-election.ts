@@ -10,7 +10,7 @@
  * controllers are conditional.
  */
 import { isStatus, Lease } from '@kubelab/api';
-import { assert, errorMessage } from '@kubelab/component-base';
+import { assert, errorMessage, msToBeat } from '@kubelab/component-base';
 import { TransportError } from '../transport/transport.ts';
 import type { LeaderElectionOptions } from '../types.ts';
 import { claim, holderOf, isHeld, observe, type Observation } from './lease-record.ts';
@@ -54,7 +54,7 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
   const leading = new AbortController();
   options.onStartedLeading(leading.signal);
   while (!signal.aborted && elector.msToDeadline() > 0) {
-    await pause(Math.min(retryPeriodMs, elector.msToDeadline()));
+    await pause(Math.min(msToBeat(clock.now(), retryPeriodMs), elector.msToDeadline()));
     if (signal.aborted) break;
     if (!(await elector.tryAcquireOrRenew(dueMs)) && elector.isLostToAnother()) break;
   }

@@ -1,6 +1,6 @@
 import { isStatus, Lease } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { type Clock, type Logger, rfc3339Micro } from '@kubelab/component-base';
+import { type Clock, type Logger, msToBeat, rfc3339Micro } from '@kubelab/component-base';
 import type { KubeletFlags } from '../flags.ts';
 import type { NodeReporter } from './node-reporter.ts';
 
@@ -38,9 +38,10 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
   let timeoutMs = intervalMs;
   let slowMs = 0;
   let lease: Lease | undefined;
-  let nextMs = clock.monotonic();
   while (!signal.aborted) {
     const startMs = clock.monotonic();
+    // Counted from the start of this renewal, so that a slow answer does not make the interval longer.
+    const nextMs = startMs + msToBeat(clock.now(), intervalMs);
     try {
       lease = await renew(options, lease, timeoutMs);
       slowMs = Math.max(clock.monotonic() - startMs, MEMORY_SHARE * slowMs);
@@ -49,8 +50,6 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
       timeoutMs = Math.max(intervalMs, Math.min(2 * timeoutMs, TIMEOUT_MS_MAX));
       log.warn('node lease not renewed', { err });
     }
-    // Counted from the start of the previous renewal, so that a slow answer does not make the interval longer.
-    nextMs = Math.max(nextMs + intervalMs, clock.monotonic());
     await clock.sleep(Math.max(0, nextMs - clock.monotonic()), signal).catch(() => undefined);
   }
 }
