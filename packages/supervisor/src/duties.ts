@@ -11,7 +11,7 @@ import { MemberPods } from './cluster/member-pods.ts';
 import { NodeLinks } from './cluster/node-links.ts';
 import { listenForControl } from './control/serve.ts';
 import { supervisedLab } from './control/supervised-lab.ts';
-import { memberPods } from './core/member-pods.ts';
+import { memberPods, type WantedPod } from './core/member-pods.ts';
 import type { EndDuty } from './duty.ts';
 import type { KeptMembers } from './kept-members.ts';
 
@@ -31,11 +31,16 @@ export async function serveDashboard({ folder, clock }: KeptMembers): Promise<En
 
 /** Shows the members as pods, as soon as the API answers. */
 export async function showMembers({ folder, keeper, clock, log }: KeptMembers): Promise<EndDuty> {
+  let known: { readonly stamp: string; readonly server: string; readonly wanted: WantedPod[] } | undefined;
   const read = async () => {
-    const plan = (await folder.read())?.plan;
-    const server = apiOf(plan);
-    if (plan === undefined || server === undefined) return undefined;
-    return { server, wanted: memberPods(plan, (member) => folder.config(member)), processes: keeper.list() };
+    const stamp = folder.stamp();
+    if (known?.stamp !== stamp) {
+      const plan = (await folder.read())?.plan;
+      const server = apiOf(plan);
+      if (plan === undefined || server === undefined) return undefined;
+      known = { stamp, server, wanted: memberPods(plan, (member) => folder.config(member)) };
+    }
+    return { server: known.server, wanted: known.wanted, processes: keeper.list() };
   };
   const pods = new MemberPods({ clock, log, pki: join(folder.path, 'pki'), read });
   pods.start();

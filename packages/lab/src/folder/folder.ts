@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -134,6 +134,12 @@ export class LabFolder {
     throw new Error(
       `${path} is damaged or of another version: run "kubelab down --name ${this.name}" and start afresh`,
     );
+  }
+
+  /** A text that changes whenever the state is written, and costs much less than reading it. */
+  stamp(): string {
+    const file = statSync(join(this.path, STATE_FILE), { throwIfNoEntry: false });
+    return `${file?.ino} ${file?.ctimeMs}`;
   }
 
   /** Reads the copy of a damaged state, which is enough to remove the lab. */
