@@ -1,11 +1,15 @@
 #!/bin/sh
 # Starts kubelab in the members' image: the component's bundle, or an installed package's own JavaScript, or the sources.
 root=${0%/images/member.sh}
-young=2; [ "$1" = apiserver ] && young=8
+# The flags of V8 are those of packages/lab/src/self.ts.
+case $1 in
+  apiserver) heap=--max-semi-space-size=8 ;;
+  etcd-lite) heap='--max-semi-space-size=2 --single-threaded-gc --no-concurrent-recompilation' ;;
+  *) heap=--max-semi-space-size=1 ;;
+esac
 if [ -f "$root/.cache/members/current/$1.js" ]; then
   main=$root/.cache/members/current/$1.js; shift
 elif [ -f "$root/dist/kubelab.js" ]; then main=$root/dist/kubelab.js
 else main=$root/packages/cli/src/main.ts
 fi
-# Small heaps and one compiling thread, as everywhere (packages/lab/src/self.ts).
-exec node --min-semi-space-size=$young --max-semi-space-size=$young --v8-pool-size=1 --disable-warning=ExperimentalWarning --disable-warning=DEP0123 "$main" "$@"
+exec node $heap --no-parallel-scavenge --v8-pool-size=1 --disable-warning=ExperimentalWarning --disable-warning=DEP0123 "$main" "$@"

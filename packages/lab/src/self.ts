@@ -28,12 +28,12 @@ export const COMPONENTS = Object.keys(MAINS);
 
 /**
  * Small heaps, because a lab has two dozen processes on one machine. The young generation is small and memory is returned early, which
- * costs some speed that is not noticeable in a lab. It has its whole size from the start, as V8 would collect it more often otherwise. One
- * compiler thread is used instead of four, as in `./kubelab`.
+ * costs some speed that is not noticeable in a lab. One compiler thread is used instead of four, as in `./kubelab`. With most other flags
+ * of V8, Node cannot use the compiled code of its own modules, and each process starts 50 ms later. `images/member.sh` has the same flags.
  */
 const NODE_OPTIONS = [
-  '--min-semi-space-size=2',
-  '--max-semi-space-size=2',
+  '--max-semi-space-size=1',
+  '--no-parallel-scavenge',
   '--v8-pool-size=1',
   '--disable-warning=ExperimentalWarning',
   '--disable-warning=DEP0123',
@@ -41,11 +41,11 @@ const NODE_OPTIONS = [
 
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // An API server creates many short-lived objects for each request. With a larger young generation fewer of them are copied.
-  apiserver: ['--min-semi-space-size=8', '--max-semi-space-size=8'],
+  apiserver: ['--max-semi-space-size=8'],
+  // The store's other threads have the lowest priority. On a busy machine it would wait for them, and their unfinished work fills memory.
+  'etcd-lite': ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'],
   // The young generation grows when hundreds of nodes are busy.
   'shared-process': ['--max-semi-space-size=16'],
-  // The dashboard mostly passes data on, so the optimizing compiler is not worth its memory there.
-  dashboard: ['--no-opt'],
 };
 
 export interface ProcessWords {
