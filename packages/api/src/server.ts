@@ -16,6 +16,7 @@ export {
   protobufOf,
   protobufWatchFrame,
 } from './codec/encode-protobuf.ts';
+export { yaml as yamlLibrary } from './codec/yaml.ts';
 export { objectOfProtobuf } from './codec/protobuf.ts';
 export { hasProtobuf } from './codec/protobuf-table.ts';
 export {

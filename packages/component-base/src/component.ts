@@ -1,3 +1,4 @@
+import { flushCompileCache } from 'node:module';
 import { followCutFile } from './cut-off.ts';
 import { type FlagSpecs, UsageError } from './flags.ts';
 import { errorMessage } from './log.ts';
@@ -31,6 +32,8 @@ export async function runComponent<const S extends FlagSpecs>(
   followCutFile(env['KUBELAB_CUT_FILE'], log);
   try {
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
+    // Node would only keep what it has compiled at an orderly end, too late for the other members of this kind.
+    flushCompileCache();
   } catch (err) {
     if (signal.aborted) return;
     const wrong = wrongFlag(err, flags);

@@ -15,7 +15,7 @@ const ALIASES_MAX = 100;
 let library: typeof Yaml | undefined;
 
 /** Loaded with the first YAML body, because most servers never get one. */
-function yaml(): typeof Yaml {
+export function yaml(): typeof Yaml {
   library ??= createRequire(import.meta.url)('yaml') as typeof Yaml;
   return library;
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { parse } from 'yaml';
+import { parse } from '../parse-yaml.ts';
 import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
 import type { PodSecurityDefaults } from './pod-security/policy.ts';

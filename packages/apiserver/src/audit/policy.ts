@@ -6,7 +6,7 @@ import {
   notSupported,
   required,
 } from '@kubelab/api';
-import { parse } from 'yaml';
+import { parse } from '../parse-yaml.ts';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 

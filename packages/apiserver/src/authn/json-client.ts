@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Agent, request as httpsRequest } from 'node:https';
 import type { Clock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
-import { parse } from 'yaml';
+import { parse } from '../parse-yaml.ts';
 
 /** The URL and credentials of a token or authorization webhook, from a kubeconfig's current context. */
 export interface Remote {

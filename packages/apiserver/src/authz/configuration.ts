@@ -9,7 +9,7 @@ import {
   tooMany,
 } from '@kubelab/api';
 import { CompileError, DYN, Environment } from '@kubelab/cel';
-import { parse } from 'yaml';
+import { parse } from '../parse-yaml.ts';
 import { remoteOf } from '../authn/json-client.ts';
 import { reviewVersionOf } from '../core/review-version.ts';
 import { refuseUnknownFields, type Shape } from '../core/unknown-fields.ts';

@@ -1,4 +1,5 @@
-import { RE2JS } from 're2js';
+import { createRequire } from 'node:module';
+import type { RE2JS } from 're2js';
 import { EvaluationError } from '../errors.ts';
 import { declareMember, type Overload } from './declare.ts';
 
@@ -10,7 +11,9 @@ const patterns = new Map<string, RE2JS>();
 export function compilePattern(pattern: string): RE2JS {
   const known = patterns.get(pattern);
   if (known !== undefined) return known;
-  const compiled = RE2JS.compile(pattern);
+  // The library is loaded with the first pattern, because it is large and many servers never get one.
+  const library = createRequire(import.meta.url)('re2js') as { readonly RE2JS: typeof RE2JS };
+  const compiled = library.RE2JS.compile(pattern);
   const oldest = patterns.keys().next().value;
   if (patterns.size >= PATTERNS_MAX && oldest !== undefined) patterns.delete(oldest);
   patterns.set(pattern, compiled);

@@ -1,16 +1,22 @@
-import { loadProto } from '../proto.ts';
+import { loadProto, type ServiceDefinition } from '../proto.ts';
 
-const proto = loadProto('etcd-services');
-
-/** The definitions of etcd's services. */
-export const etcdServices = {
-  KV: proto.service('etcdserverpb.KV'),
-  Watch: proto.service('etcdserverpb.Watch'),
-  Lease: proto.service('etcdserverpb.Lease'),
-  Cluster: proto.service('etcdserverpb.Cluster'),
-  Maintenance: proto.service('etcdserverpb.Maintenance'),
-  Auth: proto.service('etcdserverpb.Auth'),
-  Lock: proto.service('v3lockpb.Lock'),
-  Election: proto.service('v3electionpb.Election'),
-  Health: proto.service('grpc.health.v1.Health'),
+const NAMES = {
+  KV: 'etcdserverpb.KV',
+  Watch: 'etcdserverpb.Watch',
+  Lease: 'etcdserverpb.Lease',
+  Cluster: 'etcdserverpb.Cluster',
+  Maintenance: 'etcdserverpb.Maintenance',
+  Auth: 'etcdserverpb.Auth',
+  Lock: 'v3lockpb.Lock',
+  Election: 'v3electionpb.Election',
+  Health: 'grpc.health.v1.Health',
 } as const;
+
+/** The definitions of etcd's services. Each is made at its first use, because most processes that load this file call few or none. */
+export const etcdServices = {} as Readonly<Record<keyof typeof NAMES, ServiceDefinition>>;
+
+for (const [key, name] of Object.entries(NAMES)) {
+  let service: ServiceDefinition | undefined;
+  const get = () => (service ??= loadProto('etcd-services').service(name));
+  Object.defineProperty(etcdServices, key, { get, enumerable: true });
+}

@@ -1,6 +1,6 @@
 /** `--encryption-provider-config`: which resources are encrypted in the store, and with which keys. */
 import { parseDuration } from '@kubelab/component-base';
-import { parse } from 'yaml';
+import { parse } from '../../parse-yaml.ts';
 import { CIPHERS } from './ciphers.ts';
 import type { KmsSettings } from './kms.ts';
 

@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/component-base';
-import { parse } from 'yaml';
+import { parse } from '../../parse-yaml.ts';
 import type { Authenticator } from '../../authn/authenticator.ts';
 import type { Context } from '../../context.ts';
 import { followFile, ofFlag, readIfGiven, readText } from '../../flag-files.ts';
