@@ -28,9 +28,9 @@ export function rfc3339Micro(ms: number): string {
 const BEAT_MS_MAX = 1000;
 
 /**
- * The time until work with this period is due again, which is at the next multiple of the period on the wall clock. Members that renew their
- * leases at the same moment share the store's messages and writes, and wake the servers once. A timer may fire a little early, so a beat
- * that is very near counts as the present one.
+ * The time until work with this period is due again: at the next multiple of the period on the wall clock. Members that renew their leases
+ * at the same moment share the store's messages and writes, and wake the servers once. A timer may fire a little early, so a beat that is
+ * very near counts as the present one.
  */
 export function msToBeat(nowMs: number, periodMs: number): number {
   if (periodMs > BEAT_MS_MAX) return periodMs;
