@@ -51,7 +51,11 @@ export function clusterDnsController(
     workers: 1,
     watch(enqueue) {
       enqueue(KEY);
-      onAny(nodes, () => enqueue(KEY));
+      // A pass looks at all nodes, so those without a server, such as a thousand hollow ones, ask for none.
+      onAny(
+        nodes,
+        (node) => addresses.some((ip) => dnsEndpoints([node], ipFamilyOf(ip)).length > 0) && enqueue(KEY),
+      );
       onAny(services, () => enqueue(KEY));
       onAny(endpoints, () => enqueue(KEY));
       onAny(slices, () => enqueue(KEY));

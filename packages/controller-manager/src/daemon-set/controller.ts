@@ -87,7 +87,7 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
     await history.truncate(set, own, (revision) => hasPods(revision) || hashLabelOf(revision) === hash);
     if (thrown !== undefined) throw thrown;
     const waits = [retryMs, nextCheckMs].filter((ms) => ms !== undefined);
-    return restAfter(owned.length, waits.length === 0 ? undefined : Math.min(...waits));
+    return restAfter(nodes.list().length, waits.length === 0 ? undefined : Math.min(...waits));
   }
 
   /** Returns the first error, after everything was tried. */

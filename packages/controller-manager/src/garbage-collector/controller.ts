@@ -13,6 +13,7 @@ import { type ControllerDeps, type ControllerSpec, done, type Result } from '@ku
 import { assert } from '@kubelab/component-base';
 import { discover, type ServedType } from '../shared/discovery.ts';
 import { refOf, type Cached } from '../shared/objects.ts';
+import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { ifThere } from '../shared/writes.ts';
 import { AbsentOwners } from './absent-owners.ts';
@@ -187,7 +188,7 @@ export function garbageCollector(
     const waitingFor = blockers(node, graph.dependentsOf(node.uid));
     if (waitingFor.length === 0) await removeFinalizer(node, FOREGROUND);
     else for (const { uid, state } of waitingFor) if (state === 'live') enqueue(uid);
-    return done;
+    return restAfter(waitingFor.length);
   }
 
   /** Orphaning deletion: the owner is first removed from its dependents, and then deleted. */

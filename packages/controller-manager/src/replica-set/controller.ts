@@ -105,9 +105,9 @@ export function replicaController(deps: ControllerDeps, kind: ReplicaKind): Cont
     plan: ReplicaPlan,
   ): Promise<{ failure: ReplicaFailure; error: unknown } | undefined> {
     const { template } = set.spec;
-    if (template !== undefined) {
-      const make = () => podFromTemplate(set, kind.type, template);
-      const error = await ownedPods.create(set, plan.createCount, make);
+    if (template !== undefined && plan.createCount > 0) {
+      const pod = podFromTemplate(set, kind.type, template);
+      const error = await ownedPods.create(set, plan.createCount, () => pod);
       if (error !== undefined)
         return { failure: { reason: 'FailedCreate', message: errorMessage(error) }, error };
     }

@@ -94,7 +94,7 @@ export class OwnedPods<O extends KubeObject> {
     return await carryOutClaim(this.#deps.client, seen, this.#of.type, Pod, plan);
   }
 
-  /** Creates `count` pods in growing batches. Returns the first error. */
+  /** Creates `count` pods, more and more of them at a time. Returns the first error. */
   async create(owner: Cached<O>, count: number, make: (index: number) => NewObject<Pod>): Promise<unknown> {
     if (count === 0) return undefined;
     const uid = uidOf(owner);

@@ -1,5 +1,8 @@
+/** More requests at a time would only wait in the API server, ahead of those of others. */
+const AT_ONCE_MAX = 64;
+
 /**
- * Runs `fn` for 0 … count-1 in batches of doubling size (1, 2, 4, …), and stops after the first batch with a failure. If a quota refuses
+ * Runs `fn` for 0 … count-1: first one at a time, and one more with each success. After a failure it begins no more. If a quota refuses
  * every pod, this costs one request instead of `count` (upstream's `slowStartBatch`). Returns the number of successes and the first
  * failure.
  */
@@ -7,16 +10,25 @@ export async function slowStart(
   count: number,
   fn: (index: number) => Promise<void>,
 ): Promise<{ readonly succeeded: number; readonly error?: unknown }> {
+  const workers: Promise<void>[] = [];
+  let next = 0;
   let succeeded = 0;
-  for (let batch = 1, next = 0; next < count; batch *= 2) {
-    const size = Math.min(batch, count - next);
-    const outcomes = await Promise.allSettled(Array.from({ length: size }, (_, i) => fn(next + i)));
-    next += size;
-    const failed = outcomes.find((outcome) => outcome.status === 'rejected');
-    succeeded += outcomes.filter((outcome) => outcome.status === 'fulfilled').length;
-    if (failed !== undefined) return { succeeded, error: failed.reason };
-  }
-  return { succeeded };
+  const errors: unknown[] = [];
+  const work = async () => {
+    try {
+      while (next < count && errors.length === 0) {
+        await fn(next++);
+        succeeded++;
+        if (workers.length < AT_ONCE_MAX) workers.push(work());
+      }
+    } catch (error) {
+      errors.push(error);
+    }
+  };
+  workers.push(work());
+  // The list grows meanwhile.
+  for (const worker of workers) await worker;
+  return errors.length === 0 ? { succeeded } : { succeeded, error: errors[0] };
 }
 
 /** Runs everything at the same time, waits for all of it, and then throws the first error. */
