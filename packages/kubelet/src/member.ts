@@ -1,7 +1,7 @@
 import { type ComponentContext, type ComponentOptions, realClock } from '@kubelab/component-base';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { connectAsNode } from './certificates/client-identity.ts';
 import { readKubeletConfig } from './config-file.ts';
-import { Semaphore } from './core/semaphore.ts';
 import { kubeletFlags } from './flags.ts';
 import { findImageSources } from './images/image-sources.ts';
 import { createKubelet } from './kubelet.ts';

@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import type { Clock } from '@kubelab/component-base';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletClient } from '../kubelet/client.ts';
 import { type KubeletAddress, kubeletOf } from '../kubelet/locate.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -21,6 +22,8 @@ export interface Usage {
 /** Requests within this time share an answer. */
 const KEPT_MS = 1_000;
 const TIMEOUT_MS = 4_000;
+/** If a thousand kubelets were asked at once, most would not be heard in time. */
+const ASKED_MAX = 32;
 
 /** Reads the usage of nodes and their pods from the kubelets. */
 export class UsageReader {
@@ -29,6 +32,8 @@ export class UsageReader {
     string,
     { readonly atMs: number; readonly summary: Promise<Summary | undefined> }
   >();
+
+  readonly #turns = new Semaphore(ASKED_MAX);
 
   constructor(deps: { readonly kubelets: KubeletClient; readonly lookup: Lookup; readonly clock: Clock }) {
     this.#deps = deps;
@@ -49,7 +54,7 @@ export class UsageReader {
     for (const [name, { atMs }] of this.#kept) if (now - atMs > KEPT_MS) this.#kept.delete(name);
     const kept = this.#kept.get(key);
     if (kept !== undefined) return kept.summary;
-    const summary = this.#read(find).catch(() => undefined);
+    const summary = this.#turns.run(() => this.#read(find)).catch(() => undefined);
     this.#kept.set(key, { atMs: now, summary });
     return summary;
   }

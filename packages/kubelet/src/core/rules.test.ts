@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { nodeAffinityMatches, type Service } from '@kubelab/api';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { admit, groupsPolicyRefusal } from './admission.ts';
 import { Backoff, goDuration } from './backoff.ts';
 import { credentialsFor, parseDockerConfig } from './credentials.ts';
@@ -13,7 +14,6 @@ import { attemptOf, containerHash, containerName } from './names.ts';
 import { hostPortsOf, nftRules, planRoutes, wantedRoutes } from './node-network.ts';
 import { nodeStatus, parseCapacity } from './node-status.ts';
 import { containerResources, containerSecurity, nonRootProblem } from './resources.ts';
-import { Semaphore } from './semaphore.ts';
 import { serviceEnv } from './service-env.ts';
 import type { ContainerSpec, NodeObject, PodObject } from './types.ts';
 

@@ -1,8 +1,8 @@
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { Backoff } from '../core/backoff.ts';
 import { credentialsFor, parseDockerConfig } from '../core/credentials.ts';
 import { imageNameProblem, pullPolicyOf } from '../core/image-names.ts';
-import { Semaphore } from '../core/semaphore.ts';
 import type { ContainerSpec, PodEvent, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { ImageInfo, Runtime } from '../runtime/types.ts';

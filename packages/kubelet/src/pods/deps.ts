@@ -1,6 +1,6 @@
+import type { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../context.ts';
 import type { Backoff } from '../core/backoff.ts';
-import type { Semaphore } from '../core/semaphore.ts';
 import type { PodObject } from '../core/types.ts';
 import type { ImageManager } from '../images/image-manager.ts';
 import type { MirrorPods } from '../manifests/mirror-pods.ts';

@@ -71,14 +71,9 @@ async function relistUntil(options: PlegOptions, ended: Promise<void>, signal: A
 }
 
 async function answer<T>({ clock }: PlegOptions, promise: Promise<T>): Promise<T> {
-  const answered = new AbortController();
-  const tooLate = clock.sleep(ANSWER_MS_MAX, answered.signal).then(() => {
-    throw new Error(`the container runtime has not answered for ${ANSWER_MS_MAX / 1000} s`);
-  });
-  tooLate.catch(() => undefined); // the runtime has answered, so the time-out no longer matters
-  try {
-    return await Promise.race([promise, tooLate]);
-  } finally {
-    answered.abort();
-  }
+  const tooLate = Promise.withResolvers<never>();
+  const timer = clock.setTimer(ANSWER_MS_MAX, () =>
+    tooLate.reject(new Error(`the container runtime has not answered for ${ANSWER_MS_MAX / 1000} s`)),
+  );
+  return Promise.race([promise, tooLate.promise]).finally(() => timer.cancel());
 }

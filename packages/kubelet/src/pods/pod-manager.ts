@@ -1,7 +1,7 @@
 import { isMirrorPod, MEMBERS_SCHEDULER, Pod, Service } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { Backoff } from '../core/backoff.ts';
-import { Semaphore } from '../core/semaphore.ts';
 import { serviceEnv } from '../core/service-env.ts';
 import { isStaticPod } from '../core/static-pod.ts';
 import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';

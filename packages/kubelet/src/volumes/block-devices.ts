@@ -1,6 +1,6 @@
 import { mkdir, readdir, readlink, realpath, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Semaphore } from '../core/semaphore.ts';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { runCommand } from '../network/commands.ts';
 import { detachLoop, loopDevice, loopOf } from './loop-devices.ts';
 import { VolumeError } from './volume-error.ts';

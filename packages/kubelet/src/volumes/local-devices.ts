@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
-import { Semaphore } from '../core/semaphore.ts';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { runCommand } from '../network/commands.ts';
 import { loopDevice } from './loop-devices.ts';
 import { PodMounts } from './pod-mounts.ts';

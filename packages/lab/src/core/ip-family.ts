@@ -2,7 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { addressAt, type IpFamily, ipFamilyOf, parseNetwork, splitList } from '@kubelab/component-base/ip';
-import type { LabPlan, MemberPlan } from './plan.ts';
+import { type LabPlan, type MemberPlan, NODES_MAX } from './plan.ts';
 import type { LabIpFamily, LabNetwork } from './settings.ts';
 
 export const IP_FAMILIES = ['ipv4', 'ipv6', 'dual'] as const satisfies readonly LabIpFamily[];
@@ -31,16 +31,15 @@ export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined
   return { clusterCidr: pods.join(','), serviceCidr: services.join(',') };
 }
 
-/** The default pod networks have room for this many nodes. */
-const DEFAULT_ROOM = 256;
+/** These have room for 1,024 nodes, and the default ones for 256. */
 const WIDE_POD_CIDRS: Readonly<Record<string, string>> = {
   [DEFAULT_POD_CIDRS.IPv4]: '10.244.0.0/14',
   [DEFAULT_POD_CIDRS.IPv6]: 'fd00:10:244::/54',
 };
 
-/** Widens default pod networks that are too small for so many nodes. The wider ones contain them, so no node's network changes. */
+/** Widens the default pod networks for a lab of very many nodes. The wider ones contain them, so no node's network changes. */
 export function withRoomFor(nodeCount: number, clusterCidr: string): string {
-  if (nodeCount <= DEFAULT_ROOM) return clusterCidr;
+  if (nodeCount <= NODES_MAX) return clusterCidr;
   return splitList(clusterCidr)
     .map((cidr) => WIDE_POD_CIDRS[cidr] ?? cidr)
     .join(',');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { SMALL_LAB, testAllocator, testPlan } from '../testing/plans.ts';
+import { memberCommand } from './member-command.ts';
 import { asRanges, listNames, namesOf } from './member-ranges.ts';
 import { membersOf } from './plan.ts';
 import { extendPlan } from './planning.ts';
@@ -26,11 +27,25 @@ suite('many nodes', () => {
     assert.ok(testPlan({ nodes: 6 }).members.every(({ process }) => process === undefined));
   });
 
-  test("default pod networks are widened for more than 256 nodes, and a user's own stay", () => {
-    assert.equal(hollow(256).clusterCidr, '10.244.0.0/16');
-    const large = { driver: 'hollow', nodes: 257 } as const;
+  test("default pod networks are widened for more than 100 nodes, and a user's own stay", () => {
+    assert.equal(hollow(100).clusterCidr, '10.244.0.0/16');
+    const large = { driver: 'hollow', nodes: 101 } as const;
     assert.equal(testPlan({ ...large, ipFamily: 'dual' }).clusterCidr, '10.244.0.0/14,fd00:10:244::/54');
     assert.equal(testPlan({ ...large, network: { podSubnet: '10.0.0.0/12' } }).clusterCidr, '10.0.0.0/12');
+  });
+
+  test('the nodes of a large new lab have a pod network each, and later ones wait for theirs', () => {
+    const request = { ...SMALL_LAB, driver: 'hollow', ipFamily: 'dual' } as const;
+    const plan = extendPlan(
+      testPlan({ ...request, nodes: 999 }),
+      { ...request, nodes: 1000 },
+      testAllocator(),
+    );
+    const networks = membersOf(plan, 'node').map((node) =>
+      memberCommand(plan, node, { config: '', data: '' }).find((word) => word.startsWith('--pod-cidr=')),
+    );
+    assert.equal(new Set(networks).size, 1000);
+    assert.deepEqual(networks.slice(-2), ['--pod-cidr=10.244.25.0/24,fd00:10:244:19::/64', undefined]);
   });
 
   test('Leases last longer in labs of more than 100 nodes', () => {

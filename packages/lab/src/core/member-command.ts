@@ -381,7 +381,9 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks
     'images-endpoint': images === undefined ? plan.joined?.images : `https://${inside(images, 'https')}`,
     'removed-pod-logs-max': plan.keptLogs,
     'pod-cidr':
-      hostedBy(plan, member.name).length === 0 ? undefined : fixedPodCidr(plan.clusterCidr, member.index),
+      member.hasFixedPodCidr !== true && hostedBy(plan, member.name).length === 0
+        ? undefined
+        : fixedPodCidr(plan.clusterCidr, member.index),
     'registry-forward': registryForward(images) ?? plan.joined?.registryForward,
     'published-web-ports': publishedWebPorts(plan),
     'bootstrap-kubeconfig': plan.joined === undefined ? undefined : `${paths.config}/bootstrap-kubelet.conf`,

@@ -114,6 +114,8 @@ export interface MemberPlan {
   readonly host?: string | undefined;
   /** The name of the process that the member shares with others. Absent if it has its own. */
   readonly process?: string | undefined;
+  /** True if the node registers with the pod network that its number gives, and does not wait for one. */
+  readonly hasFixedPodCidr?: boolean | undefined;
   /** Ports that the lab's registry had before it was restored. The names of images keep them. */
   readonly formerRegistryPorts?: readonly number[] | undefined;
   /** Additional settings of a node. */

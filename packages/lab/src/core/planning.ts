@@ -11,6 +11,7 @@ import {
   type MemberKind,
   type MemberPlan,
   membersOf,
+  NODES_MAX,
   nthAddress,
 } from './plan.ts';
 import type {
@@ -147,6 +148,8 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     node: hosts + request.nodes,
     dashboard: 1,
   };
+  // A node that is Ready when it registers needs half the writes. Only in a new lab are all networks known to be free.
+  const fixesPodCidrs = isNew && request.nodes > NODES_MAX && request.network === undefined;
   const added = MEMBER_KINDS.flatMap((kind) => {
     const have = countOf(plan, kind);
     const missing = Math.max(0, wanted[kind] - have);
@@ -164,7 +167,8 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
               withFreePorts(request.nodeSettings?.[index - hosts - 1], allocate),
               request.kubeletExtraArgs,
             );
-      return node === undefined ? member : { ...member, node };
+      const placed = fixesPodCidrs ? { ...member, hasFixedPodCidr: true } : member;
+      return node === undefined ? placed : { ...placed, node };
     });
   });
   return {

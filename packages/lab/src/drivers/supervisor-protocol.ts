@@ -30,7 +30,8 @@ export function askSupervisor(
     );
     connection.on('error', (error) => {
       const code = 'code' in error ? error.code : undefined;
-      if (code === 'ENOENT' || code === 'ECONNREFUSED' || code === 'ECONNRESET') resolve(undefined);
+      // The last two come from a supervisor that ends at this moment.
+      if (['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(String(code))) resolve(undefined);
       else reject(error);
     });
   });

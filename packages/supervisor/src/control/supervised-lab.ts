@@ -65,8 +65,10 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
     async usage() {
       const { plan, driver } = await openFolder(folder);
       const states = await driver.status({ plan, folder });
-      // Members that run as pods are measured by their node.
-      const own = plan.members.filter(({ host }) => host === undefined);
+      // Members that run as pods are measured by their node, and no pod represents a hollow node.
+      const own = plan.members.filter(
+        ({ host, kind }) => host === undefined && (kind !== 'node' || plan.driver !== 'hollow'),
+      );
       return meter.measure(
         own.flatMap((member) => {
           const pid = states.get(member.name)?.pid;

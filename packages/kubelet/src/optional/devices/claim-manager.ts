@@ -2,7 +2,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { ResourceClaim, type ResourceStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
-import { Semaphore } from '../../core/semaphore.ts';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { ContainerSpec, PodObject } from '../../core/types.ts';
 import { retryForbidden } from '../../volumes/retry-forbidden.ts';
 import type { ClaimName, DraDriver, PreparedDevice } from './dra-driver.ts';
