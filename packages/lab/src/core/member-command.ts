@@ -225,7 +225,7 @@ function nodePortForwards(plan: LabPlan): string[] {
 function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
   // Nobody takes over from a member that is the only one of its kind. On a busy machine it would give up its work for nothing.
   const isAlone = membersOf(plan, member.kind).length === 1;
-  const { leaderElection } = clocksOf(isAlone ? 'kubernetes' : plan.timings);
+  const { leaderElection } = isAlone ? clocksOf('kubernetes') : clocksOfLab(plan);
   return flagList({
     kubeconfig: `${paths.config}/${member.kind}.conf`,
     ...servingPort(member),

@@ -73,7 +73,7 @@ export function clocksOf(timings: Timings): Clocks {
   return timings === 'light' ? withSlowerNodes(SLOWDOWN_MAX) : CLOCKS[timings];
 }
 
-/** The timings of this lab. Those of nodes are slower with more than 100 of them. */
+/** The timings of this lab. They are slower with more than 100 nodes. */
 export function clocksOfLab(plan: LabPlan): Clocks {
   const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));
   return plan.timings === 'lab' && slowdown > 1 ? withSlowerNodes(slowdown) : clocksOf(plan.timings);
@@ -83,6 +83,8 @@ function withSlowerNodes(slowdown: number): Clocks {
   const clocks = CLOCKS.lab;
   return {
     ...clocks,
+    // A leader that is only busy must not be replaced, as its successor would have to read everything anew.
+    leaderElection: CLOCKS.kubernetes.leaderElection,
     nodeLease: clocks.nodeLease * slowdown,
     nodeStatusUpdate: clocks.nodeStatusUpdate * slowdown,
     nodeMonitorPeriodMs: clocks.nodeMonitorPeriodMs * slowdown,
