@@ -3,6 +3,7 @@ import { followCutFile } from './cut-off.ts';
 import { type FlagSpecs, UsageError } from './flags.ts';
 import { errorMessage } from './log.ts';
 import { type ComponentOptions, prepareMember } from './member.ts';
+import { freeCompilationsEarly, isTuned } from './tuning.ts';
 
 const STOP_TIMEOUT_MS = 30_000;
 
@@ -34,6 +35,8 @@ export async function runComponent<const S extends FlagSpecs>(
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
     // Node would only keep what it has compiled at an orderly end, too late for the other members of this kind.
     flushCompileCache();
+    // This comes after the start, because V8 uses no cached code that was compiled under other flags.
+    if (isTuned) freeCompilationsEarly();
   } catch (err) {
     if (signal.aborted) return;
     const wrong = wrongFlag(err, flags);
