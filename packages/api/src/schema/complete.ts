@@ -17,11 +17,13 @@ export function complete(definitionName: string, object: Record<string, unknown>
   const definition = definitionOf(definitionName);
   // A custom resource only has its own fields and the defaults of its schema.
   if (definition.conform !== undefined) return;
-  for (const name of requiredOf(definition)) {
-    const field = definition.fields.get(name);
-    if (field !== undefined && object[name] === undefined) fill(object, name, field);
+  for (const [name, field] of requiredOf(definition))
+    if (object[name] === undefined) fill(object, name, field);
+  for (const name of Object.keys(object)) {
+    const value = object[name];
+    const field = typeof value === 'object' ? definition.fields.get(name) : undefined;
+    if (field !== undefined) completeValue(field, value);
   }
-  for (const [name, field] of definition.fields) completeValue(field, object[name]);
 }
 
 function completeValue(field: Field, value: unknown): void {
@@ -31,11 +33,21 @@ function completeValue(field: Field, value: unknown): void {
   for (const item of Object.values(value)) completeValue(items, item);
 }
 
-function requiredOf(definition: Definition): Set<string> {
-  const required = new Set(definition.required);
-  const hasMetadata = definition.fields.get('metadata')?.ref === 'ObjectMeta';
-  if (hasMetadata && definition.fields.has('spec')) required.add('spec');
-  if (hasMetadata && definition.gvk !== undefined) required.add('metadata');
+const requiredBy = new WeakMap<Definition, ReadonlyMap<string, Field>>();
+
+function requiredOf(definition: Definition): ReadonlyMap<string, Field> {
+  const known = requiredBy.get(definition);
+  if (known !== undefined) return known;
+  const { fields, gvk } = definition;
+  const names = [...definition.required];
+  if (fields.get('metadata')?.ref === 'ObjectMeta')
+    names.push('spec', ...(gvk === undefined ? [] : ['metadata']));
+  const required = new Map<string, Field>();
+  for (const name of names) {
+    const field = fields.get(name);
+    if (field !== undefined) required.set(name, field);
+  }
+  requiredBy.set(definition, required);
   return required;
 }
 
