@@ -11,8 +11,10 @@ export {
 } from './codec/index.ts';
 export {
   encodeProtobuf,
-  encodeProtobufList,
+  encodeProtobufItem,
+  messageOfItem,
   protobufBody,
+  protobufListHead,
   protobufOf,
   protobufWatchFrame,
 } from './codec/encode-protobuf.ts';

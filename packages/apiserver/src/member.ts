@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ComponentContext, type ComponentOptions, UsageError } from '@kubelab/component-base';
+import { type ComponentContext, type ComponentOptions, isTuned, UsageError } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import type { ClientTls } from '@kubelab/rpc';
 import { readIfGiven } from './flag-files.ts';
@@ -12,12 +12,16 @@ import { upgradeHandler } from './http/upgrade.ts';
 import { OTHER_FLAGS } from './other-flags.ts';
 import { ApiServer } from './server.ts';
 import { createEtcdStore } from './store/etcd-store.ts';
+import { keepHeapSmall } from './tuning/small-heap.ts';
 
 export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',
   summary: 'The API server serves the Kubernetes API by REST and gRPC, and keeps all objects in etcd.',
   flags: { ...OTHER_FLAGS, ...FLAGS },
-  start: startApiServer,
+  async start(context) {
+    await startApiServer(context);
+    if (isTuned && context.hasOwnProcess) keepHeapSmall();
+  },
 };
 
 /** Members that run in the server's process, and have its gRPC port on loopback to themselves. */

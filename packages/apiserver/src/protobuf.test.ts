@@ -117,3 +117,26 @@ test('a watch sends length-delimited events, each around a whole body', async ()
   assert.equal(object.metadata.name, 'watched');
   response.watcher.close('stopped');
 });
+
+test('watches of one form share the frame of an event, and those of other forms have their own', async () => {
+  const version = (await api.ask(`GET ${CONFIG_MAPS}`)).json.metadata.resourceVersion;
+  const forms = [TYPE, TYPE + METADATA, 'application/json', `application/json${METADATA}`];
+  const path = `GET ${CONFIG_MAPS}?watch=1&resourceVersion=${version}`;
+  const watches = await Promise.all(
+    [...forms, ...forms].map((accept) => api.raw(path, { headers: { accept } })),
+  );
+  await api.make(CONFIG_MAPS, { metadata: { name: 'shared' }, data: { k: 'the content' } });
+  const frames: Uint8Array[] = [];
+  for (const response of watches) {
+    assert.ok(response.kind === 'watch');
+    await response.watcher.wait();
+    frames.push(...response.watcher.take().map((event) => response.encoder.frame(event)));
+    response.watcher.close('stopped');
+  }
+  for (const [index, form] of forms.entries()) {
+    const frame = Buffer.from(frames[index] ?? []);
+    assert.equal(frames[index + forms.length], frames[index], form);
+    assert.equal(frame.includes('k8s\0'), form.startsWith(TYPE), form);
+    assert.equal(frame.includes('the content'), !form.endsWith(METADATA), form);
+  }
+});

@@ -30,24 +30,51 @@ export function encodeProtobuf(definitionName: string, object: object): Buffer {
 /** The lists of all kinds have the same two fields. */
 export const LIST_MESSAGE = 'v1.PartialObjectMetadataList';
 
-/** The message of a list whose items are already encoded. */
-export function encodeProtobufList(metadata: object, items: readonly Uint8Array[]): Buffer {
-  return written((writer) => writeFields(writer, LIST_MESSAGE, { metadata, items }));
+const ITEMS_FIELD = 2;
+
+interface Type {
+  readonly apiVersion: string;
+  readonly kind: string;
+}
+
+/** `encodeProtobuf` with the tag and the length that precede an item of a list. */
+export function encodeProtobufItem(definitionName: string, object: object): Buffer {
+  return written((writer) => writeValue(writer, ITEMS_FIELD, definitionName, object));
+}
+
+/** The message in the result of `encodeProtobufItem`. */
+export function messageOfItem(item: Buffer): Buffer {
+  let at = 1;
+  while ((item[at] ?? 0) > 0x7f) at++;
+  return item.subarray(at + 1);
+}
+
+/** The beginning of a list's complete body. The rest is its items, one after the other. */
+export function protobufListHead(type: Type, metadata: object, items: readonly Uint8Array[]): Buffer {
+  const itemsLength = items.reduce((length, item) => length + item.length, 0);
+  return written((writer) => {
+    writeFields(writer, LIST_MESSAGE, { metadata });
+    writeEnvelope(writer, type, writer.length + itemsLength);
+  });
 }
 
 /** A complete body: `k8s\0` and a `runtime.Unknown` that contains the message. */
-export function protobufBody(
-  { apiVersion, kind }: { readonly apiVersion: string; readonly kind: string },
-  message: Uint8Array,
-): Buffer {
+export function protobufBody(type: Type, message: Uint8Array): Buffer {
   return written((writer) => {
-    writeBytes(writer, 2, message);
-    const end = writer.length;
-    writeText(writer, 2, kind);
-    writeText(writer, 1, apiVersion);
-    finishMessage(writer, 1, end);
-    writer.raw(MAGIC);
+    writer.raw(message);
+    writeEnvelope(writer, type, message.length);
   });
+}
+
+/** Writes all that precedes the message of a body. */
+function writeEnvelope(writer: ProtobufWriter, { apiVersion, kind }: Type, messageLength: number): void {
+  writer.varint(messageLength);
+  writeTag(writer, 2, LENGTH_DELIMITED);
+  const end = writer.length;
+  writeText(writer, 2, kind);
+  writeText(writer, 1, apiVersion);
+  finishMessage(writer, 1, end);
+  writer.raw(MAGIC);
 }
 
 const MAGIC = Buffer.from('k8s\0');
@@ -123,7 +150,6 @@ function writeValue(writer: ProtobufWriter, number: number, type: string, value:
       writer.double(Number(value));
       return writeTag(writer, number, FIXED_64);
     default: {
-      if (value instanceof Uint8Array) return writeBytes(writer, number, value);
       const end = writer.length;
       const form = valueForm(type);
       writeFields(writer, type, form === undefined ? (value ?? {}) : form.toMessage(value));

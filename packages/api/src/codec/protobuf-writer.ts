@@ -23,9 +23,11 @@ export class ProtobufWriter {
     this.#at = this.#buffer.length;
   }
 
-  /** A copy of the written bytes. */
+  /** A copy of the written bytes. It has memory of its own, because a cache that kept a part of Node's pool would keep all of it. */
   bytes(): Buffer {
-    return Buffer.from(this.#buffer.subarray(this.#at));
+    const copy = Buffer.allocUnsafeSlow(this.length);
+    this.#buffer.copy(copy, 0, this.#at);
+    return copy;
   }
 
   /** Negative numbers take ten bytes, because they are two's complement in 64 bits. */

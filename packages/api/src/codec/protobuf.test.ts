@@ -7,7 +7,14 @@ import type { KubeObject } from '../meta.ts';
 import { definitionNames, definitionOf } from '../schema/table.ts';
 import { everyResource, type ServedResource } from '../scheme.ts';
 import { anyObject, randomFrom } from '../testing/index.ts';
-import { encodeProtobuf, encodeProtobufList, LIST_MESSAGE, protobufBody } from './encode-protobuf.ts';
+import {
+  encodeProtobuf,
+  encodeProtobufItem,
+  LIST_MESSAGE,
+  messageOfItem,
+  protobufBody,
+  protobufListHead,
+} from './encode-protobuf.ts';
 import { decodeObject } from './index.ts';
 import { decodeProtobuf } from './protobuf.ts';
 import { messageNames, protobufMessage } from './protobuf-table.ts';
@@ -98,11 +105,25 @@ test('every list is written alike: its metadata, then its items', () => {
       name,
     );
   }
-  const items = ['a', 'b'].map((name) => encodeProtobuf('Pod', { metadata: { name } }));
-  assert.deepEqual(decodeProtobuf('PodList', encodeProtobufList({ resourceVersion: '7' }, items)), {
-    metadata: { resourceVersion: '7' },
-    items: [{ metadata: { name: 'a' } }, { metadata: { name: 'b' } }],
-  });
+});
+
+test('a list that is joined from its head and its items is the list encoded at once', () => {
+  const type = { apiVersion: 'v1', kind: 'PodList' };
+  const metadata = { resourceVersion: '7' };
+  fc.assert(
+    fc.property(fc.array(fc.nat({ max: 20_000 })), (lengths) => {
+      const pods = lengths.map((length) => ({ metadata: { name: 'x'.repeat(length) } }));
+      const items = pods.map((pod) => encodeProtobufItem('Pod', pod));
+      assert.deepEqual(
+        Buffer.concat([protobufListHead(type, metadata, items), ...items]),
+        protobufBody(type, encodeProtobuf('PodList', { metadata, items: pods })),
+      );
+      assert.deepEqual(
+        items.map(messageOfItem),
+        pods.map((pod) => encodeProtobuf('Pod', pod)),
+      );
+    }),
+  );
 });
 
 test('integers, texts and times keep their value at the ends of their range', () => {

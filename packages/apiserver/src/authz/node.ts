@@ -1,7 +1,7 @@
 import { parseFieldSelector, PersistentVolumeClaim, Pod, ResourceSlice, type Volume } from '@kubelab/api';
 import { nodeOf, type User } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
-import { BY_NODE } from '../registry/read.ts';
+import { BY_NODE } from '../registry/selection.ts';
 import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
 import { NODE_RULES } from './policy/node-rules.ts';
 import { ruleAllows } from './rules.ts';

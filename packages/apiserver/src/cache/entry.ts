@@ -1,4 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
+import { encodeProtobufItem } from '@kubelab/api/server';
 import { findManagedFields } from './managed-fields-text.ts';
 import { parseWithoutNulls, withNulls } from './nulls.ts';
 
@@ -21,6 +22,8 @@ export class CacheEntry {
   readonly #frameType: WatchEventType;
   readonly #managed: ManagedText | undefined;
   #object: KubeObject | undefined;
+  #labels: Readonly<Record<string, string>> | undefined;
+  #protobuf: { readonly of: string; readonly item: Buffer } | undefined;
   #fields: { readonly of: string; readonly values: Readonly<Record<string, string>> } | undefined;
 
   private constructor(
@@ -135,19 +138,40 @@ export class CacheEntry {
     return new CacheEntry(this.key, revision, { frame, type, managed });
   }
 
+  /** Selectors read all objects, so they keep only labels and fields: a parsed object is several times as large as its text. */
+  get labels(): Readonly<Record<string, string>> {
+    this.#labels ??= (this.#object ?? this.copy()).metadata.labels ?? {};
+    return this.#labels;
+  }
+
   /** The values of the selectable fields, which depend on the version. They are cached for the next reader of the same version. */
   fields(
     apiVersion: string,
     compute: (object: KubeObject) => Record<string, string>,
   ): Readonly<Record<string, string>> {
-    if (this.#fields?.of !== apiVersion) this.#fields = { of: apiVersion, values: compute(this.object) };
+    if (this.#fields?.of !== apiVersion)
+      this.#fields = { of: apiVersion, values: compute(this.#object ?? this.copy()) };
     return this.#fields.values;
   }
 
-  /** Frees the parsed object, because old versions are kept for watches but rarely read. */
+  /** The complete object as an item of a protobuf list. It is encoded for its first reader, and kept. */
+  protobuf(schema: string): Buffer {
+    if (this.#protobuf?.of !== schema)
+      this.#protobuf = { of: schema, item: encodeProtobufItem(schema, this.whole()) };
+    return this.#protobuf.item;
+  }
+
+  /** Frees the parsed object. The next reader of `object` parses the text again. */
+  releaseObject(): void {
+    this.#object = undefined;
+  }
+
+  /** Frees all but the text, because old versions are kept for watches but rarely read. */
   release(): void {
     this.#object = undefined;
+    this.#labels = undefined;
     this.#fields = undefined;
+    this.#protobuf = undefined;
   }
 }
 

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '@kubelab/api';
+import type { KubeObject } from '@kubelab/api';
+import { encodeProtobufItem } from '@kubelab/api/server';
 import * as fc from 'fast-check';
 import { type CacheEntry, encodeForStore } from './entry.ts';
 import { ResourceCache } from './resource-cache.ts';
-import type { Watcher } from './watcher.ts';
+import type { Watcher, WatchFilter } from './watcher.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-function stored(step: string, nodeName?: string): Buffer {
+function stored(step: string): Buffer {
   const metadata = {
     name: 'p',
     namespace: 'ns',
@@ -17,7 +18,7 @@ function stored(step: string, nodeName?: string): Buffer {
     creationTimestamp: '',
     labels: { step },
   };
-  return encodeForStore({ kind: 'Pod', apiVersion: 'v1', metadata, spec: { nodeName, containers: [] } } as Pod);
+  return encodeForStore({ kind: 'Pod', apiVersion: 'v1', metadata });
 }
 
 test('the entry of a write is shared with the event of the same revision, and with no other', () => {
@@ -34,27 +35,56 @@ test('the entry of a write is shared with the event of the same revision, and wi
   assert.deepEqual(cache.get('ns/p')?.bytes, later.bytes);
 });
 
-test('a watch that names its node gets the same events as one that only filters', () => {
-  const node = fc.constantFrom('a', 'b', undefined);
-  const step = fc.record({
-    op: fc.constantFrom('put', 'delete', 'open', 'close'),
-    key: fc.constantFrom('p', 'q'),
-    node,
-  });
+const changeOf = fc.record({
+  op: fc.constantFrom('put', 'delete', 'open', 'close'),
+  key: fc.constantFrom('ns/p', 'ns/q'),
+  step: fc.constantFrom('a', 'b', 'c'),
+});
+const changes = fc.array(changeOf, { size: 'medium' });
+
+test('a watch that is found by an index gets the events of one that checks every change', () => {
+  const eventsOf = (watcher: Watcher) =>
+    watcher.take().map((event) => 'entry' in event && event.entry.frame(event.type).toString());
   fc.assert(
-    fc.property(fc.array(step, { size: 'medium' }), (steps) => {
+    fc.property(changes, (given) => {
       const cache = new ResourceCache();
-      const pairs: Watcher[][] = [];
-      for (const [i, { op, key, node: nodeName }] of steps.entries()) {
-        const matches = ({ object }: CacheEntry) =>
-          nodeName === undefined || (object as Pod).spec.nodeName === nodeName;
-        const open = (named: string | undefined) =>
-          cache.watchFromNow(i, { keyPrefix: '', nodeName: named, matches }, { wantsBookmarks: false });
-        if (op === 'put') cache.put(key, i + 1, stored(op, nodeName), 0);
+      cache.addIndex('step', ({ metadata }) => [metadata.labels?.['step'] ?? '']);
+      const pairs: [indexed: Watcher, plain: Watcher][] = [];
+      for (const [i, { op, key, step }] of given.entries()) {
+        const matches = ({ labels }: CacheEntry) => labels['step'] === step;
+        const open = (indexed: WatchFilter['indexed']) =>
+          cache.watchFromNow(i, { keyPrefix: '', indexed, matches }, { wantsBookmarks: false });
+        if (op === 'put') cache.put(key, i + 1, stored(step), 0);
         if (op === 'delete') cache.delete(key, i + 1, 0);
-        if (op === 'open') pairs.push([open(nodeName), open(undefined)]);
+        if (op === 'open') pairs.push([open({ index: 'step', value: step }), open(undefined)]);
         if (op === 'close') for (const watcher of pairs.shift() ?? []) watcher.close('stopped');
-        for (const [named, plain] of pairs) assert.deepEqual(named?.take(), plain?.take());
+        for (const [indexed, plain] of pairs) assert.deepEqual(eventsOf(indexed), eventsOf(plain));
+        assert.deepEqual(
+          new Set(cache.byIndex('step', step).map((entry) => entry.key)),
+          new Set(
+            cache
+              .list()
+              .filter(matches)
+              .map((entry) => entry.key),
+          ),
+        );
+      }
+    }),
+  );
+});
+
+test('the labels and the protobuf that entries keep are those of their present text', () => {
+  fc.assert(
+    fc.property(changes, (given) => {
+      const cache = new ResourceCache();
+      for (const [i, { op, key, step }] of given.entries()) {
+        if (op === 'put') cache.put(key, i + 1, stored(step), 0);
+        if (op === 'delete') cache.delete(key, i + 1, 0);
+        for (const entry of cache.list()) {
+          const object = JSON.parse(Buffer.concat(entry.wholeBytes).toString()) as KubeObject;
+          assert.deepEqual(entry.labels, object.metadata.labels);
+          assert.deepEqual(entry.protobuf('Pod'), encodeProtobufItem('Pod', object));
+        }
       }
     }),
   );

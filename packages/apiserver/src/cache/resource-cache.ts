@@ -1,23 +1,25 @@
-import type { KubeObject, Pod } from '@kubelab/api';
+import type { KubeObject } from '@kubelab/api';
 import { CacheEntry, type WatchEventType } from './entry.ts';
 import { type CacheEvent, History } from './history.ts';
 import { SortedKeys } from './sorted-keys.ts';
-import { type WatchEnd, Watcher, type WatchFilter } from './watcher.ts';
+import { Change, type WatchEnd, Watcher, type WatchFilter } from './watcher.ts';
 
 export type IndexFunction = (object: KubeObject) => readonly string[];
 
 const SAMPLES_MAX = 10;
+const EVERY_CHANGE = '';
 
 /** All objects of one resource as of the newest event, and its open watches. */
 export class ResourceCache {
   readonly #entries = new Map<string, CacheEntry>();
   readonly #keys = new SortedKeys();
   readonly #watchers = new Set<Watcher>();
-  /** The same watches by the node whose pods they follow, so that a pod's event is not offered to every kubelet. */
-  readonly #watchersByNode = new Map<string | undefined, Set<Watcher>>();
+  /** The same watchers by the changes that may concern them: all, or those of one topic. */
+  readonly #watchersByTopic = new Map<string, Set<Watcher>>();
   readonly #indexFunctions = new Map<string, IndexFunction>();
-  /** index name → value → keys */
-  readonly #indexes = new Map<string, Map<string, Set<string>>>();
+  /** A topic is one value of one index: `spec.nodeName=node-1`. */
+  readonly #keysByTopic = new Map<string, Set<string>>();
+  readonly #topicsByKey = new Map<string, readonly string[]>();
   #history = new History(0);
   /** Keys whose values exist but cannot be read, with the reason. */
   readonly #unreadable = new Map<string, string>();
@@ -33,7 +35,6 @@ export class ResourceCache {
   /** Must be called before the first load. */
   addIndex(name: string, values: IndexFunction): void {
     this.#indexFunctions.set(name, values);
-    this.#indexes.set(name, new Map());
   }
 
   get(key: string): CacheEntry | undefined {
@@ -80,7 +81,7 @@ export class ResourceCache {
   }
 
   byIndex(index: string, value: string): CacheEntry[] {
-    const keys = this.#indexes.get(index)?.get(value);
+    const keys = this.#keysByTopic.get(topicOf(index, value));
     if (keys === undefined) return [];
     const found: CacheEntry[] = [];
     for (const key of keys) {
@@ -97,10 +98,12 @@ export class ResourceCache {
     this.#entries.clear();
     this.#unreadable.clear();
     this.#written.clear();
-    for (const index of this.#indexes.values()) index.clear();
+    this.#keysByTopic.clear();
+    this.#topicsByKey.clear();
     for (const entry of entries) {
       this.#entries.set(entry.key, entry);
-      this.#index(entry, true);
+      this.#addToIndexes(entry);
+      entry.releaseObject();
     }
     this.#keys.reset(this.#entries.keys());
     this.#history = new History(revision);
@@ -113,7 +116,7 @@ export class ResourceCache {
   putUnreadable(key: string, reason: string): void {
     const previous = this.#entries.get(key);
     if (previous !== undefined) {
-      this.#index(previous, false);
+      this.#removeFromIndexes(key);
       this.#entries.delete(key);
       this.#keys.delete(key);
     }
@@ -149,26 +152,19 @@ export class ResourceCache {
         ? written
         : CacheEntry.fromStored(key, revision, value, previous === undefined ? 'ADDED' : 'MODIFIED');
     if (previous === undefined) this.#keys.add(key);
-    else this.#index(previous, false);
     this.#entries.set(key, entry);
-    this.#index(entry, true);
-    this.#publish({ type: 'put', revision, entry, previous, atMs });
+    const topics = [...this.#removeFromIndexes(key), ...this.#addToIndexes(entry)];
+    this.#publish({ type: 'put', revision, entry, previous, atMs }, topics);
   }
 
   delete(key: string, revision: number, atMs: number): void {
     this.#unreadable.delete(key);
     const previous = this.#entries.get(key);
     if (previous === undefined) return;
-    this.#index(previous, false);
     this.#entries.delete(key);
     this.#keys.delete(key);
-    this.#publish({
-      type: 'delete',
-      revision,
-      entry: previous.atRevision(revision, 'DELETED'),
-      previous,
-      atMs,
-    });
+    const entry = previous.atRevision(revision, 'DELETED');
+    this.#publish({ type: 'delete', revision, entry, previous, atMs }, this.#removeFromIndexes(key));
   }
 
   /** Starts a watch for changes after `revision`; undefined if its history was dropped. */
@@ -180,7 +176,7 @@ export class ResourceCache {
     const missed = this.#history.since(revision);
     if (missed === undefined) return undefined;
     const watcher = this.#open({ filter, afterRevision: revision, initial: [], ...options });
-    for (const event of missed) watcher.offer(event);
+    for (const event of missed) watcher.offer(new Change(event));
     return watcher;
   }
 
@@ -207,45 +203,59 @@ export class ResourceCache {
   }
 
   #open(options: Omit<ConstructorParameters<typeof Watcher>[0], 'onClose'>): Watcher {
-    const { nodeName } = options.filter;
-    const alike = this.#watchersByNode.get(nodeName) ?? new Set();
+    const { indexed } = options.filter;
+    const topic = indexed === undefined ? EVERY_CHANGE : topicOf(indexed.index, indexed.value);
     const onClose = (closed: Watcher) => {
       this.#watchers.delete(closed);
-      if (alike.delete(closed) && alike.size === 0) this.#watchersByNode.delete(nodeName);
+      removeFrom(this.#watchersByTopic, topic, closed);
     };
     const watcher = new Watcher({ ...options, onClose });
     this.#watchers.add(watcher);
-    this.#watchersByNode.set(nodeName, alike.add(watcher));
+    addTo(this.#watchersByTopic, topic, watcher);
     return watcher;
   }
 
-  #publish(event: CacheEvent): void {
+  /** `topics` are those of the object before and after the change. */
+  #publish(event: CacheEvent, topics: readonly string[]): void {
     this.#version++;
     this.#history.push(event);
-    for (const node of this.#nodesConcerned(event))
-      for (const watcher of this.#watchersByNode.get(node) ?? []) watcher.offer(event);
+    const change = new Change(event);
+    for (const topic of new Set(topics).add(EVERY_CHANGE))
+      for (const watcher of this.#watchersByTopic.get(topic) ?? []) watcher.offer(change);
     event.previous?.release();
-    if (event.type === 'delete') event.entry.release();
+    // Most objects are not read by the server itself before their next change.
+    event.entry.releaseObject();
   }
 
-  /** Undefined stands for the watches that name no node. Without others the event's object need not be parsed. */
-  #nodesConcerned({ entry, previous }: CacheEvent): Iterable<string | undefined> {
-    if (this.#watchersByNode.size === Number(this.#watchersByNode.has(undefined))) return [undefined];
-    return new Set([
-      undefined,
-      ...[entry, previous].map((each) => (each?.object as Pod | undefined)?.spec?.nodeName),
-    ]);
+  /** Returns the entry's topics. */
+  #addToIndexes(entry: CacheEntry): readonly string[] {
+    const topics: string[] = [];
+    for (const [name, values] of this.#indexFunctions)
+      for (const value of values(entry.object)) topics.push(topicOf(name, value));
+    for (const topic of topics) addTo(this.#keysByTopic, topic, entry.key);
+    // A copy has no room to grow, which would be most of its size.
+    if (topics.length > 0) this.#topicsByKey.set(entry.key, topics.slice());
+    return topics;
   }
 
-  #index(entry: CacheEntry, add: boolean): void {
-    for (const [name, values] of this.#indexFunctions) {
-      const index = this.#indexes.get(name) ?? new Map<string, Set<string>>();
-      for (const value of values(entry.object)) {
-        const keys = index.get(value);
-        if (add && keys === undefined) index.set(value, new Set([entry.key]));
-        else if (add) keys?.add(entry.key);
-        else if (keys?.delete(entry.key) === true && keys.size === 0) index.delete(value);
-      }
-    }
+  /** Returns the topics that the key had. */
+  #removeFromIndexes(key: string): readonly string[] {
+    const topics = this.#topicsByKey.get(key) ?? [];
+    this.#topicsByKey.delete(key);
+    for (const topic of topics) removeFrom(this.#keysByTopic, topic, key);
+    return topics;
   }
+}
+
+function topicOf(index: string, value: string): string {
+  return `${index}=${value}`;
+}
+
+function addTo<Member>(groups: Map<string, Set<Member>>, name: string, member: Member): void {
+  groups.set(name, (groups.get(name) ?? new Set<Member>()).add(member));
+}
+
+function removeFrom<Member>(groups: Map<string, Set<Member>>, name: string, member: Member): void {
+  const group = groups.get(name);
+  if (group?.delete(member) === true && group.size === 0) groups.delete(name);
 }

@@ -48,8 +48,8 @@ export interface WatchFilter {
   readonly keyPrefix: string;
   /** The complete key, if the watch is for one object. */
   readonly key?: string | undefined;
-  /** The node of an exact condition `spec.nodeName=x` on pods, for which there are indexes. */
-  readonly nodeName?: string | undefined;
+  /** A value that an index of the cache has for every matching object. */
+  readonly indexed?: { readonly index: string; readonly value: string } | undefined;
   matches(entry: CacheEntry): boolean;
 }
 
@@ -100,11 +100,11 @@ export class Watcher implements EventSource {
   }
 
   /** Offers a change of the resource; changes must be in order of revision. */
-  offer(event: CacheEvent): void {
+  offer(event: Change): void {
     if (this.#ended !== undefined || event.revision <= this.#after) return;
     const { key, keyPrefix } = this.#filter;
     if (key !== undefined ? event.entry.key !== key : !event.entry.key.startsWith(keyPrefix)) return;
-    const seen = eventForFilter(event, this.#filter);
+    const seen = event.seenBy(this.#filter);
     if (seen !== undefined) this.#push(seen);
   }
 
@@ -166,19 +166,35 @@ export class Watcher implements EventSource {
   }
 }
 
-/**
- * The event for a watch with selectors: an object that starts to match is ADDED, and one that stops to match is DELETED with its last
- * matching state.
- */
-export function eventForFilter(
-  event: Pick<CacheEvent, 'type' | 'revision' | 'entry' | 'previous'>,
-  filter: Pick<WatchFilter, 'matches'>,
-): OutEvent | undefined {
-  const { entry, previous } = event;
-  const before = previous !== undefined && filter.matches(previous);
-  if (event.type === 'delete') return before ? { type: 'DELETED', entry } : undefined;
-  const now = filter.matches(entry);
-  if (now) return before ? { type: 'MODIFIED', entry, previous } : { type: 'ADDED', entry };
-  if (!before) return undefined;
-  return { type: 'DELETED', entry: previous.atRevision(event.revision, 'DELETED') };
+/** A change on its way to the watches. Those that see it alike get the same event, so that it can be encoded once for them all. */
+export class Change {
+  readonly revision: number;
+  readonly entry: CacheEntry;
+  readonly #previous: CacheEntry | undefined;
+  readonly #isDeletion: boolean;
+  #added: OutEvent | undefined;
+  #modified: OutEvent | undefined;
+  #deleted: OutEvent | undefined;
+
+  constructor({ type, revision, entry, previous }: Omit<CacheEvent, 'atMs'>) {
+    this.revision = revision;
+    this.entry = entry;
+    this.#previous = previous;
+    this.#isDeletion = type === 'delete';
+  }
+
+  /** With selectors, an object that starts to match is ADDED, and one that stops to match is DELETED with its last matching state. */
+  seenBy(filter: Pick<WatchFilter, 'matches'>): OutEvent | undefined {
+    const { entry, revision } = this;
+    const previous = this.#previous;
+    const matched = previous !== undefined && filter.matches(previous);
+    const matches = !this.#isDeletion && filter.matches(entry);
+    if (!matched) return matches ? (this.#added ??= { type: 'ADDED', entry }) : undefined;
+    if (matches) return (this.#modified ??= { type: 'MODIFIED', entry, previous });
+    this.#deleted ??= {
+      type: 'DELETED',
+      entry: this.#isDeletion ? entry : previous.atRevision(revision, 'DELETED'),
+    };
+    return this.#deleted;
+  }
 }

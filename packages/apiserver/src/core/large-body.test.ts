@@ -10,7 +10,7 @@ test('the pieces of a large body are full, and together they are the whole body'
   fc.assert(
     fc.property(parts, fc.integer({ min: 1, max: 30 }), (given, pieceBytes) => {
       const body = new LargeBody(given);
-      const pieces = [...body.pieces(pieceBytes)];
+      const pieces = Array.from(body.pieces(pieceBytes), (piece) => Buffer.from(piece));
       assert.deepEqual(Buffer.concat(pieces), Buffer.concat(given));
       assert.deepEqual(body.whole(), Buffer.concat(given));
       assert.equal(pieces.length, Math.ceil(body.length / pieceBytes));

@@ -13,10 +13,9 @@ export class LargeBody {
     this.length = length;
   }
 
-  /** The body in pieces of this size; the last one may be smaller. */
+  /** The body in pieces of this size, but for the last. They share their memory, so each is valid until the next one is asked for. */
   *pieces(pieceBytes: number): Iterable<Uint8Array> {
-    let left = this.length;
-    let piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, left));
+    const piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, this.length));
     let at = 0;
     for (const part of this.#parts) {
       for (let from = 0; from < part.length; ) {
@@ -27,16 +26,23 @@ export class LargeBody {
         from += taken.length;
         if (at < piece.length) continue;
         yield piece;
-        left -= piece.length;
-        piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, left));
         at = 0;
       }
     }
+    if (at > 0) yield piece.subarray(0, at);
   }
 
   whole(): Buffer {
     return Buffer.concat(this.#parts, this.length);
   }
+}
+
+const ONE_PIECE_BYTES_MAX = 64 * 1024;
+
+/** A small body is joined at once. */
+export function bodyOfParts(parts: readonly Uint8Array[]): Buffer | LargeBody {
+  const body = new LargeBody(parts);
+  return body.length <= ONE_PIECE_BYTES_MAX ? body.whole() : body;
 }
 
 /** The body in one piece, for readers that need all of it. */

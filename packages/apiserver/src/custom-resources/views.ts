@@ -3,7 +3,7 @@ import { ApiError, errors, type KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
-import { eventForFilter, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
+import { Change, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
 import type { Outcome } from '../core/messages.ts';
 
 /** The entries that needed no webhook are converted only once for each schema. */
@@ -204,7 +204,7 @@ class ConvertedWatch implements EventSource {
       if (matches === undefined) return { type: event.type, entry };
       if (event.previous === undefined) return matches(entry) ? { type: event.type, entry } : [];
       const previous = views.get(event.previous);
-      return eventForFilter({ type: 'put', revision: entry.revision, entry, previous }, { matches }) ?? [];
+      return new Change({ type: 'put', revision: entry.revision, entry, previous }).seenBy({ matches }) ?? [];
     });
   }
 }

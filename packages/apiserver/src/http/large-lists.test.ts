@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:http2';
+import { get as httpsGet } from 'node:https';
+import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
+import type { ConfigMap } from '@kubelab/api';
+import { objectOfProtobuf } from '@kubelab/api/server';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { Harness } from '../testing/harness.ts';
 import { RestListener } from './listener.ts';
 
-test('large lists come over one HTTP/2 connection, and small requests beside them', async (t) => {
+const PATH = '/api/v1/namespaces/default/configmaps';
+
+test('large lists come unharmed over either protocol, and small requests beside them', async (t) => {
   const ca = await createAuthority('ca', Date.now());
   const issue = (commonName: string, usage: 'client' | 'server') =>
     issueCertificate(
@@ -25,24 +32,33 @@ test('large lists come over one HTTP/2 connection, and small requests beside the
     upgrade: () => Promise.resolve(),
   });
   const port = await listener.listen('127.0.0.1', 0);
-  const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert, ...(await issue('ann', 'client')) });
+  const server = `https://127.0.0.1:${port}`;
+  const identity = { ca: ca.cert, ...(await issue('ann', 'client')) };
+  const session = connect(server, identity);
   t.after(async () => {
     session.destroy();
     await listener.close();
     await api.stop();
   });
-  const data = { text: 'x'.repeat(600_000) };
-  for (let i = 0; i < 10; i++)
-    await api.make('/api/v1/namespaces/default/configmaps', { metadata: { name: `c${i}` }, data });
-  const get = (path: string) =>
-    new Promise<number>((resolve, reject) => {
-      const stream = session.request({ ':path': path });
-      let bytes = 0;
-      stream.on('data', (chunk: Buffer) => (bytes += chunk.length));
-      stream.once('end', () => resolve(bytes));
-      stream.once('error', reject);
-    });
-  const lists = Array.from({ length: 12 }, () => get('/api/v1/namespaces/default/configmaps'));
-  assert.equal(await get('/livez'), 2);
-  for (const bytes of await Promise.all(lists)) assert.ok(bytes > 6_000_000);
+  const texts = Array.from({ length: 10 }, (_, i) => `${i}`.repeat(600_000));
+  for (const [i, text] of texts.entries())
+    await api.make(PATH, { metadata: { name: `c${i}` }, data: { text } });
+  const byHttp2 = (accept: string) => buffer(session.request({ ':path': PATH, accept }));
+  const byHttp1 = (accept: string) =>
+    new Promise<Readable>((resolve, reject) => {
+      httpsGet(server + PATH, { ...identity, agent: false, headers: { accept } }, resolve).on(
+        'error',
+        reject,
+      );
+    }).then(buffer);
+  const asks = [byHttp1, ...Array.from({ length: 6 }, () => byHttp2)];
+  const lists = asks.flatMap((ask): Promise<unknown>[] => [
+    ask('application/json').then((body): unknown => JSON.parse(body.toString())),
+    ask('application/vnd.kubernetes.protobuf').then(objectOfProtobuf),
+  ]);
+  assert.equal((await buffer(session.request({ ':path': '/livez' }))).toString(), 'ok');
+  for (const list of await Promise.all(lists)) {
+    const { items } = list as { items: ConfigMap[] };
+    assert.ok(texts.every((text, i) => items[i]?.data?.['text'] === text));
+  }
 });

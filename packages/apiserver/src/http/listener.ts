@@ -42,6 +42,9 @@ export interface RestListenerOptions {
 
 type AnyRequest = IncomingMessage | Http2ServerRequest;
 
+/** Every request ends with this reason, and a new error would record a stack each time. */
+const GONE = new Error('the client is gone');
+
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONCURRENT_STREAMS_MAX = 250;
 /**
@@ -150,8 +153,8 @@ export class RestListener {
   async #serve(raw: AnyRequest, response: AnyResponse): Promise<void> {
     const { pipeline, clock, log } = this.#options;
     const gone = new AbortController();
-    response.once('close', () => gone.abort(new Error('the client is gone')));
-    response.on('error', () => gone.abort(new Error('the client is gone')));
+    response.once('close', () => gone.abort(GONE));
+    response.on('error', () => gone.abort(GONE));
     const request = this.#request(raw, gone.signal);
     try {
       await writeResponse(response, await pipeline.handle(request), { clock, signal: gone.signal });
@@ -165,7 +168,7 @@ export class RestListener {
 
   async #upgrade(raw: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const gone = new AbortController();
-    socket.once('close', () => gone.abort(new Error('the client is gone')));
+    socket.once('close', () => gone.abort(GONE));
     socket.on('error', () => socket.destroy());
     const request: ApiRequest = { ...this.#request(raw, gone.signal), isUpgrade: true };
     try {

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import { Http2ServerResponse, type ServerHttp2Stream } from 'node:http2';
 import type { Clock } from '@kubelab/component-base';
 import type { AnyBodyResponse, ApiResponse, StreamResponse, WatchResponse } from '../core/messages.ts';
 import { pumpWatch } from '../respond/pump-watch.ts';
@@ -8,6 +9,8 @@ const PIECE_BYTES = 256 * 1024;
 /** A response of either protocol. Node's HTTP/2 response has the same methods, although its declared type differs. */
 export type AnyResponse = ServerResponse;
 
+type Headers = Readonly<Record<string, string | string[]>>;
+
 export async function writeResponse(
   to: AnyResponse,
   response: ApiResponse,
@@ -16,9 +19,14 @@ export async function writeResponse(
   const { headers, warnings, code } = response;
   const all = warnings.length === 0 ? headers : { ...headers, warning: warningHeaders(warnings) };
   switch (response.kind) {
-    case 'body':
-      writeHead(to, code, { ...all, 'content-length': String(response.body.length) });
-      return writeBody(to, response.body, signal);
+    case 'body': {
+      const { body } = response;
+      const head = { ...all, 'content-length': String(body.length) };
+      if (to.req.method !== 'HEAD' && to instanceof Http2ServerResponse && isOnePiece(body))
+        return writeAtOnce(to.stream, code, head, body);
+      writeHead(to, code, head);
+      return writeBody(to, body, signal);
+    }
     case 'watch':
       writeHead(to, code, all);
       to.flushHeaders();
@@ -30,31 +38,52 @@ export async function writeResponse(
   }
 }
 
+function isOnePiece(body: AnyBodyResponse['body']): body is Uint8Array {
+  return body instanceof Uint8Array && body.length <= PIECE_BYTES;
+}
+
+/** Node's response object would wait for trailers, and so need a second write to the socket to end each response. */
+function writeAtOnce(stream: ServerHttp2Stream, code: number, headers: Headers, body: Uint8Array): void {
+  if (stream.closed || stream.destroyed) return;
+  stream.respond({ ...headers, ':status': code });
+  // A response with a code such as 304 has ended with its headers.
+  if (!stream.writableEnded) stream.end(body);
+}
+
 /**
  * Writes large bodies in pieces, as fast as the client reads them. Other requests are served in between, and little data waits in the
  * connection's memory.
  */
 async function writeBody(to: AnyResponse, body: AnyBodyResponse['body'], signal: AbortSignal): Promise<void> {
-  if (body instanceof Uint8Array && body.length <= PIECE_BYTES) {
+  if (isOnePiece(body)) {
     to.end(body.length === 0 ? undefined : body);
     return;
   }
   for (const piece of body instanceof Uint8Array ? piecesOf(body) : body.pieces(PIECE_BYTES)) {
+    await sent(to, piece, signal);
     if (signal.aborted) break;
-    if (!to.write(piece)) await drained(to, signal);
   }
   to.end();
+}
+
+/** Resolves when the connection no longer needs the piece's memory, or when the client has disconnected. */
+function sent(to: AnyResponse, piece: Uint8Array, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const finish = () => {
+      signal.removeEventListener('abort', finish);
+      resolve();
+    };
+    signal.addEventListener('abort', finish, { once: true });
+    to.write(piece, finish);
+  });
 }
 
 function* piecesOf(body: Uint8Array): Iterable<Uint8Array> {
   for (let at = 0; at < body.length; at += PIECE_BYTES) yield body.subarray(at, at + PIECE_BYTES);
 }
 
-function writeHead(
-  to: AnyResponse,
-  code: number,
-  headers: Readonly<Record<string, string | string[]>>,
-): void {
+function writeHead(to: AnyResponse, code: number, headers: Headers): void {
   to.statusCode = code;
   for (const [name, value] of Object.entries(headers)) to.setHeader(name, value);
 }

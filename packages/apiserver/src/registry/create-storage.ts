@@ -13,7 +13,7 @@ import { GatedRules } from '../versions/gated-rules.ts';
 import { enabledResources } from '../versions/runtime-config.ts';
 import { Lookup, served as servedBuiltIn } from './lookup.ts';
 import { Objects } from './objects.ts';
-import { BY_NODE } from './read.ts';
+import { BY_NODE } from './selection.ts';
 
 export interface Storage {
   readonly store: Store;

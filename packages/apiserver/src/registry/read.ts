@@ -11,8 +11,6 @@ import { type Selection, selectionOf } from './selection.ts';
 
 /** Time that a reader waits for a revision that this server does not have yet. */
 const FUTURE_VERSION_WAIT_MS = 3000;
-/** Index of pods by `spec.nodeName`, so that the kubelets' lists need not check all pods. */
-export const BY_NODE = 'spec.nodeName';
 
 export async function getObject(call: Call, objects: Objects): Promise<CacheEntry> {
   await reach(objects, versionOfGet(call.query));
@@ -91,9 +89,9 @@ async function selectedViews(
 function candidates(call: Call, objects: Objects, selection: Selection): CacheEntry[] {
   const cache = objects.of(call.resource);
   if (selection.key !== undefined) return [cache.get(selection.key)].filter((entry) => entry !== undefined);
-  if (selection.nodeName === undefined) return cache.list(selection.keyPrefix);
+  if (selection.indexed === undefined) return cache.list(selection.keyPrefix);
   return cache
-    .byIndex(BY_NODE, selection.nodeName)
+    .byIndex(selection.indexed.index, selection.indexed.value)
     .filter((entry) => entry.key.startsWith(selection.keyPrefix))
     .toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }

@@ -10,6 +10,9 @@ import type { ServedResource } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { WatchFilter } from '../cache/watcher.ts';
 
+/** Index of pods by `spec.nodeName`, so that a kubelet's list need not check all pods, nor a pod's change the watches of all kubelets. */
+export const BY_NODE = 'spec.nodeName';
+
 /** The objects to which a list, watch or deletecollection applies. */
 export interface Selection extends WatchFilter {
   /** Whether labels or fields restrict the selection in addition to the key. */
@@ -30,7 +33,6 @@ export function selectionOf(
     return {
       keyPrefix,
       isNarrowed: labels !== undefined,
-      nodeName: undefined,
       matches: (entry) => labelsMatch(labels, entry),
     };
   }
@@ -39,6 +41,7 @@ export function selectionOf(
   const name = fields.exact('metadata.name');
   const hasNamespace = !resource.namespaced || namespace !== '';
   const key = name !== undefined && hasNamespace ? `${keyPrefix}${name}` : undefined;
+  const node = resource.group === '' && resource.resource === 'pods' ? fields.exact(BY_NODE) : undefined;
   const computeFields = (object: CacheEntry['object']) => ({ ...fieldsOf(resource, object) });
   const fieldsMatch = (entry: CacheEntry) => fields.matches(entry.fields(resource.apiVersion, computeFields));
   const needsView =
@@ -49,14 +52,11 @@ export function selectionOf(
     keyPrefix,
     key,
     isNarrowed: true,
-    nodeName:
-      resource.group === '' && resource.resource === 'pods'
-        ? fields.exact('spec.nodeName') || undefined
-        : undefined,
+    indexed: node ? { index: BY_NODE, value: node } : undefined,
     matches: (entry) => labelsMatch(labels, entry) && (needsView || fieldsMatch(entry)),
   };
 }
 
 function labelsMatch(labels: LabelMatcher | undefined, entry: CacheEntry): boolean {
-  return labels === undefined || labels.matches(entry.object.metadata.labels ?? {});
+  return labels === undefined || labels.matches(entry.labels);
 }

@@ -3,7 +3,7 @@ import type { CacheEntry } from '../cache/entry.ts';
 import type { Negotiated } from '../core/media-type.ts';
 import type { ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
 import { body, jsonBody } from './body.ts';
-import { LargeBody } from '../core/large-body.ts';
+import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
 import { metadataList, partialMetadata } from './partial-metadata.ts';
 import { includeObjectOf, type Projection } from './projection.ts';
 import { asProtobuf, protobufEntry, protobufList } from './protobuf.ts';
@@ -121,8 +121,6 @@ async function respondList(
   }
 }
 
-const ONE_PIECE_BYTES_MAX = 64 * 1024;
-
 /** The JSON of a list is assembled from the bytes of its objects. */
 function listBytes(
   head: { kind: string; apiVersion: string; meta: ListMeta },
@@ -141,8 +139,7 @@ function listBytes(
     else parts.push(...bytesFor(entry, projection));
   }
   parts.push(LIST_END);
-  const all = new LargeBody(parts);
-  return all.length <= ONE_PIECE_BYTES_MAX ? all.whole() : all;
+  return bodyOfParts(parts);
 }
 
 /** As in upstream, only custom resources name their kind in a list. Kubelab's own components get it with every object. */

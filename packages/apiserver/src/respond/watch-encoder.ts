@@ -4,7 +4,7 @@ import type { OutEvent } from '../cache/watcher.ts';
 import type { WatchEncoder } from '../core/messages.ts';
 import { includeObjectOf, type Projection } from './projection.ts';
 import { partialMetadata } from './partial-metadata.ts';
-import { sharedProtobufEntry, typeOf } from './protobuf.ts';
+import { protobufEntry, typeOf } from './protobuf.ts';
 
 /** The annotation of the bookmark after the initial events. */
 export const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
@@ -12,9 +12,28 @@ export const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 type Bookmark = Extract<OutEvent, { type: 'BOOKMARK' }>;
 type Change = Exclude<OutEvent, { type: 'ERROR' }>;
 
+/** The frames of each event by their form. An event is shared by all watches that see it, and is gone when the last one has sent it. */
+const frames = new WeakMap<OutEvent, Map<string, Uint8Array>>();
+
 /** Creates the encoder for a watch. Errors are a Status, whatever the format of the objects. */
 export async function watchEncoder(projection: Projection): Promise<WatchEncoder> {
-  if (projection.output.format === 'protobuf') return protobufEncoder(projection);
+  const { format, as, version } = projection.output;
+  const encoder = format === 'protobuf' ? protobufEncoder(projection) : await jsonEncoder(projection);
+  // A table depends on the watch's query, and on whether it has sent the columns.
+  if (as === 'table') return encoder;
+  const form = [format, as, version, projection.resource.schema, projection.omitsManagedFields].join();
+  return { ...encoder, frame: (event) => sharedFrame(event, form, encoder) };
+}
+
+function sharedFrame(event: OutEvent, form: string, encoder: WatchEncoder): Uint8Array {
+  let byForm = frames.get(event);
+  if (byForm === undefined) frames.set(event, (byForm = new Map<string, Uint8Array>()));
+  let frame = byForm.get(form);
+  if (frame === undefined) byForm.set(form, (frame = encoder.frame(event)));
+  return frame;
+}
+
+async function jsonEncoder(projection: Projection): Promise<WatchEncoder> {
   const changes = await changeEncoder(projection);
   return {
     frame: (event) => (event.type === 'ERROR' ? frameOf(event.type, event.status) : changes.frame(event)),
@@ -26,7 +45,7 @@ function protobufEncoder(projection: Projection): WatchEncoder {
   const type = typeOf(projection);
   const object = (event: OutEvent): Uint8Array => {
     if (event.type === 'ERROR') return must(protobufOf(event.status), 'the message of a Status');
-    if (event.type !== 'BOOKMARK') return sharedProtobufEntry(event.entry, projection);
+    if (event.type !== 'BOOKMARK') return protobufEntry(event.entry, projection);
     return protobufBody(type, encodeProtobuf('v1.PartialObjectMetadata', bookmarkOf(event, type)));
   };
   return { frame: (event) => protobufWatchFrame(event.type, object(event)), object };
@@ -37,7 +56,7 @@ interface ChangeEncoder {
   object(event: Change): Uint8Array;
 }
 
-/** For plain JSON, the entries' own bytes are used. Other formats are encoded for each watch. */
+/** For plain JSON, the entries' own bytes are used. */
 async function changeEncoder(projection: Projection): Promise<ChangeEncoder> {
   const { output, resource } = projection;
   if (output.format === 'json' && output.as === 'object') {
