@@ -5,6 +5,7 @@ import { growth } from './growth.ts';
 import { heal } from './heal.ts';
 import { idle } from './idle.ts';
 import { leader } from './leader.ts';
+import { light } from './light.ts';
 import { podCpu } from './pod-cpu.ts';
 import { podStart } from './pod-start.ts';
 import { ready } from './ready.ts';
@@ -16,6 +17,7 @@ import { thousand } from './thousand.ts';
 export const measures: readonly Measure[] = [
   ready,
   idle,
+  light,
   growth,
   podStart,
   podCpu,

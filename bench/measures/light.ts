@@ -1,0 +1,93 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { cpuNanoseconds, descendants, pssMegabytes } from '@kubelab/component-base/processes';
+import { TestLab } from '../../tests/support/lab.ts';
+import { withoutUpstream } from '../../tests/support/upstream.ts';
+import { Plane } from '../beside/plane.ts';
+import type { BenchContext, Measure, Row } from '../core/measure.ts';
+import { median, sum } from '../core/stats.ts';
+
+const ROUNDS = 3;
+const SIDE_BY_SIDE = 30;
+const SETTLE_S = 10;
+const WINDOW_S = 20;
+const UP_MS = 300_000;
+
+/** `kubelab up --light` from the command to its end, in turns with a start of etcd and kube-apiserver. Then many light labs at rest. */
+export const light: Measure = {
+  name: 'light',
+  summary: `a light lab: its start beside etcd and kube-apiserver, and ${SIDE_BY_SIDE} of them at rest`,
+  async run(context) {
+    // The first start bundles the sources and fills the compile cache. Its lab comes to rest during the others.
+    const first = await up(context, 'first');
+    const [ours, theirs]: [number[], number[]] = [[], []];
+    for (let round = 1; round <= ROUNDS; round++) {
+      const [lab, seconds] = await timed(() => up(context, `round${round}`));
+      await lab.remove();
+      ours.push(seconds);
+      if (withoutUpstream === false) theirs.push(await startOfUpstream());
+    }
+    const upstream = { what: `etcd and kube-apiserver ready, median of ${ROUNDS}`, unit: 's' } as const;
+    const rows: Row[] = [
+      { what: `ready, median of ${ROUNDS}`, unit: 's', value: median(ours), samples: ours },
+      withoutUpstream === false
+        ? { ...upstream, value: median(theirs), samples: theirs }
+        : { ...upstream, skipped: withoutUpstream },
+    ];
+    if (theirs.length > 0)
+      rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 1 / 3 });
+    // Labs share the pages of Node's program, so one is measured before the others start.
+    const alone = await megabytesOf(await pidsOf(first));
+    rows.push({ what: 'all processes of one lab, PSS', unit: 'MB', value: alone, atMost: 150 });
+    return [...rows, ...(await sideBySide(context))];
+  },
+};
+
+async function sideBySide(context: BenchContext): Promise<Row[]> {
+  context.tell(`starting ${SIDE_BY_SIDE} at once, then measuring them for ${WINDOW_S} s`);
+  const [labs, seconds] = await timed(() =>
+    Promise.all(Array.from({ length: SIDE_BY_SIDE }, (_, i) => up(context, `many${i}`))),
+  );
+  const pids = (await Promise.all(labs.map(pidsOf))).flat();
+  await delay(SETTLE_S * 1000);
+  const cpuSeconds = async () => sum(await Promise.all(pids.map(cpuNanoseconds))) / 1e9;
+  const before = await cpuSeconds();
+  await delay(WINDOW_S * 1000);
+  const percent = (100 * ((await cpuSeconds()) - before)) / WINDOW_S / SIDE_BY_SIDE;
+  return [
+    { what: `${SIDE_BY_SIDE} started at once, until all are ready`, unit: 's', value: seconds },
+    { what: `${SIDE_BY_SIDE} at rest, PSS`, unit: 'MB', value: await megabytesOf(pids) },
+    { what: 'CPU of each at rest', unit: '% of a core', value: percent, atMost: 0.5 },
+  ];
+}
+
+async function up(context: BenchContext, purpose: string): Promise<TestLab> {
+  const lab = new TestLab(purpose);
+  context.defer(() => lab.remove());
+  await lab.ok(['up', '--light'], { timeoutMs: UP_MS });
+  return lab;
+}
+
+/** Certificates are made beforehand, which a lab does within its time. */
+async function startOfUpstream(): Promise<number> {
+  const plane = await Plane.prepare('theirs');
+  try {
+    return (await timed(() => plane.start()))[1];
+  } finally {
+    await plane.stop();
+  }
+}
+
+/** The members run in the supervisor's process, so there is no process above them. */
+async function pidsOf(lab: TestLab): Promise<number[]> {
+  const own = (await lab.status()).members.flatMap(({ pid }) => pid ?? []);
+  return (await descendants(own)).map(({ pid }) => pid);
+}
+
+async function megabytesOf(pids: readonly number[]): Promise<number> {
+  return sum(await Promise.all(pids.map(async (pid) => (await pssMegabytes(pid)) ?? 0)));
+}
+
+async function timed<T>(work: () => Promise<T>): Promise<[T, number]> {
+  const startMs = performance.now();
+  return [await work(), (performance.now() - startMs) / 1000];
+}
