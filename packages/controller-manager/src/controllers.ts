@@ -247,7 +247,8 @@ export const controllers: readonly Registration[] = [
     name: 'garbage-collector-controller',
     component: 'garbage-collector',
     account: 'generic-garbage-collector',
-    make: garbageCollector,
+    // Its lists and watches are a third of the requests of a lab's start, and nothing that starts waits for them.
+    make: (deps, { signal }) => garbageCollector(deps, { signal, firstDiscoveryMs: 1000 }),
   },
   {
     name: 'pod-garbage-collector-controller',

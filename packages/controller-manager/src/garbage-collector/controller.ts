@@ -33,7 +33,7 @@ const LISTING_TIMEOUT_MS = 30_000;
 
 export function garbageCollector(
   deps: ControllerDeps,
-  { signal }: { readonly signal: AbortSignal },
+  { signal, firstDiscoveryMs = 0 }: { readonly signal: AbortSignal; readonly firstDiscoveryMs?: number },
 ): ControllerSpec {
   const { client, clock, events } = deps;
   const startMs = clock.monotonic();
@@ -56,7 +56,7 @@ export function garbageCollector(
     watch(add) {
       enqueue = add;
       monitors.watchShared();
-      enqueue(DISCOVERY);
+      enqueue(DISCOVERY, firstDiscoveryMs);
     },
     reconcile,
   };
