@@ -3,7 +3,7 @@
 root=${0%/images/member.sh}
 # The flags of V8 are those of packages/lab/src/self.ts.
 case $1 in
-  apiserver) heap=--max-semi-space-size=4 ;;
+  apiserver | shared-process) heap=--max-semi-space-size=4 ;;
   etcd-lite) heap='--max-semi-space-size=2 --single-threaded-gc --no-concurrent-recompilation' ;;
   *) heap=--max-semi-space-size=1 ;;
 esac

@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
+import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { createSecureContext } from 'node:tls';
 import { fromHost, membersOf } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
 
@@ -50,15 +51,27 @@ export async function patchObject(lab: DriverLab, path: string, patch: object): 
   await ask(lab, path, JSON.stringify(patch));
 }
 
+/** Reading the keys costs more than a refused connection, and a starting lab is asked many times. */
+const accesses = new WeakMap<DriverLab, { readonly server: string; readonly agent: Agent }>();
+
 async function ask(lab: DriverLab, path: string, patch?: string): Promise<string> {
-  const { url: server, identity } = await adminAccess(lab);
+  let access = accesses.get(lab);
+  if (access === undefined) {
+    const { url, identity } = await adminAccess(lab);
+    access = {
+      server: url,
+      agent: new Agent({ keepAlive: true, secureContext: createSecureContext(identity) }),
+    };
+    accesses.set(lab, access);
+  }
+  const { server, agent } = access;
   const url = `${server}${path}`;
   const verb =
     patch === undefined
       ? {}
       : { method: 'PATCH', headers: { 'content-type': 'application/merge-patch+json' } };
   return new Promise((resolve, reject) => {
-    const outgoing = request(url, { ...identity, ...verb, timeout: ANSWER_MS }, (response) => {
+    const outgoing = request(url, { agent, ...verb, timeout: ANSWER_MS }, (response) => {
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => (text += part));
       response

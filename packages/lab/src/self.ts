@@ -53,17 +53,12 @@ export interface ProcessWords {
   readonly args: readonly string[];
 }
 
-/** The command that runs `kubelab <words>` as a separate process. */
-export function kubelabCommand(words: readonly string[]): ProcessWords {
+/** The command that runs `kubelab <words>` as a separate process, with V8's flags for the component `sizedAs`. */
+export function kubelabCommand(words: readonly string[], sizedAs = words[0] ?? ''): ProcessWords {
   const [component = '', ...rest] = words;
   return {
     command: process.execPath,
-    args: [
-      ...NODE_OPTIONS,
-      ...(OWN_OPTIONS[component] ?? []),
-      mainFile(component, mainOf(component)),
-      ...rest,
-    ],
+    args: [...NODE_OPTIONS, ...(OWN_OPTIONS[sizedAs] ?? []), mainFile(component, mainOf(component)), ...rest],
   };
 }
 

@@ -69,12 +69,17 @@ const RENEWALS_PER_SECOND = 100;
 /** With longer intervals, the pods of a dead node would not run elsewhere within half a minute. */
 const SLOWDOWN_MAX = 7;
 
+const LIGHT_SLOWDOWN = 5;
+
 export function clocksOf(timings: Timings): Clocks {
-  return timings === 'light' ? withSlowerNodes(SLOWDOWN_MAX) : CLOCKS[timings];
+  return timings === 'light' ? withSlowerNodes(LIGHT_SLOWDOWN) : CLOCKS[timings];
 }
 
 /** The timings of this lab. They are slower with more than 100 nodes. */
 export function clocksOfLab(plan: LabPlan): Clocks {
+  // The only member of a store has nobody to send heartbeats to, and their timer would be most of what wakes a light lab.
+  if (plan.timings === 'light' && membersOf(plan, 'etcd').length === 1)
+    return { ...clocksOf('light'), storeHeartbeatMs: 1000, storeElectionMs: 5000 };
   const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));
   return plan.timings === 'lab' && slowdown > 1 ? withSlowerNodes(slowdown) : clocksOf(plan.timings);
 }

@@ -165,7 +165,9 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
 async function ensureSupervisor({ folder, plan }: DriverLab): Promise<Reply> {
   const running = await askSupervisor(folder.socket, { op: 'status' });
   if (running?.ok === true) return running;
-  const { command, args } = kubelabCommand(['supervisor', `--name=${plan.name}`]);
+  // The supervisor of a light lab holds its API server.
+  const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';
+  const { command, args } = kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs);
   const log = openSync(folder.log('supervisor'), 'a', 0o600);
   const child = spawn(command, args, { detached: true, stdio: ['ignore', log, log] });
   child.unref();
