@@ -34,7 +34,7 @@ export const light: Measure = {
         : { ...upstream, skipped: withoutUpstream },
     ];
     if (theirs.length > 0)
-      rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 1 / 3 });
+      rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 0.33 });
     // Labs share the pages of Node's program, so one is measured before the others start.
     const alone = await megabytesOf(await pidsOf(first));
     rows.push({ what: 'all processes of one lab, PSS', unit: 'MB', value: alone, atMost: 150 });
@@ -44,6 +44,8 @@ export const light: Measure = {
 
 async function sideBySide(context: BenchContext): Promise<Row[]> {
   context.tell(`starting ${SIDE_BY_SIDE} at once, then measuring them for ${WINDOW_S} s`);
+  // Each lab's logs are cleared away when this process exits.
+  process.setMaxListeners(0);
   const [labs, seconds] = await timed(() =>
     Promise.all(Array.from({ length: SIDE_BY_SIDE }, (_, i) => up(context, `many${i}`))),
   );
