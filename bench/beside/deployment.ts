@@ -11,14 +11,13 @@ export const deployment: Trial = {
 
   async run(plane, { pods }) {
     plane.add('controller-manager');
-    const made = await plane.wire.watch(`${PODS}?watch=1`, 'json');
+    const made = (count: number) => plane.wire.untilObjects(`${PODS}?watch=1`, count);
     await createDeployment(plane, 'first', 1);
-    await made.received(1);
+    await made(1);
     const controllersMs = await settledCpuMs(plane, ['controller-manager']);
     const serversMs = await settledCpuMs(plane, SERVERS);
     const startMs = performance.now();
-    await createDeployment(plane, 'bench', pods);
-    await made.received(1 + pods);
+    await Promise.all([made(1 + pods), createDeployment(plane, 'bench', pods)]);
     return {
       deployment: (performance.now() - startMs) / 1000,
       'deployment-servers': ((await settledCpuMs(plane, SERVERS)) - serversMs) / pods,

@@ -14,12 +14,13 @@ export const scheduling: Trial = {
   async run(plane, { pods, nodes }) {
     await byWorkers(nodes, (i) => createNode(plane, i));
     plane.add('scheduler');
-    const bound = await plane.wire.watch(`${PODS}?watch=1&fieldSelector=spec.nodeName!%3D`, 'json');
+    const bound = (count: number) =>
+      plane.wire.untilObjects(`${PODS}?watch=1&fieldSelector=spec.nodeName!%3D`, count);
     await createPod(plane, 'first');
-    await bound.received(1);
+    await bound(1);
     const schedulerMs = await settledCpuMs(plane, ['scheduler']);
     const serversMs = await cpuMs(plane, SERVERS);
-    await Promise.all([byWorkers(pods, (i) => createPod(plane, `p-${i}`)), bound.received(1 + pods)]);
+    await Promise.all([byWorkers(pods, (i) => createPod(plane, `p-${i}`)), bound(1 + pods)]);
     return {
       'scheduler-servers': ((await settledCpuMs(plane, SERVERS)) - serversMs) / pods,
       scheduler: ((await settledCpuMs(plane, ['scheduler'])) - schedulerMs) / pods,

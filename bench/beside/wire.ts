@@ -3,8 +3,11 @@ import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
   connect,
+  constants,
   type IncomingHttpHeaders,
 } from 'node:http2';
+import { createInterface } from 'node:readline';
+import type { KubeObject } from '@kubelab/api';
 
 export interface Identity {
   readonly ca: string;
@@ -54,8 +57,26 @@ export class Wire {
     );
   }
 
+  /** Resolves when a watch has shown this many objects. Upstream's server ends a watch in a burst of events, so it is resumed. */
+  async untilObjects(path: string, count: number): Promise<void> {
+    const seen = new Set<string>();
+    for (let resumed = ''; ; ) {
+      const stream = await openWatch(this.#session(1), path + resumed, 'json');
+      const lines = createInterface({ input: stream });
+      stream.once('close', () => lines.close());
+      for await (const line of lines) {
+        const { type, object } = JSON.parse(line) as { type: string; object: KubeObject };
+        if (type === 'ERROR') throw new Error(`watch ${path}: ${line}`);
+        resumed = `&resourceVersion=${object.metadata.resourceVersion}`;
+        if (seen.add(object.metadata.uid).size === count) return stream.close(constants.NGHTTP2_CANCEL);
+      }
+      if (!stream.readableEnded)
+        throw new Error(`watch ${path} broke off after ${seen.size} of ${count} objects`);
+    }
+  }
+
   /** Opens `count` watches of the same path. Resolves when the server has accepted them all. */
-  async watch(path: string, format: Format, count = 1): Promise<Watches> {
+  async watch(path: string, format: Format, count: number): Promise<Watches> {
     const streams: ClientHttp2Stream[] = [];
     // Connections are opened one after the other, because upstream's server gives up on a client that is slow to greet it.
     for (let index = 1; streams.length < count; index++) {
