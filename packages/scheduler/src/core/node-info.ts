@@ -4,11 +4,6 @@ import { hasPodAffinity, type PodInfo } from './pod-info.ts';
 
 export type AnyNode = DeepReadonly<Node>;
 
-interface NodeState {
-  /** Of `pod-counts.ts`. */
-  counts: Map<string, number> | undefined;
-}
-
 /** Rules ask every node for these, which is quicker if the empty ones are the same. */
 const NO_IMAGES: ReadonlyMap<string, number> = new Map();
 const NO_PODS: readonly PodInfo[] = [];
@@ -22,7 +17,7 @@ export class NodeInfo {
   readonly name: string;
   /** Its index in the cache's list of nodes. */
   position = 0;
-  #state: NodeState = { counts: undefined };
+  #state: object = {};
   #node: AnyNode | undefined;
   #allocatable: ResourceAmounts = {};
   #imageBytes: ReadonlyMap<string, number> = NO_IMAGES;
@@ -70,12 +65,12 @@ export class NodeInfo {
     return this.#withAffinity;
   }
   /** Another object after each change of the node or its pods, so that what is remembered about them cannot be outdated. */
-  get state(): NodeState {
+  get state(): object {
     return this.#state;
   }
 
   setNode(node: AnyNode | undefined): void {
-    this.#state = { counts: undefined };
+    this.#state = {};
     this.#node = node;
     this.#allocatable = resourceAmounts(node?.status?.allocatable ?? node?.status?.capacity);
     const images = node?.status?.images ?? [];
@@ -108,7 +103,7 @@ export class NodeInfo {
   }
 
   #count(info: PodInfo, sign: 1 | -1): void {
-    this.#state = { counts: undefined };
+    this.#state = {};
     for (const [name, amount] of Object.entries(info.requests)) {
       this.#requested[name] = (this.#requested[name] ?? 0) + sign * amount;
     }

@@ -1,6 +1,7 @@
 /** Code that the filter and the score of PodTopologySpread share: the constraints of a pod, and the pods and nodes that count for them. */
 import {
   type DeepReadonly,
+  isTerminating,
   LabelMatcher,
   labelSelectorMatcher,
   labelSetMatcher,
@@ -81,4 +82,14 @@ export function nodeCounter(pod: AnyPod, constraint: SpreadConstraint): (node: N
       constraint.honorsTaints &&
       untolerated(node.spec?.taints, pod.spec.tolerations, ['NoSchedule', 'NoExecute']) !== undefined
     );
+}
+
+/** Number of pods in the namespace that the selector matches, without those that are being deleted. */
+export function countMatching(node: NodeInfo, namespace: string | undefined, selector: LabelMatcher): number {
+  let count = 0;
+  for (const { pod } of node.pods()) {
+    if (pod.metadata.namespace === namespace && !isTerminating(pod) && selector.matches(pod.metadata.labels))
+      count++;
+  }
+  return count;
 }

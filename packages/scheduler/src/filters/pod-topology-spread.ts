@@ -1,10 +1,9 @@
+import { countByDomain } from '../core/domain-counts.ts';
 import type { ClusterView, FilterPlugin, NodeFilter } from '../core/framework.ts';
-import { podCounter } from '../core/pod-counts.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import {
   type DefaultConstraint,
   defaultConstraints,
-  nodeCounter,
   type SpreadConstraint,
   spreadConstraints,
 } from '../core/topology-spread.ts';
@@ -46,19 +45,9 @@ function checkOf(
   cluster: ClusterView,
 ): NodeFilter {
   const { topologyKey, maxSkew, minDomains, selector } = constraint;
-  const { namespace, labels } = pod.metadata;
-  const counts = new Map<string, number>();
-  const isCounted = nodeCounter(pod, constraint);
-  const countOn = podCounter(namespace, selector);
-  for (const node of cluster.nodes) {
-    const domain = node.labels[topologyKey];
-    // A node without all of the keys does not take part.
-    if (domain === undefined || !isCounted(node) || allKeys.some((key) => node.labels[key] === undefined))
-      continue;
-    counts.set(domain, (counts.get(domain) ?? 0) + countOn(node));
-  }
+  const counts = countByDomain(cluster.nodes, { pod, constraint, neededKeys: allKeys });
   const least = counts.size < minDomains ? 0 : Math.min(...counts.values());
-  const self = selector.matches(labels) ? 1 : 0;
+  const self = selector.matches(pod.metadata.labels) ? 1 : 0;
 
   return (node) => {
     const domain = node.labels[topologyKey];

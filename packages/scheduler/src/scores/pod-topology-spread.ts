@@ -1,11 +1,10 @@
+import { countByDomain } from '../core/domain-counts.ts';
 import { type ClusterView, type NodeScorer, SCORE_MAX, type ScorePlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
-import { podCounter } from '../core/pod-counts.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 import {
   type DefaultConstraint,
   defaultConstraints,
-  nodeCounter,
   type SpreadConstraint,
   spreadConstraints,
 } from '../core/topology-spread.ts';
@@ -44,29 +43,16 @@ interface SpreadInput {
 
 function scorerOf(pod: AnyPod, constraints: readonly SpreadConstraint[], input: SpreadInput): NodeScorer {
   const { cluster, nodes, needsAllKeys } = input;
-  const hasKeys = (node: NodeInfo) =>
-    constraints.every(({ topologyKey }) => node.labels[topologyKey] !== undefined);
-  const isLeftOut = (node: NodeInfo) => needsAllKeys && !hasKeys(node);
+  const neededKeys = needsAllKeys ? constraints.map(({ topologyKey }) => topologyKey) : [];
+  const isLeftOut = (node: NodeInfo) => neededKeys.some((key) => node.labels[key] === undefined);
   const candidates = nodes.filter((node) => !isLeftOut(node));
-  const { namespace } = pod.metadata;
 
   const rules = constraints.map((constraint) => {
-    const { topologyKey, selector } = constraint;
-    const isCounted = nodeCounter(pod, constraint);
-    const countOn = podCounter(namespace, selector);
-    // The pods of each domain that has a candidate.
-    const counts = new Map<string | undefined, number>();
-    for (const node of candidates) counts.set(node.labels[topologyKey], 0);
-    counts.delete(undefined);
-    for (const node of counts.size === 0 ? [] : cluster.nodes) {
-      const domain = node.labels[topologyKey];
-      const count = counts.get(domain);
-      if (count !== undefined && !isLeftOut(node) && isCounted(node))
-        counts.set(domain, count + countOn(node));
-    }
+    const { topologyKey, maxSkew } = constraint;
+    const counts = countByDomain(cluster.nodes, { pod, constraint, neededKeys });
     // With many domains each has few pods, which this weight makes up for.
-    const domainCount = topologyKey === HOSTNAME ? candidates.length : counts.size;
-    return { ...constraint, counts, weight: Math.log(domainCount + 2) };
+    const domainCount = topologyKey === HOSTNAME ? candidates.length : countDomains(candidates, topologyKey);
+    return { topologyKey, maxSkew, counts, weight: Math.log(domainCount + 2) };
   });
 
   return {
@@ -89,4 +75,10 @@ function scorerOf(pod: AnyPod, constraints: readonly SpreadConstraint[], input: 
       });
     },
   };
+}
+
+function countDomains(nodes: readonly NodeInfo[], topologyKey: string): number {
+  const domains = new Set(nodes.map((node) => node.labels[topologyKey]));
+  domains.delete(undefined);
+  return domains.size;
 }

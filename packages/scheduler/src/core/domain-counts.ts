@@ -1,0 +1,89 @@
+/**
+ * The number of matching pods in each topology domain. Spreading needs it for every pod, although only one node changes between two pods
+ * of a Deployment. So `countByDomain` keeps its sums, and only counts again on nodes that have changed. `walkAllPods` is the plain way.
+ */
+import type { NodeInfo } from './node-info.ts';
+import type { AnyPod } from './pod-info.ts';
+import { countMatching, nodeCounter, type SpreadConstraint } from './topology-spread.ts';
+
+export interface DomainQuestion {
+  readonly pod: AnyPod;
+  readonly constraint: SpreadConstraint;
+  /** A node without all of these labels does not take part. */
+  readonly neededKeys: readonly string[];
+}
+
+/** What one node adds to the sums; undefined if it does not take part. */
+type Share = { readonly domain: string; readonly count: number } | undefined;
+
+function sharesFor({ pod, constraint, neededKeys }: DomainQuestion): (node: NodeInfo) => Share {
+  const isCounted = nodeCounter(pod, constraint);
+  return (node) => {
+    const domain = node.labels[constraint.topologyKey];
+    if (domain === undefined || !isCounted(node) || neededKeys.some((key) => node.labels[key] === undefined))
+      return undefined;
+    return { domain, count: countMatching(node, pod.metadata.namespace, constraint.selector) };
+  };
+}
+
+export function walkAllPods(nodes: readonly NodeInfo[], question: DomainQuestion): Map<string, number> {
+  return sumsOf(nodes.map(sharesFor(question)));
+}
+
+function sumsOf(shares: readonly Share[]): Map<string, number> {
+  const sums = new Map<string, number>();
+  for (const share of shares)
+    if (share !== undefined) sums.set(share.domain, (sums.get(share.domain) ?? 0) + share.count);
+  return sums;
+}
+
+interface Tally {
+  /** Both lists are in the order of the nodes. */
+  readonly states: object[];
+  readonly shares: Share[];
+  sums: Map<string, number>;
+}
+
+/** By list of nodes and question. The cache makes another list when a node comes or goes. */
+const tallies = new WeakMap<readonly NodeInfo[], Map<string, Tally>>();
+const QUESTIONS_MAX = 32;
+
+/** Gives what `walkAllPods` gives. The result holds until one of the nodes changes. */
+export function countByDomain(
+  nodes: readonly NodeInfo[],
+  question: DomainQuestion,
+): ReadonlyMap<string, number> {
+  const shareOf = sharesFor(question);
+  const known = tallies.get(nodes) ?? new Map<string, Tally>();
+  const text = textOf(question);
+  const tally = known.get(text);
+  if (tally === undefined) {
+    if (known.size === QUESTIONS_MAX) known.clear();
+    const shares = nodes.map(shareOf);
+    const sums = sumsOf(shares);
+    tallies.set(nodes, known.set(text, { states: nodes.map(({ state }) => state), shares, sums }));
+    return sums;
+  }
+  const { states, shares, sums } = tally;
+  let hasMoved = false;
+  for (let index = 0; index < nodes.length; index++) {
+    const node = nodes[index] as NodeInfo;
+    if (states[index] === node.state) continue;
+    const [before, now] = [shares[index], shareOf(node)];
+    [states[index], shares[index]] = [node.state, now];
+    if (before?.domain !== now?.domain) hasMoved = true;
+    else if (before && now) sums.set(now.domain, (sums.get(now.domain) ?? 0) + now.count - before.count);
+  }
+  // A domain may have lost its last node.
+  if (hasMoved) tally.sums = sumsOf(shares);
+  return tally.sums;
+}
+
+/** Everything in the question that `sharesFor` reads. */
+function textOf({ pod: { metadata, spec }, constraint, neededKeys }: DomainQuestion): string {
+  const { topologyKey, selector, honorsAffinity, honorsTaints } = constraint;
+  // Without requirements a selector matches everything or nothing, which `isEmpty` tells apart.
+  const pods = [metadata.namespace, selector.requirements, selector.isEmpty];
+  const affinity = honorsAffinity && [spec.nodeSelector, spec.affinity?.nodeAffinity];
+  return JSON.stringify([pods, topologyKey, neededKeys, affinity, honorsTaints && [spec.tolerations]]);
+}
