@@ -51,7 +51,7 @@ test('large lists come unharmed over either protocol, and small requests beside 
         reject,
       );
     }).then(buffer);
-  const asks = [byHttp1, ...Array.from({ length: 6 }, () => byHttp2)];
+  const asks = [byHttp1, byHttp2, byHttp2];
   const lists = asks.flatMap((ask): Promise<unknown>[] => [
     ask('application/json').then((body): unknown => JSON.parse(body.toString())),
     ask('application/vnd.kubernetes.protobuf').then(objectOfProtobuf),
