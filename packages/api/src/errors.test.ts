@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ApiError, apiErrorFrom, errors, hasCause, isStatus } from './errors.ts';
+import { type ApiError, apiErrorFrom, errors, hasCause, ignoring, isStatus } from './errors.ts';
 import * as field from './field-errors.ts';
 
 const pods = { group: '', resource: 'pods', kind: 'Pod' };
@@ -95,4 +95,12 @@ test('isStatus and hasCause read errors by their data', () => {
   assert.equal(isStatus(new Error('no'), 'NotFound'), false);
   assert.equal(hasCause(error, 'NamespaceTerminating'), true);
   assert.equal(apiErrorFrom({ code: 404, message: 'gone' }).reason, 'NotFound');
+});
+
+test('`ignoring` gives undefined for the reasons that it names, and throws all other errors on', async () => {
+  const failing = (error: Error) => Promise.reject(error).catch(ignoring('NotFound', 'Conflict'));
+  assert.equal(await failing(errors.notFound(pods, 'web')), undefined);
+  assert.equal(await failing(errors.conflict(pods, 'web')), undefined);
+  await assert.rejects(failing(errors.alreadyExists(pods, 'web')), /already exists/);
+  await assert.rejects(failing(new Error('no answer')), /no answer/);
 });

@@ -4,26 +4,31 @@
  */
 import { type FieldError, fieldErrorBody, fieldErrorsMessage } from './field-errors.ts';
 
+/** The reason that an answer has if it names none. */
+const REASON_OF_CODE = {
+  400: 'BadRequest',
+  401: 'Unauthorized',
+  403: 'Forbidden',
+  404: 'NotFound',
+  405: 'MethodNotAllowed',
+  406: 'NotAcceptable',
+  409: 'Conflict',
+  410: 'Gone',
+  413: 'RequestEntityTooLarge',
+  415: 'UnsupportedMediaType',
+  422: 'Invalid',
+  429: 'TooManyRequests',
+  500: 'InternalError',
+  503: 'ServiceUnavailable',
+  504: 'Timeout',
+} as const;
+
 export type StatusReason =
-  | 'Unauthorized'
-  | 'Forbidden'
-  | 'NotFound'
+  | (typeof REASON_OF_CODE)[keyof typeof REASON_OF_CODE]
   | 'AlreadyExists'
-  | 'Conflict'
-  | 'Gone'
-  | 'Invalid'
-  | 'ServerTimeout'
-  | 'StoreReadError'
-  | 'Timeout'
-  | 'TooManyRequests'
-  | 'BadRequest'
-  | 'MethodNotAllowed'
-  | 'NotAcceptable'
-  | 'RequestEntityTooLarge'
-  | 'UnsupportedMediaType'
-  | 'InternalError'
   | 'Expired'
-  | 'ServiceUnavailable';
+  | 'ServerTimeout'
+  | 'StoreReadError';
 
 export interface StatusCause {
   /** The cause's type: `FieldValueInvalid`, `DisruptionBudget`, `ExitCode` … */
@@ -65,6 +70,8 @@ export interface NamedKind {
   readonly kind: string;
 }
 
+const STATUS = { kind: 'Status', apiVersion: 'v1' } as const;
+
 export class ApiError extends Error {
   readonly status: Status;
 
@@ -93,6 +100,13 @@ export function isStatus(err: unknown, ...reasons: StatusReason[]): err is ApiEr
   return reasons.length === 0 || (err.reason !== undefined && reasons.includes(err.reason));
 }
 
+/** For a promise's `catch`: an error with one of these reasons gives undefined, and any other is thrown on. */
+export function ignoring(...reasons: [StatusReason, ...StatusReason[]]): (err: unknown) => undefined {
+  return (err) => {
+    if (!isStatus(err, ...reasons)) throw err;
+  };
+}
+
 /** Whether one of the causes has this type, e.g. `NamespaceTerminating`. */
 export function hasCause(err: unknown, causeReason: string): boolean {
   return err instanceof ApiError && (err.status.details?.causes ?? []).some((c) => c.reason === causeReason);
@@ -104,11 +118,11 @@ export function hasCause(err: unknown, causeReason: string): boolean {
  */
 export function apiErrorFrom(status: Partial<Status> & { code?: number | undefined }): ApiError {
   const code = status.code ?? 500;
-  const reason = status.reason ?? REASON_OF_CODE[code];
+  const reasons: Readonly<Record<number, StatusReason>> = REASON_OF_CODE;
+  const reason = status.reason ?? reasons[code];
   return new ApiError({
     ...status,
-    kind: 'Status',
-    apiVersion: 'v1',
+    ...STATUS,
     metadata: status.metadata ?? {},
     status: 'Failure',
     reason,
@@ -116,36 +130,16 @@ export function apiErrorFrom(status: Partial<Status> & { code?: number | undefin
   });
 }
 
-const REASON_OF_CODE: Readonly<Record<number, StatusReason>> = {
-  400: 'BadRequest',
-  401: 'Unauthorized',
-  403: 'Forbidden',
-  404: 'NotFound',
-  405: 'MethodNotAllowed',
-  406: 'NotAcceptable',
-  409: 'Conflict',
-  410: 'Gone',
-  413: 'RequestEntityTooLarge',
-  415: 'UnsupportedMediaType',
-  422: 'Invalid',
-  429: 'TooManyRequests',
-  500: 'InternalError',
-  503: 'ServiceUnavailable',
-  504: 'Timeout',
-};
-
 function failure(code: number, reason: StatusReason, message: string, details?: StatusDetails): ApiError {
-  const status: Status = {
-    kind: 'Status',
-    apiVersion: 'v1',
+  return new ApiError({
+    ...STATUS,
     metadata: {},
     status: 'Failure',
     message,
     reason,
     code,
-  };
-  if (details !== undefined) status.details = details;
-  return new ApiError(status);
+    ...(details && { details }),
+  });
 }
 
 /** The name of a resource in messages: `pods`, `deployments.apps`. */
@@ -162,6 +156,8 @@ export function qualifiedKind(rt: NamedKind): string {
 function detailsOf(name: string, group: string, kind: string, rest: StatusDetails = {}): StatusDetails {
   return { ...(name && { name }), ...(group && { group }), ...(kind && { kind }), ...rest };
 }
+
+const retryAfter = (seconds?: number) => (seconds === undefined ? undefined : { retryAfterSeconds: seconds });
 
 const STALE_OBJECT =
   'the object has been modified; please apply your changes to the latest version and try again';
@@ -186,12 +182,8 @@ export const errors = {
   generateNameConflict(rt: NamedResource, name: string, retryAfterSeconds = 1): ApiError {
     const why = 'the server was not able to generate a unique name for the object';
     const message = `${qualifiedResource(rt)} "${name}" already exists, ${why}`;
-    return failure(
-      409,
-      'AlreadyExists',
-      message,
-      detailsOf(name, rt.group, rt.resource, { retryAfterSeconds }),
-    );
+    const details = detailsOf(name, rt.group, rt.resource, { retryAfterSeconds });
+    return failure(409, 'AlreadyExists', message, details);
   },
 
   conflict(rt: NamedResource, name: string, why = STALE_OBJECT): ApiError {
@@ -208,12 +200,8 @@ export const errors = {
     const causes = list.map((e) => ({ reason: e.type, message: fieldErrorBody(e), field: e.field }));
     const head = `${qualifiedKind(rt)} "${name}" is invalid`;
     const message = list.length === 0 ? head : `${head}: ${fieldErrorsMessage(list)}`;
-    return failure(
-      422,
-      'Invalid',
-      message,
-      detailsOf(name, rt.group, rt.kind, causes.length > 0 ? { causes } : {}),
-    );
+    const details = detailsOf(name, rt.group, rt.kind, causes.length > 0 ? { causes } : {});
+    return failure(422, 'Invalid', message, details);
   },
 
   /** `rt` is undefined for paths without a resource, and `name` is empty for collections. */
@@ -221,12 +209,7 @@ export const errors = {
     const subject = rt === undefined || rt.resource === '' ? '' : qualifiedResource(rt);
     const named = name === '' ? `${subject} is forbidden` : `${subject} "${name}" is forbidden`;
     const message = subject === '' ? `forbidden: ${why}` : `${named}: ${why}`;
-    const details = detailsOf(
-      name,
-      rt?.group ?? '',
-      rt?.resource ?? '',
-      causes === undefined ? {} : { causes },
-    );
+    const details = detailsOf(name, rt?.group ?? '', rt?.resource ?? '', causes && { causes });
     return failure(403, 'Forbidden', message, details);
   },
 
@@ -285,32 +268,22 @@ export const errors = {
 
   serverTimeout(rt: NamedResource, operation: string, retryAfterSeconds = 0): ApiError {
     const where = `The ${operation} operation against ${qualifiedResource(rt)}`;
-    const details = detailsOf(operation, rt.group, rt.resource);
-    if (retryAfterSeconds > 0) details.retryAfterSeconds = retryAfterSeconds;
-    return failure(
-      500,
-      'ServerTimeout',
-      `${where} could not be completed at this time, please try again.`,
-      details,
+    const message = `${where} could not be completed at this time, please try again.`;
+    const details = detailsOf(
+      operation,
+      rt.group,
+      rt.resource,
+      retryAfterSeconds > 0 ? { retryAfterSeconds } : {},
     );
+    return failure(500, 'ServerTimeout', message, details);
   },
 
   serviceUnavailable(message: string, retryAfterSeconds?: number): ApiError {
-    return failure(
-      503,
-      'ServiceUnavailable',
-      message,
-      retryAfterSeconds === undefined ? undefined : { retryAfterSeconds },
-    );
+    return failure(503, 'ServiceUnavailable', message, retryAfter(retryAfterSeconds));
   },
 
   timeout(why: string, retryAfterSeconds?: number): ApiError {
-    return failure(
-      504,
-      'Timeout',
-      `Timeout: ${why}`,
-      retryAfterSeconds === undefined ? {} : { retryAfterSeconds },
-    );
+    return failure(504, 'Timeout', `Timeout: ${why}`, retryAfter(retryAfterSeconds) ?? {});
   },
 
   /** The client knows a newer state than this server. */
@@ -324,7 +297,5 @@ export const errors = {
 
 /** The body of a successful response without an object: eviction, binding, immediate deletion. */
 export function successStatus(details?: StatusDetails, code = 200): Status {
-  const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code };
-  if (details !== undefined) status.details = details;
-  return status;
+  return { ...STATUS, metadata: {}, status: 'Success', code, ...(details && { details }) };
 }

@@ -91,6 +91,26 @@ export function fieldInternalError(field: string, detail: string): FieldError {
   return { type: 'InternalError', field, detail };
 }
 
+/** The items of a list that may be absent, each with its path: `spec.ports[0]`. */
+export function withPaths<T>(list: readonly T[] | undefined, path: string): [item: T, path: string][] {
+  return (list ?? []).map((item, index) => [item, `${path}[${index}]`]);
+}
+
+/** Collects the errors of all items, or the warnings about them. */
+export function* validateEach<T, Finding>(
+  list: readonly T[] | undefined,
+  path: string,
+  validate: (item: T, path: string) => Iterable<Finding>,
+): Iterable<Finding> {
+  for (const [item, at] of withPaths(list, path)) yield* validate(item, at);
+}
+
+/** Adds the value to those that were seen. It is an error if it was among them. */
+export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<FieldError> {
+  if (seen.has(value)) yield duplicate(field, value);
+  seen.add(value);
+}
+
 /** Used as `badValue` if the value is too long to be repeated in the message. */
 export const OMITTED = Symbol('omitted');
 

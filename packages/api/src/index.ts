@@ -7,6 +7,7 @@ export {
   apiErrorFrom,
   errors,
   hasCause,
+  ignoring,
   isStatus,
   type NamedKind,
   type NamedResource,

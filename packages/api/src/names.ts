@@ -45,29 +45,29 @@ const DNS1035_SENTENCE =
   "a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
   'start with an alphabetic character, and end with an alphanumeric character';
 
+/** Checks the length and the form of a text. `wrongForm` is only called for a text that needs it. */
+function formatErrors(text: string, lengthMax: number, form: RegExp, wrongForm: () => string): string[] {
+  const found = text.length > lengthMax ? [tooLong(lengthMax)] : [];
+  return form.test(text) ? found : [...found, wrongForm()];
+}
+
 export function dns1123LabelErrors(text: string): string[] {
-  const found: string[] = [];
-  if (text.length > LABEL_CHARACTERS_MAX) found.push(tooLong(LABEL_CHARACTERS_MAX));
-  if (!RE_LABEL.test(text)) {
-    // A valid subdomain that is not a label only contains a dot too many, which is clearer than the general message.
-    if (RE_SUBDOMAIN.test(text)) found.push('must not contain dots');
-    else found.push(regexError(LABEL_SENTENCE, DNS1123_LABEL, 'my-name', '123-abc'));
-  }
-  return found;
+  // A valid subdomain that is not a label only contains a dot too many, which is clearer than the general message.
+  return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL, () =>
+    RE_SUBDOMAIN.test(text)
+      ? 'must not contain dots'
+      : regexError(LABEL_SENTENCE, DNS1123_LABEL, 'my-name', '123-abc'),
+  );
 }
 
 export function dns1123SubdomainErrors(text: string): string[] {
-  const found: string[] = [];
-  if (text.length > SUBDOMAIN_CHARACTERS_MAX) found.push(tooLong(SUBDOMAIN_CHARACTERS_MAX));
-  if (!RE_SUBDOMAIN.test(text)) found.push(regexError(SUBDOMAIN_SENTENCE, DNS1123_SUBDOMAIN, 'example.com'));
-  return found;
+  const wrongForm = () => regexError(SUBDOMAIN_SENTENCE, DNS1123_SUBDOMAIN, 'example.com');
+  return formatErrors(text, SUBDOMAIN_CHARACTERS_MAX, RE_SUBDOMAIN, wrongForm);
 }
 
 export function dns1035LabelErrors(text: string): string[] {
-  const found: string[] = [];
-  if (text.length > LABEL_CHARACTERS_MAX) found.push(tooLong(LABEL_CHARACTERS_MAX));
-  if (!RE_1035.test(text)) found.push(regexError(DNS1035_SENTENCE, DNS1035_LABEL, 'my-name', 'abc-123'));
-  return found;
+  const wrongForm = () => regexError(DNS1035_SENTENCE, DNS1035_LABEL, 'my-name', 'abc-123');
+  return formatErrors(text, LABEL_CHARACTERS_MAX, RE_1035, wrongForm);
 }
 
 /** `IsValidPathSegmentName`: RBAC names may contain colons, but no characters that are impossible in a path. */
@@ -107,15 +107,11 @@ export function qualifiedNameErrors(text: string): string[] {
 export const labelKeyErrors = qualifiedNameErrors;
 
 export function labelValueErrors(text: string): string[] {
-  const found: string[] = [];
-  if (text.length > LABEL_CHARACTERS_MAX) found.push(tooLong(LABEL_CHARACTERS_MAX));
-  if (!RE_LABEL_VALUE.test(text)) {
-    const sentence =
-      "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', " +
-      'and must start and end with an alphanumeric character';
-    found.push(regexError(sentence, LABEL_VALUE, 'MyValue', 'my_value', '12345'));
-  }
-  return found;
+  const sentence =
+    "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', " +
+    'and must start and end with an alphanumeric character';
+  const wrongForm = () => regexError(sentence, LABEL_VALUE, 'MyValue', 'my_value', '12345');
+  return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL_VALUE, wrongForm);
 }
 
 /** `IsEnvVarName` without the relaxed rules, for keys that become shell variables. */
@@ -137,13 +133,9 @@ export function relaxedEnvNameErrors(text: string): string[] {
 
 /** Keys of ConfigMaps and Secrets, which become file names. */
 export function configMapKeyErrors(text: string): string[] {
-  const found: string[] = [];
-  if (text.length > SUBDOMAIN_CHARACTERS_MAX) found.push(tooLong(SUBDOMAIN_CHARACTERS_MAX));
-  if (!RE_CONFIG_KEY.test(text)) {
-    const sentence = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'";
-    found.push(regexError(sentence, CONFIG_KEY, 'key.name', 'KEY_NAME', 'key-name'));
-  }
-  return [...found, ...hasChDirPrefix(text)];
+  const sentence = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'";
+  const wrongForm = () => regexError(sentence, CONFIG_KEY, 'key.name', 'KEY_NAME', 'key-name');
+  return [...formatErrors(text, SUBDOMAIN_CHARACTERS_MAX, RE_CONFIG_KEY, wrongForm), ...hasChDirPrefix(text)];
 }
 
 function hasChDirPrefix(text: string): string[] {

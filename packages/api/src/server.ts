@@ -66,6 +66,7 @@ export { validateBinding } from './kinds/core/binding.ts';
 export { nodePortRangeError, takenNodePortError } from './kinds/core/service/ports.ts';
 export { needsClusterIP, needsHealthCheck, needsNodePort } from './kinds/core/service/strategy.ts';
 export { ageOf, humanDuration } from './kinds/shared/age.ts';
+export { because, type Errors, immutable, oneOf } from './kinds/shared/checks.ts';
 export { finalizerWarnings } from './kinds/shared/metadata.ts';
 export {
   type ColumnDefinition,

@@ -3,6 +3,7 @@
  * both. Syntax and messages follow `k8s.io/apimachinery/pkg/labels`.
  */
 import { errors } from '../errors.ts';
+import { ownValue } from '../helpers/own-value.ts';
 import { labelKeyErrors, labelValueErrors } from '../names.ts';
 
 export type LabelOperator = 'exists' | '!' | '=' | '==' | '!=' | 'in' | 'notin' | 'gt' | 'lt';
@@ -80,11 +81,6 @@ function comparesAs(operator: 'gt' | 'lt', value: string | undefined, bound: str
   if (value === undefined || bound === undefined) return false;
   if (!/^[+-]?\d+$/.test(value) || !/^[+-]?\d+$/.test(bound)) return false;
   return operator === 'gt' ? BigInt(value) > BigInt(bound) : BigInt(value) < BigInt(bound);
-}
-
-/** Labels come from outside, so a label such as `constructor` must not find an inherited member. */
-function ownValue(labels: Labels | undefined, key: string): string | undefined {
-  return labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined;
 }
 
 function requirementText({ key, operator, values }: LabelRequirement): string {

@@ -1,4 +1,4 @@
-import { required } from '../../field-errors.ts';
+import { required, validateEach, withPaths } from '../../field-errors.ts';
 import type { EndpointAddress, Endpoints } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
@@ -39,14 +39,12 @@ function defaultEndpoints(endpoints: Endpoints): void {
 }
 
 function* validateEndpoints({ subsets }: Endpoints): Errors {
-  for (const [index, { addresses = [], notReadyAddresses = [], ports = [] }] of (subsets ?? []).entries()) {
-    const at = `subsets[${index}]`;
+  for (const [{ addresses = [], notReadyAddresses = [], ports = [] }, at] of withPaths(subsets, 'subsets')) {
     if (addresses.length + notReadyAddresses.length === 0) {
       yield required(at, 'must specify `addresses` or `notReadyAddresses`');
     }
-    for (const [i, address] of addresses.entries()) yield* validateAddress(address, `${at}.addresses[${i}]`);
-    for (const [i, address] of notReadyAddresses.entries())
-      yield* validateAddress(address, `${at}.notReadyAddresses[${i}]`);
+    yield* validateEach(addresses, `${at}.addresses`, validateAddress);
+    yield* validateEach(notReadyAddresses, `${at}.notReadyAddresses`, validateAddress);
     for (const [i, port] of ports.entries()) {
       if (port.name) yield* dnsLabel(`${at}.ports[${i}].name`, port.name);
       else if (ports.length > 1) yield required(`${at}.ports[${i}].name`);

@@ -1,4 +1,4 @@
-import { duplicate, forbidden, invalid, required } from '../../field-errors.ts';
+import { forbidden, invalid, required, unique, withPaths } from '../../field-errors.ts';
 import type { LimitRange, LimitRangeItem } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -34,14 +34,12 @@ const LIMIT_TYPES = ['Container', 'PersistentVolumeClaim', 'Pod'];
 
 function* validateLimitRange({ spec }: LimitRange): Errors {
   const types = new Set<string>();
-  for (const [index, item] of (spec?.limits ?? []).entries()) {
-    const at = `spec.limits[${index}]`;
+  for (const [item, at] of withPaths(spec?.limits, 'spec.limits')) {
     const wrong = [...qualifiedName(`${at}.type`, item.type)];
     yield* wrong;
     if (wrong.length === 0 && !item.type.includes('/') && !LIMIT_TYPES.includes(item.type))
       yield invalid(`${at}.type`, item.type, 'must be a standard limit type or fully qualified');
-    if (types.has(item.type)) yield duplicate(`${at}.type`, item.type);
-    types.add(item.type);
+    yield* unique(`${at}.type`, item.type, types);
     yield* validateLimitNames(item, at);
     yield* validateLimitValues(item, at);
   }

@@ -1,5 +1,13 @@
 import { isIP } from 'node:net';
-import { duplicate, invalid, notSupported, required, tooMany } from '../../field-errors.ts';
+import {
+  duplicate,
+  invalid,
+  notSupported,
+  required,
+  tooMany,
+  unique,
+  withPaths,
+} from '../../field-errors.ts';
 import type { Endpoint, EndpointHints, EndpointSlice } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -7,6 +15,7 @@ import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors } from '../../names.ts';
 import { ipAddress, listedIpWarnings, reachableIp } from '../shared/addresses.ts';
 import {
+  atMostItems,
   because,
   dnsLabel,
   dnsSubdomain,
@@ -95,7 +104,7 @@ function* validateSliceEndpoints({ addressType, endpoints }: EndpointSlice): Err
     const { addresses = [], deprecatedTopology, hints, hostname, nodeName } = endpoint as Partial<Endpoint>;
     const at = `endpoints[${index}]`;
     if (addresses.length === 0) yield required(`${at}.addresses`, 'must contain at least 1 address');
-    if (addresses.length > ADDRESSES_MAX) yield tooMany(`${at}.addresses`, addresses.length, ADDRESSES_MAX);
+    yield* atMostItems(`${at}.addresses`, addresses, ADDRESSES_MAX);
     for (const [i, address] of addresses.entries())
       yield* validateTypedAddress(addressType, address, `${at}.addresses`, i);
     if (nodeName !== undefined) yield* dnsSubdomain(`${at}.nodeName`, nodeName);
@@ -157,11 +166,9 @@ function* validateTypedAddress(type: string, address: string, path: string, inde
 function* validateSlicePorts({ ports }: EndpointSlice): Errors {
   if ((ports ?? []).length > PORTS_MAX) yield tooMany('ports', ports?.length ?? 0, PORTS_MAX);
   const names = new Set<string>();
-  for (const [index, { name = '', protocol, appProtocol }] of (ports ?? []).entries()) {
-    const at = `ports[${index}]`;
+  for (const [{ name = '', protocol, appProtocol }, at] of withPaths(ports, 'ports')) {
     if (name !== '') yield* dnsLabel(`${at}.name`, name);
-    if (names.has(name)) yield duplicate(`${at}.name`, name);
-    names.add(name);
+    yield* unique(`${at}.name`, name, names);
     if (protocol === undefined) yield required(`${at}.protocol`);
     else if (!PROTOCOLS.includes(protocol)) yield notSupported(`${at}.protocol`, protocol, PROTOCOLS);
     if (appProtocol !== undefined) yield* qualifiedName(`${at}.appProtocol`, appProtocol);

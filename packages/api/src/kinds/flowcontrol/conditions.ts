@@ -1,4 +1,4 @@
-import { duplicate, required } from '../../field-errors.ts';
+import { required, unique } from '../../field-errors.ts';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../generated/types.ts';
 import type { Errors } from '../shared/checks.ts';
 
@@ -7,8 +7,7 @@ export function* validateConditionTypes({ status }: FlowSchema | PriorityLevelCo
   const types = new Set<string>();
   for (const [index, { type = '' }] of (status?.conditions ?? []).entries()) {
     const at = `status.conditions[${index}].type`;
-    if (types.has(type)) yield duplicate(at, type);
-    types.add(type);
+    yield* unique(at, type, types);
     if (type === '') yield required(at, 'must not be empty');
   }
 }

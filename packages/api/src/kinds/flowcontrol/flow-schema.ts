@@ -1,11 +1,18 @@
-import { type FieldError, forbidden, invalid, notSupported, required } from '../../field-errors.ts';
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+  validateEach,
+  withPaths,
+} from '../../field-errors.ts';
 import type {
   FlowcontrolV1Subject,
   FlowSchema,
   NonResourcePolicyRule,
   ResourcePolicyRule,
 } from '../../generated/types.ts';
-import { getCondition } from '../../helpers/conditions.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -33,17 +40,14 @@ export const flowSchemaRules: KindRules<FlowSchema> = {
       'MissingPL',
     ),
     cells: ({ metadata, spec, status }, nowMs) => {
-      const dangling = getCondition(
-        (status?.conditions ?? []).map((c) => ({ type: c.type ?? '', status: c.status ?? '' })),
-        'Dangling',
-      );
+      const dangling = status?.conditions?.find(({ type }) => type === 'Dangling');
       return [
         metadata.name,
         spec?.priorityLevelConfiguration?.name ?? '',
         spec?.matchingPrecedence ?? 0,
         spec?.distinguisherMethod?.type ?? NONE,
         ageOf(metadata.creationTimestamp, nowMs),
-        dangling?.status ?? '?',
+        dangling === undefined ? '?' : (dangling.status ?? ''),
       ];
     },
   },
@@ -93,17 +97,14 @@ function* validateFlowSchema({ metadata, spec }: FlowSchema): Errors {
   const level = spec?.priorityLevelConfiguration?.name;
   if (!level) yield required('spec.priorityLevelConfiguration.name', 'must reference a priority level');
   else yield* dnsSubdomain('spec.priorityLevelConfiguration.name', level);
-  for (const [index, rule] of (spec?.rules ?? []).entries()) {
-    const at = `spec.rules[${index}]`;
+  for (const [rule, at] of withPaths(spec?.rules, 'spec.rules')) {
     const { subjects = [], resourceRules = [], nonResourceRules = [] } = rule as Partial<typeof rule>;
     if (subjects.length === 0) yield required(`${at}.subjects`, 'subjects must contain at least one value');
-    for (const [i, subject] of subjects.entries()) yield* validateSubject(subject, `${at}.subjects[${i}]`);
+    yield* validateEach(subjects, `${at}.subjects`, validateSubject);
     if (resourceRules.length === 0 && nonResourceRules.length === 0)
       yield required(at, 'at least one of resourceRules and nonResourceRules has to be non-empty');
-    for (const [i, one] of resourceRules.entries())
-      yield* validateResourceRule(one, `${at}.resourceRules[${i}]`);
-    for (const [i, one] of nonResourceRules.entries())
-      yield* validatePathRule(one, `${at}.nonResourceRules[${i}]`);
+    yield* validateEach(resourceRules, `${at}.resourceRules`, validateResourceRule);
+    yield* validateEach(nonResourceRules, `${at}.nonResourceRules`, validatePathRule);
   }
   const fixed = ownValue(MANDATORY_FLOW_SCHEMAS, metadata.name);
   if (fixed !== undefined && !semanticEqual(spec, fixed))

@@ -1,4 +1,4 @@
-import { invalid, notSupported, required } from '../../field-errors.ts';
+import { invalid, notSupported, required, validateEach, withPaths } from '../../field-errors.ts';
 import type {
   HTTPIngressPath,
   Ingress,
@@ -15,6 +15,7 @@ import {
   type Errors,
   portNumber,
   portNumberOrName,
+  requiredAs,
 } from '../shared/checks.ts';
 import { balancerAddresses, reportedAddresses, validateHostname } from '../shared/load-balancer.ts';
 import { NONE, shortened, withNameAndAge } from '../shared/table.ts';
@@ -44,17 +45,15 @@ function* validateIngress({ metadata, spec }: Ingress, old?: Ingress): Errors {
   if (rules.length === 0 && defaultBackend === undefined)
     yield invalid('spec', rules, 'either `defaultBackend` or `rules` must be specified');
   if (defaultBackend !== undefined) yield* validateBackend(defaultBackend, 'spec.defaultBackend');
-  for (const [index, { host, http }] of rules.entries()) {
-    const at = `spec.rules[${index}]`;
+  for (const [{ host, http }, at] of withPaths(rules, 'spec.rules')) {
     if (host) yield* validateHost(host, `${at}.host`);
     if (http === undefined) continue;
     if (http.paths.length === 0) yield required(`${at}.http.paths`);
-    for (const [i, path] of http.paths.entries()) yield* validatePath(path, `${at}.http.paths[${i}]`);
+    yield* validateEach(http.paths, `${at}.http.paths`, validatePath);
   }
   const known = old?.spec?.tls?.map(({ secretName }) => secretName);
-  for (const [index, { hosts = [], secretName }] of tls.entries()) {
-    const at = `spec.tls[${index}]`;
-    for (const [i, host] of hosts.entries()) yield* validateHostName(host, `${at}.hosts[${i}]`);
+  for (const [{ hosts = [], secretName }, at] of withPaths(tls, 'spec.tls')) {
+    yield* validateEach(hosts, `${at}.hosts`, validateHostName);
     if (secretName && known?.includes(secretName) !== true)
       yield* dnsSubdomain(`${at}.secretName`, secretName);
   }
@@ -112,8 +111,7 @@ function* validateBackend({ service, resource }: IngressBackend, path: string): 
     yield invalid(path, '', 'cannot set both resource and service backends');
   else if (resource !== undefined) yield* validateReference(resource, `${path}.resource`);
   else if (service !== undefined) {
-    if (!service.name) yield required(`${path}.service.name`);
-    else yield* dnsLabel(`${path}.service.name`, service.name);
+    yield* requiredAs(dnsLabel, `${path}.service.name`, service.name);
     const { name, number } = service.port ?? {};
     if (name && number) yield invalid(path, '', 'cannot set both port name & port number');
     else if (name) yield* portNumberOrName(`${path}.service.port.name`, name);
@@ -133,8 +131,10 @@ export function* validateReference(reference: TypedLocalObjectReference, path: s
 
 function* validateIngressStatus({ status }: Ingress, old: Ingress): Errors {
   const known = reportedAddresses(old);
-  for (const [index, { ip, hostname }] of (status?.loadBalancer?.ingress ?? []).entries()) {
-    const at = `status.loadBalancer.ingress[${index}]`;
+  for (const [{ ip, hostname }, at] of withPaths(
+    status?.loadBalancer?.ingress,
+    'status.loadBalancer.ingress',
+  )) {
     if (ip) yield* ipAddress(`${at}.ip`, ip, known);
     yield* validateHostname(hostname, `${at}.hostname`);
   }

@@ -1,5 +1,5 @@
 import { type IpNetwork, parseNetwork } from '@kubelab/component-base/ip';
-import { forbidden, invalid, required } from '../../field-errors.ts';
+import { forbidden, invalid, required, validateEach, withPaths } from '../../field-errors.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
@@ -51,8 +51,7 @@ function* validatePolicyRule(
   peersField: string,
   path: string,
 ): Errors {
-  for (const [index, { protocol, port, endPort }] of ports.entries()) {
-    const at = `${path}.ports[${index}]`;
+  for (const [{ protocol, port, endPort }, at] of withPaths(ports, `${path}.ports`)) {
     yield* optionalOneOf(`${at}.protocol`, protocol, ['TCP', 'UDP', 'SCTP']);
     if (port !== undefined) yield* portNumberOrName(`${at}.port`, port);
     if (endPort === undefined) continue;
@@ -64,7 +63,7 @@ function* validatePolicyRule(
       yield invalid(`${at}.endPort`, endPort, `may not be specified when \`port\` is ${isWhat}`);
     }
   }
-  for (const [index, peer] of peers.entries()) yield* validatePeer(peer, `${path}.${peersField}[${index}]`);
+  yield* validateEach(peers, `${path}.${peersField}`, validatePeer);
 }
 
 function* validatePeer(peer: NetworkPolicyPeer, path: string): Errors {
@@ -88,8 +87,7 @@ function* validateBlock({ cidr: range, except = [] }: IPBlock, path: string): Er
   yield* cidr(`${path}.cidr`, range);
   const whole = parseNetwork(range);
   if (whole === undefined) return;
-  for (const [index, text] of except.entries()) {
-    const at = `${path}.except[${index}]`;
+  for (const [text, at] of withPaths(except, `${path}.except`)) {
     yield* cidr(at, text);
     const part = parseNetwork(text);
     if (part !== undefined && !isInside(part, whole))
@@ -113,8 +111,7 @@ function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {
       if (ipBlock === undefined) continue;
       const at = `${path}[${index}].ipBlock`;
       yield* cidrWarnings(ipBlock.cidr, `${at}.cidr`);
-      for (const [i, range] of (ipBlock.except ?? []).entries())
-        yield* cidrWarnings(range, `${at}.except[${i}]`);
+      yield* validateEach(ipBlock.except, `${at}.except`, cidrWarnings);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { invalid, required } from '../../field-errors.ts';
+import { invalid, required, withPaths } from '../../field-errors.ts';
 import type { ClusterRole } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
@@ -23,8 +23,7 @@ function* validateClusterRole(role: ClusterRole): Errors {
       'at least one clusterRoleSelector required if aggregationRule is non-nil',
     );
   }
-  for (const [index, selector] of selectors.entries()) {
-    const at = `aggregationRule.clusterRoleSelectors[${index}]`;
+  for (const [selector, at] of withPaths(selectors, 'aggregationRule.clusterRoleSelectors')) {
     const found = [...validateLabelSelector(selector, at)];
     yield* found;
     if (found.length > 0) yield invalid(at, null, 'invalid label selector.');

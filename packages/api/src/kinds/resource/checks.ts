@@ -1,9 +1,15 @@
 /** What several kinds of `resource.k8s.io` share: names of drivers, pools and attributes, taints, configuration, and lists. */
-import { duplicate, invalid, notSupported, required, tooLong, tooMany } from '../../field-errors.ts';
-import type { DeviceToleration, OpaqueDeviceConfiguration } from '../../generated/types.ts';
+import { duplicate, invalid, required, tooLong, tooMany, validateEach } from '../../field-errors.ts';
+import type {
+  Device,
+  DeviceTaint,
+  DeviceToleration,
+  OpaqueDeviceConfiguration,
+} from '../../generated/types.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
 import {
+  atMostBytes,
   because,
   dnsLabel,
   dnsSubdomain,
@@ -11,6 +17,7 @@ import {
   oneOf,
   optionalOneOf,
   qualifiedName,
+  requiredAs,
 } from '../shared/checks.ts';
 import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
@@ -37,8 +44,7 @@ export function* poolName(name: string | undefined, path: string): Errors {
 }
 
 export function* deviceClassName(name: string | undefined, path: string): Errors {
-  if (!name) yield required(path);
-  else yield* dnsSubdomain(path, name);
+  yield* requiredAs(dnsSubdomain, path, name);
 }
 
 /** `model` or `gpu.example.com/model`. */
@@ -62,7 +68,7 @@ export function* qualifiedAttributeName(name: string, path: string): Errors {
 }
 
 function* identifier(name: string, path: string): Errors {
-  if (Buffer.byteLength(name) > NAME_BYTES_MAX) yield tooLong(path, NAME_BYTES_MAX);
+  yield* atMostBytes(path, name, NAME_BYTES_MAX);
   if (!new RegExp(`^${IDENTIFIER}$`).test(name)) yield invalid(path, name, WRONG_IDENTIFIER);
 }
 
@@ -83,7 +89,7 @@ export function* list<T>(
 ): Errors {
   const all = items ?? [];
   if (all.length > most) yield tooMany(path, all.length, most);
-  else for (const [index, item] of all.entries()) yield* check(item, `${path}[${index}]`);
+  else yield* validateEach(all, path, check);
 }
 
 /** The same for items that have to differ in their key. */
@@ -131,11 +137,7 @@ export function* requestReference(name: string, path: string, names: RequestName
 
 const EFFECTS = ['NoExecute', 'NoSchedule', 'None'];
 
-interface Taint {
-  readonly key?: string | undefined;
-  readonly value?: string | undefined;
-  readonly effect?: string | undefined;
-}
+type Taint = Partial<DeviceTaint>;
 
 export function* validateDeviceTaint({ key, value = '', effect }: Taint, path: string, old?: Taint): Errors {
   yield* qualifiedName(`${path}.key`, key);
@@ -151,8 +153,7 @@ export function* validateDeviceToleration(toleration: DeviceToleration, path: st
   if (operator === 'Exists') {
     if (value !== '') yield invalid(`${path}.value`, value, 'must be empty for operator `Exists`');
   } else if (operator === 'Equal') yield* because(`${path}.value`, value, labelValueErrors(value));
-  else if (!operator) yield required(`${path}.operator`);
-  else yield notSupported(`${path}.operator`, operator, OPERATORS);
+  yield* oneOf(`${path}.operator`, operator, OPERATORS);
   yield* optionalOneOf(`${path}.effect`, effect || undefined, EFFECTS);
 }
 
@@ -185,10 +186,7 @@ export function* jsonObject(value: unknown, path: string, bytesMax: number): Err
 
 const BINDING_CONDITIONS_MAX = 4;
 
-interface BindingRules {
-  readonly bindingConditions?: readonly string[] | undefined;
-  readonly bindingFailureConditions?: readonly string[] | undefined;
-}
+type BindingRules = Pick<Device, 'bindingConditions' | 'bindingFailureConditions'>;
 
 /** A device that has to be made ready names the conditions for success and those for failure. */
 export function* validateBindingConditions(rules: BindingRules, path: string): Errors {
@@ -205,18 +203,10 @@ export function* validateBindingConditions(rules: BindingRules, path: string): E
       if (conditions === failed && ready.includes(condition))
         yield invalid(at, condition, 'bindingFailureConditions must not overlap with bindingConditions');
     }
-  if (ready.length === 0 && failed.length > 0)
-    yield invalid(
-      `${path}.bindingConditions`,
-      ready,
-      'bindingConditions are required to use bindingFailureConditions',
-    );
-  if (failed.length === 0 && ready.length > 0)
-    yield invalid(
-      `${path}.bindingFailureConditions`,
-      failed,
-      'bindingFailureConditions are required to use bindingConditions',
-    );
+  const needs = (name: keyof BindingRules, other: keyof BindingRules) =>
+    invalid(`${path}.${name}`, [], `${name} are required to use ${other}`);
+  if (ready.length === 0 && failed.length > 0) yield needs('bindingConditions', 'bindingFailureConditions');
+  if (failed.length === 0 && ready.length > 0) yield needs('bindingFailureConditions', 'bindingConditions');
 }
 
 const UUID = /^[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}$/;

@@ -1,8 +1,7 @@
-import { tooMany } from '../../field-errors.ts';
 import type { DeviceTaintRule } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
-import { dnsLabel, type Errors } from '../shared/checks.ts';
+import { atMostItems, dnsLabel, type Errors } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
 import { withNameAndAge } from '../shared/table.ts';
 import * as check from './checks.ts';
@@ -38,8 +37,7 @@ function stampTaint({ spec }: DeviceTaintRule, now: string, old: DeviceTaintRule
 function* validateTaintRuleStatus({ status }: DeviceTaintRule): Errors {
   const conditions = status?.conditions ?? [];
   yield* validateConditions(conditions, 'status.conditions');
-  if (conditions.length > CONDITIONS_MAX)
-    yield tooMany('status.conditions', conditions.length, CONDITIONS_MAX);
+  yield* atMostItems('status.conditions', conditions, CONDITIONS_MAX);
 }
 
 /** A rule taints the devices that its selector names; without one, none. */

@@ -1,5 +1,5 @@
 /** The defaults and the validation of requests for devices, which claims and their templates contain. */
-import { forbidden, invalid, required, tooLong } from '../../field-errors.ts';
+import { forbidden, invalid, required, tooLong, validateEach } from '../../field-errors.ts';
 import type {
   DeviceClaim,
   DeviceConstraint,
@@ -9,7 +9,7 @@ import type {
   ExactDeviceRequest,
 } from '../../generated/types.ts';
 import type { ValidationOptions } from '../../kind-rules.ts';
-import { dnsLabel, type Errors, oneOf } from '../shared/checks.ts';
+import { aboveZero, dnsLabel, type Errors, oneOf } from '../shared/checks.ts';
 import * as check from './checks.ts';
 
 export function defaultDeviceClaim(claim: DeviceClaim | undefined): void {
@@ -82,10 +82,9 @@ function* validateExactRequest(
     if (count !== 0)
       yield invalid(`${path}.count`, count, "must not be specified when allocationMode is 'All'");
   } else if (mode === 'ExactCount') {
-    if (count <= 0) yield invalid(`${path}.count`, count, 'must be greater than zero');
+    yield* aboveZero(`${path}.count`, count);
   } else yield* oneOf(`${path}.allocationMode`, mode, ['All', 'ExactCount']);
-  for (const [index, toleration] of (request.tolerations ?? []).entries())
-    yield* check.validateDeviceToleration(toleration, `${path}.tolerations[${index}]`);
+  yield* validateEach(request.tolerations, `${path}.tolerations`, check.validateDeviceToleration);
 }
 
 /** Without options, the expressions are stored already and need not be compiled. */

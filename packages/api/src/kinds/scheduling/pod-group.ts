@@ -1,7 +1,7 @@
-import { duplicate, invalid, required, tooMany } from '../../field-errors.ts';
+import { invalid, required, unique } from '../../field-errors.ts';
 import type { PodGroup, PodGroupResourceClaim, PodGroupSchedulingPolicy } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dnsLabel, type Errors, immutable } from '../shared/checks.ts';
+import { atMostItems, dnsLabel, type Errors, immutable } from '../shared/checks.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
 
 const CLAIMS_MAX = 4;
@@ -46,14 +46,13 @@ export function* validateNames(
   items: readonly { readonly name: string }[],
   most: number,
 ): Errors {
-  if (items.length > most) yield tooMany(path, items.length, most);
+  yield* atMostItems(path, items, most);
   const seen = new Set<string>();
   for (const [index, { name }] of items.entries()) {
     const at = `${path}[${index}].name`;
     if (name === '') yield required(at);
     else yield* dnsLabel(at, name);
-    if (seen.has(name)) yield duplicate(at, name);
-    seen.add(name);
+    yield* unique(at, name, seen);
   }
 }
 

@@ -1,4 +1,4 @@
-import { required } from '../../field-errors.ts';
+import { required, withPaths } from '../../field-errors.ts';
 import type { Workload } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { type Errors, immutable, present } from '../shared/checks.ts';
@@ -20,8 +20,7 @@ function* validateWorkload({ spec }: Workload, old: Workload | undefined): Error
   }
   if (templates.length === 0) yield required('spec.podGroupTemplates');
   yield* validateNames('spec.podGroupTemplates', templates, TEMPLATES_MAX);
-  for (const [index, template] of templates.entries()) {
-    const path = `spec.podGroupTemplates[${index}]`;
+  for (const [template, path] of withPaths(templates, 'spec.podGroupTemplates')) {
     yield* validatePolicy(template.schedulingPolicy, `${path}.schedulingPolicy`);
     yield* validateClaims(template.resourceClaims ?? [], `${path}.resourceClaims`);
   }

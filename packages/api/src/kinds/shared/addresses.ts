@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { formatIp, formatNetwork, type IpNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
-import { invalid } from '../../field-errors.ts';
+import { invalid, validateEach } from '../../field-errors.ts';
 import { type Errors, NONE } from './checks.ts';
 
 const IP_EXAMPLE = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
@@ -123,5 +123,5 @@ function* notCanonical(what: string, text: string, canonical: string, path: stri
 }
 
 export function* listedIpWarnings(list: readonly string[] | undefined, path: string): Iterable<string> {
-  for (const [index, text] of (list ?? []).entries()) yield* ipWarnings(text, `${path}[${index}]`);
+  yield* validateEach(list, path, ipWarnings);
 }

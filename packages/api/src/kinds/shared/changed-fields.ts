@@ -1,5 +1,6 @@
 /** Finds the fields that differ between two values, for the error message of a refused change. */
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
+import { isObject } from '../../schema/values.ts';
 
 const SHOWN_MAX = 10;
 
@@ -12,12 +13,8 @@ function* differences(value: unknown, old: unknown, path: string): Iterable<stri
   if (semanticEqual(value, old)) return;
   if (Array.isArray(value) && Array.isArray(old) && value.length === old.length) {
     for (const [index, item] of value.entries()) yield* differences(item, old[index], `${path}[${index}]`);
-  } else if (isRecord(value) && isRecord(old)) {
+  } else if (isObject(value) && isObject(old)) {
     const keys = new Set([...Object.keys(old), ...Object.keys(value)]);
     for (const key of keys) yield* differences(value[key], old[key], `${path}.${key}`);
   } else yield path;
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -2,7 +2,7 @@
  * Small checks from which the validators are built. Validators are generators that `yield` errors in upstream's order. The checks here run
  * dozens of times for each pod, so they are plain functions that return one shared empty list if all is well.
  */
-import { type FieldError, invalid, notSupported, required } from '../../field-errors.ts';
+import { type FieldError, invalid, notSupported, required, tooLong, tooMany } from '../../field-errors.ts';
 import { percentOf } from '../../helpers/int-or-percent.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import {
@@ -33,6 +33,24 @@ export function positive(field: string, value: number | undefined): Errors {
   return value !== undefined && value <= 0 ? [invalid(field, value, 'must be greater than 0')] : NONE;
 }
 
+/** As `positive`, for the fields where upstream writes the number as a word. */
+export function aboveZero(field: string, value: number | undefined): Errors {
+  return value !== undefined && value <= 0 ? [invalid(field, value, 'must be greater than zero')] : NONE;
+}
+
+/** As `nonNegative`, likewise. */
+export function atLeastZero(field: string, value: number): Errors {
+  return value < 0 ? [invalid(field, value, 'must be greater than or equal to zero')] : NONE;
+}
+
+export function atMostBytes(field: string, text: string, bytesMax: number): Errors {
+  return Buffer.byteLength(text) > bytesMax ? [tooLong(field, bytesMax)] : NONE;
+}
+
+export function atMostItems(field: string, { length }: readonly unknown[], countMax: number): Errors {
+  return length > countMax ? [tooMany(field, length, countMax)] : NONE;
+}
+
 /** The value is required and must be one of the supported ones. */
 export function oneOf(field: string, value: string | undefined, supported: readonly string[]): Errors {
   if (value === undefined || value === '') return [required(field)];
@@ -50,6 +68,11 @@ export function optionalOneOf(
 
 export function present(field: string, value: unknown, detail = ''): Errors {
   return value === undefined || value === null || value === '' ? [required(field, detail)] : NONE;
+}
+
+/** The value is required, and must have this format. */
+export function requiredAs(format: typeof dnsLabel, field: string, value: string | undefined): Errors {
+  return value ? format(field, value) : [required(field)];
 }
 
 export function dnsLabel(field: string, value: string): Errors {

@@ -1,8 +1,8 @@
 /** Validates lists of conditions of the common type (`metav1.Condition`). */
-import { duplicate, invalid, notSupported, required, tooLong } from '../../field-errors.ts';
+import { invalid, notSupported, required, unique, withPaths } from '../../field-errors.ts';
 import type { Condition } from '../../generated/types.ts';
 import { qualifiedNameErrors } from '../../names.ts';
-import { because, type Errors, qualifiedName } from './checks.ts';
+import { atLeastZero, atMostBytes, because, type Errors, qualifiedName } from './checks.ts';
 
 const STATUSES = ['False', 'True', 'Unknown'];
 const REASON_BYTES_MAX = 1024;
@@ -15,10 +15,8 @@ const WRONG_REASON =
 
 export function* validateConditions(conditions: readonly Condition[] | undefined, path: string): Errors {
   const types = new Set<string>();
-  for (const [index, condition] of (conditions ?? []).entries()) {
-    const at = `${path}[${index}]`;
-    if (types.has(condition.type)) yield duplicate(`${at}.type`, condition.type);
-    types.add(condition.type);
+  for (const [condition, at] of withPaths(conditions, path)) {
+    yield* unique(`${at}.type`, condition.type, types);
     yield* validateCondition(condition, at);
   }
 }
@@ -32,25 +30,21 @@ function* validateCondition(condition: Condition, path: string): Errors {
 
 function* validateDetails(condition: Condition, path: string): Errors {
   const { reason, message, lastTransitionTime, observedGeneration = 0 } = condition;
-  if (observedGeneration < 0)
-    yield invalid(`${path}.observedGeneration`, observedGeneration, 'must be greater than or equal to zero');
+  yield* atLeastZero(`${path}.observedGeneration`, observedGeneration);
   if (!lastTransitionTime) yield required(`${path}.lastTransitionTime`);
   if (!reason) yield required(`${path}.reason`);
   else {
     if (!new RegExp(`^${REASON}$`).test(reason)) yield invalid(`${path}.reason`, reason, WRONG_REASON);
-    if (Buffer.byteLength(reason) > REASON_BYTES_MAX) yield tooLong(`${path}.reason`, REASON_BYTES_MAX);
+    yield* atMostBytes(`${path}.reason`, reason, REASON_BYTES_MAX);
   }
-  if (Buffer.byteLength(message ?? '') > MESSAGE_BYTES_MAX)
-    yield tooLong(`${path}.message`, MESSAGE_BYTES_MAX);
+  yield* atMostBytes(`${path}.message`, message ?? '', MESSAGE_BYTES_MAX);
 }
 
 /** As `validateConditions`, but with the messages of a PodCertificateRequest for a missing field and a repeated type. */
 export function* validateMetaConditions(conditions: readonly Condition[], field: string): Errors {
   const types = new Set<string>();
-  for (const [index, condition] of conditions.entries()) {
-    const at = `${field}[${index}]`;
-    if (types.has(condition.type)) yield duplicate(at, condition.type);
-    types.add(condition.type);
+  for (const [condition, at] of withPaths(conditions, field)) {
+    yield* unique(at, condition.type, types);
     yield* validateMetaCondition(condition, at);
   }
 }

@@ -1,5 +1,5 @@
 /** Validates labels, annotations and label selectors (`apimachinery/pkg/apis/meta/v1/validation`). */
-import { forbidden, invalid, required, tooLong } from '../../field-errors.ts';
+import { forbidden, invalid, required, tooLong, withPaths } from '../../field-errors.ts';
 import type { LabelSelector } from '../../generated/types.ts';
 import { labelValueErrors, qualifiedNameErrors } from '../../names.ts';
 import { because, type Errors } from './checks.ts';
@@ -27,30 +27,26 @@ export function* validateAnnotations(
 
 export function* validateLabelSelector(selector: LabelSelector | undefined, path: string): Errors {
   yield* validateLabels(selector?.matchLabels, `${path}.matchLabels`);
-  for (const [index, { key, operator, values = [] }] of (selector?.matchExpressions ?? []).entries()) {
-    const at = `${path}.matchExpressions[${index}]`;
-    switch (operator) {
-      case 'In':
-      case 'NotIn':
-        if (values.length === 0)
-          yield required(`${at}.values`, "must be specified when `operator` is 'In' or 'NotIn'");
-        break;
-      case 'Exists':
-      case 'DoesNotExist':
-        if (values.length > 0) {
-          yield forbidden(
-            `${at}.values`,
-            "may not be specified when `operator` is 'Exists' or 'DoesNotExist'",
-          );
-        }
-        break;
-      default:
-        yield invalid(`${at}.operator`, operator ?? '', 'not a valid selector operator');
-    }
+  for (const [{ key, operator, values = [] }, at] of withPaths(
+    selector?.matchExpressions,
+    `${path}.matchExpressions`,
+  )) {
+    yield* validateOperator(operator, values.length, at);
     yield* because(`${at}.key`, key ?? '', qualifiedNameErrors(key ?? ''));
     for (const [i, value] of values.entries())
       yield* because(`${at}.values[${i}]`, value, labelValueErrors(value));
   }
+}
+
+/** The operators that label selectors and node selectors have in common. */
+export function* validateOperator(operator: string, valueCount: number, path: string): Errors {
+  const at = `${path}.values`;
+  if (operator === 'In' || operator === 'NotIn') {
+    if (valueCount === 0) yield required(at, "must be specified when `operator` is 'In' or 'NotIn'");
+  } else if (operator === 'Exists' || operator === 'DoesNotExist') {
+    if (valueCount > 0)
+      yield forbidden(at, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
+  } else yield invalid(`${path}.operator`, operator ?? '', 'not a valid selector operator');
 }
 
 export function isEmptySelector(selector: LabelSelector | undefined): boolean {

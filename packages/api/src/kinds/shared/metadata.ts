@@ -1,5 +1,5 @@
 /** Validates metadata: names, labels, owners, finalizers, and fields that may not change. */
-import { type FieldError, forbidden, invalid, required } from '../../field-errors.ts';
+import { type FieldError, forbidden, invalid, required, withPaths } from '../../field-errors.ts';
 import type { ObjectMeta, OwnerReference } from '../../generated/types.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123LabelErrors, qualifiedNameErrors } from '../../names.ts';
@@ -44,8 +44,7 @@ function* validateNamespace(namespace: string | undefined, isNamespaced: boolean
 
 function* validateOwnerReferences(owners: readonly OwnerReference[], path: string): Errors {
   let controller: string | undefined;
-  for (const [index, owner] of owners.entries()) {
-    const at = `${path}[${index}]`;
+  for (const [owner, at] of withPaths(owners, path)) {
     if (!owner.apiVersion)
       yield invalid(`${at}.apiVersion`, owner.apiVersion ?? '', 'version must not be empty');
     if (!owner.kind) yield invalid(`${at}.kind`, owner.kind ?? '', 'kind must not be empty');

@@ -6,13 +6,11 @@ import { isIP } from 'node:net';
 import { invalid, notSupported, required, tooLong } from '../../field-errors.ts';
 import type { PersistentVolumeSpec, Volume } from '../../generated/types.ts';
 import { dns1123LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
-import { because, dnsLabel, dnsSubdomain, type Errors } from './checks.ts';
+import { because, dnsLabel, dnsSubdomain, type Errors, requiredAs } from './checks.ts';
 import { noBacksteps } from './pod-template/file-paths.ts';
 
 type AnySource = Volume | PersistentVolumeSpec;
-type Source<Kind extends string> = NonNullable<
-  (Volume & PersistentVolumeSpec & Record<Kind, unknown>)[Kind & keyof (Volume & PersistentVolumeSpec)]
->;
+type Source<Kind extends keyof (Volume | PersistentVolumeSpec)> = NonNullable<AnySource[Kind]>;
 
 export interface SourceOwner {
   /** Secrets of a PersistentVolume also name their namespace, as the volume has none. */
@@ -20,7 +18,24 @@ export interface SourceOwner {
   readonly name: string;
 }
 
-type Validate = (source: never, path: string, owner: SourceOwner) => Errors;
+/** For each field of a volume that names a source, the validation of its value. */
+export type SourceRules<Sources> = {
+  readonly [Kind in keyof Sources]?: (
+    source: NonNullable<Sources[Kind]>,
+    path: string,
+    owner: SourceOwner,
+  ) => Errors;
+};
+
+export function validateSourceOf<Sources>(
+  rules: SourceRules<Sources>,
+  sources: Sources,
+  kind: keyof Sources & string,
+  { path, ...owner }: SourceOwner & { readonly path: string },
+): Errors {
+  const source = sources[kind];
+  return source ? (rules[kind]?.(source, `${path}.${kind}`, owner) ?? []) : [];
+}
 
 export const COMMON_SOURCES = {
   awsElasticBlockStore: validateDisk('volumeID'),
@@ -44,11 +59,13 @@ export const COMMON_SOURCES = {
   scaleIO: needs('gateway', 'system', 'volumeName'),
   storageos: validateStorageOs,
   vsphereVolume: needs('volumePath'),
-} satisfies Partial<Record<string, Validate>>;
+};
 
-type Fields = Readonly<Record<string, unknown>>;
+type Fields<Name extends string> = Readonly<Partial<Record<Name, unknown>>>;
 
-function needs(...fields: readonly string[]): (source: Fields, path: string) => Errors {
+function needs<Name extends string>(
+  ...fields: readonly Name[]
+): (source: Fields<Name>, path: string) => Errors {
   return function* (source, path) {
     for (const field of fields) if (isMissing(source[field])) yield required(`${path}.${field}`);
   };
@@ -66,11 +83,11 @@ function* inByte(field: string, value: number | undefined, least = 0): Errors {
 }
 
 function validateDisk(id: 'volumeID' | 'pdName') {
-  return function* (source: Fields, path: string): Errors {
+  return function* (source: Fields<typeof id> & { partition?: number | undefined }, path: string): Errors {
     // Upstream calls a Google disk by the older name.
     const at = id === 'pdName' ? path.replace(/gcePersistentDisk$/, 'persistentDisk') : path;
     if (isMissing(source[id])) yield required(`${at}.${id}`);
-    yield* inByte(`${at}.partition`, source['partition'] as number | undefined, 1);
+    yield* inByte(`${at}.partition`, source.partition, 1);
   };
 }
 
@@ -239,8 +256,7 @@ function* validateFlocker({ datasetName = '', datasetUUID = '' }: Source<'flocke
 }
 
 function* validateStorageOs(source: Source<'storageos'>, path: string, owner: SourceOwner): Errors {
-  if (!source.volumeName) yield required(`${path}.volumeName`);
-  else yield* dnsLabel(`${path}.volumeName`, source.volumeName);
+  yield* requiredAs(dnsLabel, `${path}.volumeName`, source.volumeName);
   if (source.volumeNamespace) yield* dnsLabel(`${path}.volumeNamespace`, source.volumeNamespace);
   if (source.secretRef !== undefined) yield* validateSecretRef(source.secretRef, `${path}.secretRef`, owner);
 }
@@ -262,7 +278,7 @@ const PERSISTENT_SECRETS = [
 ] as const;
 
 /** A PersistentVolume names an existing volume of the driver, while a pod's volume is created for it. */
-function* validateCsi(source: NonNullable<AnySource['csi']>, path: string, owner: SourceOwner): Errors {
+function* validateCsi(source: Source<'csi'>, path: string, owner: SourceOwner): Errors {
   yield* validateCsiDriverName(source.driver, `${path}.driver`);
   if (!owner.isPersistent) {
     const secret = source.nodePublishSecretRef;
@@ -276,10 +292,8 @@ function* validateCsi(source: NonNullable<AnySource['csi']>, path: string, owner
   for (const field of PERSISTENT_SECRETS) {
     const secret = persistent[field];
     if (secret === undefined) continue;
-    if (!secret.name) yield required(`${path}.${field}.name`);
-    else yield* dnsSubdomain(`${path}.${field}.name`, secret.name);
-    if (!secret.namespace) yield required(`${path}.${field}.namespace`);
-    else yield* dnsLabel(`${path}.${field}.namespace`, secret.namespace);
+    yield* requiredAs(dnsSubdomain, `${path}.${field}.name`, secret.name);
+    yield* requiredAs(dnsLabel, `${path}.${field}.namespace`, secret.namespace);
   }
 }
 

@@ -1,4 +1,4 @@
-import { duplicate } from '../../field-errors.ts';
+import { duplicate, withPaths } from '../../field-errors.ts';
 import type { CSIDriver } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { type Errors, immutable, optionalOneOf, tokenSeconds } from '../shared/checks.ts';
@@ -59,8 +59,10 @@ function* validateCsiDriver({ spec }: CSIDriver, old?: CSIDriver): Errors {
 
 function* validateTokenRequests(requests: NonNullable<CSIDriver['spec']['tokenRequests']>): Errors {
   const audiences = new Set<string>();
-  for (const [index, { audience = '', expirationSeconds: seconds }] of requests.entries()) {
-    const at = `spec.tokenRequests[${index}]`;
+  for (const [{ audience = '', expirationSeconds: seconds }, at] of withPaths(
+    requests,
+    'spec.tokenRequests',
+  )) {
     if (audiences.has(audience)) {
       yield duplicate(`${at}.audience`, audience);
       continue;

@@ -1,4 +1,4 @@
-import { duplicate, invalid, required } from '../../field-errors.ts';
+import { duplicate, invalid, required, unique, withPaths } from '../../field-errors.ts';
 import type { CSINode } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { type Errors, immutable, nonNegative, qualifiedName } from '../shared/checks.ts';
@@ -16,16 +16,14 @@ export const csiNodeRules: KindRules<CSINode> = {
 
 function* validateCsiNode({ spec }: CSINode, old?: CSINode): Errors {
   const names = new Set<string>();
-  for (const [index, driver] of spec.drivers.entries()) {
-    const at = `spec.drivers[${index}]`;
+  for (const [driver, at] of withPaths(spec.drivers, 'spec.drivers')) {
     const { name, nodeID, topologyKeys = [] } = driver;
     yield* validateCsiDriverName(name, `${at}.name`);
     if (nodeID === '') yield required(`${at}.nodeID`);
     if (nodeID.length > NODE_ID_MAX)
       yield invalid(`${at}.nodeID`, nodeID, `must be ${NODE_ID_MAX} characters or less`);
     yield* nonNegative(`${at}.allocatable.count`, driver.allocatable?.count);
-    if (names.has(name)) yield duplicate(`${at}.name`, name);
-    names.add(name);
+    yield* unique(`${at}.name`, name, names);
     for (const [i, key] of topologyKeys.entries()) {
       if (key === '') yield required(at);
       if (topologyKeys.indexOf(key) < i) yield duplicate(at, key);

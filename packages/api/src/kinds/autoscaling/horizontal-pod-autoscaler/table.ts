@@ -6,6 +6,7 @@ import type {
   MetricValueStatus,
 } from '../../../generated/types.ts';
 import { NONE, type TablePrinter, UNKNOWN, UNSET, withNameAndAge } from '../../shared/table.ts';
+import { sourceFieldOf } from './validation.ts';
 
 export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = withNameAndAge(
   ['Name', 'Reference', 'Targets', 'MinPods', 'MaxPods', 'Replicas', 'Age'],
@@ -32,41 +33,17 @@ function hpaTargets({ spec, status }: HorizontalPodAutoscaler): string {
 }
 
 function targetText(metric: MetricSpec, current: MetricStatus | undefined): string {
-  const [name, target, value] = partsOf(metric, current);
+  const field = sourceFieldOf(metric);
+  const source = field && metric[field];
+  const [target, value] = [source?.target, field && current?.[field]?.current];
+  // Only resource metrics are shown with a name.
+  const name = source !== undefined && 'name' in source ? source.name : undefined;
   if (target === undefined) return `${UNKNOWN} type`;
   // For these two kinds the target may be a total or an average, so the text says which it is.
   const isAverage =
     target.averageValue !== undefined && (metric.type === 'Object' || metric.type === 'External');
   const text = `${currentText(target, value)}/${wantedText(target)}${isAverage ? ' (avg)' : ''}`;
   return name === undefined ? text : `${name}: ${text}`;
-}
-
-type Parts = [
-  name: string | undefined,
-  target: MetricTarget | undefined,
-  current: MetricValueStatus | undefined,
-];
-
-/** Only resource metrics are shown with a name. */
-function partsOf(metric: MetricSpec, current: MetricStatus | undefined): Parts {
-  switch (metric.type) {
-    case 'Resource':
-      return [metric.resource?.name, metric.resource?.target, current?.resource?.current];
-    case 'ContainerResource':
-      return [
-        metric.containerResource?.name,
-        metric.containerResource?.target,
-        current?.containerResource?.current,
-      ];
-    case 'Pods':
-      return [undefined, metric.pods?.target, current?.pods?.current];
-    case 'Object':
-      return [undefined, metric.object?.target, current?.object?.current];
-    case 'External':
-      return [undefined, metric.external?.target, current?.external?.current];
-    default:
-      return [undefined, undefined, undefined];
-  }
 }
 
 function currentText(target: MetricTarget, current: MetricValueStatus | undefined): string {

@@ -77,9 +77,7 @@ export function fromAutoscalerV1(object: KubeObject): KubeObject {
     metrics.unshift({ type: 'Resource', resource: { name: 'cpu', target } });
   }
   const { currentCPUUtilizationPercentage: _, ...counts } = status ?? { desiredReplicas: 0 };
-  const conditions = listIn(annotations[CONDITIONS]) as NonNullable<
-    HorizontalPodAutoscaler['status']
-  >['conditions'];
+  const conditions = listIn(annotations[CONDITIONS]) as HorizontalPodAutoscalerStatus['conditions'];
   const currentMetrics = listIn(annotations[CURRENT_METRICS]).map((metric) => newStatus(metric as OldMetric));
   const behavior = parsed(annotations[BEHAVIOR]);
   const converted: HorizontalPodAutoscaler = {

@@ -1,4 +1,4 @@
-import { forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
+import { forbidden, invalid, notSupported, required, validateEach } from '../../../field-errors.ts';
 import type {
   CrossVersionObjectReference,
   HorizontalPodAutoscaler,
@@ -10,7 +10,15 @@ import type {
 import type { ValidationOptions } from '../../../kind-rules.ts';
 import { pathSegmentErrors } from '../../../names.ts';
 import { isQuantity, parseQuantity } from '../../../quantity.ts';
-import { because, dnsLabel, type Errors, nonNegative, optionalOneOf } from '../../shared/checks.ts';
+import {
+  aboveZero,
+  atLeastZero,
+  because,
+  dnsLabel,
+  type Errors,
+  nonNegative,
+  optionalOneOf,
+} from '../../shared/checks.ts';
 import { validateAmount, validateContainerResourceName } from '../../shared/resources.ts';
 
 export function* validateHorizontalPodAutoscaler(
@@ -29,7 +37,7 @@ export function* validateHorizontalPodAutoscaler(
     yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`');
   yield* validateReference(spec.scaleTargetRef, 'spec.scaleTargetRef');
   yield* validateTargetGroup(spec.scaleTargetRef, old?.spec.scaleTargetRef);
-  for (const [index, metric] of metrics.entries()) yield* validateMetric(metric, `spec.metrics[${index}]`);
+  yield* validateEach(metrics, 'spec.metrics', validateMetric);
   // Without pods only such a metric can show that there is work.
   const isSeenWithoutPods = metrics.some(({ type }) => type === 'Object' || type === 'External');
   if (minReplicas === 0 && !isSeenWithoutPods) {
@@ -73,12 +81,17 @@ const SOURCES = {
 } as const;
 const METRIC_TYPES = Object.values(SOURCES).toSorted();
 
+const SOURCE_FIELDS = Object.keys(SOURCES) as (keyof typeof SOURCES)[];
+
+/** The field that belongs to the metric's type. */
+export const sourceFieldOf = ({ type }: MetricSpec) => SOURCE_FIELDS.find((field) => SOURCES[field] === type);
+
 function* validateMetric(metric: MetricSpec, path: string): Errors {
   if (!metric.type) yield required(`${path}.type`, 'must specify a metric source type');
   yield* optionalOneOf(`${path}.type`, metric.type, METRIC_TYPES);
-  const given = (Object.keys(SOURCES) as (keyof typeof SOURCES)[]).filter((kind) => metric[kind]);
+  const given = SOURCE_FIELDS.filter((kind) => metric[kind]);
   if (given[0] !== undefined) yield* validateSource(metric, given[0], `${path}.${given[0]}`);
-  const wanted = Object.entries(SOURCES).find(([, type]) => type === metric.type)?.[0];
+  const wanted = sourceFieldOf(metric);
   if (wanted !== undefined && !given.some((kind) => kind === wanted))
     yield required(`${path}.${wanted}`, 'must populate information for the given metric source');
   if (given.length > 1)
@@ -154,22 +167,21 @@ const PERIOD_SECONDS_MAX = 1800;
 function* validateRules(rules: HPAScalingRules, path: string): Errors {
   const { stabilizationWindowSeconds: window = 0, selectPolicy, policies = [], tolerance } = rules;
   const at = `${path}.stabilizationWindowSeconds`;
-  if (window < 0) yield invalid(at, window, 'must be greater than or equal to zero');
+  yield* atLeastZero(at, window);
   if (window > WINDOW_SECONDS_MAX)
     yield invalid(at, window, `must be less than or equal to ${WINDOW_SECONDS_MAX}`);
   yield* optionalOneOf(`${path}.selectPolicy`, selectPolicy, ['Disabled', 'Max', 'Min']);
   if (policies.length === 0) yield required(`${path}.policies`, 'must specify at least one Policy');
-  for (const [index, policy] of policies.entries())
-    yield* validateScalingPolicy(policy, `${path}.policies[${index}]`);
+  yield* validateEach(policies, `${path}.policies`, validateScalingPolicy);
   if (tolerance !== undefined) yield* validateAmount('tolerance', tolerance, `${path}.tolerance`);
 }
 
 function* validateScalingPolicy({ type, value, periodSeconds }: HPAScalingPolicy, path: string): Errors {
   const types = ['Percent', 'Pods'];
   if (!types.includes(type)) yield notSupported(`${path}.type`, type, types);
-  if (value <= 0) yield invalid(`${path}.value`, value, 'must be greater than zero');
+  yield* aboveZero(`${path}.value`, value);
   const at = `${path}.periodSeconds`;
-  if (periodSeconds <= 0) yield invalid(at, periodSeconds, 'must be greater than zero');
+  yield* aboveZero(at, periodSeconds);
   if (periodSeconds > PERIOD_SECONDS_MAX)
     yield invalid(at, periodSeconds, `must be less than or equal to ${PERIOD_SECONDS_MAX}`);
 }

@@ -1,7 +1,7 @@
 /** Validates the rules for an early failure (`podFailurePolicy`) and an early success (`successPolicy`) of a job. */
-import { duplicate, invalid, OMITTED, required, tooLong, tooMany } from '../../../field-errors.ts';
+import { duplicate, invalid, OMITTED, required, tooLong, withPaths } from '../../../field-errors.ts';
 import type { JobSpec, PodFailurePolicyRule } from '../../../generated/types.ts';
-import { type Errors, nonNegative, oneOf, qualifiedName } from '../../shared/checks.ts';
+import { atMostItems, type Errors, nonNegative, oneOf, qualifiedName } from '../../shared/checks.ts';
 import { countIndexes } from './indexes.ts';
 
 const RULES_MAX = 20;
@@ -12,11 +12,10 @@ const ACTIONS = ['Count', 'FailIndex', 'FailJob', 'Ignore'];
 
 export function* validateFailurePolicy(spec: JobSpec, path: string): Errors {
   const rules = spec.podFailurePolicy?.rules ?? [];
-  if (rules.length > RULES_MAX) yield tooMany(`${path}.rules`, rules.length, RULES_MAX);
+  yield* atMostItems(`${path}.rules`, rules, RULES_MAX);
   const pod = spec.template?.spec;
   const names = [...(pod?.containers ?? []), ...(pod?.initContainers ?? [])].map(({ name }) => name);
-  for (const [index, rule] of rules.entries()) {
-    const at = `${path}.rules[${index}]`;
+  for (const [rule, at] of withPaths(rules, `${path}.rules`)) {
     yield* oneOf(`${at}.action`, rule.action, ACTIONS);
     if (rule.action === 'FailIndex' && spec.backoffLimitPerIndex === undefined)
       yield invalid(`${at}.action`, rule.action, 'requires the backoffLimitPerIndex to be set');
@@ -42,7 +41,7 @@ function* validateExitCodes(
     yield invalid(`${path}.containerName`, containerName, why);
   }
   if (values.length === 0) yield invalid(`${path}.values`, values, 'at least one value is required');
-  if (values.length > EXIT_CODES_MAX) yield tooMany(`${path}.values`, values.length, EXIT_CODES_MAX);
+  yield* atMostItems(`${path}.values`, values, EXIT_CODES_MAX);
   for (const [index, code] of values.entries()) {
     if (operator === 'In' && code === 0)
       yield invalid(`${path}.values[${index}]`, code, 'must not be 0 for the In operator');
@@ -56,7 +55,7 @@ function* validateConditions(
   patterns: NonNullable<PodFailurePolicyRule['onPodConditions']>,
   path: string,
 ): Errors {
-  if (patterns.length > PATTERNS_MAX) yield tooMany(path, patterns.length, PATTERNS_MAX);
+  yield* atMostItems(path, patterns, PATTERNS_MAX);
   for (const [index, { type, status }] of patterns.entries()) {
     yield* qualifiedName(`${path}[${index}].type`, type);
     yield* oneOf(`${path}[${index}].status`, status, ['False', 'True', 'Unknown']);
@@ -74,9 +73,11 @@ export function* validateSuccessPolicy(spec: JobSpec, path: string): Errors {
     const why = 'at least one rules must be specified when the successPolicy is specified';
     yield required(`${path}.rules`, why);
   }
-  if (rules.length > RULES_MAX) yield tooMany(`${path}.rules`, rules.length, RULES_MAX);
-  for (const [index, { succeededCount: count, succeededIndexes: indexes }] of rules.entries()) {
-    const at = `${path}.rules[${index}]`;
+  yield* atMostItems(`${path}.rules`, rules, RULES_MAX);
+  for (const [{ succeededCount: count, succeededIndexes: indexes }, at] of withPaths(
+    rules,
+    `${path}.rules`,
+  )) {
     const completions = spec.completions ?? 0;
     if (count === undefined && indexes === undefined)
       yield required(at, 'at least one of succeededCount or succeededIndexes must be specified');

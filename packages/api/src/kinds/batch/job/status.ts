@@ -3,7 +3,7 @@
  * job stays finished, and its counters and times fit together. A rule is only applied if a write changes one of its fields, because a
  * status may be older than the rule.
  */
-import { duplicate, type FieldError, invalid, OMITTED, required } from '../../../field-errors.ts';
+import { duplicate, type FieldError, invalid, OMITTED, required, withPaths } from '../../../field-errors.ts';
 import type { Job, JobStatus } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { type Errors, nonNegative } from '../../shared/checks.ts';
@@ -40,8 +40,7 @@ const wrongConditions = (why: string): FieldError => invalid(CONDITIONS, OMITTED
 function* validateUncounted({ uncountedTerminatedPods: uncounted }: JobStatus): Errors {
   const seen = new Set<string>();
   for (const kind of ['succeeded', 'failed'] as const) {
-    for (const [index, uid] of (uncounted?.[kind] ?? []).entries()) {
-      const at = `${PATH}.uncountedTerminatedPods.${kind}[${index}]`;
+    for (const [uid, at] of withPaths(uncounted?.[kind], `${PATH}.uncountedTerminatedPods.${kind}`)) {
       if (uid === '') yield invalid(at, uid, 'must not be empty');
       else if (seen.has(uid)) yield duplicate(at, uid);
       seen.add(uid);

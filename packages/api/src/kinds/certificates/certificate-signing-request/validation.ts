@@ -1,5 +1,13 @@
 /** Validates requests for certificates, decisions about them, and what signers answer (`pkg/apis/certificates/validation`). */
-import { duplicate, forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
+import {
+  duplicate,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+  unique,
+  withPaths,
+} from '../../../field-errors.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
@@ -66,8 +74,7 @@ function* validateSpec(spec: CertificateSigningRequest['spec']): Errors {
     if (!USAGES.includes(usage)) yield notSupported(`spec.usages[${index}]`, usage, USAGES);
   const seen = new Set<string>();
   for (const [index, usage] of usages.entries()) {
-    if (seen.has(usage)) yield duplicate(`spec.usages[${index}]`, usage);
-    seen.add(usage);
+    yield* unique(`spec.usages[${index}]`, usage, seen);
   }
   if (spec.signerName === LEGACY_SIGNER) {
     const why = 'the legacy signerName is not allowed via this API version';
@@ -103,8 +110,7 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
   const wasDecidedTwice = DECISIONS.every((type) => typesBefore.has(type));
   const hadDuplicates = typesBefore.size < before.length;
   const seen = new Set<string>();
-  for (const [index, { type, status }] of conditions.entries()) {
-    const at = `${field}[${index}]`;
+  for (const [{ type, status }, at] of withPaths(conditions, field)) {
     if (!type && !typesBefore.has('')) yield required(`${at}.type`);
     const statuses = ONLY_TRUE.includes(type) ? ['True'] : STATUSES;
     if (!status) yield required(`${at}.status`);

@@ -1,5 +1,5 @@
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { duplicate, forbidden, invalid, required } from '../../../field-errors.ts';
+import { duplicate, forbidden, invalid, required, validateEach } from '../../../field-errors.ts';
 import type { ConfigMapNodeConfigSource, Node, NodeConfigSource } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../../kind-rules.ts';
@@ -112,6 +112,5 @@ function* validateReference(map: ConfigMapNodeConfigSource, isStatus: boolean, p
 function* nodeWarnings({ spec }: Node): Iterable<string> {
   if (spec?.configSource !== undefined) yield 'spec.configSource: the feature is removed';
   if (spec?.externalID) yield 'spec.externalID: this field is deprecated, and is unused by Kubernetes';
-  for (const [index, range] of (spec?.podCIDRs ?? []).entries())
-    yield* cidrWarnings(range, `spec.podCIDRs[${index}]`);
+  yield* validateEach(spec?.podCIDRs, 'spec.podCIDRs', cidrWarnings);
 }

@@ -1,3 +1,4 @@
+import { validateEach } from '../../../field-errors.ts';
 import type { ObjectMeta, PersistentVolume } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { nodeTermWarnings } from '../../shared/node-labels.ts';
@@ -71,8 +72,7 @@ function* volumeWarnings({ metadata, spec }: PersistentVolume): Iterable<string>
     yield `spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. ${why}`;
   }
   const terms = spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
-  for (const [index, term] of terms.entries())
-    yield* nodeTermWarnings(term, `spec.nodeAffinity.required.nodeSelectorTerms[${index}]`);
+  yield* validateEach(terms, 'spec.nodeAffinity.required.nodeSelectorTerms', nodeTermWarnings);
   yield* oldVolumeWarnings(spec, 'spec');
 }
 

@@ -12,12 +12,10 @@ import { validateAccessModes, VOLUME_MODES } from '../../shared/claim-spec.ts';
 import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import { noBacksteps } from '../../shared/pod-template/file-paths.ts';
 import { notBelowZero, positiveAmount } from '../../shared/resources.ts';
-import { COMMON_SOURCES, type SourceOwner } from '../../shared/volume-sources.ts';
-
-type Validate = (source: never, path: string, owner: SourceOwner) => Errors;
+import { COMMON_SOURCES, type SourceRules, validateSourceOf } from '../../shared/volume-sources.ts';
 
 /** In the order in which they are examined: of several sources in one volume the first one counts. */
-const SOURCES: Readonly<Record<string, Validate>> = {
+const SOURCES: SourceRules<PersistentVolumeSpec> = {
   hostPath: COMMON_SOURCES.hostPath,
   gcePersistentDisk: COMMON_SOURCES.gcePersistentDisk,
   awsElasticBlockStore: COMMON_SOURCES.awsElasticBlockStore,
@@ -41,17 +39,15 @@ const SOURCES: Readonly<Record<string, Validate>> = {
   storageos: COMMON_SOURCES.storageos,
   csi: COMMON_SOURCES.csi,
 };
+const SOURCE_NAMES = Object.keys(SOURCES) as (keyof PersistentVolumeSpec)[];
 
 export function* validatePersistentVolume(volume: PersistentVolume, old?: PersistentVolume): Errors {
   const { metadata, spec } = volume;
   yield* validateModes(spec, 'spec');
   yield* validateCapacity(spec);
-  if (spec.persistentVolumeReclaimPolicy)
-    yield* optionalOneOf('spec.persistentVolumeReclaimPolicy', spec.persistentVolumeReclaimPolicy, [
-      'Delete',
-      'Recycle',
-      'Retain',
-    ]);
+  const policy = spec.persistentVolumeReclaimPolicy;
+  if (policy)
+    yield* optionalOneOf('spec.persistentVolumeReclaimPolicy', policy, ['Delete', 'Recycle', 'Retain']);
   if (spec.nodeAffinity !== undefined) {
     const { required: selector } = spec.nodeAffinity;
     if (selector === undefined)
@@ -82,11 +78,10 @@ function* validateCapacity({ capacity = {} }: PersistentVolumeSpec): Errors {
 }
 
 function* validateSource(spec: PersistentVolumeSpec, name: string, path: string): Errors {
-  const sources = spec as Readonly<Record<string, unknown>>;
-  const [kind, ...more] = Object.keys(SOURCES).filter((field) => sources[field] !== undefined);
+  const [kind, ...more] = SOURCE_NAMES.filter((field) => spec[field] !== undefined);
   if (kind === undefined) yield required(path, 'must specify a volume type');
   else {
-    yield* SOURCES[kind]?.(sources[kind] as never, `${path}.${kind}`, { isPersistent: true, name }) ?? [];
+    yield* validateSourceOf(SOURCES, spec, kind, { path, isPersistent: true, name });
     if (kind === 'local' && spec.nodeAffinity === undefined)
       yield required(`${path}.nodeAffinity`, 'Local volume requires node affinity');
   }
@@ -114,11 +109,13 @@ function* validateAttributesClass({ csi, volumeAttributesClassName: name }: Pers
 
 /** A volume stays what it is. The secret for its growth may be added. */
 function* validateChange(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Errors {
-  const isSame = Object.keys(SOURCES).every((kind) => {
-    const [now, before] = [spec, old].map((one) => (one as Readonly<Record<string, unknown>>)[kind]);
-    if (kind === 'csi' && old.csi !== undefined && old.csi.controllerExpandSecretRef === undefined)
-      return semanticEqual({ ...(now as object), controllerExpandSecretRef: undefined }, before);
-    return semanticEqual(now, before);
+  const isSame = SOURCE_NAMES.every((kind) => {
+    const mayGetSecret =
+      kind === 'csi' && old.csi !== undefined && old.csi.controllerExpandSecretRef === undefined;
+    return semanticEqual(
+      mayGetSecret ? { ...spec.csi, controllerExpandSecretRef: undefined } : spec[kind],
+      old[kind],
+    );
   });
   if (!isSame)
     yield forbidden('spec.persistentvolumesource', 'spec.persistentvolumesource is immutable after creation');

@@ -1,5 +1,12 @@
 /** What a kubelet reports of a pod: addresses, conditions, and containers that do not come back when their restart policy forbids it. */
-import { duplicate, type FieldError, forbidden, invalid } from '../../../field-errors.ts';
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  unique,
+  validateEach,
+  withPaths,
+} from '../../../field-errors.ts';
 import type { Container, ContainerStatus, Pod, PodCondition, PodSpec } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { addressFamily, ipAddress } from '../../shared/addresses.ts';
@@ -14,8 +21,7 @@ const SYSTEM_CONDITIONS = new Set(['Initialized', 'PodScheduled', 'Ready']);
 export function* validatePodStatus(pod: Pod, old: Pod): Errors {
   const [status, before] = [pod.status ?? {}, old.status ?? {}];
   yield* validatePodAnnotationsUpdate(pod, old);
-  for (const [index, condition] of (status.conditions ?? []).entries())
-    yield* validateCondition(condition, `${PATH}.conditions[${index}]`);
+  yield* validateEach(status.conditions, `${PATH}.conditions`, validateCondition);
   yield* validateNomination(pod, old);
   if ((status.observedGeneration ?? 0) < 0)
     yield invalid(`${PATH}.observedGeneration`, status.observedGeneration, NOT_NEGATIVE);
@@ -80,12 +86,13 @@ function mayRestart(container: Container, spec: PodSpec, { state }: ContainerSta
 
 function* validateClaims({ spec, status }: Pod): Errors {
   const names = new Set<string>();
-  for (const [index, { name, resourceClaimName }] of (status?.resourceClaimStatuses ?? []).entries()) {
-    const at = `${PATH}.resourceClaimStatuses[${index}]`;
+  for (const [{ name, resourceClaimName }, at] of withPaths(
+    status?.resourceClaimStatuses,
+    `${PATH}.resourceClaimStatuses`,
+  )) {
     if (!spec.resourceClaims?.some((claim) => claim.name === name))
       yield invalid(`${at}.name`, name, 'must match the name of an entry in `spec.resourceClaims`');
-    if (names.has(name)) yield duplicate(`${at}.name`, name);
-    names.add(name);
+    yield* unique(`${at}.name`, name, names);
     if (resourceClaimName !== undefined) yield* dnsSubdomain(`${at}.resourceClaimName`, resourceClaimName);
   }
 }

@@ -1,3 +1,4 @@
+import { validateEach } from '../../../field-errors.ts';
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { dns1035LabelErrors, dns1123LabelErrors } from '../../../names.ts';
@@ -70,8 +71,7 @@ function* serviceWarnings({ metadata, spec }: Service): Iterable<string> {
   yield* listedIpWarnings(spec.clusterIPs, 'spec.clusterIPs');
   yield* listedIpWarnings(spec.externalIPs, 'spec.externalIPs');
   yield* ipWarnings(spec.loadBalancerIP, 'spec.loadBalancerIP');
-  for (const [index, range] of (spec.loadBalancerSourceRanges ?? []).entries())
-    yield* cidrWarnings(range, `spec.loadBalancerSourceRanges[${index}]`);
+  yield* validateEach(spec.loadBalancerSourceRanges, 'spec.loadBalancerSourceRanges', cidrWarnings);
   const hasExternalIps = (spec.externalIPs ?? []).length > 0;
   const isExternalName = spec.type === 'ExternalName';
   if (!isExternalName && spec.clusterIP === 'None') {

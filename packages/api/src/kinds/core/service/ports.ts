@@ -1,5 +1,13 @@
 /** The rules for a Service's ports and node ports. */
-import { duplicate, type FieldError, forbidden, invalid, required } from '../../../field-errors.ts';
+import {
+  duplicate,
+  type FieldError,
+  forbidden,
+  invalid,
+  required,
+  unique,
+  withPaths,
+} from '../../../field-errors.ts';
 import type { ServicePort, ServiceSpec } from '../../../generated/types.ts';
 import {
   dnsLabel,
@@ -17,8 +25,7 @@ export function* validatePorts(spec: ServiceSpec): Errors {
   for (const [index, port] of ports.entries())
     yield* validatePort(port, ports.length > 1, names, `spec.ports[${index}]`);
   const [nodePorts, pairs] = [new Set<string>(), new Set<string>()];
-  for (const [index, { port, nodePort, protocol }] of ports.entries()) {
-    const at = `spec.ports[${index}]`;
+  for (const [{ port, nodePort, protocol }, at] of withPaths(ports, 'spec.ports')) {
     if (nodePort) {
       if (spec.type === 'ClusterIP')
         yield forbidden(`${at}.nodePort`, "may not be used when `type` is 'ClusterIP'");
@@ -33,8 +40,7 @@ export function* validatePorts(spec: ServiceSpec): Errors {
 function* validatePort(port: ServicePort, isNameNeeded: boolean, names: Set<string>, path: string): Errors {
   if (port.name) {
     yield* dnsLabel(`${path}.name`, port.name);
-    if (names.has(port.name)) yield duplicate(`${path}.name`, port.name);
-    names.add(port.name);
+    yield* unique(`${path}.name`, port.name, names);
   } else if (isNameNeeded) yield required(`${path}.name`);
   yield* portNumber(`${path}.port`, port.port);
   yield* oneOf(`${path}.protocol`, port.protocol, PROTOCOLS);

@@ -1,4 +1,12 @@
-import { duplicate, forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
+import {
+  duplicate,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+  validateEach,
+  withPaths,
+} from '../../../field-errors.ts';
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import { addressFamily, cidr, ipAddress, reachableIp } from '../../shared/addresses.ts';
 import {
@@ -38,8 +46,7 @@ export function* validateService({ metadata, spec }: Service, old?: Service): Er
   yield* validateLabels(spec.selector, 'spec.selector');
   yield* validateAffinity(spec);
   yield* validateClusterIPs(spec);
-  for (const [index, ip] of (spec.externalIPs ?? []).entries())
-    yield* validateExternalIp(ip, `spec.externalIPs[${index}]`);
+  yield* validateEach(spec.externalIPs, 'spec.externalIPs', validateExternalIp);
   yield* oneOf('spec.type', spec.type, TYPES);
   yield* validateLoadBalancer(spec, metadata.annotations?.[SOURCE_RANGES]);
   yield* validateTraffic(spec);
@@ -241,8 +248,7 @@ export function* validateServiceStatus({ spec, status }: Service, old: Service):
     return;
   }
   const known = reportedAddresses(old);
-  for (const [index, { ip, ipMode, hostname }] of list.entries()) {
-    const at = `status.loadBalancer.ingress[${index}]`;
+  for (const [{ ip, ipMode, hostname }, at] of withPaths(list, 'status.loadBalancer.ingress')) {
     if (ip) yield* ipAddress(`${at}.ip`, ip, known);
     if (ipMode === undefined) {
       if (ip) yield required(`${at}.ipMode`, 'must be specified when `ip` is set');

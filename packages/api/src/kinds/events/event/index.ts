@@ -1,7 +1,7 @@
 import { invalid, required } from '../../../field-errors.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { newEventFields } from '../../core/event/fields.ts';
-import { type Errors, qualifiedName } from '../../shared/checks.ts';
+import { type Errors, qualifiedName, requiredAs } from '../../shared/checks.ts';
 import { neverCounted } from '../../shared/quota.ts';
 import { fromCoreEvent, type NewEvent, toCoreEvent } from './conversion.ts';
 
@@ -35,8 +35,7 @@ function* validateNewEvent(event: NewEvent): Errors {
     const isSet = typeof value === 'object' ? Object.values(value).some(Boolean) : Boolean(value);
     if (isSet) yield invalid(shown, '', 'needs to be unset');
   }
-  if (!event.reportingController) yield required('reportingController');
-  else yield* qualifiedName('reportingController', event.reportingController);
+  yield* requiredAs(qualifiedName, 'reportingController', event.reportingController);
   for (const field of ['reportingInstance', 'action', 'reason'] as const) {
     const word = event[field] ?? '';
     if (word === '') yield required(field);

@@ -1,6 +1,6 @@
 /** The status of a claim: the allocated devices, the pods that use them, and the state of each device. */
 import { formatIp, parseIp, parseNetwork } from '@kubelab/component-base/ip';
-import { forbidden, invalid, tooLong, tooMany } from '../../../field-errors.ts';
+import { forbidden, invalid, validateEach } from '../../../field-errors.ts';
 import type {
   AllocatedDeviceStatus,
   AllocationResult,
@@ -10,7 +10,15 @@ import type {
   ResourceClaim,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import { dnsLabel, type Errors, immutable, oneOf, present } from '../../shared/checks.ts';
+import {
+  atMostBytes,
+  atMostItems,
+  dnsLabel,
+  type Errors,
+  immutable,
+  oneOf,
+  present,
+} from '../../shared/checks.ts';
 import { validateConditions } from '../../shared/conditions.ts';
 import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import * as check from '../checks.ts';
@@ -57,12 +65,7 @@ export function* validateClaimStatus(
   else yield* validateAllocation(allocation, 'status.allocation', names);
 }
 
-interface DevicePlace {
-  readonly driver: string;
-  readonly pool: string;
-  readonly device: string;
-  readonly shareID?: string | undefined;
-}
+type DevicePlace = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device' | 'shareID'>;
 
 function keyOf({ driver, pool, device, shareID = '' }: DevicePlace): object {
   return { Driver: driver, Pool: pool, Device: device, ShareID: shareID };
@@ -94,8 +97,7 @@ function* validateResult(
   yield* check.poolName(result.pool, `${path}.pool`);
   yield* dnsLabel(`${path}.device`, result.device ?? '');
   yield* check.validateBindingConditions(result, path);
-  for (const [index, toleration] of (result.tolerations ?? []).entries())
-    yield* check.validateDeviceToleration(toleration, `${path}.tolerations[${index}]`);
+  yield* validateEach(result.tolerations, `${path}.tolerations`, check.validateDeviceToleration);
   yield* check.shareId(result.shareID, `${path}.shareID`);
 }
 
@@ -121,8 +123,7 @@ function* validateDeviceStatus(
   yield* check.shareId(status.shareID, `${path}.shareID`);
   if (!allocated.has(keyText(status)))
     yield invalid(path, keyOf(status), 'must be an allocated device in the claim');
-  if (conditions.length > CONDITIONS_MAX)
-    yield tooMany(`${path}.conditions`, conditions.length, CONDITIONS_MAX);
+  yield* atMostItems(`${path}.conditions`, conditions, CONDITIONS_MAX);
   yield* validateConditions(conditions, `${path}.conditions`);
   if (data !== undefined) yield* check.jsonObject(data, `${path}.data`, DATA_BYTES_MAX);
   if (networkData !== undefined) yield* validateNetworkData(networkData, `${path}.networkData`);
@@ -130,10 +131,8 @@ function* validateDeviceStatus(
 
 function* validateNetworkData(data: NetworkDeviceData, path: string): Errors {
   const { interfaceName = '', hardwareAddress = '', ips } = data;
-  if (Buffer.byteLength(interfaceName) > INTERFACE_NAME_BYTES_MAX)
-    yield tooLong(`${path}.interfaceName`, INTERFACE_NAME_BYTES_MAX);
-  if (Buffer.byteLength(hardwareAddress) > HARDWARE_ADDRESS_BYTES_MAX)
-    yield tooLong(`${path}.hardwareAddress`, HARDWARE_ADDRESS_BYTES_MAX);
+  yield* atMostBytes(`${path}.interfaceName`, interfaceName, INTERFACE_NAME_BYTES_MAX);
+  yield* atMostBytes(`${path}.hardwareAddress`, hardwareAddress, HARDWARE_ADDRESS_BYTES_MAX);
   yield* check.set(ips, `${path}.ips`, ADDRESSES_MAX, {
     check: (ip, at) => interfaceAddress(at, ip),
     key: (ip) => ip,
@@ -153,17 +152,14 @@ function* interfaceAddress(path: string, text: string): Errors {
   if (text !== canonical) yield invalid(path, text, `must be in canonical form ("${canonical}")`);
 }
 
-const placeOf = ({ driver, pool, device, shareID = '' }: DevicePlace) =>
-  [driver, pool, device, shareID].join('/');
-
 export function dropReleasedDevices(claim: ResourceClaim, old: ResourceClaim): void {
   const { status } = claim;
   if (status?.devices === undefined) return;
   const allocated = ({ status: of }: ResourceClaim) =>
-    new Set((of?.allocation?.devices?.results ?? []).map(placeOf));
+    new Set((of?.allocation?.devices?.results ?? []).map(keyText));
   const [before, now] = [allocated(old), allocated(claim)];
   const isReleased = (place: string) => before.has(place) && !now.has(place);
-  const devices = status.devices.filter((device) => !isReleased(placeOf(device)));
+  const devices = status.devices.filter((device) => !isReleased(keyText(device)));
   if (devices.length > 0) status.devices = devices;
   else delete status.devices;
 }

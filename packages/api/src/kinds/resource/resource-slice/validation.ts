@@ -1,5 +1,12 @@
 /** Validates ResourceSlices, in which drivers publish their devices. */
-import { type FieldError, forbidden, invalid, required, tooLong, tooMany } from '../../../field-errors.ts';
+import {
+  type FieldError,
+  forbidden,
+  invalid,
+  required,
+  tooMany,
+  validateEach,
+} from '../../../field-errors.ts';
 import type {
   CapacityRequestPolicy,
   CapacityRequestPolicyRange,
@@ -9,7 +16,6 @@ import type {
   DeviceAttribute,
   DeviceCapacity,
   DeviceCounterConsumption,
-  NodeSelector,
   Quantity,
   ResourcePool,
   ResourceSlice,
@@ -17,7 +23,16 @@ import type {
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { addQuantities, compareQuantities, parseQuantity } from '../../../quantity.ts';
-import { dnsLabel, dnsSubdomain, type Errors, immutable } from '../../shared/checks.ts';
+import {
+  aboveZero,
+  atLeastZero,
+  atMostBytes,
+  dnsLabel,
+  dnsSubdomain,
+  type Errors,
+  immutable,
+  requiredAs,
+} from '../../shared/checks.ts';
 import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import * as check from '../checks.ts';
 
@@ -48,16 +63,9 @@ export function* validateResourceSlice({ spec }: ResourceSlice, old?: ResourceSl
     yield invalid('spec', '', 'only one of `sharedCounters` or `devices` is allowed');
   // Devices that are stored already stay valid as long as they are not changed.
   const areNew = before === undefined || !semanticEqual(devices, before.devices);
+  const most = (devices ?? []).some(isLarge) ? LARGE_DEVICES_MAX : DEVICES_MAX;
   if (areNew)
-    yield* check.set(
-      devices,
-      'spec.devices',
-      (devices ?? []).some(isLarge) ? LARGE_DEVICES_MAX : DEVICES_MAX,
-      {
-        check: validateDevice,
-        key: ({ name }) => name,
-      },
-    );
+    yield* check.set(devices, 'spec.devices', most, { check: validateDevice, key: ({ name }) => name });
   if (areNew || spec.perDeviceNodeSelection !== before.perDeviceNodeSelection)
     for (const [index, device] of (devices ?? []).entries())
       yield* validateDevicePlace(device, `spec.devices[${index}]`, spec.perDeviceNodeSelection === true);
@@ -70,17 +78,11 @@ export function* validateResourceSlice({ spec }: ResourceSlice, old?: ResourceSl
 function* validatePool(pool: Partial<ResourcePool>, path: string): Errors {
   const { name, resourceSliceCount = 0, generation = 0 } = pool;
   yield* check.poolName(name, `${path}.name`);
-  if (resourceSliceCount <= 0)
-    yield invalid(`${path}.resourceSliceCount`, resourceSliceCount, 'must be greater than zero');
-  if (generation < 0)
-    yield invalid(`${path}.generation`, generation, 'must be greater than or equal to zero');
+  yield* aboveZero(`${path}.resourceSliceCount`, resourceSliceCount);
+  yield* atLeastZero(`${path}.generation`, generation);
 }
 
-interface Places {
-  readonly nodeName?: string | undefined;
-  readonly nodeSelector?: NodeSelector | undefined;
-  readonly allNodes?: boolean | undefined;
-}
+type Places = Pick<Device, 'nodeName' | 'nodeSelector' | 'allNodes'>;
 
 const ONE_PLACE =
   'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
@@ -176,9 +178,7 @@ function* validateDevice(device: Device, path: string): Errors {
     const at = check.entryPath(`${path}.capacity`, name);
     yield* validateCapacity(offer, at, device.allowMultipleAllocations === true);
   }
-  yield* check.list(device.taints, `${path}.taints`, TAINTS_MAX, (taint, at) =>
-    check.validateDeviceTaint(taint, at),
-  );
+  yield* check.list(device.taints, `${path}.taints`, TAINTS_MAX, check.validateDeviceTaint);
   yield* check.set(device.consumesCounters, `${path}.consumesCounters`, CONSUMED_SETS_MAX, {
     check: validateConsumption,
     key: ({ counterSet }) => counterSet,
@@ -187,11 +187,7 @@ function* validateDevice(device: Device, path: string): Errors {
 }
 
 function countOf({ bools, ints, strings, versions }: DeviceAttribute): number {
-  const lists = [bools, ints, strings, versions].map((items) => items?.length ?? 0);
-  return Math.max(
-    1,
-    lists.reduce((sum, length) => sum + length, 0),
-  );
+  return Math.max(1, [bools, ints, strings, versions].flatMap<unknown>((items) => items ?? []).length);
 }
 
 const SEMVER_PART = String.raw`(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)`;
@@ -207,16 +203,14 @@ function* validateAttribute(attribute: DeviceAttribute, path: string): Errors {
   for (const [name, value] of fields)
     if (Array.isArray(value) && value.length === 0)
       yield invalid(`${path}.${name}`, value, 'must not be empty if specified');
-  for (const [index, item] of (strings ?? []).entries())
-    yield* attributeText(item, `${path}.strings[${index}]`);
-  for (const [index, item] of (versions ?? []).entries())
-    yield* attributeVersion(item, `${path}.versions[${index}]`);
+  yield* validateEach(strings, `${path}.strings`, attributeText);
+  yield* validateEach(versions, `${path}.versions`, attributeVersion);
   if (fields.length !== 1)
     yield invalid(path, fields.length === 0 ? '' : attribute, 'exactly one value must be specified');
 }
 
 function* attributeText(text: string, path: string): Errors {
-  if (Buffer.byteLength(text) > VALUE_BYTES_MAX) yield tooLong(path, VALUE_BYTES_MAX);
+  yield* atMostBytes(path, text, VALUE_BYTES_MAX);
 }
 
 function* attributeVersion(text: string, path: string): Errors {
@@ -307,18 +301,13 @@ function* validateRange(
 }
 
 function* validateCounterSet({ name, counters }: CounterSet, path: string): Errors {
-  yield* counterSetName(name, `${path}.name`);
+  yield* requiredAs(dnsLabel, `${path}.name`, name);
   yield* validateCounters(counters, `${path}.counters`);
 }
 
 function* validateConsumption({ counterSet, counters }: DeviceCounterConsumption, path: string): Errors {
-  yield* counterSetName(counterSet, `${path}.counterSet`);
+  yield* requiredAs(dnsLabel, `${path}.counterSet`, counterSet);
   yield* validateCounters(counters, `${path}.counters`);
-}
-
-function* counterSetName(name: string | undefined, path: string): Errors {
-  if (!name) yield required(path);
-  else yield* dnsLabel(path, name);
 }
 
 function* validateCounters(counters: Record<string, Counter> | undefined, path: string): Errors {

@@ -1,8 +1,16 @@
 /** Validates the rules for the placement of pods: affinity, tolerations, topology spreading, and the taints of nodes. */
-import { duplicate, forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
+import {
+  duplicate,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+  unique,
+  validateEach,
+  withPaths,
+} from '../../../field-errors.ts';
 import type {
   Affinity,
-  LabelSelector,
   NodeSelectorTerm,
   PodAffinityTerm,
   Taint,
@@ -16,27 +24,26 @@ import {
   labelKeyErrors,
   labelValueErrors,
 } from '../../../names.ts';
-import { because, type Errors, oneOf, optionalOneOf } from '../checks.ts';
-import { validateLabelSelector } from '../labels.ts';
+import { aboveZero, because, type Errors, oneOf, optionalOneOf, qualifiedName } from '../checks.ts';
+import { validateLabelSelector, validateOperator } from '../labels.ts';
 
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
+const UNSATISFIABLE_ACTIONS = ['DoNotSchedule', 'ScheduleAnyway'];
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
 
 export function* validateAffinity(affinity: Affinity | undefined, path: string): Errors {
-  const node = affinity?.nodeAffinity;
-  if (node?.[REQUIRED] !== undefined)
-    yield* validateNodeSelector(node[REQUIRED], `${path}.nodeAffinity.${REQUIRED}`);
-  for (const [index, { weight, preference }] of (node?.[PREFERRED] ?? []).entries()) {
-    const at = `${path}.nodeAffinity.${PREFERRED}[${index}]`;
+  const [node, ofNode] = [affinity?.nodeAffinity, `${path}.nodeAffinity`];
+  if (node?.[REQUIRED] !== undefined) yield* validateNodeSelector(node[REQUIRED], `${ofNode}.${REQUIRED}`);
+  for (const [{ weight, preference }, at] of withPaths(node?.[PREFERRED], `${ofNode}.${PREFERRED}`)) {
     yield* validateWeight(weight, at);
     // A value that is not a valid label never matches, which does no harm in a preference.
     yield* validateNodeSelectorTerm(preference ?? {}, `${at}.preference`, false);
   }
   for (const kind of ['podAffinity', 'podAntiAffinity'] as const) {
     const terms = affinity?.[kind];
-    yield* validateTerms(terms?.[REQUIRED] ?? [], `${path}.${kind}.${REQUIRED}`);
-    yield* validateWeightedTerms(terms?.[PREFERRED] ?? [], `${path}.${kind}.${PREFERRED}`);
+    yield* validateEach(terms?.[REQUIRED], `${path}.${kind}.${REQUIRED}`, validateTerm);
+    yield* validateEach(terms?.[PREFERRED], `${path}.${kind}.${PREFERRED}`, validateWeightedTerm);
   }
 }
 
@@ -47,20 +54,18 @@ export function* validateNodeSelector(
   const terms = selector.nodeSelectorTerms ?? [];
   if (terms.length === 0)
     yield required(`${path}.nodeSelectorTerms`, 'must have at least one node selector term');
-  for (const [index, term] of terms.entries())
-    yield* validateNodeSelectorTerm(term, `${path}.nodeSelectorTerms[${index}]`);
+  yield* validateEach(terms, `${path}.nodeSelectorTerms`, validateNodeSelectorTerm);
 }
 
 function* validateNodeSelectorTerm(term: NodeSelectorTerm, path: string, checkValues = true): Errors {
-  for (const [index, { key, operator, values = [] }] of (term.matchExpressions ?? []).entries()) {
-    const at = `${path}.matchExpressions[${index}]`;
+  for (const [expression, at] of withPaths(term.matchExpressions, `${path}.matchExpressions`)) {
+    const { key, operator, values = [] } = expression;
     yield* validateNodeOperator(operator, values.length, at);
     yield* because(`${at}.key`, key, labelKeyErrors(key ?? ''));
     for (const [i, value] of checkValues ? values.entries() : [])
       yield* because(`${at}.values[${i}]`, value, labelValueErrors(value));
   }
-  for (const [index, { key, operator, values = [] }] of (term.matchFields ?? []).entries()) {
-    const at = `${path}.matchFields[${index}]`;
+  for (const [{ key, operator, values = [] }, at] of withPaths(term.matchFields, `${path}.matchFields`)) {
     if (operator !== 'In' && operator !== 'NotIn')
       yield invalid(`${at}.operator`, operator, 'not a valid selector operator');
     else if (values.length !== 1) {
@@ -77,29 +82,9 @@ function* validateNodeSelectorTerm(term: NodeSelectorTerm, path: string, checkVa
 }
 
 function* validateNodeOperator(operator: string, valueCount: number, path: string): Errors {
-  switch (operator) {
-    case 'In':
-    case 'NotIn':
-      if (valueCount === 0)
-        yield required(`${path}.values`, "must be specified when `operator` is 'In' or 'NotIn'");
-      return;
-    case 'Exists':
-    case 'DoesNotExist':
-      if (valueCount > 0) {
-        yield forbidden(
-          `${path}.values`,
-          "may not be specified when `operator` is 'Exists' or 'DoesNotExist'",
-        );
-      }
-      return;
-    case 'Gt':
-    case 'Lt':
-      if (valueCount !== 1)
-        yield required(`${path}.values`, "must be specified single value when `operator` is 'Lt' or 'Gt'");
-      return;
-    default:
-      yield invalid(`${path}.operator`, operator ?? '', 'not a valid selector operator');
-  }
+  if (operator !== 'Gt' && operator !== 'Lt') yield* validateOperator(operator, valueCount, path);
+  else if (valueCount !== 1)
+    yield required(`${path}.values`, "must be specified single value when `operator` is 'Lt' or 'Gt'");
 }
 
 function* validateWeight(weight: number, path: string): Errors {
@@ -107,15 +92,9 @@ function* validateWeight(weight: number, path: string): Errors {
     yield invalid(`${path}.weight`, weight ?? 0, 'must be in the range 1-100');
 }
 
-function* validateTerms(terms: readonly PodAffinityTerm[], path: string): Errors {
-  for (const [index, term] of terms.entries()) yield* validateTerm(term, `${path}[${index}]`);
-}
-
-function* validateWeightedTerms(terms: readonly WeightedPodAffinityTerm[], path: string): Errors {
-  for (const [index, { weight, podAffinityTerm }] of terms.entries()) {
-    yield* validateWeight(weight, `${path}[${index}]`);
-    yield* validateTerm(podAffinityTerm ?? {}, `${path}[${index}].podAffinityTerm`);
-  }
+function* validateWeightedTerm({ weight, podAffinityTerm }: WeightedPodAffinityTerm, path: string): Errors {
+  yield* validateWeight(weight, path);
+  yield* validateTerm(podAffinityTerm ?? {}, `${path}.podAffinityTerm`);
 }
 
 function* validateTerm(term: Partial<PodAffinityTerm>, path: string): Errors {
@@ -124,34 +103,26 @@ function* validateTerm(term: Partial<PodAffinityTerm>, path: string): Errors {
   for (const namespace of term.namespaces ?? [])
     yield* because(`${path}.namespace`, namespace, dns1123LabelErrors(namespace));
   yield* validateLabelKeys(term, path);
-  yield* validateTopologyKey(term.topologyKey, `${path}.topologyKey`);
-}
-
-interface KeyedTerm {
-  readonly labelSelector?: LabelSelector | undefined;
-  readonly matchLabelKeys?: readonly string[] | undefined;
-  readonly mismatchLabelKeys?: readonly string[] | undefined;
+  if (!term.topologyKey) yield required(`${path}.topologyKey`, 'can not be empty');
+  else yield* qualifiedName(`${path}.topologyKey`, term.topologyKey);
 }
 
 /**
  * Keys whose values are taken from the pod's own labels. In a pod the selector already contains them, so a key is there twice if the user
  * has also selected by it.
  */
-function* validateLabelKeys(term: KeyedTerm, path: string): Errors {
+function* validateLabelKeys(term: Partial<PodAffinityTerm>, path: string): Errors {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   for (const [field, keys] of Object.entries({ matchLabelKeys, mismatchLabelKeys })) {
     if (keys.length > 0 && labelSelector === undefined)
       yield forbidden(`${path}.${field}`, 'must not be specified when labelSelector is not set');
-    else
-      for (const [i, key] of keys.entries())
-        yield* because(`${path}.${field}[${i}]`, key, labelKeyErrors(key));
+    else for (const [key, at] of withPaths(keys, `${path}.${field}`)) yield* qualifiedName(at, key);
   }
   const selected = [
     ...Object.keys(labelSelector?.matchLabels ?? {}),
     ...(labelSelector?.matchExpressions ?? []).map(({ key }) => key),
   ];
-  for (const [i, key] of matchLabelKeys.entries()) {
-    const at = `${path}.matchLabelKeys[${i}]`;
+  for (const [key, at] of withPaths(matchLabelKeys, `${path}.matchLabelKeys`)) {
     if (selected.indexOf(key) !== selected.lastIndexOf(key))
       yield invalid(at, key, 'exists in both matchLabelKeys and labelSelector');
     if (mismatchLabelKeys.includes(key))
@@ -159,14 +130,8 @@ function* validateLabelKeys(term: KeyedTerm, path: string): Errors {
   }
 }
 
-function* validateTopologyKey(key: string | undefined, path: string): Errors {
-  if (!key) yield required(path, 'can not be empty');
-  else yield* because(path, key, labelKeyErrors(key));
-}
-
 export function* validateTolerations(tolerations: readonly Toleration[] | undefined, path: string): Errors {
-  for (const [index, toleration] of (tolerations ?? []).entries())
-    yield* validateToleration(toleration, `${path}[${index}]`);
+  yield* validateEach(tolerations, path, validateToleration);
 }
 
 function* validateToleration(toleration: Toleration, path: string): Errors {
@@ -191,9 +156,8 @@ function* validateToleration(toleration: Toleration, path: string): Errors {
 
 export function* validateTaints(taints: readonly Taint[] | undefined, path: string): Errors {
   const seen = new Set<string>();
-  for (const [index, taint] of (taints ?? []).entries()) {
-    const at = `${path}[${index}]`;
-    yield* because(`${at}.key`, taint.key ?? '', labelKeyErrors(taint.key ?? ''));
+  for (const [taint, at] of withPaths(taints, path)) {
+    yield* qualifiedName(`${at}.key`, taint.key);
     const reasons = labelValueErrors(taint.value ?? '');
     if (reasons.length > 0) yield invalid(`${at}.value`, taint.value, reasons.join(';'));
     yield* oneOf(`${at}.effect`, taint.effect, EFFECTS);
@@ -209,20 +173,15 @@ export function* validateSpread(
   path: string,
 ): Errors {
   const seen = new Set<string>();
-  for (const [index, constraint] of (constraints ?? []).entries()) {
-    const at = `${path}[${index}]`;
+  for (const [constraint, at] of withPaths(constraints, path)) {
     const { maxSkew, topologyKey, whenUnsatisfiable, minDomains } = constraint;
     if (!(maxSkew > 0)) yield invalid(`${at}.maxSkew`, maxSkew ?? 0, 'must be greater than zero');
     if (!topologyKey) yield required(`${at}.topologyKey`, 'can not be empty');
-    yield* optionalOneOf(`${at}.whenUnsatisfiable`, whenUnsatisfiable ?? '', [
-      'DoNotSchedule',
-      'ScheduleAnyway',
-    ]);
+    yield* optionalOneOf(`${at}.whenUnsatisfiable`, whenUnsatisfiable ?? '', UNSATISFIABLE_ACTIONS);
     const pair = `{${topologyKey}, ${whenUnsatisfiable}}`;
-    if (seen.has(pair)) yield duplicate(`${at}.{topologyKey, whenUnsatisfiable}`, pair);
-    seen.add(pair);
+    yield* unique(`${at}.{topologyKey, whenUnsatisfiable}`, pair, seen);
     if (minDomains !== undefined) {
-      if (minDomains <= 0) yield invalid(`${at}.minDomains`, minDomains, 'must be greater than zero');
+      yield* aboveZero(`${at}.minDomains`, minDomains);
       if (whenUnsatisfiable !== 'DoNotSchedule') {
         const why = `can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${whenUnsatisfiable}`;
         yield invalid(`${at}.minDomains`, minDomains, why);

@@ -2,6 +2,7 @@
 import { forbidden, invalid } from '../../../field-errors.ts';
 import type { Container, EphemeralContainer, ObjectMeta, Pod, PodSpec } from '../../../generated/types.ts';
 import type { Errors } from '../checks.ts';
+import { descendingPath } from './file-paths.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const MIRROR = 'kubernetes.io/config.mirror';
@@ -38,13 +39,8 @@ function isDeletionCost(text: string): boolean {
 
 function* validateSeccomp(profile: string, path: string): Errors {
   if (/^(runtime\/default|docker\/default|unconfined)$/.test(profile)) return;
-  if (!profile.startsWith('localhost/')) {
-    yield invalid(path, profile, 'must be a valid seccomp profile');
-    return;
-  }
-  const file = profile.slice('localhost/'.length);
-  if (file.startsWith('/')) yield invalid(path, file, 'must be a relative path');
-  if (file.split('/').includes('..')) yield invalid(path, file, "must not contain '..'");
+  if (profile.startsWith('localhost/')) yield* descendingPath(profile.slice('localhost/'.length), path);
+  else yield invalid(path, profile, 'must be a valid seccomp profile');
 }
 
 /** The annotations that make a pod a mirror, or confine it, are fixed. */

@@ -6,6 +6,8 @@ import {
   invalid,
   notSupported,
   required,
+  unique,
+  withPaths,
 } from '../../../field-errors.ts';
 import type {
   Container,
@@ -15,8 +17,9 @@ import type {
   VolumeMount,
 } from '../../../generated/types.ts';
 import { portNameErrors } from '../../../names.ts';
-import { because, dnsLabel, type Errors, oneOf, portNumber, PROTOCOLS } from '../checks.ts';
+import { because, dnsLabel, type Errors, oneOf, portNumber, PROTOCOLS, requiredAs } from '../checks.ts';
 import { validateRequirements } from '../resources.ts';
+import type { AnyContainer } from './annotations.ts';
 import { validateEnv, validateEnvFrom } from './env.ts';
 import { descendingPath } from './file-paths.ts';
 import { validateLifecycle, validateProbe } from './probe.ts';
@@ -51,11 +54,9 @@ export function* validateContainers(
     return;
   }
   const names = new Set<string>();
-  for (const [index, container] of containers.entries()) {
-    const at = `${path}[${index}]`;
+  for (const [container, at] of withPaths(containers, path)) {
     yield* validateCommon(container, context, at);
-    if (names.has(container.name)) yield duplicate(`${at}.name`, container.name);
-    names.add(container.name);
+    yield* unique(`${at}.name`, container.name, names);
     yield* validateRunning(container, context, at);
     yield* validateContainerRestartPolicy(container, at);
     yield* validateResizePolicy(container.resizePolicy, context.restartPolicy, `${at}.resizePolicy`);
@@ -70,8 +71,7 @@ export function* validateInitContainers(
   path: string,
 ): Errors {
   const names = new Set(regular.map(({ name }) => name));
-  for (const [index, container] of containers.entries()) {
-    const at = `${path}[${index}]`;
+  for (const [container, at] of withPaths(containers, path)) {
     yield* validateCommon(container, context, at);
     const { restartPolicy } = container;
     yield* validateContainerRestartPolicy(container, at);
@@ -107,11 +107,9 @@ export function* validateEphemeralContainers(
 ): Errors {
   const targets = new Set(others.map(({ name }) => name));
   const names = new Set(targets);
-  for (const [index, container] of containers.entries()) {
-    const at = `${path}[${index}]`;
+  for (const [container, at] of withPaths(containers, path)) {
     yield* validateCommon(container, context, at);
-    if (names.has(container.name)) yield duplicate(`${at}.name`, container.name);
-    names.add(container.name);
+    yield* unique(`${at}.name`, container.name, names);
     const target = container.targetContainerName;
     if (target && !targets.has(target)) yield fieldNotFound(`${at}.targetContainerName`, target);
     for (const field of FORBIDDEN_IN_EPHEMERAL) {
@@ -140,13 +138,8 @@ function* validateRunning(container: Container, context: PodContext, path: strin
     yield* validateProbe(container[kind], kind, context.graceSeconds, `${path}.${kind}`);
 }
 
-function* validateCommon(
-  container: Container | EphemeralContainer,
-  context: PodContext,
-  path: string,
-): Errors {
-  if (!container.name) yield required(`${path}.name`);
-  else yield* dnsLabel(`${path}.name`, container.name);
+function* validateCommon(container: AnyContainer, context: PodContext, path: string): Errors {
+  yield* requiredAs(dnsLabel, `${path}.name`, container.name);
   if (!container.image) yield required(`${path}.image`);
   else if (context.isPod && container.image !== container.image.trim()) {
     yield invalid(`${path}.image`, container.image, 'must not have leading or trailing whitespace');
@@ -166,8 +159,7 @@ function* validateCommon(
 
 function* validatePorts(ports: readonly ContainerPort[], path: string): Errors {
   const names = new Set<string>();
-  for (const [index, port] of ports.entries()) {
-    const at = `${path}[${index}]`;
+  for (const [port, at] of withPaths(ports, path)) {
     if (port.name) {
       const reasons = portNameErrors(port.name);
       yield* because(`${at}.name`, port.name, reasons);
@@ -187,20 +179,14 @@ function* validateHostPorts(containers: readonly Container[], path: string): Err
     for (const [i, port] of (container.ports ?? []).entries()) {
       if (!port.hostPort) continue;
       const key = `${port.protocol}/${port.hostIP ?? ''}/${port.hostPort}`;
-      if (seen.has(key)) yield duplicate(`${path}[${index}].ports[${i}].hostPort`, key);
-      seen.add(key);
+      yield* unique(`${path}[${index}].ports[${i}].hostPort`, key, seen);
     }
   }
 }
 
-function* validateMounts(
-  container: Container | EphemeralContainer,
-  context: PodContext,
-  path: string,
-): Errors {
+function* validateMounts(container: AnyContainer, context: PodContext, path: string): Errors {
   const taken = new Set<string>();
-  for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
-    const at = `${path}[${index}]`;
+  for (const [mount, at] of withPaths(container.volumeMounts, path)) {
     if (!mount.name) yield required(`${at}.name`);
     if (!context.volumes.has(mount.name)) yield fieldNotFound(`${at}.name`, mount.name ?? '');
     if (!mount.mountPath) yield required(`${at}.mountPath`);
@@ -216,15 +202,10 @@ function* validateMounts(
 }
 
 /** Raw block devices must be from claims, and may not be mounted as well. */
-function* validateDevices(
-  container: Container | EphemeralContainer,
-  context: PodContext,
-  path: string,
-): Errors {
+function* validateDevices(container: AnyContainer, context: PodContext, path: string): Errors {
   const mounts = container.volumeMounts ?? [];
   const [names, paths] = [new Set<string>(), new Set<string>()];
-  for (const [index, { name = '', devicePath = '' }] of (container.volumeDevices ?? []).entries()) {
-    const at = `${path}[${index}]`;
+  for (const [{ name = '', devicePath = '' }, at] of withPaths(container.volumeDevices, path)) {
     const volume = context.volumes.get(name);
     if (name === '') yield required(`${at}.name`);
     if (names.has(name)) yield invalid(`${at}.name`, name, 'must be unique');
@@ -248,7 +229,7 @@ function* validateDevices(
 
 function* validateMountOptions(
   mount: VolumeMount,
-  container: Container | EphemeralContainer,
+  container: AnyContainer,
   path: string,
   at: string,
 ): Errors {

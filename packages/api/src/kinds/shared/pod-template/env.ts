@@ -1,5 +1,5 @@
 /** Validates environment variables and the sources of their values. */
-import { invalid, notSupported, required } from '../../../field-errors.ts';
+import { invalid, notSupported, required, withPaths } from '../../../field-errors.ts';
 import type {
   EnvFromSource,
   EnvVar,
@@ -10,7 +10,7 @@ import type {
 } from '../../../generated/types.ts';
 import { configMapKeyErrors, dns1123SubdomainErrors, relaxedEnvNameErrors } from '../../../names.ts';
 import { isQuantity, parseQuantity } from '../../../quantity.ts';
-import { because, dnsLabel, type Errors, qualifiedName } from '../checks.ts';
+import { because, dnsLabel, type Errors, qualifiedName, requiredAs } from '../checks.ts';
 import { noBacksteps } from './file-paths.ts';
 
 /** The fields that `fieldRef` supports in environment variables. */
@@ -43,8 +43,7 @@ const RESOURCES = [
 ];
 
 export function* validateEnv(variables: readonly EnvVar[] | undefined, path: string): Errors {
-  for (const [index, variable] of (variables ?? []).entries()) {
-    const at = `${path}[${index}]`;
+  for (const [variable, at] of withPaths(variables, path)) {
     if (!variable.name) yield required(`${at}.name`);
     else yield* because(`${at}.name`, variable.name, relaxedEnvNameErrors(variable.name));
     if (variable.valueFrom !== undefined)
@@ -129,8 +128,7 @@ export function* validateResourceRef(ref: ResourceFieldSelector, path: string, i
 function* validateFileKeyRef(ref: FileKeySelector, path: string): Errors {
   if (!ref.key) yield required(`${path}.key`);
   else yield* because(`${path}.key`, ref.key, relaxedEnvNameErrors(ref.key));
-  if (!ref.volumeName) yield required(`${path}.volumeName`);
-  else yield* dnsLabel(`${path}.volumeName`, ref.volumeName);
+  yield* requiredAs(dnsLabel, `${path}.volumeName`, ref.volumeName);
   if (!ref.path) yield required(`${path}.path`);
   else yield* noBacksteps(ref.path, `${path}.path`);
 }
@@ -142,8 +140,7 @@ function* validateKeyRef(ref: { name?: string | undefined; key?: string | undefi
 }
 
 export function* validateEnvFrom(sources: readonly EnvFromSource[] | undefined, path: string): Errors {
-  for (const [index, source] of (sources ?? []).entries()) {
-    const at = `${path}[${index}]`;
+  for (const [source, at] of withPaths(sources, path)) {
     if (source.prefix) yield* because(`${at}.prefix`, source.prefix, relaxedEnvNameErrors(source.prefix));
     const { configMapRef, secretRef } = source;
     for (const [kind, ref] of Object.entries({ configMapRef, secretRef })) {

@@ -1,7 +1,7 @@
 /** Validates probes and lifecycle hooks, which need exactly one handler each. */
 import { forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
 import type { HTTPGetAction, Lifecycle, LifecycleHandler, Probe } from '../../../generated/types.ts';
-import { type Errors, nonNegative, oneOf, portNumber, portNumberOrName } from '../checks.ts';
+import { type Errors, nonNegative, oneOf, portNumber, portNumberOrName, positive } from '../checks.ts';
 
 const SCHEMES = ['HTTP', 'HTTPS'];
 const HEADER_NAME = /^[-A-Za-z0-9]+$/;
@@ -29,16 +29,11 @@ export function* validateProbe(
     yield* nonNegative(`${path}.${field}`, probe[field]);
   }
   const grace = probe.terminationGracePeriodSeconds;
-  if (grace !== undefined && grace <= 0) {
-    yield invalid(`${path}.terminationGracePeriodSeconds`, grace, 'must be greater than 0');
-  }
-  if (kind === 'readinessProbe') {
-    if (grace !== undefined) {
-      yield invalid(`${path}.terminationGracePeriodSeconds`, grace, 'must not be set for readinessProbes');
-    }
-  } else if ((probe.successThreshold ?? 1) !== 1) {
+  yield* positive(`${path}.terminationGracePeriodSeconds`, grace);
+  if (kind === 'readinessProbe' && grace !== undefined)
+    yield invalid(`${path}.terminationGracePeriodSeconds`, grace, 'must not be set for readinessProbes');
+  if (kind !== 'readinessProbe' && (probe.successThreshold ?? 1) !== 1)
     yield invalid(`${path}.successThreshold`, probe.successThreshold, 'must be 1');
-  }
 }
 
 interface LifecycleContext {

@@ -1,5 +1,5 @@
 /** Validates the devices that a pod claims (dynamic resource allocation), and the containers that use them. */
-import { duplicate, fieldNotFound, invalid, required } from '../../../field-errors.ts';
+import { duplicate, fieldNotFound, invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type { PodResourceClaim, ResourceRequirements } from '../../../generated/types.ts';
 import { dnsLabel, dnsSubdomain, type Errors } from '../checks.ts';
 
@@ -8,10 +8,8 @@ export function* validatePodResourceClaims(
   path: string,
 ): Errors {
   const names = new Set<string>();
-  for (const [index, claim] of (claims ?? []).entries()) {
-    const at = `${path}[${index}]`;
-    if (names.has(claim.name)) yield duplicate(`${at}.name`, claim.name);
-    names.add(claim.name);
+  for (const [claim, at] of withPaths(claims, path)) {
+    yield* unique(`${at}.name`, claim.name, names);
     yield* dnsLabel(`${at}.name`, claim.name ?? '');
     const { resourceClaimName, resourceClaimTemplateName } = claim;
     const either = 'must specify one of: `resourceClaimName`, `resourceClaimTemplateName`';
@@ -36,8 +34,7 @@ export function* validateClaimUse(
   path: string,
 ): Errors {
   const used = new Set<string>();
-  for (const [index, { name, request }] of (claims ?? []).entries()) {
-    const at = `${path}[${index}]`;
+  for (const [{ name, request }, at] of withPaths(claims, path)) {
     if (!name) {
       yield required(at);
       continue;

@@ -1,7 +1,7 @@
 /** Validates the restart policies of single containers, with rules by exit code, and the policy for resizing. */
-import { duplicate, invalid, notSupported, required, tooMany } from '../../../field-errors.ts';
+import { invalid, notSupported, required, tooMany, unique, withPaths } from '../../../field-errors.ts';
 import type { Container } from '../../../generated/types.ts';
-import { type Errors, oneOf, optionalOneOf } from '../checks.ts';
+import { atMostItems, type Errors, oneOf, optionalOneOf } from '../checks.ts';
 
 const POLICIES = ['Always', 'Never', 'OnFailure'];
 const ACTIONS = ['Restart', 'RestartAllContainers'];
@@ -15,9 +15,8 @@ export function* validateContainerRestartPolicy(container: Container, path: stri
   if (restartPolicy === undefined)
     yield required(`${path}.restartPolicy`, 'must specify restartPolicy when restart rules are used');
   const rulesPath = `${path}.restartPolicyRules`;
-  if (rules.length > RULES_MAX) yield tooMany(rulesPath, rules.length, RULES_MAX);
-  for (const [index, { action, exitCodes }] of rules.entries()) {
-    const at = `${rulesPath}[${index}]`;
+  yield* atMostItems(rulesPath, rules, RULES_MAX);
+  for (const [{ action, exitCodes }, at] of withPaths(rules, rulesPath)) {
     if (!ACTIONS.includes(action)) yield notSupported(`${at}.action`, action ?? '', ACTIONS);
     if (exitCodes === undefined) {
       yield required(`${at}.exitCodes`, 'must be specified');
@@ -40,8 +39,7 @@ export function* validateResizePolicy(
 ): Errors {
   const seen = new Set<string>();
   for (const [index, { resourceName, restartPolicy }] of (policies ?? []).entries()) {
-    if (seen.has(resourceName)) yield duplicate(`${path}[${index}]`, resourceName);
-    seen.add(resourceName);
+    yield* unique(`${path}[${index}]`, resourceName, seen);
     yield* oneOf(path, resourceName, RESIZABLE);
     yield* oneOf(path, restartPolicy, RESIZE_POLICIES);
     if (podRestartPolicy === 'Never' && restartPolicy !== 'NotRequired')

@@ -1,5 +1,5 @@
 /** Validates the security context of a pod or a container: users, groups, profiles, capabilities. */
-import { forbidden, invalid, notSupported, required, tooLong } from '../../../field-errors.ts';
+import { duplicate, forbidden, invalid, notSupported, required, tooLong } from '../../../field-errors.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../../../generated/types.ts';
 import { type Errors, optionalOneOf, userId } from '../checks.ts';
 import { containersOf } from './annotations.ts';
@@ -7,6 +7,12 @@ import { descendingPath } from './file-paths.ts';
 import { validateWindowsOptions } from './windows.ts';
 
 const SYSCTL = /^[a-z0-9]([-_a-z0-9]*[a-z0-9])?([./][a-z0-9]([-_a-z0-9]*[a-z0-9])?)*$/;
+
+const POLICIES = [
+  ['fsGroupChangePolicy', ['Always', 'OnRootMismatch']],
+  ['supplementalGroupsPolicy', ['Merge', 'Strict']],
+  ['seLinuxChangePolicy', ['MountOption', 'Recursive']],
+] as const;
 
 export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors {
   const context = spec.securityContext;
@@ -30,23 +36,12 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
     if (!name) yield required(at);
     else if (!SYSCTL.test(name))
       yield invalid(at, name, `must have at most 253 characters and match regex ${SYSCTL.source}`);
-    else if (names.has(name)) yield { type: 'FieldValueDuplicate', field: at, badValue: name };
+    else if (names.has(name)) yield duplicate(at, name);
     names.add(name);
     const shared = sharedWithHost(name, spec);
     if (shared !== undefined) yield invalid(at, name, `may not be specified when '${shared}' is true`);
   }
-  yield* optionalOneOf(`${path}.fsGroupChangePolicy`, context.fsGroupChangePolicy, [
-    'Always',
-    'OnRootMismatch',
-  ]);
-  yield* optionalOneOf(`${path}.supplementalGroupsPolicy`, context.supplementalGroupsPolicy, [
-    'Merge',
-    'Strict',
-  ]);
-  yield* optionalOneOf(`${path}.seLinuxChangePolicy`, context.seLinuxChangePolicy, [
-    'MountOption',
-    'Recursive',
-  ]);
+  for (const [field, choices] of POLICIES) yield* optionalOneOf(`${path}.${field}`, context[field], choices);
   yield* validateSeccomp(context.seccompProfile, `${path}.seccompProfile`);
   yield* validateWindowsOptions(context.windowsOptions, `${path}.windowsOptions`);
   yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
@@ -70,8 +65,7 @@ export function* validateSecurityContext(
   yield* userId(`${path}.runAsUser`, context.runAsUser);
   yield* userId(`${path}.runAsGroup`, context.runAsGroup);
   const { procMount } = context;
-  if (procMount !== undefined && procMount !== 'Default' && procMount !== 'Unmasked')
-    yield notSupported(`${path}.procMount`, procMount, ['Default', 'Unmasked']);
+  yield* optionalOneOf(`${path}.procMount`, procMount, ['Default', 'Unmasked']);
   if (procMount === 'Unmasked' && !hasOwnUsers)
     yield invalid(`${path}.procMount`, procMount, '`hostUsers` must be false to use `Unmasked`');
   yield* validateSeccomp(context.seccompProfile, `${path}.seccompProfile`);

@@ -1,5 +1,13 @@
 /** Validates the spec of a pod or of a template: its containers and all other fields. */
-import { duplicate, fieldNotFound, forbidden, invalid, required, tooLong } from '../../../field-errors.ts';
+import {
+  fieldNotFound,
+  forbidden,
+  invalid,
+  required,
+  tooLong,
+  unique,
+  withPaths,
+} from '../../../field-errors.ts';
 import type { PodDNSConfig, PodSpec, PodTemplateSpec, Volume } from '../../../generated/types.ts';
 import { dns1123SubdomainErrors } from '../../../names.ts';
 import { ipAddress } from '../addresses.ts';
@@ -42,10 +50,7 @@ export function* validatePodSpec(spec: PodSpec, path: string, rules: PodSpecRule
   const { isPod } = rules;
   if (spec.terminationGracePeriodSeconds === undefined)
     yield required(`${path}.terminationGracePeriodSeconds`);
-  const volumes =
-    spec.volumes === undefined
-      ? new Map<string, Volume>()
-      : yield* validateVolumes(spec.volumes, `${path}.volumes`, rules.podName);
+  const volumes = yield* validateVolumes(spec.volumes ?? [], `${path}.volumes`, rules.podName);
   if (spec.resourceClaims !== undefined)
     yield* validatePodResourceClaims(spec.resourceClaims, `${path}.resourceClaims`);
   yield* validateAllContainers(spec, path, rules, volumes);
@@ -117,28 +122,16 @@ const SEARCH_CHARACTERS_MAX = 2048;
 
 function* validateDns(config: PodDNSConfig | undefined, policy: string | undefined, path: string): Errors {
   const { nameservers = [], searches = [], options = [] } = config ?? {};
-  if (policy === 'None') {
-    if (config === undefined) {
-      yield required(path, 'must provide `dnsConfig` when `dnsPolicy` is None');
-      return;
-    }
-    if (nameservers.length === 0) {
-      yield required(
-        `${path}.nameservers`,
-        'must provide at least one DNS nameserver when `dnsPolicy` is None',
-      );
-      return;
-    }
+  const servers = `${path}.nameservers`;
+  if (policy === 'None' && nameservers.length === 0) {
+    yield config === undefined
+      ? required(path, 'must provide `dnsConfig` when `dnsPolicy` is None')
+      : required(servers, 'must provide at least one DNS nameserver when `dnsPolicy` is None');
+    return;
   }
-  if (nameservers.length > NAMESERVERS_MAX) {
-    yield invalid(
-      `${path}.nameservers`,
-      nameservers,
-      `must not have more than ${NAMESERVERS_MAX} nameservers`,
-    );
-  }
-  for (const [index, server] of nameservers.entries())
-    yield* ipAddress(`${path}.nameservers[${index}]`, server);
+  if (nameservers.length > NAMESERVERS_MAX)
+    yield invalid(servers, nameservers, `must not have more than ${NAMESERVERS_MAX} nameservers`);
+  for (const [server, at] of withPaths(nameservers, servers)) yield* ipAddress(at, server);
   if (searches.length > SEARCHES_MAX) {
     yield invalid(`${path}.searches`, searches, `must not have more than ${SEARCHES_MAX} search paths`);
   }
@@ -164,8 +157,7 @@ function* validateGates(spec: PodSpec, path: string): Errors {
   const seen = new Set<string>();
   for (const [index, { name }] of (spec.schedulingGates ?? []).entries()) {
     yield* qualifiedName(`${path}.schedulingGates[${index}]`, name);
-    if (seen.has(name)) yield duplicate(`${path}.schedulingGates[${index}]`, name);
-    seen.add(name);
+    yield* unique(`${path}.schedulingGates[${index}]`, name, seen);
   }
 }
 
@@ -220,10 +212,9 @@ function* validateEnvFiles(spec: PodSpec, path: string): Errors {
 }
 
 function* validateHostAliases(spec: PodSpec, path: string): Errors {
-  for (const [index, { ip, hostnames = [] }] of (spec.hostAliases ?? []).entries()) {
-    yield* ipAddress(`${path}[${index}].ip`, ip);
-    for (const [i, name] of hostnames.entries())
-      yield* dnsSubdomain(`${path}[${index}].hostnames[${i}]`, name);
+  for (const [{ ip, hostnames }, at] of withPaths(spec.hostAliases, path)) {
+    yield* ipAddress(`${at}.ip`, ip);
+    for (const [name, field] of withPaths(hostnames, `${at}.hostnames`)) yield* dnsSubdomain(field, name);
   }
 }
 

@@ -1,5 +1,13 @@
 /** Validates a pod's volumes: their names, exactly one source each, and the sources that only pods have. */
-import { duplicate, type FieldError, forbidden, invalid, required } from '../../../field-errors.ts';
+import {
+  duplicate,
+  type FieldError,
+  forbidden,
+  invalid,
+  required,
+  validateEach,
+  withPaths,
+} from '../../../field-errors.ts';
 import type {
   DownwardAPIVolumeFile,
   KeyToPath,
@@ -8,10 +16,10 @@ import type {
 } from '../../../generated/types.ts';
 import { dns1123SubdomainErrors } from '../../../names.ts';
 import { compareQuantities, isQuantity } from '../../../quantity.ts';
-import { dnsLabel, type Errors, NONE, oneOf, tokenSeconds } from '../checks.ts';
+import { dnsLabel, type Errors, NONE, oneOf, requiredAs, tokenSeconds } from '../checks.ts';
 import { validateClaimSpec } from '../claim-spec.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
-import { COMMON_SOURCES, type SourceOwner } from '../volume-sources.ts';
+import { COMMON_SOURCES, type SourceRules, validateSourceOf } from '../volume-sources.ts';
 import { validateFileFieldRef, validateResourceRef } from './env.ts';
 import { descendingPath, unreservedPath } from './file-paths.ts';
 import { validatePodCertificateSource, validateTrustBundleSource } from './projected-certificates.ts';
@@ -19,10 +27,8 @@ import { validatePodCertificateSource, validateTrustBundleSource } from './proje
 const MODE_MAX = 0o777;
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 
-type Validate = (source: never, path: string, owner: SourceOwner) => Errors;
-
 /** In the order in which they are examined: of several sources in one volume the first one counts. */
-const SOURCES: Readonly<Record<string, Validate>> = {
+const SOURCES: SourceRules<Volume> = {
   emptyDir: validateEmptyDir,
   hostPath: COMMON_SOURCES.hostPath,
   gitRepo: validateGitRepo,
@@ -69,8 +75,7 @@ export function* validateVolumes(
   const isCreated = (claim: string) =>
     podName !== undefined &&
     volumes.some(({ ephemeral, name }) => ephemeral !== undefined && claim === `${podName}-${name}`);
-  for (const [index, volume] of volumes.entries()) {
-    const at = `${path}[${index}]`;
+  for (const [volume, at] of withPaths(volumes, path)) {
     const errors = [
       ...validateSource(volume, at, podName),
       ...validateName(volume.name, sound, `${at}.name`),
@@ -86,23 +91,21 @@ export function* validateVolumes(
 }
 
 function* validateName(name: string, taken: ReadonlyMap<string, Volume>, path: string): Errors {
-  if (!name) yield required(path);
-  else yield* dnsLabel(path, name);
+  yield* requiredAs(dnsLabel, path, name);
   if (taken.has(name)) yield duplicate(path, name);
 }
 
 function* validateSource(volume: Volume, path: string, podName: string | undefined): Errors {
-  const given = Object.keys(volume).filter(
-    (field) => field !== 'name' && volume[field as keyof Volume] !== undefined,
+  const given = (Object.keys(volume) as (keyof Volume)[]).filter(
+    (field) => field !== 'name' && volume[field] !== undefined,
   );
-  if (given.length === 0) {
+  if (given.length > 1) given.sort((a, b) => SOURCE_NAMES.indexOf(a) - SOURCE_NAMES.indexOf(b));
+  const [first, ...more] = given;
+  if (first === undefined) {
     yield required(path, 'must specify a volume type');
     return;
   }
-  if (given.length > 1) given.sort((a, b) => SOURCE_NAMES.indexOf(a) - SOURCE_NAMES.indexOf(b));
-  const [first = '', ...more] = given;
-  const owner: SourceOwner = { isPersistent: false, name: volume.name };
-  yield* SOURCES[first]?.(volume[first as keyof Volume] as never, `${path}.${first}`, owner) ?? [];
+  yield* validateSourceOf(SOURCES, volume, first, { path, isPersistent: false, name: volume.name });
   for (const kind of more) yield forbidden(`${path}.${kind}`, 'may not specify more than 1 volume type');
   if (volume.ephemeral === undefined || !podName || !volume.name) return;
   const claim = `${podName}-${volume.name}`;
@@ -125,13 +128,13 @@ function* validateGitRepo({ repository, directory = '' }: Source<'gitRepo'>, pat
 function* validateSecret({ secretName, defaultMode, items }: Source<'secret'>, path: string): Errors {
   if (!secretName) yield required(`${path}.secretName`);
   yield* validateMode(defaultMode, `${path}.defaultMode`);
-  for (const [index, item] of (items ?? []).entries()) yield* validateItem(item, `${path}.items[${index}]`);
+  yield* validateEach(items, `${path}.items`, validateItem);
 }
 
 function* validateConfigMap({ name, defaultMode, items }: Source<'configMap'>, path: string): Errors {
   if (!name) yield required(`${path}.name`);
   yield* validateMode(defaultMode, `${path}.defaultMode`);
-  for (const [index, item] of (items ?? []).entries()) yield* validateItem(item, `${path}.items[${index}]`);
+  yield* validateEach(items, `${path}.items`, validateItem);
 }
 
 function* validateClaim({ claimName }: Source<'persistentVolumeClaim'>, path: string): Errors {
@@ -218,8 +221,7 @@ function* validateProjected({ defaultMode, sources }: ProjectedVolumeSource, pat
     taken.add(file);
     return NONE;
   };
-  for (const [index, projection] of (sources ?? []).entries()) {
-    const at = `${path}.sources[${index}]`;
+  for (const [projection, at] of withPaths(sources, `${path}.sources`)) {
     const { secret, configMap, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } =
       projection;
     for (const kind of ['secret', 'configMap'] as const) {

@@ -1,4 +1,5 @@
 /** Warnings about a pod or a template of pods: fields that are accepted and do nothing, or not what they seem to do. */
+import { validateEach, withPaths } from '../../../field-errors.ts';
 import type {
   Container,
   ContainerPort,
@@ -40,21 +41,19 @@ const APPARMOR_CONTAINER = 'container.apparmor.security.beta.kubernetes.io/';
 const USE_SECCOMP_FIELD = 'non-functional in v1.27+; use the "seccompProfile" field instead';
 const USE_APPARMOR_FIELD = 'deprecated since v1.30; use the "appArmorProfile" field instead';
 
-interface PlacedContainer {
-  readonly container: Container;
-  readonly path: string;
-}
+type PlacedContainer = readonly [container: Container, path: string];
 
 /** `path` is that of the template with a dot at its end, or empty for a pod. */
 export function* podWarnings(template: PodTemplateSpec | undefined, path: string): Iterable<string> {
   const { spec, metadata } = template ?? {};
   if (spec === undefined) return;
-  const containers = placedContainers(spec, `${path}spec`);
+  const containers = (['initContainers', 'containers'] as const).flatMap((kind) =>
+    withPaths(spec[kind], `${path}spec.${kind}`),
+  );
   yield* placementWarnings(spec, `${path}spec`);
   if (metadata?.annotations !== undefined)
     yield* annotationWarnings(metadata.annotations, spec, containers, `${path}metadata.annotations`);
-  for (const [index, volume] of (spec.volumes ?? []).entries())
-    yield* volumeWarnings(volume, `${path}spec.volumes[${index}]`);
+  yield* validateEach(spec.volumes, `${path}spec.volumes`, volumeWarnings);
   for (const volume of spec.volumes ?? []) yield* overlapWarnings(volume);
   for (const [index, { ip }] of (spec.hostAliases ?? []).entries())
     yield* ipWarnings(ip, `${path}spec.hostAliases[${index}].ip`);
@@ -62,7 +61,7 @@ export function* podWarnings(template: PodTemplateSpec | undefined, path: string
   yield* repeated(spec.hostAliases, (alias) => alias.ip, 'ip', `${path}spec.hostAliases`);
   yield* repeated(spec.imagePullSecrets, (secret) => secret.name, 'name', `${path}spec.imagePullSecrets`);
   yield* fractionWarnings(spec.overhead, BYTES, `${path}spec.overhead`);
-  for (const { container, path: place } of containers) {
+  for (const [container, place] of containers) {
     yield* fractionWarnings(container.resources?.limits, BYTES, `${place}.resources.limits`);
     yield* fractionWarnings(container.resources?.requests, BYTES, `${place}.resources.requests`);
     yield* environmentWarnings(container, `${place}.env`);
@@ -73,23 +72,12 @@ export function* podWarnings(template: PodTemplateSpec | undefined, path: string
   }
 }
 
-function placedContainers(spec: PodSpec, path: string): PlacedContainer[] {
-  return [
-    ...(spec.initContainers ?? []).map((container, i) => ({
-      container,
-      path: `${path}.initContainers[${i}]`,
-    })),
-    ...(spec.containers ?? []).map((container, i) => ({ container, path: `${path}.containers[${i}]` })),
-  ];
-}
-
 function* placementWarnings(spec: PodSpec, path: string): Iterable<string> {
   for (const label of Object.keys(spec.nodeSelector ?? {})) {
     const why = oldLabel(label);
     if (why !== undefined) yield `${path}.nodeSelector[${label}]: ${why}`;
   }
-  for (const [index, each] of (spec.topologySpreadConstraints ?? []).entries()) {
-    const at = `${path}.topologySpreadConstraints[${index}]`;
+  for (const [each, at] of withPaths(spec.topologySpreadConstraints, `${path}.topologySpreadConstraints`)) {
     const why = oldLabel(each.topologyKey);
     if (why !== undefined) yield `${at}.topologyKey: ${each.topologyKey} is ${why}`;
     if (each.labelSelector === undefined) yield matchesNothing(at);
@@ -97,17 +85,14 @@ function* placementWarnings(spec: PodSpec, path: string): Iterable<string> {
   const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {};
   const required = 'requiredDuringSchedulingIgnoredDuringExecution';
   const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
-  for (const [index, term] of (nodeAffinity?.[required]?.nodeSelectorTerms ?? []).entries())
-    yield* nodeTermWarnings(term, `${path}.affinity.nodeAffinity.${required}.nodeSelectorTerms[${index}]`);
-  for (const [index, term] of (nodeAffinity?.[preferred] ?? []).entries())
-    yield* nodeTermWarnings(
-      term.preference,
-      `${path}.affinity.nodeAffinity.${preferred}[${index}].preference`,
-    );
+  const ofNode = `${path}.affinity.nodeAffinity`;
+  const terms = nodeAffinity?.[required]?.nodeSelectorTerms;
+  yield* validateEach(terms, `${ofNode}.${required}.nodeSelectorTerms`, nodeTermWarnings);
+  for (const [term, at] of withPaths(nodeAffinity?.[preferred], `${ofNode}.${preferred}`))
+    yield* nodeTermWarnings(term.preference, `${at}.preference`);
   for (const [name, affinity] of Object.entries({ podAffinity, podAntiAffinity })) {
     const at = `${path}.affinity.${name}`;
-    for (const [index, term] of (affinity?.[required] ?? []).entries())
-      yield* podTermWarnings(term, `${at}.${required}[${index}]`);
+    yield* validateEach(affinity?.[required], `${at}.${required}`, podTermWarnings);
     for (const [index, term] of (affinity?.[preferred] ?? []).entries())
       yield* podTermWarnings(term.podAffinityTerm, `${at}.${preferred}[${index}].podAffinityTerm`);
   }
@@ -131,8 +116,7 @@ function* annotationWarnings(
     if (key in annotations) yield `${path}[${key}]: ${why}`;
   if (SECCOMP_POD in annotations && spec.securityContext?.seccompProfile === undefined)
     yield `${path}[${SECCOMP_POD}]: ${USE_SECCOMP_FIELD}`;
-  for (const { container } of containers) {
-    const { securityContext: own, name } = container;
+  for (const [{ securityContext: own, name }] of containers) {
     if (SECCOMP_CONTAINER + name in annotations && own?.seccompProfile === undefined)
       yield `${path}[${SECCOMP_CONTAINER}${name}]: ${USE_SECCOMP_FIELD}`;
     const hasAppArmor = (own?.appArmorProfile ?? spec.securityContext?.appArmorProfile) !== undefined;
@@ -183,24 +167,17 @@ function* environmentWarnings({ env }: Container, path: string): Iterable<string
   }
 }
 
-interface PlacedPort {
-  readonly port: ContainerPort;
-  readonly path: string;
-}
-
 function* portWarnings(containers: readonly PlacedContainer[]): Iterable<string> {
-  const ports = containers.flatMap(({ container, path }) =>
-    (container.ports ?? []).map((port, index) => ({ port, path: `${path}.ports[${index}]` })),
-  );
-  for (const [index, { port, path }] of ports.entries()) {
+  const ports = containers.flatMap(([container, path]) => withPaths(container.ports, `${path}.ports`));
+  for (const [index, [port, path]] of ports.entries()) {
     if (port.hostIP && !port.hostPort) yield `${path}: hostIP set without hostPort: ${goText(port)}`;
-    for (const other of ports.slice(0, index)) {
-      const how = collision(port, other.port);
-      if (how !== undefined) yield `${path}: ${how} port definition with ${other.path}`;
+    for (const [other, place] of ports.slice(0, index)) {
+      const how = collision(port, other);
+      if (how !== undefined) yield `${path}: ${how} port definition with ${place}`;
     }
   }
   const named = new Map<string, string>();
-  for (const { port, path } of ports) {
+  for (const [port, path] of ports) {
     if (!port.name) continue;
     const first = named.get(port.name);
     if (first === undefined) named.set(port.name, path);
@@ -211,7 +188,7 @@ function* portWarnings(containers: readonly PlacedContainer[]): Iterable<string>
   }
 }
 
-function collision(a: PlacedPort['port'], b: PlacedPort['port']): string | undefined {
+function collision(a: ContainerPort, b: ContainerPort): string | undefined {
   if (a.containerPort !== b.containerPort || (a.protocol ?? 'TCP') !== (b.protocol ?? 'TCP'))
     return undefined;
   const isSamePort = (a.hostPort ?? 0) === (b.hostPort ?? 0);
@@ -221,12 +198,7 @@ function collision(a: PlacedPort['port'], b: PlacedPort['port']): string | undef
   return isSamePort && !a.hostIP !== !b.hostIP ? 'dangerously ambiguous' : undefined;
 }
 
-function goText({
-  name = '',
-  hostPort = 0,
-  containerPort,
-  protocol = 'TCP',
-  hostIP = '',
-}: ContainerPort): string {
+function goText(port: ContainerPort): string {
+  const { name = '', hostPort = 0, containerPort, protocol = 'TCP', hostIP = '' } = port;
   return `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
 }
