@@ -6,7 +6,7 @@ import {
   semanticEqual,
 } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
-import { type Clock, rfc3339 } from '@kubelab/component-base';
+import { type Clock, errorMessage, rfc3339 } from '@kubelab/component-base';
 import { type Authorizer, permission } from '../authz/authorizer.ts';
 import { changesOnlyOwners } from '../core/owner-changes.ts';
 import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
@@ -131,10 +131,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     try {
       ({ organizations } = certificateRequestOfPem(Buffer.from(request, 'base64').toString('latin1')));
     } catch (error) {
-      throw refused(
-        attributes,
-        `failed to parse CSR: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      throw refused(attributes, `failed to parse CSR: ${errorMessage(error)}`);
     }
     if (organizations.includes('system:masters'))
       throw refused(attributes, `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`);

@@ -1,18 +1,12 @@
 import { type Ingress, IngressClass } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
+import { type DefaultClassDeps, defaultClassName } from './default-class.ts';
 import { type AdmissionPlugin } from './plugin.ts';
 
 const IS_DEFAULT = 'ingressclass.kubernetes.io/is-default-class';
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
 
 /** Sets the default class of an Ingress without one. */
-export function defaultIngressClass({
-  lookup,
-  upToDate,
-}: {
-  readonly lookup: Lookup;
-  readonly upToDate: () => Promise<void>;
-}): AdmissionPlugin {
+export function defaultIngressClass({ lookup, upToDate }: DefaultClassDeps): AdmissionPlugin {
   return {
     name: 'DefaultIngressClass',
     async admit({ operation, subresource, resource, object }) {
@@ -21,22 +15,9 @@ export function defaultIngressClass({
       const ingress = object as Ingress;
       if (ingress.spec?.ingressClassName !== undefined) return;
       if (ingress.metadata.annotations?.[CLASS_ANNOTATION] !== undefined) return;
-      // The class may have just been created through another server.
       await upToDate();
-      const found = defaultClass(lookup);
-      if (found !== undefined) ingress.spec = { ...ingress.spec, ingressClassName: found.metadata.name };
+      const found = defaultClassName(lookup.list(IngressClass), [IS_DEFAULT]);
+      if (found !== undefined) ingress.spec = { ...ingress.spec, ingressClassName: found };
     },
   };
-}
-
-/** Of several default classes, the newest counts, and then the first by name. */
-function defaultClass(lookup: Lookup): IngressClass | undefined {
-  return lookup
-    .list(IngressClass)
-    .filter(({ metadata }) => metadata.annotations?.[IS_DEFAULT] === 'true')
-    .toSorted(
-      (a, b) =>
-        Date.parse(b.metadata.creationTimestamp ?? '') - Date.parse(a.metadata.creationTimestamp ?? '') ||
-        (a.metadata.name < b.metadata.name ? -1 : 1),
-    )[0];
 }

@@ -1,5 +1,5 @@
 import { type PersistentVolumeClaim, StorageClass } from '@kubelab/api';
-import type { Lookup } from '../registry/lookup.ts';
+import { type DefaultClassDeps, defaultClassName } from './default-class.ts';
 import { type AdmissionPlugin, isCore } from './plugin.ts';
 
 const IS_DEFAULT = [
@@ -9,13 +9,7 @@ const IS_DEFAULT = [
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
 /** Sets the default class of a claim without one. An empty name is kept, because it means that no class is wanted. */
-export function defaultStorageClass({
-  lookup,
-  upToDate,
-}: {
-  readonly lookup: Lookup;
-  readonly upToDate: () => Promise<void>;
-}): AdmissionPlugin {
+export function defaultStorageClass({ lookup, upToDate }: DefaultClassDeps): AdmissionPlugin {
   return {
     name: 'DefaultStorageClass',
     async admit(attributes) {
@@ -25,22 +19,9 @@ export function defaultStorageClass({
       const claim = object as PersistentVolumeClaim;
       if (claim.metadata.annotations?.[CLASS_ANNOTATION] !== undefined) return;
       if (claim.spec?.storageClassName !== undefined) return;
-      // The class may have just been created through another server.
       await upToDate();
-      const found = defaultClass(lookup);
-      if (found !== undefined) claim.spec = { ...claim.spec, storageClassName: found.metadata.name };
+      const found = defaultClassName(lookup.list(StorageClass), IS_DEFAULT);
+      if (found !== undefined) claim.spec = { ...claim.spec, storageClassName: found };
     },
   };
-}
-
-/** Of several default classes, the newest counts, and then the first by name. */
-function defaultClass(lookup: Lookup): StorageClass | undefined {
-  return lookup
-    .list(StorageClass)
-    .filter(({ metadata }) => IS_DEFAULT.some((key) => metadata.annotations?.[key] === 'true'))
-    .toSorted(
-      (a, b) =>
-        Date.parse(b.metadata.creationTimestamp ?? '') - Date.parse(a.metadata.creationTimestamp ?? '') ||
-        (a.metadata.name < b.metadata.name ? -1 : 1),
-    )[0];
 }

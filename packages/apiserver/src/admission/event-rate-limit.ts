@@ -1,4 +1,4 @@
-import { errors, type Event } from '@kubelab/api';
+import { errors, type Event, withPaths } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
 import type { AdmissionPlugin, Attributes } from './plugin.ts';
 
@@ -30,8 +30,7 @@ export function eventLimitsOf(value: unknown): readonly EventLimit[] {
     throw new Error(`EventRateLimit: ${path}: Invalid value: ${JSON.stringify(found)}: ${why}`);
   };
   if (limits.length === 0) fail('limits', limits, 'must not be empty');
-  for (const [index, { type, qps, burst, cacheSize = 0 }] of limits.entries()) {
-    const path = `limits[${index}]`;
+  for (const [{ type, qps, burst, cacheSize = 0 }, path] of withPaths(limits, 'limits')) {
     if (!Object.hasOwn(KEYS, type))
       fail(`${path}.type`, type, `supported values: ${Object.keys(KEYS).join(', ')}`);
     if (!(burst > 0)) fail(`${path}.burst`, burst, 'must be positive');

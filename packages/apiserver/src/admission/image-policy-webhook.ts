@@ -59,13 +59,9 @@ export function imagePolicyWebhook(clock: Clock, config: ImagePolicyConfig | und
     const known = answers.get(key);
     if (known !== undefined && known.untilMs > clock.monotonic()) return known.answer;
     const review = { apiVersion: 'imagepolicy.k8s.io/v1alpha1', kind: 'ImageReview', spec };
-    const answered = (await client.askPersistently(TIMEOUT_MS, review, {
-      clock,
-      firstPauseMs: config.retryBackoffMs,
-    })) as {
-      readonly status?: Answer;
-    };
-    const answer = answered.status ?? {};
+    const retries = { clock, firstPauseMs: config.retryBackoffMs };
+    const answer =
+      (await client.askPersistently<{ status?: Answer }>(TIMEOUT_MS, review, retries)).status ?? {};
     const oldest = answers.keys().next().value;
     if (answers.size >= ANSWERS_MAX && oldest !== undefined) answers.delete(oldest);
     const ttlMs = answer.allowed === true ? config.allowTtlMs : config.denyTtlMs;

@@ -3,7 +3,15 @@
  * an APIService for each of this server's own group versions, and reports which ones are available.
  * Reads: apiservices (cache). Writes: apiservices and their status.
  */
-import { APIService, errors, isStatus, type KubeObject, transitionTime } from '@kubelab/api';
+import {
+  APIService,
+  errors,
+  getCondition,
+  ignoring,
+  isStatus,
+  type KubeObject,
+  transitionTime,
+} from '@kubelab/api';
 import type { RemoteDocument, ServedResource } from '@kubelab/api/server';
 import { errorMessage, rfc3339, type Timer } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
@@ -196,14 +204,11 @@ export class Aggregator {
     // All are created in one transaction if none exists yet. Otherwise another server may have created some of them.
     if (missing.length > 0 && !(await objects.createAll(missing))) {
       for (const { resource, key, object } of missing)
-        await unless('AlreadyExists', objects.create(resource, key, object));
+        await objects.create(resource, key, object).catch(ignoring('AlreadyExists'));
     }
     for (const { name, object } of this.#cache.list()) {
       if (object.metadata.labels?.[AUTOMANAGED] !== 'true' || wanted.has(name)) continue;
-      await unless(
-        'NotFound',
-        objects.update(this.#resource, name, () => ({ type: 'delete' })),
-      );
+      await objects.update(this.#resource, name, () => ({ type: 'delete' })).catch(ignoring('NotFound'));
     }
   }
 
@@ -220,16 +225,15 @@ export class Aggregator {
     )
       return;
     const { objects } = this.#deps;
-    await unless(
-      'NotFound',
-      objects.update(this.#resource, name, (current) => {
+    await objects
+      .update(this.#resource, name, (current) => {
         if (current === undefined) return { type: 'none' };
         const before = conditionOf(current.object as APIService);
         const lastTransitionTime = transitionTime(before, condition.status, rfc3339(objects.clock.now()));
         const conditions = [{ type: 'Available', lastTransitionTime, ...condition }];
         return { type: 'put', object: { ...current.copy(), status: { conditions } } as KubeObject };
-      }),
-    );
+      })
+      .catch(ignoring('NotFound'));
   }
 
   /** Finds out whether the server answers, and remembers what it offers. */
@@ -267,22 +271,12 @@ export class Aggregator {
   }
 }
 
-function conditionOf({
-  status,
-}: APIService): NonNullable<NonNullable<APIService['status']>['conditions']>[number] | undefined {
-  return status?.conditions?.find(({ type }) => type === 'Available');
+function conditionOf({ status }: APIService) {
+  return getCondition(status?.conditions, 'Available');
 }
 
 /** Text instead of a Status: kubectl then says in its own words that the server is unavailable, and for which resource. */
 function unavailableText(error: unknown): BodyResponse {
   if (!isStatus(error, 'ServiceUnavailable')) throw error;
   return textBody(503, `${errorMessage(error)}\n`);
-}
-
-async function unless(reason: 'AlreadyExists' | 'NotFound', write: Promise<unknown>): Promise<void> {
-  try {
-    await write;
-  } catch (error) {
-    if (!isStatus(error, reason)) throw error;
-  }
 }

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { APIService } from '@kubelab/api';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import type { User } from '../core/user.ts';
-import { type Refusal, textOf, type Upgraded } from '../kubelet/client.ts';
+import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts';
 import type { ServicePort } from '../services/service-agent.ts';
 import { readIfGiven } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
@@ -46,27 +46,13 @@ export class Backends {
   /** Resolves when the response headers have arrived; the body is streamed. */
   send(apiService: APIService, asked: BackendRequest): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      const request = httpsRequest(this.#options(apiService, asked));
-      request.once('response', resolve);
-      request.once('error', reject);
-      request.end(asked.body);
+      httpsRequest(this.#options(apiService, asked), resolve).once('error', reject).end(asked.body);
     });
   }
 
   /** Requests an upgrade: exec, port-forward or a WebSocket. */
   upgrade(apiService: APIService, asked: BackendRequest): Promise<Upgraded | Refusal> {
-    return new Promise((resolve, reject) => {
-      const request = httpsRequest(this.#options(apiService, asked));
-      request.once('upgrade', (response, socket, head) => resolve({ response, socket, head }));
-      request.once('response', (response) => {
-        textOf(response).then((text) => {
-          const contentType = response.headers['content-type'] ?? 'text/plain';
-          resolve({ refused: { code: Math.max(400, response.statusCode ?? 502), contentType, text } });
-        }, reject);
-      });
-      request.once('error', reject);
-      request.end();
-    });
+    return askForUpgrade(httpsRequest(this.#options(apiService, asked)));
   }
 
   #options(apiService: APIService, { method, path, headers, body, signal }: BackendRequest): RequestOptions {

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type { ObjectMeta } from '@kubelab/api';
 import { objectOfProtobuf } from '@kubelab/api/server';
-import type { Clock } from '@kubelab/component-base';
+import { type Clock, rfc3339Micro } from '@kubelab/component-base';
 import type { Impersonated } from '../authn/impersonation.ts';
 import type { ApiRequest, ApiResponse } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
@@ -26,44 +26,31 @@ export interface AuditedRequest {
   readonly receivedMs: number;
 }
 
+interface AuditDeps {
+  readonly policy: AuditPolicy;
+  readonly sinks: readonly AuditSink[];
+  readonly clock: Clock;
+}
+
 const TEXT_MAX = 100_000;
 const USER_AGENT_MAX = 1024;
 
 /** The audit log: who requested what, and with which result, in as much detail as the policy requires. */
 export class Audit {
-  readonly #policy: AuditPolicy;
-  readonly #sinks: readonly AuditSink[];
-  readonly #clock: Clock;
+  readonly #deps: AuditDeps;
 
-  constructor(deps: {
-    readonly policy: AuditPolicy;
-    readonly sinks: readonly AuditSink[];
-    readonly clock: Clock;
-  }) {
-    this.#policy = deps.policy;
-    this.#sinks = deps.sinks;
-    this.#clock = deps.clock;
+  constructor(deps: AuditDeps) {
+    this.#deps = deps;
   }
 
   /** Returns undefined if the policy requires no events for this request. */
   recordOf(request: ApiRequest, about: AuditedRequest): AuditRecord | undefined {
-    const rule = this.#policy.ruleFor(about.user, about.info);
-    if (rule.level === 'None') return undefined;
-    return new AuditRecord(
-      request,
-      about,
-      rule,
-      (stage, event) => {
-        if (rule.omitStages.has(stage)) return;
-        const line = JSON.stringify(event);
-        for (const sink of this.#sinks) sink.write(line);
-      },
-      this.#clock,
-    );
+    const rule = this.#deps.policy.ruleFor(about.user, about.info);
+    return rule.level === 'None' ? undefined : new AuditRecord(request, about, rule, this.#deps);
   }
 
   close(): void {
-    for (const sink of this.#sinks) sink.close();
+    for (const sink of this.#deps.sinks) sink.close();
   }
 }
 
@@ -75,23 +62,15 @@ export class AuditRecord {
   readonly #request: ApiRequest;
   readonly #about: AuditedRequest;
   readonly #rule: AuditRule;
-  readonly #write: (stage: AuditStage, event: object) => void;
-  readonly #clock: Clock;
+  readonly #deps: AuditDeps;
   #sent: Uint8Array | undefined;
   #impersonated: Impersonated | undefined;
 
-  constructor(
-    request: ApiRequest,
-    about: AuditedRequest,
-    rule: AuditRule,
-    write: (stage: AuditStage, event: object) => void,
-    clock: Clock,
-  ) {
+  constructor(request: ApiRequest, about: AuditedRequest, rule: AuditRule, deps: AuditDeps) {
     this.#request = request;
     this.#about = about;
     this.#rule = rule;
-    this.#write = write;
-    this.#clock = clock;
+    this.#deps = deps;
   }
 
   /** Sets the user that the request acts as. */
@@ -107,6 +86,7 @@ export class AuditRecord {
   }
 
   stage(stage: AuditStage, response?: AuditedResponse): void {
+    if (this.#rule.omitStages.has(stage)) return;
     const { info, user, auditId, receivedMs } = this.#about;
     const { path, query } = this.#request;
     const constraint = this.#impersonated?.constraint;
@@ -118,7 +98,7 @@ export class AuditRecord {
         ([key]) => this.#rule.level !== 'Metadata' || !key.startsWith(PATCH_ANNOTATION),
       ),
     );
-    this.#write(stage, {
+    const line = JSON.stringify({
       kind: 'Event',
       apiVersion: 'audit.k8s.io/v1',
       level: this.#rule.level,
@@ -127,10 +107,8 @@ export class AuditRecord {
       requestURI: (text === '' ? path : `${path}?${text}`).slice(0, TEXT_MAX),
       verb: info.verb,
       user: userInfo(user),
-      ...(this.#impersonated === undefined ? {} : { impersonatedUser: userInfo(this.#impersonated.user) }),
-      ...(constraint === undefined
-        ? {}
-        : { authenticationMetadata: { impersonationConstraint: constraint } }),
+      impersonatedUser: this.#impersonated && userInfo(this.#impersonated.user),
+      authenticationMetadata: constraint && { impersonationConstraint: constraint },
       sourceIPs: sourceIPs(this.#request),
       userAgent: userAgent(this.#request),
       ...(info.isResource ? { objectRef: objectRef(info, sent) } : {}),
@@ -139,10 +117,11 @@ export class AuditRecord {
       ...(this.#rule.level === 'RequestResponse' && response?.kind === 'body'
         ? { responseObject: this.#json(wholeBody(response.body)) }
         : {}),
-      requestReceivedTimestamp: microTime(receivedMs),
-      stageTimestamp: microTime(stage === 'RequestReceived' ? receivedMs : this.#clock.now()),
+      requestReceivedTimestamp: rfc3339Micro(receivedMs),
+      stageTimestamp: rfc3339Micro(stage === 'RequestReceived' ? receivedMs : this.#deps.clock.now()),
       ...(this.annotations.size === 0 ? {} : { annotations }),
     });
+    for (const sink of this.#deps.sinks) sink.write(line);
   }
 
   #json(bytes: Uint8Array): unknown {
@@ -177,12 +156,7 @@ function objectsIn(value: unknown): WithMetadata[] {
 }
 
 function userInfo({ name, uid, groups, extra }: User): object {
-  return {
-    username: name,
-    ...(uid === undefined ? {} : { uid }),
-    groups,
-    ...(extra === undefined ? {} : { extra }),
-  };
+  return { username: name, uid, groups, extra };
 }
 
 /** Creations and replacements say themselves which object they are about. */
@@ -230,8 +204,4 @@ function statusOf(response: AuditedResponse, verb: string): object {
   } catch {
     return { metadata: {}, code };
   }
-}
-
-function microTime(ms: number): string {
-  return new Date(ms).toISOString().replace('Z', '000Z');
 }

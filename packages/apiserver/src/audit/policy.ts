@@ -5,6 +5,7 @@ import {
   invalid,
   notSupported,
   required,
+  withPaths,
 } from '@kubelab/api';
 import { parse } from '../parse-yaml.ts';
 import type { RequestInfo } from '../core/request-info.ts';
@@ -78,8 +79,7 @@ function* ruleProblems(rule: Rule, at: string): Iterable<FieldError> {
   const { level, nonResourceURLs = [], resources = [], namespaces = [], omitStages } = rule;
   if (!level) yield required(`${at}.level`);
   else if (!LEVELS.includes(level)) yield notSupported(`${at}.level`, level, LEVELS);
-  for (const [index, url] of nonResourceURLs.entries()) {
-    const field = `${at}.nonResourceURLs[${index}]`;
+  for (const [url, field] of withPaths(nonResourceURLs, `${at}.nonResourceURLs`)) {
     if (url === '*') continue;
     if (!url.startsWith('/'))
       yield invalid(field, url, "non-resource URL rules must begin with a '/' character");

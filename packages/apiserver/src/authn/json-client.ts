@@ -68,14 +68,8 @@ export class JsonClient {
   constructor(remote: Remote) {
     const { ca, cert, key, serverName } = remote;
     this.#remote = remote;
-    this.#agent = new Agent({
-      keepAlive: true,
-      minVersion: 'TLSv1.2',
-      ...(ca === undefined ? {} : { ca }),
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
-      ...(serverName === undefined ? {} : { servername: serverName }),
-    });
+    const name = serverName === undefined ? {} : { servername: serverName };
+    this.#agent = new Agent({ keepAlive: true, minVersion: 'TLSv1.2', ca, cert, key, ...name });
   }
 
   /** Sends GET without a body, otherwise POST. Throws an Error unless the response is successful JSON. */
@@ -89,15 +83,15 @@ export class JsonClient {
   }
 
   /** Like `ask`, but up to five times within `timeoutMs` if the other side is overloaded, fails or resets the connection. */
-  async askPersistently(
+  async askPersistently<Answer>(
     timeoutMs: number,
     body: unknown,
     { clock, firstPauseMs = FIRST_PAUSE_MS }: { readonly clock: Clock; readonly firstPauseMs?: number },
-  ): Promise<unknown> {
+  ): Promise<Answer> {
     const untilMs = clock.monotonic() + timeoutMs;
     for (let attempt = 1, pauseMs = firstPauseMs; ; attempt++, pauseMs *= PAUSE_FACTOR) {
       try {
-        return await this.ask(Math.max(1, Math.ceil(untilMs - clock.monotonic())), body);
+        return (await this.ask(Math.max(1, Math.ceil(untilMs - clock.monotonic())), body)) as Answer;
       } catch (error) {
         const isPassing =
           error instanceof PassingError || (error as NodeJS.ErrnoException).code === 'ECONNRESET';

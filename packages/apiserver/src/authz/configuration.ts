@@ -7,6 +7,7 @@ import {
   notSupported,
   required,
   tooMany,
+  withPaths,
 } from '@kubelab/api';
 import { CompileError, DYN, Environment } from '@kubelab/cel';
 import { parse } from '../parse-yaml.ts';
@@ -108,8 +109,7 @@ function* entryProblems(entries: readonly Entry[]): Iterable<FieldError> {
   if (entries.length === 0) yield required('authorizers', 'at least one authorization mode must be defined');
   const types = new Set<string>();
   const names = new Set<string>();
-  for (const [index, { type, name, webhook }] of entries.entries()) {
-    const at = `authorizers[${index}]`;
+  for (const [{ type, name, webhook }, at] of withPaths(entries, 'authorizers')) {
     if (!type) yield required(`${at}.type`);
     else if (!AUTHORIZATION_MODES.some((mode) => mode === type))
       yield notSupported(`${at}.type`, type, AUTHORIZATION_MODES.toSorted());

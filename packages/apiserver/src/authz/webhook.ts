@@ -60,17 +60,15 @@ export class WebhookAuthorizer implements Authorizer {
     const nowMs = this.#clock.now();
     const known = this.#decisions.get(key);
     if (known !== undefined && known.untilMs > nowMs) return known.decision;
-    const review = reviewOf(spec, this.#config.version);
+    const { name, version, timeoutMs } = this.#config;
+    const review = reviewOf(spec, version);
     let status: SubjectAccessReview['status'];
     try {
-      ({ status } = (await this.#client.askPersistently(this.#config.timeoutMs, review, {
+      ({ status } = await this.#client.askPersistently<SubjectAccessReview>(timeoutMs, review, {
         clock: this.#clock,
-      })) as SubjectAccessReview);
+      }));
     } catch (error) {
-      this.#log.warn('the authorization webhook could not be asked', {
-        name: this.#config.name,
-        err: errorMessage(error),
-      });
+      this.#log.warn('the authorization webhook could not be asked', { name, err: errorMessage(error) });
       return failed;
     }
     const { allowed = false, denied = false, reason = '' } = status ?? {};

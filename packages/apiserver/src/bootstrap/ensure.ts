@@ -93,13 +93,7 @@ export class Ensure {
   }
 }
 
-function keyOf({
-  resource,
-  object,
-}: {
-  readonly resource: ServedResource;
-  readonly object: KubeObject;
-}): string {
+function keyOf({ resource, object }: { resource: ServedResource; object: KubeObject }): string {
   const { name, namespace } = object.metadata;
   return resource.namespaced ? `${namespace}/${name}` : name;
 }

@@ -3,6 +3,7 @@ import {
   type CustomResourceDefinition,
   type CustomResourceDefinitionCondition,
   type CustomResourceDefinitionNames,
+  getCondition,
   semanticEqual,
   setCondition,
 } from '@kubelab/api';
@@ -14,12 +15,8 @@ export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 type Status = NonNullable<CustomResourceDefinition['status']>;
 type Condition = Omit<CustomResourceDefinitionCondition, 'lastTransitionTime'>;
 
-export function conditionOf(
-  crd: CustomResourceDefinition,
-  type: string,
-): CustomResourceDefinitionCondition | undefined {
-  return crd.status?.conditions?.find((condition) => condition.type === type);
-}
+export const conditionOf = ({ status }: CustomResourceDefinition, type: string) =>
+  getCondition(status?.conditions, type);
 
 export const isEstablished = (crd: CustomResourceDefinition): boolean =>
   conditionOf(crd, 'Established')?.status === 'True';

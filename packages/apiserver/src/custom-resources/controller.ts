@@ -3,7 +3,7 @@
  * definition. Every API server does all of this. Writes are conditional, so only the first one has an effect.
  * Reads: customresourcedefinitions and all custom objects (cache). Writes: customresourcedefinitions/status, deletions.
  */
-import { CustomResourceDefinition, isStatus, type KubeObject } from '@kubelab/api';
+import { CustomResourceDefinition, ignoring, type KubeObject } from '@kubelab/api';
 import { planDeletion, type ServedResource } from '@kubelab/api/server';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
@@ -223,29 +223,19 @@ export class CustomResources {
 
   async #delete(resource: ServedResource, key: string): Promise<void> {
     const { objects } = this.#deps;
-    await ignoringAbsence(
-      objects.update(resource, key, (current) => {
-        if (current === undefined) return { type: 'none' };
-        const plan = planDeletion(resource, current.object, {}, objects.clock.now());
-        if (plan.action === 'mark') return { type: 'put', object: plan.object };
-        return { type: plan.action === 'remove' ? 'delete' : 'none' };
-      }),
-    );
+    const deleting = objects.update(resource, key, (current) => {
+      if (current === undefined) return { type: 'none' };
+      const plan = planDeletion(resource, current.object, {}, objects.clock.now());
+      if (plan.action === 'mark') return { type: 'put', object: plan.object };
+      return { type: plan.action === 'remove' ? 'delete' : 'none' };
+    });
+    await deleting.catch(ignoring('NotFound'));
   }
 
   async #update(name: string, decide: (crd: CustomResourceDefinition) => Change): Promise<void> {
-    await ignoringAbsence(
-      this.#deps.objects.update(this.#definition, name, (current) =>
-        current === undefined ? { type: 'none' } : decide(current.copy() as CustomResourceDefinition),
-      ),
+    const updating = this.#deps.objects.update(this.#definition, name, (current) =>
+      current === undefined ? { type: 'none' } : decide(current.copy() as CustomResourceDefinition),
     );
-  }
-}
-
-async function ignoringAbsence(write: Promise<unknown>): Promise<void> {
-  try {
-    await write;
-  } catch (error) {
-    if (!isStatus(error, 'NotFound')) throw error;
+    await updating.catch(ignoring('NotFound'));
   }
 }

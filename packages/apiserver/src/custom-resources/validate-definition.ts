@@ -7,22 +7,26 @@ import {
   type CustomResourceDefinitionVersion,
   dns1035LabelErrors,
   dns1123SubdomainErrors,
-  duplicate,
   type FieldError,
   forbidden,
   invalid,
-  notSupported,
   required,
   type SelectableField,
   semanticEqual,
   tooMany,
+  unique,
+  validateEach,
+  withPaths,
 } from '@kubelab/api';
+import { type Errors, immutable, oneOf } from '@kubelab/api/server';
 import { caBundleProblem, clientConfigErrors } from '../admission/webhooks/client-config.ts';
 import { APPROVAL_ANNOTATION, approvalOf } from './approval.ts';
 import { isEstablished } from './conditions.ts';
 import type { Schema } from './schema.ts';
 import { schemaAt } from './schema-places.ts';
 import { validateSchema } from './validate-schema.ts';
+
+type Version = CustomResourceDefinitionVersion;
 
 const SELECTABLE_FIELDS_MAX = 8;
 const WARNING_CHARACTERS_MAX = 256;
@@ -33,7 +37,7 @@ const REVIEW_VERSIONS = ['v1', 'v1beta1'];
 export function* validateDefinition(
   crd: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,
-): Generator<FieldError> {
+): Errors {
   const { metadata, spec } = crd;
   if (old === undefined && metadata.name !== `${spec.names.plural}.${spec.group}`)
     yield invalid('metadata.name', metadata.name, 'must be spec.names.plural+"."+spec.group');
@@ -48,30 +52,24 @@ export function* validateDefinition(
   }
 }
 
-function* specErrors(
-  { spec }: CustomResourceDefinition,
-  old: CustomResourceDefinition | undefined,
-): Generator<FieldError> {
+function* specErrors({ spec }: CustomResourceDefinition, old: CustomResourceDefinition | undefined): Errors {
   const { group, scope, versions, names } = spec;
   const groups = dns1123SubdomainErrors(group);
   if (group === '') yield required('spec.group');
   else if (groups.length > 0) yield invalid('spec.group', group, groups.join(','));
   else if (!group.includes('.'))
     yield invalid('spec.group', group, 'should be a domain with at least one dot');
-  if (!scope) yield required('spec.scope');
-  else if (!['Cluster', 'Namespaced'].includes(scope))
-    yield notSupported('spec.scope', scope, ['Cluster', 'Namespaced']);
+  yield* oneOf('spec.scope', scope, ['Cluster', 'Namespaced']);
   for (const [i, { schema }] of versions.entries())
     if (schema?.openAPIV3Schema === undefined) yield required(`spec.versions[${i}].schema.openAPIV3Schema`);
 
-  const parts = partsOf(versions);
-  for (const [i, version] of versions.entries()) {
-    const at = `spec.versions[${i}]`;
-    const found = dns1035LabelErrors(version.name);
-    if (found.length > 0) yield invalid(`${at}.name`, version.name, found.join(','));
+  const [first] = versions;
+  const own = PARTS.filter(({ field }) => versions.some((one) => !semanticEqual(one[field], first?.[field])));
+  for (const [version, at] of withPaths(versions, 'spec.versions')) {
+    yield* wordErrors(version.name, `${at}.name`);
     for (const why of warningErrors(version))
       yield invalid(`${at}.deprecationWarning`, version.deprecationWarning, why);
-    for (const part of parts) if (!part.isShared) yield* part.check(version, `${at}.${part.ownField}`, old);
+    for (const { field, check } of own) yield* check(version, `${at}.${field}`, old);
   }
   const shown = versions.map(({ name }) => name);
   if (new Set(shown).size < shown.length)
@@ -79,55 +77,29 @@ function* specErrors(
   if (versions.filter(({ storage }) => storage).length !== 1)
     yield invalid('spec.versions', shown, 'must have exactly one version marked as storage version');
   yield* nameErrors(names);
-  const [first] = versions;
-  for (const part of parts)
-    if (part.isShared && first !== undefined) yield* part.check(first, `spec.${part.sharedField}`, old);
+  for (const { field, shared = field, check } of PARTS.filter((part) => !own.includes(part)))
+    if (first !== undefined) yield* check(first, `spec.${shared}`, old);
   yield* conversionErrors(spec, old);
 }
 
-/** A part of the versions. If all versions have the same, errors name the field that they share in upstream's internal form. */
-interface Part {
-  readonly isShared: boolean;
-  readonly ownField: string;
-  readonly sharedField: string;
-  check(
-    version: CustomResourceDefinitionVersion,
-    path: string,
-    old: CustomResourceDefinition | undefined,
-  ): Iterable<FieldError>;
-}
+type PartCheck = (
+  version: Version,
+  path: string,
+  old: CustomResourceDefinition | undefined,
+) => Iterable<FieldError>;
 
-function partsOf(versions: readonly CustomResourceDefinitionVersion[]): readonly Part[] {
-  const isSame = (field: keyof CustomResourceDefinitionVersion): boolean =>
-    versions.every((version) => semanticEqual(version[field], versions[0]?.[field]));
-  return [
-    { isShared: isSame('schema'), ownField: 'schema', sharedField: 'validation', check: schemaErrors },
-    {
-      isShared: isSame('subresources'),
-      ownField: 'subresources',
-      sharedField: 'subresources',
-      check: scaleErrors,
-    },
-    {
-      isShared: isSame('additionalPrinterColumns'),
-      ownField: 'additionalPrinterColumns',
-      sharedField: 'additionalPrinterColumns',
-      check: ({ additionalPrinterColumns = [] }, path) =>
-        additionalPrinterColumns.flatMap((column, i) => [...columnErrors(column, `${path}[${i}]`)]),
-    },
-    {
-      isShared: isSame('selectableFields'),
-      ownField: 'selectableFields',
-      sharedField: 'selectableFields',
-      check: selectableErrors,
-    },
-  ];
-}
+/** The parts of a version. If all versions have the same, errors name the field that they share in upstream's internal form. */
+const PARTS: readonly { field: keyof Version; shared?: string; check: PartCheck }[] = [
+  { field: 'schema', shared: 'validation', check: schemaErrors },
+  { field: 'subresources', check: scaleErrors },
+  {
+    field: 'additionalPrinterColumns',
+    check: (version, path) => validateEach(version.additionalPrinterColumns, path, columnErrors),
+  },
+  { field: 'selectableFields', check: selectableErrors },
+];
 
-function* warningErrors({
-  deprecated,
-  deprecationWarning: text,
-}: CustomResourceDefinitionVersion): Generator<string> {
+function* warningErrors({ deprecated, deprecationWarning: text }: Version): Generator<string> {
   if (text === undefined) return;
   if (deprecated !== true) {
     yield 'can only be set for deprecated versions';
@@ -152,11 +124,7 @@ const ROOT_FIELDS = new Set(AT_ROOT.split(' ').map((name) => name[0]?.toLowerCas
   .add('x-kubernetes-preserve-unknown-fields')
   .add('x-kubernetes-validations');
 
-function* schemaErrors(
-  version: CustomResourceDefinitionVersion,
-  path: string,
-  old: CustomResourceDefinition | undefined,
-): Generator<FieldError> {
+function* schemaErrors(version: Version, path: string, old: CustomResourceDefinition | undefined): Errors {
   const schema = version.schema?.openAPIV3Schema;
   if (schema === undefined) return;
   const at = `${path}.openAPIV3Schema`;
@@ -172,7 +140,7 @@ function* schemaErrors(
   yield* found.filter(({ detail }) => !had.has(detail));
 }
 
-function* statusRootErrors(schema: Schema, at: string): Generator<FieldError> {
+function* statusRootErrors(schema: Schema, at: string): Errors {
   const beside = 'if the status subresource is enabled';
   if (schema.type !== undefined && schema.type !== 'object')
     yield invalid(
@@ -186,14 +154,11 @@ function* statusRootErrors(schema: Schema, at: string): Generator<FieldError> {
 
 const isSet = (value: unknown): boolean => value !== undefined && value !== false && value !== '';
 
-function* scaleErrors(
-  { subresources }: CustomResourceDefinitionVersion,
-  path: string,
-): Generator<FieldError> {
+function* scaleErrors({ subresources }: Version, path: string): Errors {
   const scale = subresources?.scale;
   if (scale === undefined) return;
   const { specReplicasPath, statusReplicasPath, labelSelectorPath } = scale;
-  const check = function* (name: string, value: string, begin: RegExp, under: string): Generator<FieldError> {
+  const check = function* (name: string, value: string, begin: RegExp, under: string): Errors {
     const field = `${path}.scale.${name}`;
     if (value === '') yield required(field);
     else if (!value.startsWith('.'))
@@ -206,10 +171,7 @@ function* scaleErrors(
     yield* check('labelSelectorPath', labelSelectorPath, /^\.(spec|status)\./, 'either .spec or .status');
 }
 
-function* columnErrors(
-  { name, type, format, jsonPath }: CustomResourceColumnDefinition,
-  at: string,
-): Generator<FieldError> {
+function* columnErrors({ name, type, format, jsonPath }: CustomResourceColumnDefinition, at: string): Errors {
   const types = `must be one of ${COLUMN_TYPES.join(',')}`;
   if (!name) yield required(`${at}.name`);
   if (!type) yield required(`${at}.type`, types);
@@ -223,10 +185,10 @@ function* columnErrors(
 }
 
 function* selectableErrors(
-  { name, schema, selectableFields = [] }: CustomResourceDefinitionVersion,
+  { name, schema, selectableFields = [] }: Version,
   path: string,
   old: CustomResourceDefinition | undefined,
-): Generator<FieldError> {
+): Errors {
   const root = schema?.openAPIV3Schema;
   if (selectableFields.length === 0 || root === undefined) return;
   const seen = new Set<string>();
@@ -246,8 +208,7 @@ function* selectableErrors(
           'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.';
         yield invalid(at, jsonPath, detail);
       }
-      if (seen.has(jsonPath)) yield duplicate(at, jsonPath);
-      seen.add(jsonPath);
+      yield* unique(at, jsonPath, seen);
     }
   }
   const before: readonly SelectableField[] | undefined = old?.spec.versions.find(
@@ -257,7 +218,7 @@ function* selectableErrors(
     yield tooMany(path, seen.size, SELECTABLE_FIELDS_MAX);
 }
 
-function* nameErrors(names: CustomResourceDefinitionNames): Generator<FieldError> {
+function* nameErrors(names: CustomResourceDefinitionNames): Errors {
   const keys = ['plural', 'singular', 'kind', 'listKind'] as const;
   for (const key of keys) if (!names[key]) yield required(`spec.names.${key}`);
   for (const key of keys) {
@@ -267,23 +228,21 @@ function* nameErrors(names: CustomResourceDefinitionNames): Generator<FieldError
     const head = isKind ? 'may have mixed case, but should otherwise match: ' : '';
     if (found.length > 0) yield invalid(`spec.names.${key}`, name, `${head}${found.join(',')}`);
   }
-  yield* wordErrors(names.shortNames ?? [], 'spec.names.shortNames');
+  yield* validateEach(names.shortNames, 'spec.names.shortNames', wordErrors);
   if (names.kind && names.kind === names.listKind)
     yield invalid('spec.names.listKind', names.listKind, 'kind and listKind may not be the same');
-  yield* wordErrors(names.categories ?? [], 'spec.names.categories');
+  yield* validateEach(names.categories, 'spec.names.categories', wordErrors);
 }
 
-function* wordErrors(words: readonly string[], field: string): Generator<FieldError> {
-  for (const [i, word] of words.entries()) {
-    const found = dns1035LabelErrors(word);
-    if (found.length > 0) yield invalid(`${field}[${i}]`, word, found.join(','));
-  }
+function* wordErrors(word: string, field: string): Errors {
+  const found = dns1035LabelErrors(word);
+  if (found.length > 0) yield invalid(field, word, found.join(','));
 }
 
 function* conversionErrors(
   { conversion }: CustomResourceDefinitionSpec,
   old: CustomResourceDefinition | undefined,
-): Generator<FieldError> {
+): Errors {
   if (conversion === undefined) return;
   const { strategy, webhook } = conversion;
   const config = webhook?.clientConfig;
@@ -292,9 +251,7 @@ function* conversionErrors(
     'spec.conversion.webhookClientConfig',
     'spec.conversion.conversionReviewVersions',
   ];
-  if (!strategy) yield required('spec.conversion.strategy');
-  else if (!['None', 'Webhook'].includes(strategy))
-    yield notSupported('spec.conversion.strategy', strategy, ['None', 'Webhook']);
+  yield* oneOf('spec.conversion.strategy', strategy, ['None', 'Webhook']);
   if (strategy !== 'Webhook') {
     const detail = 'should not be set when strategy is not set to Webhook';
     if (config !== undefined) yield forbidden(configField, detail);
@@ -322,26 +279,17 @@ function* conversionErrors(
     yield invalid(versionsField, versions, `must include at least one of ${REVIEW_VERSIONS.join(', ')}`);
 }
 
-function* changeErrors(
-  spec: CustomResourceDefinitionSpec,
-  old: CustomResourceDefinition,
-): Generator<FieldError> {
-  const fixed: [string, unknown, unknown][] = [
-    ['spec.group', spec.group, old.spec.group],
-    ['spec.names.plural', spec.names.plural, old.spec.names.plural],
-  ];
+function* changeErrors(spec: CustomResourceDefinitionSpec, old: CustomResourceDefinition): Errors {
   // These fields determine where and how objects are stored, so they cannot be changed.
   if (isEstablished(old)) {
-    fixed.unshift(
-      ['spec.scope', spec.scope, old.spec.scope],
-      ['spec.names.kind', spec.names.kind, old.spec.names.kind],
-    );
+    yield* immutable('spec.scope', spec.scope, old.spec.scope);
+    yield* immutable('spec.names.kind', spec.names.kind, old.spec.names.kind);
   }
-  for (const [field, now, before] of fixed)
-    if (now !== before) yield invalid(field, now, 'field is immutable');
+  yield* immutable('spec.group', spec.group, old.spec.group);
+  yield* immutable('spec.names.plural', spec.names.plural, old.spec.names.plural);
 }
 
-function* storedVersionErrors({ spec, status }: CustomResourceDefinition): Generator<FieldError> {
+function* storedVersionErrors({ spec, status }: CustomResourceDefinition): Errors {
   const stored = status?.storedVersions ?? [];
   if (stored.length === 0)
     yield invalid('status.storedVersions', stored, 'must have at least one stored version');
@@ -358,10 +306,7 @@ function* storedVersionErrors({ spec, status }: CustomResourceDefinition): Gener
   }
 }
 
-function* approvalErrors(
-  crd: CustomResourceDefinition,
-  old: CustomResourceDefinition | undefined,
-): Generator<FieldError> {
+function* approvalErrors(crd: CustomResourceDefinition, old: CustomResourceDefinition | undefined): Errors {
   const approval = approvalOf(crd);
   if (approval === undefined || (old !== undefined && approvalOf(old)?.reason === approval.reason)) return;
   const field = `metadata.annotations[${APPROVAL_ANNOTATION}]`;

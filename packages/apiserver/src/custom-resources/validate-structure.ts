@@ -7,7 +7,9 @@ import {
   required,
   semanticEqual,
 } from '@kubelab/api';
+import type { Errors } from '@kubelab/api/server';
 import { compilePattern } from '@kubelab/cel';
+import { errorMessage } from '@kubelab/component-base';
 import {
   isEmbedded,
   isIntOrString,
@@ -34,126 +36,96 @@ const UNSUPPORTED = [
   'dependencies',
   '$ref',
 ] as const;
+const PRESERVE = 'x-kubernetes-preserve-unknown-fields';
+const EMBEDDED = 'x-kubernetes-embedded-resource';
+const LIST_TYPE = 'x-kubernetes-list-type';
+const MAP_TYPE = 'x-kubernetes-map-type';
 const LIST_TYPES = ['atomic', 'set', 'map'];
 const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
 /** Whether the schema is structural: it says of each field what it is, so that unknown fields can be found and defaults set. */
 export function validateStructure(schema: Schema, path: string): FieldError[] {
-  const structure = new StructureCheck();
-  structure.check(schema, rootPlace(path));
-  return structure.errors;
+  return [...structureErrors(schema, rootPlace(path))];
 }
 
-class StructureCheck {
-  readonly errors: FieldError[] = [];
+function* structureErrors(schema: Schema, place: SchemaPlace): Errors {
+  const { path, level } = place;
+  if (place.depth > DEPTH_MAX) return yield invalid(path, '', `must not nest more than ${DEPTH_MAX} deep`);
+  yield* keywordErrors(schema, path);
+  yield* typeErrors(schema, path, level);
+  yield* resourceErrors(schema, place);
+  yield* listErrors(schema, path);
+  yield* defaultErrors(schema, place);
+  yield* junctorErrors(schema, path);
+  if (level === 'root') yield* rootErrors(schema, path);
+  for (const [inner, at] of innerOf(schema, place)) yield* structureErrors(inner, at);
+}
 
-  check(schema: Schema, place: SchemaPlace): void {
-    const { path, level } = place;
-    if (place.depth > DEPTH_MAX) {
-      this.errors.push(invalid(path, '', `must not nest more than ${DEPTH_MAX} deep`));
-      return;
-    }
-    this.errors.push(
-      ...keywordErrors(schema, path),
-      ...typeErrors(schema, path, level),
-      ...resourceErrors(schema, place),
-      ...listErrors(schema, path),
-    );
-    this.#default(schema, place);
-    this.#junctors(schema, path);
-    if (level === 'root') this.#root(schema, path);
-    for (const [inner, at] of innerOf(schema, place)) this.check(inner, at);
+function* rootErrors(schema: Schema, path: string): Errors {
+  if (schema.nullable === true) yield forbidden(`${path}.nullable`, 'nullable cannot be true at the root');
+  if (schema.additionalProperties !== undefined)
+    yield forbidden(`${path}.additionalProperties`, 'must not be used at the root');
+  const metadata = propertyOf(schema, 'metadata');
+  if (metadata === undefined) return;
+  const { type: _type, properties = {}, description: _description, default: _default, ...rest } = metadata;
+  const isPlain = Object.keys(properties).every((name) => name === 'name' || name === 'generateName');
+  if (!isPlain || Object.keys(rest).length > 0) {
+    const detail =
+      'must not specify anything other than name and generateName, but metadata is implicitly specified';
+    yield forbidden(`${path}.properties[metadata]`, detail);
   }
+}
 
-  #root(schema: Schema, path: string): void {
-    if (schema.nullable === true)
-      this.errors.push(forbidden(`${path}.nullable`, 'nullable cannot be true at the root'));
-    if (schema.additionalProperties !== undefined) {
-      this.errors.push(forbidden(`${path}.additionalProperties`, 'must not be used at the root'));
-    }
-    const metadata = propertyOf(schema, 'metadata');
-    if (metadata === undefined) return;
-    const { type: _type, properties = {}, description: _description, default: _default, ...rest } = metadata;
-    const isPlain = Object.keys(properties).every((name) => name === 'name' || name === 'generateName');
-    if (!isPlain || Object.keys(rest).length > 0) {
-      const detail =
-        'must not specify anything other than name and generateName, but metadata is implicitly specified';
-      this.errors.push(forbidden(`${path}.properties[metadata]`, detail));
-    }
+function* defaultErrors(schema: Schema, { path, noDefaults, metaPath }: SchemaPlace): Errors {
+  const { default: value } = schema;
+  if (value === undefined) return;
+  const at = `${path}.default`;
+  if (noDefaults !== undefined) return yield forbidden(at, `must not be set ${noDefaults}`);
+  if (metaPath !== undefined) {
+    const found = fieldErrorsMessage([...objectErrors(surrounding(metaPath, value), '')]);
+    if (found !== '[]') return yield invalid(at, value, `must result in valid metadata: ${found}`);
+  } else {
+    const embedded = [...embeddedErrors(schema, value, '')];
+    if (embedded.length > 0) return yield* below(at, embedded);
+    const { unknown } = shape({ type: 'object', properties: { value: schema } }, { value });
+    // Unknown fields of metadata are left out silently.
+    if (unknown.some((text) => !/[".]metadata\./.test(text)))
+      yield invalid(at, value, 'must not have unknown fields');
   }
+  yield* below(at, validateValue(schema, value, ''));
+}
 
-  #default(schema: Schema, { path, noDefaults, metaPath }: SchemaPlace): void {
-    if (schema.default === undefined) return;
-    const at = `${path}.default`;
-    if (noDefaults !== undefined) {
-      this.errors.push(forbidden(at, `must not be set ${noDefaults}`));
-      return;
+/** Schemas below `allOf` and similar keywords may only restrict values, not declare fields. */
+function* junctorErrors(schema: Schema, path: string): Errors {
+  const { allOf = [], anyOf = [], oneOf = [], not } = schema;
+  const isSpelledOut = (list: unknown) => isIntOrString(schema) && semanticEqual(list, INT_OR_STRING);
+  for (const [name, list] of Object.entries({ allOf, anyOf: isSpelledOut(anyOf) ? [] : anyOf, oneOf })) {
+    for (const [i, inner] of list.entries()) {
+      const isFirst = name === 'allOf' && i === 0 && isSpelledOut(inner.anyOf);
+      if (!isFirst) yield* restrictionErrors(inner, `${path}.${name}[${i}]`);
     }
-    const { default: value } = schema;
-    if (metaPath !== undefined) {
-      const found = fieldErrorsMessage([...objectErrors(surrounding(metaPath, value), '')]);
-      if (found !== '[]') {
-        this.errors.push(invalid(at, value, `must result in valid metadata: ${found}`));
-        return;
-      }
-    } else {
-      const embedded = [...embeddedErrors(schema, value, '')];
-      if (embedded.length > 0) {
-        this.errors.push(...below(at, embedded));
-        return;
-      }
-      const { unknown } = shape({ type: 'object', properties: { value: schema } }, { value });
-      // Unknown fields of metadata are left out silently.
-      if (unknown.some((text) => !/[".]metadata\./.test(text)))
-        this.errors.push(invalid(at, value, 'must not have unknown fields'));
-    }
-    this.errors.push(...below(at, validateValue(schema, value, '')));
   }
+  if (not !== undefined) yield* restrictionErrors(not, `${path}.not`);
+}
 
-  /** Schemas below `allOf` and similar keywords may only restrict values, not declare fields. */
-  #junctors(schema: Schema, path: string): void {
-    const { allOf = [], anyOf = [], oneOf = [], not } = schema;
-    const isSpelledOut = isIntOrString(schema) && semanticEqual(anyOf, INT_OR_STRING);
-    for (const [name, list] of Object.entries({ allOf, anyOf: isSpelledOut ? [] : anyOf, oneOf })) {
-      for (const [i, inner] of list.entries()) {
-        const isFirst =
-          isIntOrString(schema) && name === 'allOf' && i === 0 && semanticEqual(inner.anyOf, INT_OR_STRING);
-        if (!isFirst) this.#checkStructure(inner, `${path}.${name}[${i}]`);
-      }
-    }
-    if (not !== undefined) this.#checkStructure(not, `${path}.not`);
-  }
-
-  #checkStructure(schema: Schema, path: string): void {
-    const no = (name: string, detail: string): void =>
-      void this.errors.push(forbidden(`${path}.${name}`, detail));
-    for (const name of ['type', 'title', 'description'] as const)
-      if (schema[name]) no(name, 'must be empty to be structural');
-    for (const name of ['default', 'additionalProperties'] as const) {
-      if (schema[name] !== undefined) no(name, 'must be undefined to be structural');
-    }
-    for (const name of [
-      'nullable',
-      'x-kubernetes-preserve-unknown-fields',
-      'x-kubernetes-embedded-resource',
-      'x-kubernetes-int-or-string',
-    ] as const) {
-      if (schema[name] === true) no(name, 'must be false to be structural');
-    }
-    for (const name of ['x-kubernetes-list-type', 'x-kubernetes-map-type'] as const) {
-      if (schema[name] !== undefined) no(name, 'must be undefined to be structural');
-    }
-    for (const name of ['x-kubernetes-list-map-keys', 'x-kubernetes-validations'] as const) {
-      if ((schema[name] ?? []).length > 0) no(name, 'must be empty to be structural');
-    }
-    if (propertyOf(schema, 'metadata') !== undefined)
-      no('properties[metadata]', 'must not be specified in a nested context');
-    this.#junctors(schema, path);
-    for (const [name, property] of Object.entries(schema.properties ?? {}))
-      this.#checkStructure(property, `${path}.properties[${name}]`);
-    const items = itemsOf(schema);
-    if (items !== undefined) this.#checkStructure(items, `${path}.items`);
-  }
+function* restrictionErrors(schema: Schema, path: string): Errors {
+  const no = (name: string, what: string) => forbidden(`${path}.${name}`, `must be ${what} to be structural`);
+  for (const name of ['type', 'title', 'description'] as const) if (schema[name]) yield no(name, 'empty');
+  for (const name of ['default', 'additionalProperties'] as const)
+    if (schema[name] !== undefined) yield no(name, 'undefined');
+  for (const name of ['nullable', PRESERVE, EMBEDDED, 'x-kubernetes-int-or-string'] as const)
+    if (schema[name] === true) yield no(name, 'false');
+  for (const name of [LIST_TYPE, MAP_TYPE] as const)
+    if (schema[name] !== undefined) yield no(name, 'undefined');
+  for (const name of ['x-kubernetes-list-map-keys', 'x-kubernetes-validations'] as const)
+    if ((schema[name] ?? []).length > 0) yield no(name, 'empty');
+  if (propertyOf(schema, 'metadata') !== undefined)
+    yield forbidden(`${path}.properties[metadata]`, 'must not be specified in a nested context');
+  yield* junctorErrors(schema, path);
+  for (const [name, property] of Object.entries(schema.properties ?? {}))
+    yield* restrictionErrors(property, `${path}.properties[${name}]`);
+  const items = itemsOf(schema);
+  if (items !== undefined) yield* restrictionErrors(items, `${path}.items`);
 }
 
 function below(at: string, errors: readonly FieldError[]): FieldError[] {
@@ -167,14 +139,11 @@ function surrounding(metaPath: readonly string[], value: unknown): Json {
 }
 
 /** What a schema may say of the type and the metadata of an object. */
-function* resourceErrors(schema: Schema, { path, level, metaPath }: SchemaPlace): Generator<FieldError> {
+function* resourceErrors(schema: Schema, { path, level, metaPath }: SchemaPlace): Errors {
   if (metaPath !== undefined && isEmbedded(schema))
-    yield forbidden(`${path}.x-kubernetes-embedded-resource`, 'must not be used inside of resource meta');
+    yield forbidden(`${path}.${EMBEDDED}`, 'must not be used inside of resource meta');
   if (isEmbedded(schema) && schema.additionalProperties !== undefined)
-    yield forbidden(
-      `${path}.additionalProperties`,
-      'must not be used if x-kubernetes-embedded-resource is set',
-    );
+    yield forbidden(`${path}.additionalProperties`, `must not be used if ${EMBEDDED} is set`);
   if (level !== 'root' && !isEmbedded(schema)) return;
   for (const [name, type] of [['kind', 'string'], ['apiVersion', 'string'], ['metadata', 'object']] as const) {
     const property = propertyOf(schema, name);
@@ -183,7 +152,7 @@ function* resourceErrors(schema: Schema, { path, level, metaPath }: SchemaPlace)
   } // biome-ignore format: a table
 }
 
-function* keywordErrors(schema: Schema, path: string): Generator<FieldError> {
+function* keywordErrors(schema: Schema, path: string): Errors {
   if (schema.type && !TYPES.includes(schema.type)) yield notSupported(`${path}.type`, schema.type, TYPES);
   if (schema.type === 'null')
     yield forbidden(`${path}.type`, 'type cannot be set to null, use nullable as an alternative');
@@ -212,7 +181,7 @@ function* keywordErrors(schema: Schema, path: string): Generator<FieldError> {
   try {
     compilePattern(pattern);
   } catch (err) {
-    const why = err instanceof Error ? err.message : String(err);
+    const why = errorMessage(err);
     yield invalid(`${path}.pattern`, pattern, `must be a valid regular expression, but isn't: ${why}`);
   }
 }
@@ -223,44 +192,25 @@ const EMPTY_TYPE = {
   field: 'must not be empty for specified object fields',
 } as const;
 
-function* typeErrors(schema: Schema, path: string, level: SchemaPlace['level']): Generator<FieldError> {
+function* typeErrors(schema: Schema, path: string, level: SchemaPlace['level']): Errors {
   const type = schema.type ?? '';
   const [keeps, embeds, mixes] = [preservesUnknown(schema), isEmbedded(schema), isIntOrString(schema)];
-  if (schema['x-kubernetes-preserve-unknown-fields'] === false) {
-    yield invalid(`${path}.x-kubernetes-preserve-unknown-fields`, false, 'must be true or undefined');
-  }
-  if (mixes && keeps) {
-    yield invalid(
-      `${path}.x-kubernetes-preserve-unknown-fields`,
-      true,
-      'must be false if x-kubernetes-int-or-string is true',
-    );
-  }
-  if (mixes && embeds)
-    yield invalid(
-      `${path}.x-kubernetes-embedded-resource`,
-      true,
-      'must be false if x-kubernetes-int-or-string is true',
-    );
-  if (embeds && type === '')
-    yield required(`${path}.type`, 'must be object if x-kubernetes-embedded-resource is true');
-  else if (embeds && type !== 'object')
-    yield invalid(`${path}.type`, type, 'must be object if x-kubernetes-embedded-resource is true');
+  if (schema[PRESERVE] === false) yield invalid(`${path}.${PRESERVE}`, false, 'must be true or undefined');
+  const notBoth = 'must be false if x-kubernetes-int-or-string is true';
+  if (mixes && keeps) yield invalid(`${path}.${PRESERVE}`, true, notBoth);
+  if (mixes && embeds) yield invalid(`${path}.${EMBEDDED}`, true, notBoth);
+  if (embeds && type !== 'object') yield typeNeeded(path, type, `must be object if ${EMBEDDED} is true`);
   else if (type === '' && !mixes && !keeps) yield required(`${path}.type`, EMPTY_TYPE[level]);
-  if (embeds && !keeps && Object.keys(schema.properties ?? {}).length === 0) {
-    yield required(
-      `${path}.properties`,
-      'must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields',
-    );
-  }
+  if (embeds && !keeps && Object.keys(schema.properties ?? {}).length === 0)
+    yield required(`${path}.properties`, `must not be empty if ${EMBEDDED} is true without ${PRESERVE}`);
   if (level === 'root' && type !== '' && type !== 'object')
     yield invalid(`${path}.type`, type, 'must be object at the root');
   if (type === 'array' && schema.items === undefined) yield required(`${path}.items`, 'must be specified');
-  const mapType = schema['x-kubernetes-map-type'];
+  const mapType = schema[MAP_TYPE];
   if (mapType !== undefined && type !== 'object')
     yield typeNeeded(path, type, 'must be object if x-kubernetes-map-type is specified');
   if (mapType !== undefined && mapType !== 'atomic' && mapType !== 'granular') {
-    yield notSupported(`${path}.x-kubernetes-map-type`, mapType, ['atomic', 'granular']);
+    yield notSupported(`${path}.${MAP_TYPE}`, mapType, ['atomic', 'granular']);
   }
 }
 
@@ -268,25 +218,16 @@ function typeNeeded(path: string, type: string, detail: string): FieldError {
   return type === '' ? required(`${path}.type`, detail) : invalid(`${path}.type`, type, detail);
 }
 
-function* listErrors(schema: Schema, path: string): Generator<FieldError> {
-  const listType = schema['x-kubernetes-list-type'];
+function* listErrors(schema: Schema, path: string): Errors {
+  const listType = schema[LIST_TYPE];
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   const at = `${path}.x-kubernetes-list-map-keys`;
-  if (keys.length > 0 && listType === undefined) {
-    yield required(
-      `${path}.x-kubernetes-list-type`,
-      'must be map if x-kubernetes-list-map-keys is non-empty',
-    );
-  } else if (keys.length > 0 && listType !== 'map') {
-    yield invalid(
-      `${path}.x-kubernetes-list-type`,
-      listType,
-      'must be map if x-kubernetes-list-map-keys is non-empty',
-    );
+  if (keys.length > 0 && listType !== 'map') {
+    const [field, why] = [`${path}.${LIST_TYPE}`, 'must be map if x-kubernetes-list-map-keys is non-empty'];
+    yield listType === undefined ? required(field, why) : invalid(field, listType, why);
   }
   if (listType === undefined) return;
-  if (!LIST_TYPES.includes(listType))
-    yield notSupported(`${path}.x-kubernetes-list-type`, listType, LIST_TYPES);
+  if (!LIST_TYPES.includes(listType)) yield notSupported(`${path}.${LIST_TYPE}`, listType, LIST_TYPES);
   if (schema.type !== 'array')
     yield typeNeeded(path, schema.type ?? '', 'must be array if x-kubernetes-list-type is specified');
   if (listType === 'map' && keys.length === 0)
@@ -296,24 +237,20 @@ function* listErrors(schema: Schema, path: string): Generator<FieldError> {
   const items = itemsOf(schema);
   if (items === undefined || listType === 'atomic') return;
   if (items.nullable === true)
-    yield forbidden(
-      `${path}.items.nullable`,
-      `cannot be nullable when x-kubernetes-list-type is ${listType}`,
-    );
+    yield forbidden(`${path}.items.nullable`, `cannot be nullable when ${LIST_TYPE} is ${listType}`);
   if (listType === 'set' && schema.type === 'array') yield* setErrors(items, `${path}.items`);
   if (listType === 'map') yield* keyErrors(keys, items, path);
 }
 
-function* setErrors(items: Schema, path: string): Generator<FieldError> {
-  const [listType, mapType] = [items['x-kubernetes-list-type'], items['x-kubernetes-map-type']];
+function* setErrors(items: Schema, path: string): Errors {
+  const [listType, mapType] = [items[LIST_TYPE], items[MAP_TYPE]];
   const detail = 'must be atomic as item of a list with x-kubernetes-list-type=set';
   if (items.type === 'array' && listType !== undefined && listType !== 'atomic')
-    yield invalid(`${path}.x-kubernetes-list-type`, listType, detail);
-  if (items.type === 'object' && mapType !== 'atomic')
-    yield invalid(`${path}.x-kubernetes-map-type`, null, detail);
+    yield invalid(`${path}.${LIST_TYPE}`, listType, detail);
+  if (items.type === 'object' && mapType !== 'atomic') yield invalid(`${path}.${MAP_TYPE}`, null, detail);
 }
 
-function* keyErrors(keys: readonly string[], items: Schema, path: string): Generator<FieldError> {
+function* keyErrors(keys: readonly string[], items: Schema, path: string): Errors {
   if (items.type !== 'object') {
     const detail = "must be object if parent array's x-kubernetes-list-type is map";
     yield invalid(`${path}.items.type`, items.type ?? '', detail);
@@ -324,11 +261,7 @@ function* keyErrors(keys: readonly string[], items: Schema, path: string): Gener
     const [property, at] = [propertyOf(items, key), `${path}.items.properties[${key}]`];
     const wrong = (detail: string): FieldError => invalid(`${path}.x-kubernetes-list-map-keys`, keys, detail);
     if (property?.type === 'array' || property?.type === 'object')
-      yield invalid(
-        `${at}.type`,
-        items.type,
-        "must be a scalar type if parent array's x-kubernetes-list-type is map",
-      );
+      yield invalid(`${at}.type`, items.type, `must be a scalar type if parent array's ${LIST_TYPE} is map`);
     if (property === undefined) yield wrong('entries must all be names of item properties');
     if (keys.indexOf(key) < i) yield wrong('must not contain duplicate entries');
     if (property === undefined) continue;

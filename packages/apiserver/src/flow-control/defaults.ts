@@ -1,6 +1,7 @@
 import type {
   FlowcontrolV1Subject,
   FlowSchema,
+  PolicyRulesWithSubjects,
   PriorityLevelConfiguration,
   ResourcePolicyRule,
 } from '@kubelab/api';
@@ -71,91 +72,44 @@ const everything = {
   nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }],
 };
 
-type Rules = NonNullable<FlowSchema['spec']>['rules'];
+type Rule = Omit<PolicyRulesWithSubjects, 'subjects'>;
+
+const probes = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] };
+const leases = (verbs: string[]) => resources(verbs, ['coordination.k8s.io'], ['leases'], false);
+const elections = { resourceRules: [leases(['get', 'create', 'update'])] };
+const heartbeats = { resourceRules: [resources(['*'], [''], ['nodes', 'nodes/status']), leases(['*'])] };
+
+const controllerManager = users('system:kube-controller-manager');
+const scheduler = users('system:kube-scheduler');
+const candidates = [...controllerManager, ...scheduler, ...systemAccounts];
+
+/** Without a rule, the schema is for everything that its subjects ask. */
 type Row = [
   name: string,
   level: string,
   precedence: number,
   by: 'ByUser' | 'ByNamespace' | undefined,
-  rules: Rules,
+  subjects: FlowcontrolV1Subject[],
+  rule?: Rule,
+];
+
+const SCHEMAS: readonly Row[] = [
+  ['exempt', 'exempt', 1, undefined, groups('system:masters')],
+  ['probes', 'exempt', 2, undefined, allUsers, probes],
+  ['system-leader-election', 'leader-election', 100, 'ByUser', candidates, elections],
+  ['system-node-high', 'node-high', 400, 'ByUser', groups('system:nodes'), heartbeats],
+  ['system-nodes', 'system', 500, 'ByUser', groups('system:nodes')],
+  ['kube-controller-manager', 'workload-high', 800, 'ByNamespace', controllerManager],
+  ['kube-scheduler', 'workload-high', 800, 'ByNamespace', scheduler],
+  ['kube-system-service-accounts', 'workload-high', 900, 'ByNamespace', systemAccounts],
+  ['service-accounts', 'workload-low', 9000, 'ByUser', groups('system:serviceaccounts')],
+  ['global-default', 'global-default', 9900, 'ByUser', allUsers],
+  ['catch-all', 'catch-all', 10_000, 'ByUser', allUsers],
 ];
 
 /** Upstream's flow schemas, which assign requests to priority levels. */
 export function defaultFlowSchemas(): FlowSchema[] {
-  const rows: Row[] = [
-    ['exempt', 'exempt', 1, undefined, [{ subjects: groups('system:masters'), ...everything }]],
-    [
-      'probes',
-      'exempt',
-      2,
-      undefined,
-      [
-        {
-          subjects: allUsers,
-          nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }],
-        },
-      ],
-    ],
-    [
-      'system-leader-election',
-      'leader-election',
-      100,
-      'ByUser',
-      [
-        {
-          subjects: [...users('system:kube-controller-manager', 'system:kube-scheduler'), ...systemAccounts],
-          resourceRules: [resources(['get', 'create', 'update'], ['coordination.k8s.io'], ['leases'], false)],
-        },
-      ],
-    ],
-    [
-      'system-node-high',
-      'node-high',
-      400,
-      'ByUser',
-      [
-        {
-          subjects: groups('system:nodes'),
-          resourceRules: [
-            resources(['*'], [''], ['nodes', 'nodes/status']),
-            resources(['*'], ['coordination.k8s.io'], ['leases'], false),
-          ],
-        },
-      ],
-    ],
-    ['system-nodes', 'system', 500, 'ByUser', [{ subjects: groups('system:nodes'), ...everything }]],
-    [
-      'kube-controller-manager',
-      'workload-high',
-      800,
-      'ByNamespace',
-      [{ subjects: users('system:kube-controller-manager'), ...everything }],
-    ],
-    [
-      'kube-scheduler',
-      'workload-high',
-      800,
-      'ByNamespace',
-      [{ subjects: users('system:kube-scheduler'), ...everything }],
-    ],
-    [
-      'kube-system-service-accounts',
-      'workload-high',
-      900,
-      'ByNamespace',
-      [{ subjects: systemAccounts, ...everything }],
-    ],
-    [
-      'service-accounts',
-      'workload-low',
-      9000,
-      'ByUser',
-      [{ subjects: groups('system:serviceaccounts'), ...everything }],
-    ],
-    ['global-default', 'global-default', 9900, 'ByUser', [{ subjects: allUsers, ...everything }]],
-    ['catch-all', 'catch-all', 10_000, 'ByUser', [{ subjects: allUsers, ...everything }]],
-  ];
-  return rows.map(([name, level, matchingPrecedence, by, rules]) => ({
+  return SCHEMAS.map(([name, level, matchingPrecedence, by, subjects, rule = everything]) => ({
     kind: 'FlowSchema',
     apiVersion: API_VERSION,
     metadata: { name, annotations } as FlowSchema['metadata'],
@@ -163,7 +117,7 @@ export function defaultFlowSchemas(): FlowSchema[] {
       priorityLevelConfiguration: { name: level },
       matchingPrecedence,
       ...(by === undefined ? {} : { distinguisherMethod: { type: by } }),
-      rules,
+      rules: [{ subjects, ...rule }],
     },
   }));
 }

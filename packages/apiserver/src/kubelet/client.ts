@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
@@ -80,35 +80,12 @@ export class KubeletClient {
     },
     signal: AbortSignal,
   ): Promise<Upgraded | Refusal> {
-    return new Promise((resolve, reject) => {
-      const request = httpsRequest({
-        ...this.#options(kubelet),
-        ...what,
-        agent: false,
-        signal,
-        timeout: UPGRADE_TIMEOUT_MS,
-      });
-      request.once('timeout', () => request.destroy(new Error('timed out')));
-      request.once('upgrade', (response, socket, head) => {
-        socket.setTimeout(0);
-        socket.setNoDelay(true);
-        resolve({ response, socket: socket, head });
-      });
-      request.once('response', (response) => {
-        textOf(response).then((text) => {
-          const contentType = response.headers['content-type'] ?? 'text/plain';
-          resolve({ refused: { code: Math.max(400, response.statusCode ?? 500), contentType, text } });
-        }, reject);
-      });
-      request.once('error', (error) => {
-        reject(
-          errors.internalError(
-            `error dialing backend: dial tcp ${kubelet.host}:${kubelet.port}: ${errorMessage(error)}`,
-          ),
-        );
-      });
-      request.end();
-    });
+    const options = { ...this.#options(kubelet), ...what, agent: false, signal };
+    const request = httpsRequest({ ...options, timeout: UPGRADE_TIMEOUT_MS });
+    request.once('timeout', () => request.destroy(new Error('timed out')));
+    request.once('upgrade', (_response, socket) => socket.setTimeout(0).setNoDelay(true));
+    const dialing = `error dialing backend: dial tcp ${kubelet.host}:${kubelet.port}`;
+    return askForUpgrade(request, (error) => errors.internalError(`${dialing}: ${errorMessage(error)}`));
   }
 
   /** Opens a connection to a kubelet for any kind of request. */
@@ -122,17 +99,26 @@ export class KubeletClient {
   }
 
   #options({ host, port, nodeName }: KubeletAddress) {
-    const { ca, cert, key } = this.#tls;
-    return {
-      host,
-      port,
-      servername: nodeName,
-      minVersion: 'TLSv1.2' as const,
-      ...(ca === undefined ? {} : { ca }),
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
-    };
+    return { host, port, servername: nodeName, minVersion: 'TLSv1.2' as const, ...this.#tls };
   }
+}
+
+/** Sends a request that asks for an upgrade. `unreachable` makes the error for a connection that fails. */
+export function askForUpgrade(
+  request: ClientRequest,
+  unreachable = (error: Error) => error,
+): Promise<Upgraded | Refusal> {
+  return new Promise((resolve, reject) => {
+    request.once('upgrade', (response, socket, head) => resolve({ response, socket, head }));
+    request.once('response', (response) => {
+      textOf(response).then((text) => {
+        const contentType = response.headers['content-type'] ?? 'text/plain';
+        resolve({ refused: { code: Math.max(400, response.statusCode ?? 502), contentType, text } });
+      }, reject);
+    });
+    request.once('error', (error) => reject(unreachable(error)));
+    request.end();
+  });
 }
 
 /** Resolves with the event that reports the connection as established; rejects if it fails. */

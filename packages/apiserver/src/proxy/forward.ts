@@ -5,7 +5,7 @@ import { ApiError, errors } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, HOP_BY_HOP, http } from '@kubelab/component-base/http';
 import type { ApiRequest, Outcome } from '../core/messages.ts';
-import { type Refusal, textOf, type Upgraded } from '../kubelet/client.ts';
+import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts';
 import type { Backend } from './backend.ts';
 import { linkRewriter, proxiedUrl } from './links.ts';
 
@@ -35,12 +35,8 @@ export async function forwardRequest(request: ApiRequest, backend: Backend): Pro
     const location = `${prefix}/${query === '' ? '' : `?${query}`}`;
     return { kind: 'stream', code: 301, headers: { location }, body: nothing() };
   }
-  const response = await ask(
-    request,
-    backend,
-    { ...headersFor(request, prefix + rest), ...framingOf(request) },
-    rest,
-  );
+  const sent = { ...headersFor(request, prefix + rest), ...framingOf(request) };
+  const response = await ask(request, options(request, backend, sent, rest));
   const host = request.headers[':authority'] ?? request.headers['host'] ?? '';
   const headers = endToEnd(response.headers);
   if (typeof headers['location'] === 'string')
@@ -71,15 +67,9 @@ function framingOf({ stream, headers }: ApiRequest): Record<string, string> {
   return length === undefined ? { 'transfer-encoding': 'chunked' } : { 'content-length': length };
 }
 
-function ask(
-  request: ApiRequest,
-  backend: Backend,
-  headers: Record<string, string>,
-  path: string,
-): Promise<IncomingMessage> {
+function ask(request: ApiRequest, how: RequestOptions): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    const asked = http.request(options(request, backend, headers, path));
-    asked.once('response', resolve);
+    const asked = http.request(how, resolve);
     asked.once('error', (error) => reject(unreachable(error)));
     request.stream?.once('error', () => asked.destroy());
     if (request.stream === undefined) asked.end();
@@ -158,16 +148,5 @@ export function forwardUpgrade(request: ApiRequest, backend: Backend): Promise<U
   const { prefix, rest } = proxyPath(request.path);
   const upgrade = request.headers['upgrade'] ?? '';
   const headers = { ...headersFor(request, prefix + rest), connection: 'Upgrade', upgrade };
-  return new Promise((resolve, reject) => {
-    const asked = http.request(options(request, backend, headers, rest));
-    asked.once('upgrade', (response, socket, head) => resolve({ response, socket, head }));
-    asked.once('response', (response) => {
-      textOf(response).then((text) => {
-        const contentType = response.headers['content-type'] ?? 'text/plain';
-        resolve({ refused: { code: Math.max(400, response.statusCode ?? 502), contentType, text } });
-      }, reject);
-    });
-    asked.once('error', (error) => reject(unreachable(error)));
-    asked.end();
-  });
+  return askForUpgrade(http.request(options(request, backend, headers, rest)), unreachable);
 }

@@ -1,4 +1,4 @@
-import { IPAddress, isStatus, Service } from '@kubelab/api';
+import { ignoring, IPAddress, Service } from '@kubelab/api';
 import { errorMessage, type Timer } from '@kubelab/component-base';
 import { formatIp, parseIp } from '@kubelab/component-base/ip';
 import { type Lookup, served } from '../registry/lookup.ts';
@@ -72,7 +72,7 @@ export class IpAddressRepair {
         const object = ipAddressObject(service, formatIp(ip), { clock, random });
         owned.add(object.metadata.name);
         if (cache.get(object.metadata.name) !== undefined) continue;
-        await this.#objects.create(resource, object.metadata.name, object).catch(unless('AlreadyExists'));
+        await this.#objects.create(resource, object.metadata.name, object).catch(ignoring('AlreadyExists'));
       }
     }
     let isComplete = true;
@@ -85,14 +85,8 @@ export class IpAddressRepair {
       }
       await this.#objects
         .update(resource, metadata.name, () => ({ type: 'delete' }))
-        .catch(unless('NotFound'));
+        .catch(ignoring('NotFound'));
     }
     return isComplete;
   }
 }
-
-const unless =
-  (reason: 'AlreadyExists' | 'NotFound') =>
-  (error: unknown): void => {
-    if (!isStatus(error, reason)) throw error;
-  };

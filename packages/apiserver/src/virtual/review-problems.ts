@@ -7,6 +7,7 @@ import {
   type ObjectMeta,
   required,
   type SubjectAccessReview,
+  withPaths,
 } from '@kubelab/api';
 
 export type ReviewKind = 'SubjectAccessReview' | 'SelfSubjectAccessReview' | 'LocalSubjectAccessReview';
@@ -56,8 +57,7 @@ function* selectorProblems(
     yield invalid(`${at}.rawSelector`, rawSelector, 'may not specified at the same time as requirements');
   if (!rawSelector && requirements.length === 0)
     yield required(`${at}.requirements`, `when ${at} is specified, requirements or rawSelector is required`);
-  for (const [index, { key, operator, values = [] }] of requirements.entries()) {
-    const each = `${at}.requirements[${index}]`;
+  for (const [{ key, operator, values = [] }, each] of withPaths(requirements, `${at}.requirements`)) {
     if (!key) yield required(`${each}.key`);
     if ((operator === 'In' || operator === 'NotIn') && values.length === 0)
       yield required(`${each}.values`, "must be specified when `operator` is 'In' or 'NotIn'");

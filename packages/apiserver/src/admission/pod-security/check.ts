@@ -33,6 +33,16 @@ export function containersOf({ spec }: PodLike): Container[] {
   ];
 }
 
+/** The names of the containers whose security context is like this. */
+export function containersWith(
+  pod: PodLike,
+  isMeant: (context: NonNullable<Container['securityContext']>) => boolean,
+): string[] {
+  return containersOf(pod).flatMap(({ name, securityContext }) =>
+    isMeant(securityContext ?? {}) ? [name] : [],
+  );
+}
+
 /** `container "a"`, `containers "a", "b"`. */
 export function named(word: string, names: readonly string[]): string {
   return `${plural(word, names.length)} ${quoted(names)}`;
@@ -50,28 +60,25 @@ export function sortedSet(texts: readonly string[]): string[] {
   return [...new Set(texts)].toSorted();
 }
 
-/** Finds the containers, or the pod itself, whose security context has a forbidden value, and these values. */
-export function forbiddenValues(
-  pod: PodLike,
-  valueOf: (
-    context: NonNullable<PodSpec['securityContext']> | NonNullable<Container['securityContext']>,
-  ) => string | undefined,
-  isAllowed: (value: string) => boolean,
-): { readonly setters: string[]; readonly values: string[] } {
-  const bad = (context: PodSpec['securityContext'] | Container['securityContext']) => {
-    const value = context && valueOf(context);
-    return value !== undefined && !isAllowed(value) ? [value] : [];
-  };
-  const ofPod = bad(pod.spec.securityContext);
-  const ofContainers = containersOf(pod).map((container) => ({
-    ...container,
-    bad: bad(container.securityContext),
-  }));
-  const names = ofContainers.filter((container) => container.bad.length > 0).map(({ name }) => name);
-  return {
-    setters: [...ofPod.map(() => 'pod'), ...(names.length === 0 ? [] : [named('container', names)])],
-    values: sortedSet([...ofPod, ...ofContainers.flatMap((container) => container.bad)]),
-  };
+type AnyContext = NonNullable<PodSpec['securityContext'] | Container['securityContext']>;
+
+/** Whether the pod has such a security context, and which containers do: `pod`, `containers "a", "b"`. */
+export function settersOf(pod: PodLike, isMeant: (context: AnyContext) => boolean): string[] {
+  const names = containersWith(pod, isMeant);
+  const ofPod = isMeant(pod.spec.securityContext ?? {}) ? ['pod'] : [];
+  return names.length === 0 ? ofPod : [...ofPod, named('container', names)];
+}
+
+export function contextsOf(pod: PodLike): AnyContext[] {
+  return [pod.spec, ...containersOf(pod)].map(({ securityContext }) => securityContext ?? {});
+}
+
+/** Finds the containers, or the pod itself, whose profile is neither the runtime's nor one of the node, and the types of these. */
+export function forbiddenProfiles(pod: PodLike, field: 'appArmorProfile' | 'seccompProfile') {
+  const isBad = ({ [field]: profile }: AnyContext) =>
+    profile?.type !== undefined && profile.type !== 'RuntimeDefault' && profile.type !== 'Localhost';
+  const bad = contextsOf(pod).filter(isBad);
+  return { setters: settersOf(pod, isBad), values: sortedSet(bad.map((one) => one[field]?.type ?? '')) };
 }
 
 /** Windows has no Linux capabilities, seccomp or set-user-ID, so the corresponding checks do not apply there. */

@@ -12,6 +12,7 @@ import {
   required,
   type RuleWithOperations,
   tooMany,
+  validateEach,
 } from '@kubelab/api';
 import { validateLabelSelector } from '@kubelab/api/server';
 import type { CelType, Environment } from '@kubelab/cel';
@@ -78,8 +79,7 @@ export function* matchErrors(match: MatchResources | undefined, at: string): Gen
   yield* choiceErrors(match.matchPolicy, `${at}.matchPolicy`, MATCH_POLICIES);
   yield* selectorErrors(match, at);
   for (const field of ['resourceRules', 'excludeResourceRules'] as const)
-    for (const [i, rule] of (match[field] ?? []).entries())
-      yield* namedRuleErrors(rule, `${at}.${field}[${i}]`);
+    yield* validateEach(match[field], `${at}.${field}`, namedRuleErrors);
 }
 
 export function* selectorErrors(

@@ -8,7 +8,6 @@ import {
   invalid,
   type MutatingAdmissionPolicy,
   type MutatingAdmissionPolicyBinding,
-  notSupported,
   type ParamKind,
   type ParamRef,
   pathSegmentErrors,
@@ -16,8 +15,9 @@ import {
   required,
   type ValidatingAdmissionPolicy,
   type ValidatingAdmissionPolicyBinding,
+  withPaths,
 } from '@kubelab/api';
-import { validateLabelSelector } from '@kubelab/api/server';
+import { because, type Errors, oneOf, validateLabelSelector } from '@kubelab/api/server';
 import type { CelType, Environment } from '@kubelab/cel';
 import { environmentOf, type NamedExpression } from '../expressions.ts';
 import { mutationType } from './compile.ts';
@@ -36,7 +36,7 @@ const WORDS_OF_CEL = new Set(
 type Spec = NonNullable<ValidatingAdmissionPolicy['spec'] | MutatingAdmissionPolicy['spec']>;
 
 /** What both kinds of policies have. */
-function* commonErrors(spec: Spec): Generator<FieldError> {
+function* commonErrors(spec: Spec): Errors {
   const { failurePolicy, paramKind, matchConstraints, matchConditions } = spec;
   yield* choiceErrors(failurePolicy, 'spec.failurePolicy', ['Fail', 'Ignore']);
   if (paramKind !== undefined) yield* paramKindErrors(paramKind, 'spec.paramKind');
@@ -50,7 +50,7 @@ function* commonErrors(spec: Spec): Generator<FieldError> {
   yield* conditionErrors(matchConditions, 'spec.matchConditions', environment);
 }
 
-function* paramKindErrors({ apiVersion = '', kind = '' }: ParamKind, at: string): Generator<FieldError> {
+function* paramKindErrors({ apiVersion = '', kind = '' }: ParamKind, at: string): Errors {
   const field = `${at}.apiVersion`;
   const parts = apiVersion.split('/');
   const [group, version] = parts.length === 1 ? ['', parts[0] ?? ''] : [parts[0] ?? '', parts[1] ?? ''];
@@ -70,10 +70,7 @@ function* paramKindErrors({ apiVersion = '', kind = '' }: ParamKind, at: string)
     yield invalid(`${at}.kind`, kind, `may have mixed case, but should otherwise match: ${kinds.join(',')}`);
 }
 
-export function* validatingPolicyErrors({
-  metadata,
-  spec,
-}: ValidatingAdmissionPolicy): Generator<FieldError> {
+export function* validatingPolicyErrors({ metadata, spec }: ValidatingAdmissionPolicy): Errors {
   const { validations = [], auditAnnotations = [], variables = [] } = spec;
   yield* commonErrors(spec);
   const hasParams = spec.paramKind !== undefined;
@@ -84,8 +81,8 @@ export function* validatingPolicyErrors({
     yield required('spec.validations', detail);
     yield required('spec.auditAnnotations', detail);
   }
-  for (const [i, { expression, messageExpression = '', message = '', reason }] of validations.entries()) {
-    const at = `spec.validations[${i}]`;
+  for (const [validation, at] of withPaths(validations, 'spec.validations')) {
+    const { expression, messageExpression = '', message = '', reason } = validation;
     const missing = 'expression is not specified';
     yield* expressionErrors(environment, expression, `${at}.expression`, { kinds: ['bool'], missing });
     if (messageExpression !== '' && messageExpression.trim() === '')
@@ -122,7 +119,7 @@ export function* validatingPolicyErrors({
   }
 }
 
-export function* mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): Generator<FieldError> {
+export function* mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): Errors {
   const { mutations = [], variables = [], matchConstraints, reinvocationPolicy } = spec;
   yield* commonErrors(spec);
   yield* operationErrors(matchConstraints, 'spec.matchConstraints');
@@ -130,16 +127,9 @@ export function* mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): Genera
   const { environment, problems } = withVariables({ hasParams, structType: mutationType }, variables);
   yield* problems;
   if (mutations.length === 0) yield required('spec.mutations', 'mutations must contain at least one item');
-  for (const [i, { patchType, jsonPatch, applyConfiguration }] of mutations.entries()) {
-    const at = `spec.mutations[${i}]`;
-    if (!patchType) {
-      yield required(`${at}.patchType`);
-      continue;
-    }
-    if (patchType !== 'JSONPatch' && patchType !== 'ApplyConfiguration') {
-      yield notSupported(`${at}.patchType`, patchType, ['ApplyConfiguration', 'JSONPatch']);
-      continue;
-    }
+  for (const [{ patchType, jsonPatch, applyConfiguration }, at] of withPaths(mutations, 'spec.mutations')) {
+    yield* oneOf(`${at}.patchType`, patchType, ['ApplyConfiguration', 'JSONPatch']);
+    if (patchType !== 'JSONPatch' && patchType !== 'ApplyConfiguration') continue;
     const given = { jsonPatch, applyConfiguration };
     const [used, other] =
       patchType === 'JSONPatch'
@@ -151,11 +141,10 @@ export function* mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): Genera
     if (given[other] !== undefined)
       yield invalid(`${at}.${other}`, `{${other}}`, `must not be specified when patchType is ${patchType}`);
   }
-  if (!reinvocationPolicy) yield required('spec.reinvocationPolicy');
-  else yield* choiceErrors(reinvocationPolicy, 'spec.reinvocationPolicy', ['IfNeeded', 'Never']);
+  yield* oneOf('spec.reinvocationPolicy', reinvocationPolicy, ['IfNeeded', 'Never']);
 }
 
-function* operationErrors(match: Spec['matchConstraints'], at: string): Generator<FieldError> {
+function* operationErrors(match: Spec['matchConstraints'], at: string): Errors {
   for (const { operations = [] } of match?.resourceRules ?? [])
     for (const operation of operations)
       yield* choiceErrors(operation, `${at}.resourceRules.operations`, MUTATING_OPERATIONS);
@@ -186,7 +175,7 @@ function withVariables(
 const REPEATED =
   'repeating the same validation failure information in the API response and headers serves no purpose';
 
-export function* validatingBindingErrors(binding: ValidatingAdmissionPolicyBinding): Generator<FieldError> {
+export function* validatingBindingErrors(binding: ValidatingAdmissionPolicyBinding): Errors {
   yield* bindingErrors(binding);
   const actions = binding.spec.validationActions ?? [];
   const field = 'spec.validationActions';
@@ -199,18 +188,15 @@ export function* validatingBindingErrors(binding: ValidatingAdmissionPolicyBindi
   if (actions.length === 0) yield required(field, 'at least one validation action is required');
 }
 
-export function* mutatingBindingErrors(binding: MutatingAdmissionPolicyBinding): Generator<FieldError> {
+export function* mutatingBindingErrors(binding: MutatingAdmissionPolicyBinding): Errors {
   yield* bindingErrors(binding);
   yield* operationErrors(binding.spec.matchResources, 'spec.matchResources');
 }
 
-function* bindingErrors({
-  spec,
-}: ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBinding): Generator<FieldError> {
+function* bindingErrors({ spec }: ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBinding): Errors {
   const { policyName = '', paramRef, matchResources } = spec;
   if (policyName === '') yield required('spec.policyName');
-  else
-    for (const why of dns1123SubdomainErrors(policyName)) yield invalid('spec.policyName', policyName, why);
+  else yield* because('spec.policyName', policyName, dns1123SubdomainErrors(policyName));
   if (paramRef !== undefined) yield* paramRefErrors(paramRef, 'spec.paramRef');
   yield* matchErrors(matchResources, 'spec.matchResources');
 }
@@ -218,13 +204,12 @@ function* bindingErrors({
 function* paramRefErrors(
   { name = '', selector, parameterNotFoundAction: action }: ParamRef,
   at: string,
-): Generator<FieldError> {
+): Errors {
   const exclusive = 'name and selector are mutually exclusive';
   if (name !== '') for (const why of pathSegmentErrors(name)) yield invalid(`${at}.name`, name, why);
   if (name !== '' && selector !== undefined) yield forbidden(`${at}.name`, exclusive);
   if (selector !== undefined) yield* validateLabelSelector(selector, `${at}.selector`);
   if (name !== '' && selector !== undefined) yield forbidden(`${at}.selector`, exclusive);
   if (name === '' && selector === undefined) yield required(at, 'one of name or selector must be specified');
-  if (!action) yield required(`${at}.parameterNotFoundAction`);
-  else yield* choiceErrors(action, `${at}.parameterNotFoundAction`, ['Deny', 'Allow']);
+  yield* oneOf(`${at}.parameterNotFoundAction`, action, ['Deny', 'Allow']);
 }

@@ -51,12 +51,8 @@ export class WebhookClient {
     try {
       return JSON.parse(text);
     } catch (error) {
-      throw new Error(
-        `failed to call webhook: couldn't get version/kind; json parse error: ${errorMessage(error)}`,
-        {
-          cause: error,
-        },
-      );
+      const what = `couldn't get version/kind; json parse error: ${errorMessage(error)}`;
+      throw new Error(`failed to call webhook: ${what}`, { cause: error });
     }
   }
 

@@ -6,6 +6,7 @@ import {
   type FieldError,
   invalid,
   required,
+  validateEach,
 } from '@kubelab/api';
 import { environmentOf } from '../expressions.ts';
 import { choiceErrors, conditionErrors, ruleErrors, selectorErrors } from '../policies/validate-matching.ts';
@@ -25,7 +26,7 @@ export function* webhookErrors(webhooks: readonly AnyWebhook[]): Generator<Field
     const given: Partial<AnyWebhook> = webhook;
     const { name = '', rules = [], sideEffects, timeoutSeconds = TIMEOUT_DEFAULT_SECONDS } = given;
     yield* nameErrors(name, `${at}.name`);
-    for (const [place, rule] of rules.entries()) yield* ruleErrors(rule, `${at}.rules[${place}]`);
+    yield* validateEach(rules, `${at}.rules`, ruleErrors);
     yield* choiceErrors(given.failurePolicy, `${at}.failurePolicy`, ['Fail', 'Ignore']);
     yield* choiceErrors(given.matchPolicy, `${at}.matchPolicy`, ['Equivalent', 'Exact']);
     if (!sideEffects) yield required(`${at}.sideEffects`, `must specify one of ${SIDE_EFFECTS.join(', ')}`);

@@ -164,29 +164,19 @@ export const componentRoles: readonly BootstrapRole[] = [
     rules: [allow('create').of('certificates.k8s.io', 'certificatesigningrequests/selfnodeclient')],
     subjects: [group('system:nodes')],
   },
-  {
-    name: 'system:certificates.k8s.io:kube-apiserver-client-approver',
-    rules: [allow('approve').of('certificates.k8s.io', 'signers', 'kubernetes.io/kube-apiserver-client')],
-  },
-  {
-    name: 'system:certificates.k8s.io:kube-apiserver-client-kubelet-approver',
-    rules: [
-      allow('approve').of('certificates.k8s.io', 'signers', 'kubernetes.io/kube-apiserver-client-kubelet'),
-    ],
-  },
-  {
-    name: 'system:certificates.k8s.io:kubelet-serving-approver',
-    rules: [allow('approve').of('certificates.k8s.io', 'signers', 'kubernetes.io/kubelet-serving')],
-    // For requests that only name the node's own addresses: `--approve-kubelet-serving-certificates`.
-    subjects: [user('system:kube-controller-manager')],
-  },
-  {
-    name: 'system:certificates.k8s.io:legacy-unknown-approver',
-    rules: [allow('approve').of('certificates.k8s.io', 'signers', 'kubernetes.io/legacy-unknown')],
-  },
+  approver('kube-apiserver-client'),
+  approver('kube-apiserver-client-kubelet'),
+  // For requests that only name the node's own addresses: `--approve-kubelet-serving-certificates`.
+  { ...approver('kubelet-serving'), subjects: [user('system:kube-controller-manager')] },
+  approver('legacy-unknown'),
   {
     name: 'kubeadm:cluster-admins',
     rules: [allow('*').of('*', '*'), allow('*').paths('*')],
     subjects: [group('kubeadm:cluster-admins')],
   },
 ];
+
+function approver(signer: string): BootstrapRole {
+  const rules = [allow('approve').of('certificates.k8s.io', 'signers', `kubernetes.io/${signer}`)];
+  return { name: `system:certificates.k8s.io:${signer}-approver`, rules };
+}

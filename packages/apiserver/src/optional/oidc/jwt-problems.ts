@@ -1,5 +1,5 @@
 /** Validates issuers of ID tokens in an AuthenticationConfiguration (upstream: `apiserver/pkg/apis/apiserver/validation`). */
-import { duplicate, type FieldError, invalid, required, tooMany } from '@kubelab/api';
+import { duplicate, type FieldError, invalid, required, tooMany, unique, withPaths } from '@kubelab/api';
 import { certificateOfDer, pemBlocks } from '@kubelab/api/x509';
 import { CompileError, DYN, Environment, mapOf, type Program, STRING } from '@kubelab/cel';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
@@ -21,18 +21,15 @@ export function* issuerProblems(
   }
   const urls = new Set<string>();
   const discoveryUrls = new Set<string>();
-  for (const [index, each] of issuers.entries()) {
-    const at = `jwt[${index}]`;
+  for (const [each, at] of withPaths(issuers, 'jwt')) {
     yield* endpointProblems(each.issuer, `${at}.issuer`, disallowed);
     yield* claimRuleProblems(each.claimValidationRules ?? [], `${at}.claimValidationRules`);
     yield* mappingProblems(each, `${at}.claimMappings`);
     yield* userRuleProblems(each.userValidationRules ?? [], `${at}.userValidationRules`);
     const { url = '', discoveryURL } = each.issuer ?? {};
-    if (urls.has(url)) yield duplicate(`${at}.issuer.url`, url);
-    urls.add(url);
+    yield* unique(`${at}.issuer.url`, url, urls);
     if (!discoveryURL) continue;
-    if (discoveryUrls.has(discoveryURL)) yield duplicate(`${at}.issuer.discoveryURL`, discoveryURL);
-    discoveryUrls.add(discoveryURL);
+    yield* unique(`${at}.issuer.discoveryURL`, discoveryURL, discoveryUrls);
   }
 }
 
@@ -59,8 +56,7 @@ function* endpointProblems(
   const seen = new Set<string>();
   for (const [index, audience] of audiences.entries()) {
     if (audience === '') yield required(`${at}.audiences[${index}]`);
-    if (seen.has(audience)) yield duplicate(`${at}.audiences[${index}]`, audience);
-    seen.add(audience);
+    yield* unique(`${at}.audiences[${index}]`, audience, seen);
   }
   const policy = audienceMatchPolicy ?? '';
   if (audiences.length > 1 && policy !== 'MatchAny') {
@@ -104,8 +100,7 @@ function* claimRuleProblems(
   path: string,
 ): Iterable<FieldError> {
   const seen = new Set<string>();
-  for (const [index, { claim, requiredValue, expression, message }] of rules.entries()) {
-    const at = `${path}[${index}]`;
+  for (const [{ claim, requiredValue, expression, message }, at] of withPaths(rules, path)) {
     if (claim && expression) yield invalid(at, claim, "claim and expression can't both be set");
     else if (claim) {
       if (message) yield invalid(`${at}.message`, message, 'may not be specified when claim is set');
@@ -142,8 +137,7 @@ function* mappingProblems(issuer: Partial<JwtIssuer>, at: string): Iterable<Fiel
   if (uid?.claim && uid.expression) yield invalid(`${at}.uid`, '', "claim and expression can't both be set");
   else if (uid?.expression) yield* expressionProblems(uid.expression, `${at}.uid.expression`, CLAIMS);
   const keys = new Set<string>();
-  for (const [index, { key = '', valueExpression }] of extra.entries()) {
-    const each = `${at}.extra[${index}]`;
+  for (const [{ key = '', valueExpression }, each] of withPaths(extra, `${at}.extra`)) {
     if (key === '') yield required(`${each}.key`);
     else if (!DOMAIN_PATH.test(key))
       yield invalid(`${each}.key`, key, 'must be a domain-prefixed path (such as "acme.io/foo")');

@@ -9,63 +9,55 @@ import { ofFlag } from '../../flag-files.ts';
 const TIMEOUT_MS = 30_000;
 const ANSWERS_MAX = 10_000;
 
+interface TokenWebhookOptions {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly ttlMs: number;
+  readonly version: ReviewVersion;
+}
+
 /** `--authentication-token-webhook-config-file`: another service verifies tokens. Its answers are cached. */
 export class TokenWebhook implements TokenAuthenticator {
   readonly #client: JsonClient;
-  readonly #ttlMs: number;
-  readonly #version: ReviewVersion;
-  readonly #clock: Clock;
-  readonly #log: Logger;
+  readonly #options: TokenWebhookOptions;
   /** Keyed by digest, so that no token stays in memory. */
   readonly #answers = new Map<
     string,
     { readonly untilMs: number; readonly answer: FoundToken | undefined }
   >();
 
-  constructor(
-    kubeconfig: string,
-    options: {
-      readonly ttlMs: number;
-      readonly version: ReviewVersion;
-      readonly clock: Clock;
-      readonly log: Logger;
-    },
-  ) {
+  constructor(kubeconfig: string, options: TokenWebhookOptions) {
     this.#client = new JsonClient(
       ofFlag('authentication-token-webhook-config-file', () => remoteOfFile(kubeconfig)),
     );
-    this.#ttlMs = options.ttlMs;
-    this.#version = options.version;
-    this.#clock = options.clock;
-    this.#log = options.log;
+    this.#options = options;
   }
 
   async authenticate(token: string, audiences: readonly string[]): Promise<FoundToken | undefined> {
     const key = createHash('sha256')
       .update(JSON.stringify([token, audiences]))
       .digest('base64');
-    const nowMs = this.#clock.now();
+    const { ttlMs, version, clock, log } = this.#options;
+    const nowMs = clock.now();
     const known = this.#answers.get(key);
     if (known !== undefined && known.untilMs > nowMs) return known.answer;
     const review = {
-      apiVersion: `authentication.k8s.io/${this.#version}`,
+      apiVersion: `authentication.k8s.io/${version}`,
       kind: 'TokenReview',
       spec: { token, audiences },
     };
     let status: TokenReview['status'];
     try {
-      ({ status } = (await this.#client.askPersistently(TIMEOUT_MS, review, {
-        clock: this.#clock,
-      })) as TokenReview);
+      ({ status } = await this.#client.askPersistently<TokenReview>(TIMEOUT_MS, review, { clock }));
     } catch (error) {
       // Another authenticator may accept the token. If none does, it is refused.
-      this.#log.warn('the token webhook could not be asked', { err: error });
+      log.warn('the token webhook could not be asked', { err: error });
       return undefined;
     }
     const answer = userOf(status, audiences);
     const oldest = this.#answers.keys().next().value;
     if (this.#answers.size >= ANSWERS_MAX && oldest !== undefined) this.#answers.delete(oldest);
-    this.#answers.set(key, { untilMs: nowMs + this.#ttlMs, answer });
+    this.#answers.set(key, { untilMs: nowMs + ttlMs, answer });
     return answer;
   }
 }

@@ -1,4 +1,4 @@
-import { type Check, forbiddenValues, plural, quoted } from '../check.ts';
+import { type Check, forbiddenProfiles, plural, quoted } from '../check.ts';
 
 const ANNOTATION = 'container.apparmor.security.beta.kubernetes.io/';
 
@@ -8,12 +8,7 @@ export const appArmorProfile: Check = {
   level: 'baseline',
   since: 0,
   violation(pod) {
-    const isAllowed = (type: string) => type === 'RuntimeDefault' || type === 'Localhost';
-    const { setters, values } = forbiddenValues(
-      pod,
-      ({ appArmorProfile: profile }) => profile?.type,
-      isAllowed,
-    );
+    const { setters, values } = forbiddenProfiles(pod, 'appArmorProfile');
     const annotations = Object.entries(pod.annotations)
       .filter(
         ([key, value]) => key.startsWith(ANNOTATION) && !/^$|^runtime\/default$|^localhost\//.test(value),

@@ -1,5 +1,13 @@
-import type { Container } from '@kubelab/api';
-import { type Check, containersOf, isWindows, named, quoted, sortedSet } from '../check.ts';
+import {
+  type Check,
+  containersOf,
+  containersWith,
+  isWindows,
+  named,
+  type PodLike,
+  quoted,
+  sortedSet,
+} from '../check.ts';
 
 const DEFAULT_SET = new Set(
   'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(
@@ -13,7 +21,7 @@ export const capabilitiesBaseline: Check = {
   level: 'baseline',
   since: 0,
   violation(pod) {
-    const detail = forbidden(containersOf(pod), (capability) => DEFAULT_SET.has(capability));
+    const detail = forbidden(pod, (capability) => DEFAULT_SET.has(capability));
     return detail === undefined ? undefined : { reason: 'non-default capabilities', detail };
   },
 };
@@ -26,15 +34,12 @@ export const capabilitiesRestricted: Check = {
   replaces: 'capabilities_baseline',
   violation(pod, minor) {
     if (isWindows(pod, minor)) return undefined;
-    const containers = containersOf(pod);
-    const keeping = containers
-      .filter(({ securityContext }) => !(securityContext?.capabilities?.drop ?? []).includes('ALL'))
-      .map(({ name }) => name);
+    const keeping = containersWith(pod, ({ capabilities }) => !(capabilities?.drop ?? []).includes('ALL'));
     const details = [
       keeping.length === 0
         ? undefined
         : `${named('container', keeping)} must set securityContext.capabilities.drop=["ALL"]`,
-      forbidden(containers, (capability) => capability === 'NET_BIND_SERVICE'),
+      forbidden(pod, (capability) => capability === 'NET_BIND_SERVICE'),
     ].filter((detail) => detail !== undefined);
     return details.length === 0
       ? undefined
@@ -42,16 +47,10 @@ export const capabilitiesRestricted: Check = {
   },
 };
 
-function forbidden(
-  containers: readonly Container[],
-  isAllowed: (capability: string) => boolean,
-): string | undefined {
-  const added = containers.map(({ name, securityContext }) => ({
-    name,
-    bad: (securityContext?.capabilities?.add ?? []).filter((capability) => !isAllowed(capability)),
-  }));
-  const names = added.filter(({ bad }) => bad.length > 0).map(({ name }) => name);
+function forbidden(pod: PodLike, isAllowed: (capability: string) => boolean): string | undefined {
+  const names = containersWith(pod, ({ capabilities }) => !(capabilities?.add ?? []).every(isAllowed));
   if (names.length === 0) return undefined;
-  const capabilities = quoted(sortedSet(added.flatMap(({ bad }) => bad)));
+  const added = containersOf(pod).flatMap(({ securityContext }) => securityContext?.capabilities?.add ?? []);
+  const capabilities = quoted(sortedSet(added.filter((capability) => !isAllowed(capability))));
   return `${named('container', names)} must not include ${capabilities} in securityContext.capabilities.add`;
 }

@@ -1,11 +1,14 @@
 import {
   type Check,
   containersOf,
-  forbiddenValues,
+  containersWith,
   isInUserNamespace,
   isWindows,
   named,
+  type PodLike,
   quoted,
+  settersOf,
+  sortedSet,
 } from '../check.ts';
 
 export const privileged: Check = {
@@ -13,9 +16,7 @@ export const privileged: Check = {
   level: 'baseline',
   since: 0,
   violation(pod) {
-    const names = containersOf(pod)
-      .filter(({ securityContext }) => securityContext?.privileged === true)
-      .map(({ name }) => name);
+    const names = containersWith(pod, (context) => context.privileged === true);
     if (names.length === 0) return undefined;
     return {
       reason: 'privileged',
@@ -31,9 +32,7 @@ export const allowPrivilegeEscalation: Check = {
   since: 8,
   violation(pod, minor) {
     if (isWindows(pod, minor)) return undefined;
-    const names = containersOf(pod)
-      .filter(({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false)
-      .map(({ name }) => name);
+    const names = containersWith(pod, (context) => context.allowPrivilegeEscalation !== false);
     if (names.length === 0) return undefined;
     return {
       reason: 'allowPrivilegeEscalation != false',
@@ -47,33 +46,20 @@ export const windowsHostProcess: Check = {
   level: 'baseline',
   since: 0,
   violation(pod) {
-    const { setters } = forbiddenValues(
-      pod,
-      ({ windowsOptions }) => (windowsOptions?.hostProcess === true ? 'true' : undefined),
-      () => false,
-    );
+    const setters = settersOf(pod, ({ windowsOptions }) => windowsOptions?.hostProcess === true);
     if (setters.length === 0) return undefined;
     const detail = `${setters.join(' and ')} must not set securityContext.windowsOptions.hostProcess=true`;
     return { reason: 'hostProcess', detail };
   },
 };
 
-const unmasked = (pod: Parameters<Check['violation']>[0]) => {
-  const containers = containersOf(pod).filter(
-    ({ securityContext }) => (securityContext?.procMount ?? 'Default') !== 'Default',
-  );
-  if (containers.length === 0) return undefined;
-  const types = [
-    ...new Set(containers.map(({ securityContext }) => securityContext?.procMount ?? '')),
-  ].toSorted();
-  const names = named(
-    'container',
-    containers.map(({ name }) => name),
-  );
-  return {
-    reason: 'procMount',
-    detail: `${names} must not set securityContext.procMount to ${quoted(types)}`,
-  };
+const unmasked = (pod: PodLike) => {
+  const names = containersWith(pod, (context) => (context.procMount ?? 'Default') !== 'Default');
+  if (names.length === 0) return undefined;
+  const all = containersOf(pod).map(({ securityContext }) => securityContext?.procMount ?? 'Default');
+  const types = quoted(sortedSet(all.filter((type) => type !== 'Default')));
+  const detail = `${named('container', names)} must not set securityContext.procMount to ${types}`;
+  return { reason: 'procMount', detail };
 };
 
 /** `/proc` must hide the parts that belong to the node. */

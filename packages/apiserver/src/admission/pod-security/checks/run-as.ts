@@ -1,4 +1,4 @@
-import { type Check, containersOf, forbiddenValues, isInUserNamespace, named } from '../check.ts';
+import { type Check, containersWith, isInUserNamespace, named, settersOf } from '../check.ts';
 
 export const runAsNonRoot: Check = {
   id: 'runAsNonRoot',
@@ -7,17 +7,11 @@ export const runAsNonRoot: Check = {
   violation(pod, minor) {
     if (isInUserNamespace(pod, minor)) return undefined;
     const reason = 'runAsNonRoot != true';
-    const { setters } = forbiddenValues(
-      pod,
-      (context) => (context.runAsNonRoot === undefined ? undefined : String(context.runAsNonRoot)),
-      (value) => value === 'true',
-    );
+    const setters = settersOf(pod, (context) => context.runAsNonRoot === false);
     if (setters.length > 0)
       return { reason, detail: `${setters.join(' and ')} must not set securityContext.runAsNonRoot=false` };
     if (pod.spec.securityContext?.runAsNonRoot === true) return undefined;
-    const silent = containersOf(pod)
-      .filter(({ securityContext }) => securityContext?.runAsNonRoot === undefined)
-      .map(({ name }) => name);
+    const silent = containersWith(pod, (context) => context.runAsNonRoot === undefined);
     if (silent.length === 0) return undefined;
     return {
       reason,
@@ -32,11 +26,7 @@ export const runAsUser: Check = {
   since: 23,
   violation(pod, minor) {
     if (isInUserNamespace(pod, minor)) return undefined;
-    const { setters } = forbiddenValues(
-      pod,
-      (context) => (context.runAsUser === undefined ? undefined : String(context.runAsUser)),
-      (value) => value !== '0',
-    );
+    const setters = settersOf(pod, (context) => context.runAsUser === 0);
     if (setters.length === 0) return undefined;
     return { reason: 'runAsUser=0', detail: `${setters.join(' and ')} must not set runAsUser=0` };
   },

@@ -1,5 +1,5 @@
-import type { Container, PodSpec } from '@kubelab/api';
-import { type Check, containersOf, named, quoted, sortedSet } from '../check.ts';
+import type { PodSpec } from '@kubelab/api';
+import { type Check, contextsOf, quoted, settersOf, sortedSet } from '../check.ts';
 
 type Options = NonNullable<NonNullable<PodSpec['securityContext']>['seLinuxOptions']>;
 
@@ -18,13 +18,9 @@ export const seLinuxOptions: Check = {
     ];
     const isBad = ({ type = '', user, role }: Options) =>
       !types.includes(type) || Boolean(user) || Boolean(role);
-    const badIn = (context: PodSpec['securityContext'] | Container['securityContext']): Options[] => {
-      const options = context?.seLinuxOptions;
-      return options !== undefined && isBad(options) ? [options] : [];
-    };
-    const ofPod = badIn(pod.spec.securityContext);
-    const containers = containersOf(pod).filter(({ securityContext }) => badIn(securityContext).length > 0);
-    const all = [...ofPod, ...containers.flatMap(({ securityContext }) => badIn(securityContext))];
+    const all = contextsOf(pod)
+      .flatMap((context) => context.seLinuxOptions ?? [])
+      .filter(isBad);
     if (all.length === 0) return undefined;
 
     const badTypes = sortedSet(all.map(({ type = '' }) => type).filter((type) => !types.includes(type)));
@@ -33,8 +29,7 @@ export const seLinuxOptions: Check = {
       ...(all.some(({ user }) => user) ? ['user may not be set'] : []),
       ...(all.some(({ role }) => role) ? ['role may not be set'] : []),
     ];
-    const names = containers.map(({ name }) => name);
-    const setters = [...ofPod.map(() => 'pod'), ...(names.length === 0 ? [] : [named('container', names)])];
+    const setters = settersOf(pod, (context) => isBad(context.seLinuxOptions ?? {}));
     const detail = `${setters.join(' and ')} set forbidden securityContext.seLinuxOptions: ${what.join('; ')}`;
     return { reason: 'seLinuxOptions', detail };
   },

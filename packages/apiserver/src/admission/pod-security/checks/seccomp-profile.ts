@@ -1,7 +1,8 @@
 import {
   type Check,
   containersOf,
-  forbiddenValues,
+  containersWith,
+  forbiddenProfiles,
   isWindows,
   named,
   plural,
@@ -31,9 +32,7 @@ export const seccompProfileRestricted: Check = {
     if (isWindows(pod, minor)) return undefined;
     const found = explicit(pod);
     if (found !== undefined || pod.spec.securityContext?.seccompProfile !== undefined) return found;
-    const silent = containersOf(pod)
-      .filter(({ securityContext }) => securityContext?.seccompProfile === undefined)
-      .map(({ name }) => name);
+    const silent = containersWith(pod, ({ seccompProfile }) => seccompProfile === undefined);
     if (silent.length === 0) return undefined;
     const wanted = 'must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"';
     return { reason, detail: `pod or ${named('container', silent)} ${wanted}` };
@@ -41,8 +40,7 @@ export const seccompProfileRestricted: Check = {
 };
 
 function explicit(pod: PodLike): Violation | undefined {
-  const isAllowed = (type: string) => type === 'RuntimeDefault' || type === 'Localhost';
-  const { setters, values } = forbiddenValues(pod, ({ seccompProfile }) => seccompProfile?.type, isAllowed);
+  const { setters, values } = forbiddenProfiles(pod, 'seccompProfile');
   if (setters.length === 0) return undefined;
   const detail = `${setters.join(' and ')} must not set securityContext.seccompProfile.type to ${quoted(values)}`;
   return { reason, detail };

@@ -1,0 +1,23 @@
+import type { KubeObject } from '@kubelab/api';
+import type { Lookup } from '../registry/lookup.ts';
+
+export interface DefaultClassDeps {
+  readonly lookup: Lookup;
+  /** Waits for the cache, because the class may have just been created through another server. */
+  readonly upToDate: () => Promise<void>;
+}
+
+/** The name of the class that one of these annotations marks as the default. Of several, the newest counts, and then the first by name. */
+export function defaultClassName(
+  classes: readonly KubeObject[],
+  marks: readonly string[],
+): string | undefined {
+  return classes
+    .map(({ metadata }) => metadata)
+    .filter(({ annotations }) => marks.some((mark) => annotations?.[mark] === 'true'))
+    .toSorted(
+      (a, b) =>
+        Date.parse(b.creationTimestamp ?? '') - Date.parse(a.creationTimestamp ?? '') ||
+        (a.name < b.name ? -1 : 1),
+    )[0]?.name;
+}
