@@ -62,68 +62,46 @@ export const controllers: readonly Registration[] = [
     account: 'node-controller',
     make: (deps, { flags, cacheClient }) => nodeLifecycleController(deps, flags, cacheClient),
   },
-  {
-    name: 'taint-eviction-controller',
-    component: 'taint-eviction-controller',
-    account: 'node-controller',
-    make: taintEvictionController,
-  },
+  { name: 'taint-eviction-controller', account: 'node-controller', make: taintEvictionController },
   {
     name: 'serviceaccount-controller',
-    component: 'serviceaccount-controller',
     account: 'service-account-controller',
     make: serviceAccountController,
   },
   {
     name: 'serviceaccount-token-controller',
-    component: 'serviceaccount-token-controller',
     make: (deps, { serviceAccountKey, rootCa }) =>
       serviceAccountKey === undefined
         ? undefined
         : tokensController(deps, { signer: new TokenSigner(serviceAccountKey), rootCa }),
   },
-  {
-    name: 'clusterrole-aggregation-controller',
-    component: 'clusterrole-aggregation-controller',
-    make: clusterRoleAggregationController,
-  },
+  { name: 'clusterrole-aggregation-controller', make: clusterRoleAggregationController },
   {
     name: 'root-ca-certificate-publisher-controller',
     component: 'root-ca-cert-publisher',
     account: 'root-ca-cert-publisher',
     make: (deps, { rootCa }) => (rootCa === undefined ? undefined : rootCaPublisher(deps, { rootCa })),
   },
-  { name: 'deployment-controller', component: 'deployment-controller', make: deploymentController },
-  { name: 'replicaset-controller', component: 'replicaset-controller', make: replicaSetController },
+  { name: 'deployment-controller', make: deploymentController },
+  { name: 'replicaset-controller', make: replicaSetController },
   {
     name: 'replicationcontroller-controller',
     component: 'replication-controller',
     account: 'replication-controller',
     make: replicationController,
   },
-  { name: 'statefulset-controller', component: 'statefulset-controller', make: statefulSetController },
-  {
-    name: 'daemonset-controller',
-    component: 'daemonset-controller',
-    account: 'daemon-set-controller',
-    make: daemonSetController,
-  },
-  { name: 'job-controller', component: 'job-controller', make: jobController },
-  { name: 'cronjob-controller', component: 'cronjob-controller', make: cronJobController },
-  {
-    name: 'ttl-after-finished-controller',
-    component: 'ttl-after-finished-controller',
-    make: ttlAfterFinishedController,
-  },
+  { name: 'statefulset-controller', make: statefulSetController },
+  { name: 'daemonset-controller', account: 'daemon-set-controller', make: daemonSetController },
+  { name: 'job-controller', make: jobController },
+  { name: 'cronjob-controller', make: cronJobController },
+  { name: 'ttl-after-finished-controller', make: ttlAfterFinishedController },
   {
     name: 'storage-class-installer',
-    component: 'storage-class-installer',
     ownRole: 'system:controller:storage-class-installer',
     make: storageClassInstaller,
   },
   {
     name: 'storage-version-migrator-controller',
-    component: 'storage-version-migrator-controller',
     make: (deps, { flags }) =>
       new FeatureGates(flags['feature-gates']).enabled('StorageVersionMigrator')
         ? storageVersionMigrator(deps)
@@ -149,7 +127,7 @@ export const controllers: readonly Registration[] = [
     make: (deps, { flags }) => horizontalPodAutoscaler(deps, flags),
   },
   { name: 'disruption-controller', component: 'controllermanager', make: disruptionController },
-  { name: 'endpointslice-controller', component: 'endpointslice-controller', make: endpointSliceController },
+  { name: 'endpointslice-controller', make: endpointSliceController },
   {
     name: 'endpointslice-mirroring-controller',
     component: 'endpoint-slice-mirroring-controller',
@@ -164,17 +142,11 @@ export const controllers: readonly Registration[] = [
   },
   {
     name: 'cluster-dns-controller',
-    component: 'cluster-dns-controller',
     ownRole: 'system:controller:cluster-dns-controller',
     make: (deps, { flags }) =>
       flags['cluster-dns-ip'] === '' ? undefined : clusterDnsController(deps, flags),
   },
-  {
-    name: 'service-cidr-controller',
-    component: 'service-cidr-controller',
-    account: 'service-cidrs-controller',
-    make: serviceCidrController,
-  },
+  { name: 'service-cidr-controller', account: 'service-cidrs-controller', make: serviceCidrController },
   {
     name: 'service-lb-controller',
     component: 'service-controller',
@@ -188,11 +160,7 @@ export const controllers: readonly Registration[] = [
       return range === '' ? undefined : serviceLoadBalancerController(deps, { range });
     },
   },
-  {
-    name: 'resourcequota-controller',
-    component: 'resourcequota-controller',
-    make: (deps, { signal }) => resourceQuotaController(deps, signal),
-  },
+  { name: 'resourcequota-controller', make: (deps, { signal }) => resourceQuotaController(deps, signal) },
   {
     name: 'persistentvolumeclaim-protection-controller',
     component: 'pvc-protection-controller',
@@ -205,11 +173,7 @@ export const controllers: readonly Registration[] = [
     account: 'pv-protection-controller',
     make: volumeProtectionController,
   },
-  {
-    name: 'volumeattributesclass-protection-controller',
-    component: 'volumeattributesclass-protection-controller',
-    make: attributesClassProtectionController,
-  },
+  { name: 'volumeattributesclass-protection-controller', make: attributesClassProtectionController },
   {
     name: 'certificatesigningrequest-approving-controller',
     component: 'certificate-controller',
@@ -242,7 +206,7 @@ export const controllers: readonly Registration[] = [
     account: 'token-cleaner',
     make: tokenCleaner,
   },
-  { name: 'namespace-controller', component: 'namespace-controller', make: namespaceController },
+  { name: 'namespace-controller', make: namespaceController },
   {
     name: 'garbage-collector-controller',
     component: 'garbage-collector',

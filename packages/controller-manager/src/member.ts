@@ -85,7 +85,7 @@ async function start(context: Context): Promise<void> {
   const onStoppedLeading = () => fatal('leader election lost');
   whileLeading(context, { client, name: NAME, onStoppedLeading }, (signal) => {
     const informers = createInformerFactory(client, runtime);
-    for (const { name, component, make } of selected) {
+    for (const { name, component = name, make } of selected) {
       const own = accounts?.of(name) ?? client;
       const events = createEventRecorder(own, { component, ...runtime });
       const spec = make(

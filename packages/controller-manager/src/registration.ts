@@ -20,8 +20,8 @@ export interface ControllerManagerOptions {
 export interface Registration {
   /** Upstream's name, as used in `--controllers`. */
   readonly name: string;
-  /** The `source.component` of its events. */
-  readonly component: string;
+  /** The `source.component` of its events, where that is not its name. */
+  readonly component?: string;
   /**
    * Its service account, where that is not its name. As in Kubernetes, the API server brings the role of that account:
    * `apiserver/src/authz/policy/controllers.ts`.

@@ -1,4 +1,4 @@
-import { isStatus, ServiceAccount, type TokenRequest } from '@kubelab/api';
+import { ignoring, ServiceAccount, type TokenRequest } from '@kubelab/api';
 import { type ClientConfig, createClient, type KubeClient, type RuntimeDeps } from '@kubelab/client';
 import { controllerNamed } from './controllers.ts';
 
@@ -69,11 +69,8 @@ export class ServiceAccountClients {
 
   async #request(account: string): Promise<string> {
     const { client } = this.#deps;
-    try {
-      await client.create(ServiceAccount, { metadata: { name: account, namespace: NAMESPACE } });
-    } catch (error) {
-      if (!isStatus(error, 'AlreadyExists')) throw error;
-    }
+    const metadata = { name: account, namespace: NAMESPACE };
+    await client.create(ServiceAccount, { metadata }).catch(ignoring('AlreadyExists'));
     const { status } = await client.createSubresource<TokenRequest>(
       ServiceAccount,
       { namespace: NAMESPACE, name: account },

@@ -47,9 +47,9 @@ export function cronJobController({ client, informers, events, clock }: Controll
     if (plan === undefined) return done;
     for (const job of own.filter((each) => endOf(each) === undefined && !isActive(each))) {
       const message = `Saw a job that the controller did not create or forgot: ${job.metadata.name}`;
-      tell(cron, 'Warning', 'UnexpectedJob', message);
+      events.event(cron, 'Warning', 'UnexpectedJob', message);
     }
-    if (plan.event !== undefined) tell(cron, plan.event.type, plan.event.reason, plan.event.message);
+    if (plan.event !== undefined) events.event(cron, plan.event.type, plan.event.reason, plan.event.message);
     const progress: Progress = { removed: new Set() };
     try {
       await carryOut(cron, plan, progress);
@@ -80,10 +80,10 @@ export function cronJobController({ client, informers, events, clock }: Controll
       const { schedule, timeZone = 'UTC' } = cron.spec;
       if (isTimeZone(timeZone)) {
         const message = `unparseable schedule: "${schedule}" : ${errorMessage(error)}`;
-        tell(cron, 'Warning', 'UnparseableSchedule', message);
+        events.event(cron, 'Warning', 'UnparseableSchedule', message);
       } else {
         const message = `invalid timeZone: "${timeZone}": unknown time zone ${timeZone}`;
-        tell(cron, 'Warning', 'UnknownTimeZone', message);
+        events.event(cron, 'Warning', 'UnknownTimeZone', message);
       }
       return undefined;
     }
@@ -92,18 +92,18 @@ export function cronJobController({ client, informers, events, clock }: Controll
   async function startJob(cron: CachedCronJob, dueMs: number): Promise<Job | undefined> {
     try {
       const job = await client.create(Job, jobFor(cron, dueMs)); // CRJ-1
-      tell(cron, 'Normal', 'SuccessfulCreate', `Created job ${job.metadata.name}`);
+      events.event(cron, 'Normal', 'SuccessfulCreate', `Created job ${job.metadata.name}`);
       return job;
     } catch (error) {
       if (isStatus(error, 'AlreadyExists') || isNamespaceTerminating(error)) return undefined;
-      tell(cron, 'Warning', 'FailedCreate', `Error creating job: ${errorMessage(error)}`);
+      events.event(cron, 'Warning', 'FailedCreate', `Error creating job: ${errorMessage(error)}`);
       throw error;
     }
   }
 
   async function removeJob(cron: CachedCronJob, job: Cached<Job>): Promise<void> {
     if (!(await deleteSeen(client, Job, job, { propagationPolicy: 'Background' }))) return;
-    tell(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${job.metadata.name}`);
+    events.event(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${job.metadata.name}`);
   }
 
   async function writeStatus(
@@ -144,19 +144,10 @@ export function cronJobController({ client, informers, events, clock }: Controll
     for (const { uid, name = '' } of cron.status?.active ?? []) {
       const job = own.find(({ metadata }) => metadata.uid === uid);
       const end = job === undefined ? undefined : endOf(job);
-      if (job === undefined) tell(cron, 'Normal', 'MissingJob', `Active job went missing: ${name}`);
+      if (job === undefined) events.event(cron, 'Normal', 'MissingJob', `Active job went missing: ${name}`);
       if (end !== undefined)
-        tell(cron, 'Normal', 'SawCompletedJob', `Saw completed job: ${name}, condition: ${end}`);
+        events.event(cron, 'Normal', 'SawCompletedJob', `Saw completed job: ${name}, condition: ${end}`);
     }
-  }
-
-  function tell(cron: CachedCronJob, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    events.event(
-      { apiVersion: CronJob.apiVersion, kind: CronJob.kind, metadata: cron.metadata },
-      type,
-      reason,
-      message,
-    );
   }
 }
 

@@ -44,7 +44,7 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
       const budget = budgets.get(key);
       if (budget === undefined) return done;
       const own = pods.byNamespace(budget.metadata.namespace ?? '').filter((pod) => matches(budget, pod));
-      if (own.length === 0) tell(budget, 'Normal', 'NoPods', 'No matching pods found');
+      if (own.length === 0) events.event(budget, 'Normal', 'NoPods', 'No matching pods found');
       const nowMs = clock.now();
       const { expectedCount, failure } = await expected(budget, own);
       const view = { budget, pods: own, expectedCount, nowMs, nowText: rfc3339(nowMs) };
@@ -76,7 +76,7 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
       if (uid !== undefined) owners.set(uid, pod);
     }
     if (own.some((pod) => controllerOf(pod) === undefined))
-      tell(budget, 'Warning', 'UnmanagedPods', unmanaged(budget));
+      events.event(budget, 'Warning', 'UnmanagedPods', unmanaged(budget));
     try {
       const wanted = new Map<string, number>();
       for (const pod of owners.values()) {
@@ -86,14 +86,9 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
       return { expectedCount: [...wanted.values()].reduce((total, replicas) => total + replicas, 0) };
     } catch (failure) {
       const why = `Failed to calculate the number of expected pods: ${errorMessage(failure)}`;
-      tell(budget, 'Warning', 'CalculateExpectedPodCountFailed', why);
+      events.event(budget, 'Warning', 'CalculateExpectedPodCountFailed', why);
       return { expectedCount: 0, failure };
     }
-  }
-
-  function tell(budget: CachedBudget, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    const { apiVersion, kind } = PodDisruptionBudget;
-    events.event({ apiVersion, kind, metadata: budget.metadata }, type, reason, message);
   }
 }
 

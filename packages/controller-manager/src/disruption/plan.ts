@@ -39,54 +39,38 @@ export function budgetStatus({ budget, pods, expectedCount, nowMs, nowText }: Bu
       : Math.max(0, expectedPods - (scaledValue(maxUnavailable, expectedPods, 'up') ?? 0));
   const room = Math.max(0, currentHealthy - desiredHealthy);
   const disruptionsAllowed = expectedPods <= 0 ? 0 : room;
-  const generation = budget.metadata.generation ?? 0;
-  const condition = {
-    type: 'DisruptionAllowed',
-    status: disruptionsAllowed > 0 ? 'True' : 'False',
-    reason: disruptionsAllowed > 0 ? 'SufficientPods' : 'InsufficientPods',
-    message: '',
-    observedGeneration: generation,
-    lastTransitionTime: nowText,
-  };
+  const verdict = disruptionsAllowed > 0 ? SUFFICIENT : INSUFFICIENT;
   return {
-    observedGeneration: generation,
+    observedGeneration: budget.metadata.generation ?? 0,
     currentHealthy,
     desiredHealthy,
     expectedPods,
     disruptionsAllowed,
     ...(Object.keys(disruptedPods).length === 0 ? {} : { disruptedPods }),
-    conditions: setCondition<Condition>(
-      budget.status?.conditions?.map((old) => ({ ...old })),
-      condition,
-      nowText,
-    ),
+    conditions: conditionsWith(verdict, budget, nowText),
   };
 }
 
 /** While the expected number of pods is unknown, no pod may be evicted. */
 export function failedStatus({ budget, pods, nowText }: BudgetView, message: string): BudgetStatus {
-  const generation = budget.metadata.generation ?? 0;
-  const condition = {
-    type: 'DisruptionAllowed',
-    status: 'False',
-    reason: 'SyncFailed',
-    message,
-    observedGeneration: generation,
-    lastTransitionTime: nowText,
-  };
   const old = budget.status;
   return {
-    observedGeneration: generation,
+    observedGeneration: budget.metadata.generation ?? 0,
     currentHealthy: old?.currentHealthy ?? 0,
     desiredHealthy: old?.desiredHealthy ?? 0,
     expectedPods: old?.expectedPods ?? pods.length,
     disruptionsAllowed: 0,
-    conditions: setCondition<Condition>(
-      old?.conditions?.map((other) => ({ ...other })),
-      condition,
-      nowText,
-    ),
+    conditions: conditionsWith({ status: 'False', reason: 'SyncFailed', message }, budget, nowText),
   };
+}
+
+const SUFFICIENT = { status: 'True', reason: 'SufficientPods', message: '' };
+const INSUFFICIENT = { status: 'False', reason: 'InsufficientPods', message: '' };
+
+function conditionsWith(verdict: typeof SUFFICIENT, { metadata, status }: CachedBudget, now: string) {
+  const seen = { observedGeneration: metadata.generation ?? 0, lastTransitionTime: now };
+  const old = status?.conditions?.map((condition) => ({ ...condition }));
+  return setCondition<Condition>(old, { type: 'DisruptionAllowed', ...verdict, ...seen }, now);
 }
 
 /** Evictions that the API server has allowed and that the pods do not show yet. */

@@ -89,11 +89,10 @@ export function endpointsController({ client, informers, events }: ControllerDep
         });
     } catch (error) {
       if (isNamespaceTerminating(error)) return done;
-      const about = { apiVersion: 'v1', kind: 'Service', metadata: service.metadata };
       const what = found === undefined ? 'create' : 'update';
       if (!isStatus(error, 'Conflict', 'AlreadyExists')) {
         const reason = found === undefined ? 'FailedToCreateEndpoint' : 'FailedToUpdateEndpoint';
-        events.event(about, 'Warning', reason, `Failed to ${what} endpoint ${key}: ${String(error)}`);
+        events.event(service, 'Warning', reason, `Failed to ${what} endpoint ${key}: ${String(error)}`);
       }
       throw error;
     }

@@ -50,10 +50,9 @@ export function ephemeralVolumeController({ client, informers, events }: Control
           try {
             await provide(pod, claim);
           } catch (error) {
-            const about = { apiVersion: Pod.apiVersion, kind: Pod.kind, metadata: pod.metadata };
             const volume = claim.metadata.name?.slice(pod.metadata.name.length + 1);
             events.event(
-              about,
+              pod,
               'Warning',
               'FailedBinding',
               `ephemeral volume ${volume}: ${errorMessage(error)}`,

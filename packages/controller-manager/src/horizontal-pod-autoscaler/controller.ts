@@ -28,10 +28,8 @@ import { type Bounds, limitReplicas, newHistory, type ScalingHistory } from './b
 import { MetricsClient } from './metrics-client.ts';
 import { type Measured, measure, MetricError, type CachedAutoscaler } from './measure.ts';
 
-type AutoscalerFlags = Pick<
-  ControllerManagerFlags,
-  keyof ControllerManagerFlags & `horizontal-pod-autoscaler-${string}`
->;
+type AutoscalerFlag = keyof ControllerManagerFlags & `horizontal-pod-autoscaler-${string}`;
+type AutoscalerFlags = Pick<ControllerManagerFlags, AutoscalerFlag>;
 
 interface Outcome {
   readonly desiredReplicas: number;
@@ -39,7 +37,9 @@ interface Outcome {
   readonly currentMetrics?: MetricStatus[] | undefined;
   readonly lastScaleTime?: string;
 }
-type Tell = (status: 'True' | 'False', reason: string, message: string, type: string) => void;
+type Proposed = { replicas?: number; reason: string; statuses?: MetricStatus[] };
+/** Sets the condition of this type. */
+type Tell = (type: string, status: 'True' | 'False', reason: string, message: string) => void;
 
 export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerFlags): ControllerSpec {
   const { client, informers, events, clock } = deps;
@@ -69,7 +69,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
       const hpa = autoscalers.get(key);
       if (hpa?.spec === undefined) return done;
       let conditions: Condition[] = (hpa.status?.conditions ?? []).map((one) => ({ ...one }));
-      const tell: Tell = (status, reason, message, type) => {
+      const tell: Tell = (type, status, reason, message) => {
         conditions = setCondition(conditions, { type, status, reason, message }, rfc3339(clock.now()));
       };
       const outcome = await scaleOnce(hpa, key, tell);
@@ -88,27 +88,18 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     } catch (error) {
       const why = errorMessage(error);
       warn(hpa, 'FailedGetScale', why);
-      tell(
-        'False',
-        'FailedGetScale',
-        `the HPA controller was unable to get the target's current scale: ${why}`,
-        ABLE,
-      );
+      tell(ABLE, 'False', 'FailedGetScale', `${UNABLE} get the target's current scale: ${why}`);
       return undefined;
     }
-    tell('True', 'SucceededGetScale', "the HPA controller was able to get the target's current scale", ABLE);
+    tell(ABLE, 'True', 'SucceededGetScale', "the HPA controller was able to get the target's current scale");
     const current = scale.spec?.replicas ?? 0;
     const desired = hpa.status?.desiredReplicas ?? 0;
     const history = histories.get(key) ?? newHistory(current, clock.monotonic());
     histories.set(key, history);
     const bounds = { min, max, current };
     if (current === 0 && min !== 0) {
-      tell(
-        'False',
-        'ScalingDisabled',
-        'scaling is disabled since the replica count of the target is zero',
-        ACTIVE,
-      );
+      const message = 'scaling is disabled since the replica count of the target is zero';
+      tell(ACTIVE, 'False', 'ScalingDisabled', message);
       return { desiredReplicas: 0, currentReplicas: current, currentMetrics: undefined };
     }
     const range = outOfRange(bounds);
@@ -122,9 +113,9 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
       const limits = { behavior, downscaleStabilizationMs };
       const limited = limitReplicas(replicas, bounds, limits, history, clock.monotonic());
       replicas = limited.replicas;
-      tell('True', limited.ableToScale.reason, limited.ableToScale.message, ABLE);
+      tell(ABLE, 'True', limited.ableToScale.reason, limited.ableToScale.message);
       const { scalingLimited: told } = limited;
-      tell(told.status, told.reason, told.message, LIMITED);
+      tell(LIMITED, told.status, told.reason, told.message);
     }
     if (replicas === current) return { desiredReplicas: replicas, currentReplicas: current, currentMetrics };
     assert(replicas >= min && (replicas <= max || replicas < current), 'HPA-1');
@@ -133,22 +124,13 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     } catch (error) {
       const why = errorMessage(error);
       warn(hpa, 'FailedRescale', `New size: ${replicas}; reason: ${reason}; error: ${why}`);
-      tell(
-        'False',
-        'FailedUpdateScale',
-        `the HPA controller was unable to update the target scale: ${why}`,
-        ABLE,
-      );
+      tell(ABLE, 'False', 'FailedUpdateScale', `${UNABLE} update the target scale: ${why}`);
       return { desiredReplicas: desired, currentReplicas: current, currentMetrics };
     }
     history.changes.push({ atMs: clock.monotonic(), count: replicas - current });
-    tell(
-      'True',
-      'SucceededRescale',
-      `the HPA controller was able to update the target scale to ${replicas}`,
-      ABLE,
-    );
-    event(hpa, 'Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${reason}`);
+    const message = `the HPA controller was able to update the target scale to ${replicas}`;
+    tell(ABLE, 'True', 'SucceededRescale', message);
+    events.event(hpa, 'Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${reason}`);
     deps.log.info('scaled', { target: about, from: current, to: replicas });
     return {
       desiredReplicas: replicas,
@@ -164,7 +146,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     key: ObjectKey,
     scale: Scale,
     tell: Tell,
-  ): Promise<{ replicas?: number; reason: string; statuses?: MetricStatus[] }> {
+  ): Promise<Proposed> {
     const { namespace = '' } = hpa.metadata;
     const refuse = (reason: string, message: string) => {
       warn(hpa, reason, message);
@@ -173,7 +155,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     };
     const selector = scale.status?.selector ?? '';
     if (selector === '') {
-      tell('False', 'InvalidSelector', "the HPA target's scale is missing a selector", ACTIVE);
+      tell(ACTIVE, 'False', 'InvalidSelector', "the HPA target's scale is missing a selector");
       return refuse('SelectorRequired', 'selector is required');
     }
     selectors.set(key, selector);
@@ -182,7 +164,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     if (rivals.length > 1) {
       const names = rivals.toSorted(compareText).join(' ');
       const message = `pods by selector ${selector} are controlled by multiple HPAs: [${names}]`;
-      tell('False', 'AmbiguousSelector', message, ACTIVE);
+      tell(ACTIVE, 'False', 'AmbiguousSelector', message);
       return refuse('AmbiguousSelector', message);
     }
     const currentReplicas = scale.spec?.replicas ?? 0;
@@ -218,14 +200,14 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     const [failure] = failures;
     if (failure !== undefined && (best === undefined || best.replicas < currentReplicas)) {
       const message = `the HPA was unable to compute the replica count: ${failure.message}`;
-      tell('False', failure.reason, message, ACTIVE);
+      tell(ACTIVE, 'False', failure.reason, message);
       const total = `invalid metrics (${failures.length} invalid out of ${specs.length})`;
       warn(hpa, 'FailedComputeMetricsReplicas', `${total}, first error is: ${failure.summary}`);
       return { reason: message, statuses };
     }
     if (best === undefined) return { reason: 'no metrics', statuses };
     const message = `the HPA was able to successfully calculate a replica count from ${best.name}`;
-    tell('True', 'ValidMetricFound', message, ACTIVE);
+    tell(ACTIVE, 'True', 'ValidMetricFound', message);
     return { replicas: best.replicas, reason: reasonOf(best, currentReplicas), statuses };
   }
 
@@ -255,18 +237,14 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
   }
 
   function warn(hpa: CachedAutoscaler, reason: string, message: string): void {
-    event(hpa, 'Warning', reason, message);
-  }
-
-  function event(hpa: CachedAutoscaler, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    const { apiVersion, kind } = HorizontalPodAutoscaler;
-    events.event({ apiVersion, kind, metadata: hpa.metadata }, type, reason, message);
+    events.event(hpa, 'Warning', reason, message);
   }
 }
 
 const ABLE = 'AbleToScale';
 const ACTIVE = 'ScalingActive';
 const LIMITED = 'ScalingLimited';
+const UNABLE = 'the HPA controller was unable to';
 
 function reasonOf({ name, replicas }: Measured, currentReplicas: number): string {
   if (replicas === currentReplicas) return '';
@@ -274,11 +252,7 @@ function reasonOf({ name, replicas }: Measured, currentReplicas: number): string
 }
 
 /** If the present number is outside of the limits, it is corrected at once, whatever the metrics are. */
-function outOfRange({
-  min,
-  max,
-  current,
-}: Bounds): { replicas: number; reason: string; statuses?: undefined } | undefined {
+function outOfRange({ min, max, current }: Bounds): Proposed | undefined {
   if (current > max) return { replicas: max, reason: 'Current number of replicas above Spec.MaxReplicas' };
   if (current < min) return { replicas: min, reason: 'Current number of replicas below Spec.MinReplicas' };
   return undefined;

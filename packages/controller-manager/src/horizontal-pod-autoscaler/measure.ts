@@ -78,14 +78,14 @@ export async function measure(
   const { scaleUp, scaleDown } = hpa.spec.behavior ?? {};
   const tolerance = (of: typeof scaleUp) =>
     of?.tolerance === undefined ? target.tolerance : Number(parseQuantity(of.tolerance).nanos) / 1e9;
-  const view = { ...target, toleranceUp: tolerance(scaleUp), toleranceDown: tolerance(scaleDown) };
   const namespace = hpa.metadata.namespace ?? '';
+  const view = { ...target, namespace, toleranceUp: tolerance(scaleUp), toleranceDown: tolerance(scaleDown) };
   try {
     if (spec.resource !== undefined || spec.containerResource !== undefined)
-      return await measureResource(spec, namespace, view, client);
-    if (spec.pods !== undefined) return await measurePods(spec.pods, namespace, view, client);
-    if (spec.object !== undefined) return await measureObject(spec.object, namespace, view, client);
-    if (spec.external !== undefined) return await measureExternal(spec.external, namespace, view, client);
+      return await measureResource(spec, view, client);
+    if (spec.pods !== undefined) return await measurePods(spec.pods, view, client);
+    if (spec.object !== undefined) return await measureObject(spec.object, view, client);
+    if (spec.external !== undefined) return await measureExternal(spec.external, view, client);
   } catch (error) {
     throw new MetricError(REASONS[spec.type] ?? 'InvalidMetricSourceType', summaryOf(spec), error);
   }
@@ -93,11 +93,10 @@ export async function measure(
   throw new MetricError('InvalidMetricSourceType', '', unknown);
 }
 
-type View = TargetView & ReplicaLimits;
+type View = TargetView & ReplicaLimits & { readonly namespace: string };
 
 async function measureResource(
   spec: Cached<MetricSpec>,
-  namespace: string,
   view: View,
   client: MetricsClient,
 ): Promise<Measured> {
@@ -109,7 +108,7 @@ async function measureResource(
   const proposal = await told(
     `failed to get ${name} ${hasPercentage ? 'utilization' : 'usage'}: `,
     async () => {
-      const read = () => client.resource(namespace, view.selector, name, container);
+      const read = () => client.resource(view.namespace, view.selector, name, container);
       const metrics = await told(`unable to get metrics for resource ${name}: `, read);
       return byResource({ ...view, metrics }, name, target, container);
     },
@@ -129,11 +128,10 @@ async function measureResource(
 
 async function measurePods(
   { metric, target }: Cached<PodsMetricSource>,
-  namespace: string,
   view: View,
   client: MetricsClient,
 ): Promise<Measured> {
-  const read = () => client.pods(namespace, view.selector, metric.name, selectorText(metric.selector));
+  const read = () => client.pods(view.namespace, view.selector, metric.name, selectorText(metric.selector));
   const metrics = await told(`unable to get metric ${metric.name}: `, read);
   const proposal = replicasByAverage({ ...view, metrics }, cpuMillis(target.averageValue ?? 0));
   const status: MetricStatus = {
@@ -145,10 +143,10 @@ async function measurePods(
 
 async function measureObject(
   { metric, describedObject, target }: Cached<ObjectMetricSource>,
-  namespace: string,
   view: View,
   client: MetricsClient,
 ): Promise<Measured> {
+  const { namespace } = view;
   const read = () => client.object(namespace, describedObject, metric.name, selectorText(metric.selector));
   const { kind, name: object } = describedObject;
   // The order of these words is upstream's.
@@ -164,18 +162,14 @@ async function measureObject(
 
 async function measureExternal(
   { metric, target }: Cached<ExternalMetricSource>,
-  namespace: string,
   view: View,
   client: MetricsClient,
 ): Promise<Measured> {
-  const read = () => client.external(namespace, metric.name, selectorText(metric.selector));
-  const which = `${namespace}/${metric.name}/${printSelector(metric.selector)}`;
+  const read = () => client.external(view.namespace, metric.name, selectorText(metric.selector));
+  const which = `${view.namespace}/${metric.name}/${printSelector(metric.selector)}`;
   const values = await told(`unable to get external metric ${which}: `, read);
-  const { replicas, current } = byTotal(
-    view,
-    values.reduce((sum, value) => sum + value, 0),
-    target,
-  );
+  const total = values.reduce((sum, value) => sum + value, 0);
+  const { replicas, current } = byTotal(view, total, target);
   const status: MetricStatus = {
     type: 'External',
     external: { metric: copyOf<MetricIdentifier>(metric), current },

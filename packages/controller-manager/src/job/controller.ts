@@ -123,16 +123,16 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     if (end?.type === 'Complete') {
       if ((status.succeeded ?? 0) > (job.spec.completions ?? Number.POSITIVE_INFINITY)) {
         const message = 'Too many succeeded pods running after completion count reached';
-        tell(job, 'Warning', 'TooManySucceededPods', message);
+        events.event(job, 'Warning', 'TooManySucceededPods', message);
       }
-      tell(job, 'Normal', 'Completed', 'Job completed');
+      events.event(job, 'Normal', 'Completed', 'Job completed');
     }
-    if (end?.type === 'Failed') tell(job, 'Warning', end.reason ?? '', end.message ?? '');
+    if (end?.type === 'Failed') events.event(job, 'Warning', end.reason ?? '', end.message ?? '');
     const before = suspendedOf(old);
     const after = suspendedOf(conditions);
     if (after === before) return;
-    if (after === 'True') tell(job, 'Normal', 'Suspended', 'Job suspended');
-    else tell(job, 'Normal', 'Resumed', 'Job resumed');
+    if (after === 'True') events.event(job, 'Normal', 'Suspended', 'Job suspended');
+    else events.event(job, 'Normal', 'Resumed', 'Job resumed');
   }
 
   async function release(pod: CachedPod): Promise<void> {
@@ -140,15 +140,6 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     const finalizers = (pod.metadata.finalizers ?? []).filter((name) => name !== TRACKING);
     const patch = { metadata: { uid, resourceVersion, finalizers } };
     await ifThere(() => client.patch(Pod, refOf(pod), patch, { type: 'merge' }));
-  }
-
-  function tell(job: CachedJob, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    events.event(
-      { apiVersion: Job.apiVersion, kind: Job.kind, metadata: job.metadata },
-      type,
-      reason,
-      message,
-    );
   }
 }
 

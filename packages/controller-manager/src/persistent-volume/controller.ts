@@ -9,8 +9,8 @@
  */
 import {
   BIND_COMPLETED,
+  ignoring,
   isPodTerminal,
-  isStatus,
   Node,
   objectKey,
   PersistentVolume,
@@ -22,7 +22,7 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
-import { copyOf, refOf, type Cached } from '../shared/objects.ts';
+import { refOf, type Cached } from '../shared/objects.ts';
 import { claimNamesOf } from '../shared/pods.ts';
 import { deleteSeen, ifFree, ifThere } from '../shared/writes.ts';
 import {
@@ -353,29 +353,20 @@ export function persistentVolumeBinder(
       return;
     }
     if (!isPodTerminal(seen)) return;
-    try {
-      await client.delete(Pod, ref, { preconditions: { uid: seen.metadata.uid } });
-    } catch (error) {
-      if (!isStatus(error, 'NotFound', 'Conflict')) throw error;
-    }
+    const preconditions = { uid: seen.metadata.uid };
+    await client.delete(Pod, ref, { preconditions }).catch(ignoring('NotFound', 'Conflict'));
     if (seen.status?.phase === 'Succeeded') {
-      tellVolume(volume, { type: 'Normal', reason: 'VolumeRecycled', message: 'Volume recycled' });
+      tell(volume, { type: 'Normal', reason: 'VolumeRecycled', message: 'Volume recycled' });
       await release(volume, false);
     } else {
       const message = `Recycle failed: ${seen.status?.message ?? 'the recycler pod has failed'}`;
-      tellVolume(volume, { type: 'Warning', reason: 'VolumeFailedRecycle', message });
+      tell(volume, { type: 'Warning', reason: 'VolumeFailedRecycle', message });
       await setPhase(volume, 'Failed', message);
     }
   }
 
-  function tell(claim: CachedClaim, { type, reason, message }: Notice): void {
-    const { apiVersion, kind } = PersistentVolumeClaim;
-    events.event({ apiVersion, kind, metadata: claim.metadata }, type, reason, message);
-  }
-
-  function tellVolume(volume: CachedVolume, { type, reason, message }: Notice): void {
-    const { apiVersion, kind } = PersistentVolume;
-    events.event({ apiVersion, kind, metadata: copyOf(volume.metadata) }, type, reason, message);
+  function tell(about: CachedClaim | CachedVolume, { type, reason, message }: Notice): void {
+    events.event(about, type, reason, message);
   }
 }
 

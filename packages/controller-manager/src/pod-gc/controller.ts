@@ -6,6 +6,7 @@
  *   PGC-1  a pod only counts as orphaned if the API server itself has confirmed that its node does not exist
  */
 import {
+  ignoring,
   isMemberPod,
   isPodTerminal,
   isStatus,
@@ -75,13 +76,7 @@ export function podGcController(
   }
 
   async function isGone(name: string): Promise<boolean> {
-    try {
-      await client.get(Node, { name });
-      return false;
-    } catch (error) {
-      if (isStatus(error, 'NotFound')) return true; // PGC-1
-      throw error;
-    }
+    return (await client.get(Node, { name }).catch(ignoring('NotFound'))) === undefined; // PGC-1
   }
 
   function msUntilLost(): number {

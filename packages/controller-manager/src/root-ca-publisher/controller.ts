@@ -29,15 +29,11 @@ export function rootCaPublisher(
       if (namespace === undefined || namespace.status?.phase === 'Terminating') return done;
       const found = published.get(`${name}/${NAME}`);
       if (found?.data?.[FILE] === rootCa && Object.keys(found.data).length === 1) return done;
+      const data = { [FILE]: rootCa };
       try {
-        if (found === undefined) {
-          await client.create(ConfigMap, {
-            metadata: { namespace: name, name: NAME },
-            data: { [FILE]: rootCa },
-          });
-        } else {
-          await client.update(ConfigMap, { ...found, data: { [FILE]: rootCa } });
-        }
+        if (found === undefined)
+          await client.create(ConfigMap, { metadata: { namespace: name, name: NAME }, data });
+        else await client.update(ConfigMap, { ...found, data });
       } catch (error) {
         if (!isStatus(error, 'AlreadyExists', 'NotFound') && !isNamespaceTerminating(error)) throw error;
       }

@@ -1,5 +1,5 @@
 /** Service CIDR controller — reports when a range of Service addresses may be used, and delays its deletion until no address needs it. */
-import { getCondition, IPAddress, ServiceCIDR } from '@kubelab/api';
+import { getCondition, IPAddress, isTerminating, ServiceCIDR } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
 import { isInNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
@@ -31,11 +31,11 @@ export function serviceCidrController({ client, informers, clock }: ControllerDe
       onAny(cidrs, ({ metadata }) => {
         enqueue(metadata.name);
         // Another range may have waited for this one.
-        for (const other of cidrs.list()) if (isGoing(other)) enqueue(other.metadata.name);
+        for (const other of cidrs.list()) if (isTerminating(other)) enqueue(other.metadata.name);
       });
       addresses.addHandler({
         onDelete() {
-          for (const cidr of cidrs.list()) if (isGoing(cidr)) enqueue(cidr.metadata.name);
+          for (const cidr of cidrs.list()) if (isTerminating(cidr)) enqueue(cidr.metadata.name);
         },
       });
     },
@@ -66,7 +66,7 @@ export function serviceCidrController({ client, informers, clock }: ControllerDe
   function isNeeded(cidr: CachedCidr): boolean {
     const others = cidrs
       .list()
-      .filter((other) => other.metadata.name !== cidr.metadata.name && !isGoing(other));
+      .filter((other) => other.metadata.name !== cidr.metadata.name && !isTerminating(other));
     return addresses
       .list()
       .some(({ metadata: { name } }) => holds(cidr, name) && !others.some((other) => holds(other, name)));
@@ -88,10 +88,6 @@ export function serviceCidrController({ client, informers, clock }: ControllerDe
       client.patch(ServiceCIDR, refOf(cidr), patch, { type: 'merge', subresource: 'status' }),
     );
   }
-}
-
-function isGoing({ metadata }: CachedCidr): boolean {
-  return metadata.deletionTimestamp !== undefined;
 }
 
 function holds({ spec }: CachedCidr, address: string): boolean {

@@ -1,4 +1,4 @@
-import { controllerOf, type KubeObject, objectKey, type ResourceType } from '@kubelab/api';
+import { controllerOf, type KubeObject, objectKey, parseGroupVersion, type ResourceType } from '@kubelab/api';
 import type { Informer, ObjectKey } from '@kubelab/client';
 import type { Cached } from './objects.ts';
 
@@ -55,7 +55,7 @@ export function onOwned<T extends KubeObject, O extends KubeObject>(
   const ownerKeyOf = (object: CachedObject): ObjectKey | undefined => {
     const ref = controllerOf(object);
     if (ref === undefined || ref.kind !== ownerType.kind) return undefined;
-    if (groupOf(ref.apiVersion) !== ownerType.group) return undefined;
+    if (parseGroupVersion(ref.apiVersion).group !== ownerType.group) return undefined;
     const key = objectKey({ metadata: { name: ref.name, namespace: object.metadata.namespace } });
     const owner = owners.get(key) as CachedObject | undefined;
     return owner === undefined || owner.metadata.uid === ref.uid ? key : undefined;
@@ -74,9 +74,4 @@ export function onOwned<T extends KubeObject, O extends KubeObject>(
     },
     onDelete: wake,
   });
-}
-
-function groupOf(apiVersion: string): string {
-  const slash = apiVersion.indexOf('/');
-  return slash < 0 ? '' : apiVersion.slice(0, slash);
 }

@@ -1,15 +1,10 @@
-import { hasCause, isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
+import { hasCause, ignoring, type KubeObject, type ResourceType } from '@kubelab/api';
 import type { DeleteOptions, KubeClient } from '@kubelab/client';
 import { refOf, type Cached } from './objects.ts';
 
 /** Returns undefined if the object does not exist (any more), which is often the desired result. */
 export async function ifThere<T>(request: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await request();
-  } catch (error) {
-    if (isStatus(error, 'NotFound')) return undefined;
-    throw error;
-  }
+  return request().catch(ignoring('NotFound'));
 }
 
 /**
@@ -17,12 +12,7 @@ export async function ifThere<T>(request: () => Promise<T>): Promise<T | undefin
  * behind.
  */
 export async function ifFree<T>(create: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await create();
-  } catch (error) {
-    if (isStatus(error, 'AlreadyExists')) return undefined;
-    throw error;
-  }
+  return create().catch(ignoring('AlreadyExists'));
 }
 
 /**

@@ -153,10 +153,10 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     const what = `create Claim ${claim.metadata.name} Pod ${pod} in StatefulSet ${set.metadata.name}`;
     try {
       const created = await ifFree(() => client.create(PersistentVolumeClaim, claim));
-      if (created !== undefined) tell(set, 'Normal', 'SuccessfulCreate', `${what} success`);
+      if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} success`);
     } catch (error) {
       if (!isNamespaceTerminating(error))
-        tell(set, 'Warning', 'FailedCreate', `${what} failed error: ${errorMessage(error)}`);
+        events.event(set, 'Warning', 'FailedCreate', `${what} failed error: ${errorMessage(error)}`);
       throw error;
     }
   }
@@ -170,19 +170,13 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     const leaving = await createClaims(set, ordinal);
     if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // tried again later
     const pod = statefulPod(set, ordinal, templateOf(revision), revision.metadata.name);
+    const what = `create Pod ${name} in StatefulSet ${set.metadata.name}`;
     try {
       const created = await ifFree(() => client.create(Pod, pod)); // SS-1
-      if (created !== undefined)
-        tell(
-          set,
-          'Normal',
-          'SuccessfulCreate',
-          `create Pod ${name} in StatefulSet ${set.metadata.name} successful`,
-        );
+      if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} successful`);
     } catch (error) {
       if (isNamespaceTerminating(error)) return;
-      const why = `create Pod ${name} in StatefulSet ${set.metadata.name} failed error: ${errorMessage(error)}`;
-      tell(set, 'Warning', 'FailedCreate', why);
+      events.event(set, 'Warning', 'FailedCreate', `${what} failed error: ${errorMessage(error)}`);
       throw error;
     }
   }
@@ -195,12 +189,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
       throw error;
     }
     const what = `delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} successful`;
-    tell(set, 'Normal', 'SuccessfulDelete', what);
-  }
-
-  function tell(set: CachedStatefulSet, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    const { apiVersion, kind } = StatefulSet;
-    events.event({ apiVersion, kind, metadata: set.metadata }, type, reason, message);
+    events.event(set, 'Normal', 'SuccessfulDelete', what);
   }
 }
 

@@ -5,7 +5,7 @@
  * Invariants
  *   SVM-1  a migration only succeeds after every object that its list had was written since, or is gone
  */
-import { type Condition, isStatus, type KubeObject, StorageVersionMigration } from '@kubelab/api';
+import { type Condition, ignoring, type KubeObject, StorageVersionMigration } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type KubeClient } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
 import { discover, type ServedType } from '../shared/discovery.ts';
@@ -39,12 +39,7 @@ export function storageVersionMigrator({ client, clock }: ControllerDeps): Contr
   };
 
   async function migrations(): Promise<readonly StorageVersionMigration[]> {
-    try {
-      return (await client.list(StorageVersionMigration)).items;
-    } catch (error) {
-      if (isStatus(error, 'NotFound')) return [];
-      throw error;
-    }
+    return (await client.list(StorageVersionMigration).catch(ignoring('NotFound')))?.items ?? [];
   }
 
   async function report(
@@ -90,10 +85,9 @@ async function writeAll(client: KubeClient, type: ServedType): Promise<number> {
 
 async function writeAgain(client: KubeClient, type: ServedType, { metadata }: KubeObject): Promise<void> {
   const { name, namespace, uid, resourceVersion } = metadata;
-  try {
-    await client.patch(type, { name, namespace }, { metadata: { uid, resourceVersion } }, { type: 'merge' });
-  } catch (error) {
-    // Somebody else has written or deleted it since the list (SVM-1).
-    if (!isStatus(error, 'NotFound', 'Conflict')) throw error;
-  }
+  const patch = { metadata: { uid, resourceVersion } };
+  // Somebody else may have written or deleted it since the list (SVM-1).
+  await client
+    .patch(type, { name, namespace }, patch, { type: 'merge' })
+    .catch(ignoring('NotFound', 'Conflict'));
 }

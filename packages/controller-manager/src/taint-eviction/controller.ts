@@ -101,11 +101,6 @@ export function taintEvictionController({
   }
 
   function tell(pod: CachedPod, message: string): void {
-    events.event(
-      { apiVersion: 'v1', kind: 'Pod', metadata: pod.metadata },
-      'Normal',
-      'TaintManagerEviction',
-      message,
-    );
+    events.event(pod, 'Normal', 'TaintManagerEviction', message);
   }
 }

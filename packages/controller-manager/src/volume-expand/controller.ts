@@ -56,7 +56,6 @@ export function volumeExpandController({ client, informers, events }: Controller
   }
 
   function tell(claim: CachedClaim, reason: string, message: string): void {
-    const { apiVersion, kind } = PersistentVolumeClaim;
-    events.event({ apiVersion, kind, metadata: claim.metadata }, 'Normal', reason, message);
+    events.event(claim, 'Normal', reason, message);
   }
 }

@@ -3,5 +3,5 @@ import { attachDetachController } from './attach-detach/controller.ts';
 
 /** Attaches the volumes of CSI drivers to the nodes whose pods use them. */
 export const csi: readonly Registration[] = [
-  { name: 'attachdetach-controller', component: 'attachdetach-controller', make: attachDetachController },
+  { name: 'attachdetach-controller', make: attachDetachController },
 ];

@@ -1,5 +1,5 @@
 import type { CustomResourceDefinition, NewObject } from '@kubelab/api';
-import { httpRouteSpec, parentReference } from './http-route.ts';
+import { httpRouteSpec, localReference, parentReference, referenceTo } from './http-route.ts';
 import { backendTlsPolicySpec, grpcRouteSpec, streamRouteSpec, tlsRouteSpec } from './other-kinds.ts';
 import {
   conditions,
@@ -30,17 +30,18 @@ interface Kind {
   readonly kind: string;
   readonly plural: string;
   readonly shortNames?: readonly string[];
-  readonly scope: 'Cluster' | 'Namespaced';
+  /** Default: `Namespaced`. */
+  readonly scope?: 'Cluster';
   /** The first version is the storage version. */
   readonly versions: readonly string[];
   readonly spec: Schema;
   readonly status?: Schema;
-  /** Column name → path, in the order of `kubectl get`. */
+  /** Column name → path, in the order of `kubectl get`. Age follows them. */
   readonly columns?: Readonly<Record<string, string>>;
 }
 
 const routeKind = object({ group: { ...group, default: GROUP }, 'kind!': kind });
-const parameters = object({ 'group!': group, 'kind!': kind, 'name!': objectName, namespace });
+const parameters = object({ ...localReference, namespace });
 const count: Schema = { type: 'integer', format: 'int32' };
 const address = (isFound: boolean) =>
   object({ type: text(253, { default: 'IPAddress' }), [isFound ? 'value!' : 'value']: text(253) });
@@ -66,7 +67,6 @@ const gatewayClass: Kind = {
   columns: {
     Controller: '.spec.controllerName',
     Accepted: '.status.conditions[?(@.type=="Accepted")].status',
-    Age: '.metadata.creationTimestamp',
   },
 };
 
@@ -79,15 +79,7 @@ const listener = object({
     mode: oneOf(['Terminate', 'Passthrough'], 'Terminate'),
     certificateRefs: described(
       'Secrets of the type kubernetes.io/tls.',
-      list(
-        object({
-          group: { ...group, default: '' },
-          kind: { ...kind, default: 'Secret' },
-          'name!': objectName,
-          namespace,
-        }),
-        64,
-      ),
+      list(object(referenceTo('', 'Secret')), 64),
     ),
     options: map(text(4096), 16),
   }),
@@ -136,7 +128,6 @@ const gateway: Kind = {
   kind: 'Gateway',
   plural: 'gateways',
   shortNames: ['gtw'],
-  scope: 'Namespaced',
   versions: ['v1', 'v1beta1'],
   spec: object({
     'gatewayClassName!': objectName,
@@ -160,7 +151,7 @@ const gateway: Kind = {
     infrastructure: object({
       labels: map(text(63), 8),
       annotations: map(text(4096), 16),
-      parametersRef: object({ 'group!': group, 'kind!': kind, 'name!': objectName }),
+      parametersRef: object(localReference),
     }),
   }),
   status: object({
@@ -173,7 +164,6 @@ const gateway: Kind = {
     Class: '.spec.gatewayClassName',
     Address: '.status.addresses[*].value',
     Programmed: '.status.conditions[?(@.type=="Programmed")].status',
-    Age: '.metadata.creationTimestamp',
   },
 };
 
@@ -182,18 +172,9 @@ const listenerSet: Kind = {
   kind: 'ListenerSet',
   plural: 'listenersets',
   shortNames: ['lset'],
-  scope: 'Namespaced',
   versions: ['v1'],
   spec: object({
-    'parentRef!': described(
-      'The Gateway that serves the listeners.',
-      object({
-        group: { ...group, default: GROUP },
-        kind: { ...kind, default: 'Gateway' },
-        'name!': objectName,
-        namespace,
-      }),
-    ),
+    'parentRef!': described('The Gateway that serves the listeners.', object(referenceTo(GROUP, 'Gateway'))),
     'listeners!': listeners,
   }),
   status: object({
@@ -203,34 +184,26 @@ const listenerSet: Kind = {
   columns: {
     Accepted: '.status.conditions[?(@.type=="Accepted")].status',
     Programmed: '.status.conditions[?(@.type=="Programmed")].status',
-    Age: '.metadata.creationTimestamp',
   },
 };
+
+/** What one controller says about an object. */
+const verdict = { 'controllerName!': controllerName, 'conditions!': conditions() };
+const routeStatus = object({ 'parents!': list(object({ 'parentRef!': parentReference, ...verdict }), 32) });
 
 const httpRoute: Kind = {
   kind: 'HTTPRoute',
   plural: 'httproutes',
-  scope: 'Namespaced',
   versions: ['v1', 'v1beta1'],
   spec: httpRouteSpec,
-  status: object({
-    'parents!': list(
-      object({
-        'parentRef!': parentReference,
-        'controllerName!': controllerName,
-        'conditions!': conditions(),
-      }),
-      32,
-    ),
-  }),
-  columns: { Hostnames: '.spec.hostnames', Age: '.metadata.creationTimestamp' },
+  status: routeStatus,
+  columns: { Hostnames: '.spec.hostnames' },
 };
 
 const referenceGrant: Kind = {
   kind: 'ReferenceGrant',
   plural: 'referencegrants',
   shortNames: ['refgrant'],
-  scope: 'Namespaced',
   versions: ['v1beta1', 'v1'],
   spec: object({
     'from!': described(
@@ -244,24 +217,20 @@ const referenceGrant: Kind = {
   }),
 };
 
-const routeStatus = httpRoute.status ?? {};
-
 const grpcRoute: Kind = {
   edition: 2,
   kind: 'GRPCRoute',
   plural: 'grpcroutes',
-  scope: 'Namespaced',
   versions: ['v1'],
   spec: grpcRouteSpec,
   status: routeStatus,
-  columns: { Hostnames: '.spec.hostnames', Age: '.metadata.creationTimestamp' },
+  columns: { Hostnames: '.spec.hostnames' },
 };
 
 const streamRoute = (name: string, versions: readonly string[], spec: Schema): Kind => ({
   edition: 2,
   kind: name,
   plural: `${name.toLowerCase()}s`,
-  scope: 'Namespaced',
   versions,
   spec,
   status: routeStatus,
@@ -272,19 +241,9 @@ const backendTlsPolicy: Kind = {
   kind: 'BackendTLSPolicy',
   plural: 'backendtlspolicies',
   shortNames: ['btlspolicy'],
-  scope: 'Namespaced',
   versions: ['v1'],
   spec: backendTlsPolicySpec,
-  status: object({
-    'ancestors!': list(
-      object({
-        'ancestorRef!': parentReference,
-        'controllerName!': controllerName,
-        'conditions!': conditions(),
-      }),
-      16,
-    ),
-  }),
+  status: object({ 'ancestors!': list(object({ 'ancestorRef!': parentReference, ...verdict }), 16) }),
 };
 
 /** Names the release of the Gateway API whose standard channel has these kinds and versions. Other controllers insist on it. */
@@ -312,7 +271,8 @@ export const definitions = [
 ].map((each) => ({ edition: each.edition ?? 1, definition: define(each) }));
 
 function define(each: Kind): NewObject<CustomResourceDefinition> {
-  const { plural, scope, versions, spec, status, columns = { Age: '.metadata.creationTimestamp' } } = each;
+  const { plural, scope = 'Namespaced', versions, spec, status } = each;
+  const columns = { ...each.columns, Age: '.metadata.creationTimestamp' };
   const text = { type: 'string' };
   const fields = { apiVersion: text, kind: text, metadata: { type: 'object' }, 'spec!': spec };
   return {

@@ -24,13 +24,13 @@ const TOKEN = "^[A-Za-z0-9!#$%&'*+\\-.^_\\x60|~]+$";
 const headerName = text(256, { minLength: 1, pattern: TOKEN });
 
 const header = object({ 'name!': headerName, 'value!': text(4096, { minLength: 1 }) });
-export const headerModifier = object({
+const headerModifier = object({
   set: described('Replace the header.', list(header, 16, ['name'])),
   add: described('Put a value behind those that the header has.', list(header, 16, ['name'])),
   remove: list({ type: 'string' }, 16),
 });
 
-export const isFor = (field: string, type: string) => `has(self.${field}) == (self.type == '${type}')`;
+const isFor = (field: string, type: string) => `has(self.${field}) == (self.type == '${type}')`;
 
 const pathModifier = object(
   {
@@ -47,16 +47,20 @@ const pathModifier = object(
   ),
 );
 
-export const backendFields = {
-  group: { ...group, default: '' },
-  kind: { ...kind, default: 'Service' },
+/** The fields that name an object, whose group and kind have these defaults. */
+export const referenceTo = (usualGroup: string, usualKind: string) => ({
+  group: { ...group, default: usualGroup },
+  kind: { ...kind, default: usualKind },
   'name!': objectName,
   namespace,
-  port,
-};
+});
+
+export const backendFields = { ...referenceTo('', 'Service'), port };
 export const needsPort = rules(
   rule("size(self.group) == 0 && self.kind == 'Service' ? has(self.port) : true", 'a Service needs a port'),
 );
+
+export const localReference = { 'group!': group, 'kind!': kind, 'name!': objectName };
 
 /** The field that belongs to each type of filter. */
 const FILTER_FIELDS: Readonly<Record<string, string>> = {
@@ -69,43 +73,53 @@ const FILTER_FIELDS: Readonly<Record<string, string>> = {
   CORS: 'cors',
 };
 
-const filter = object(
-  {
-    'type!': oneOf(Object.keys(FILTER_FIELDS)),
+/** A filter of the types that all routes know, and of those that have their field in `own`. */
+export function filterWith(own: Readonly<Record<string, Schema>>): Schema {
+  const fields: typeof own = {
     requestHeaderModifier: headerModifier,
     responseHeaderModifier: headerModifier,
-    requestMirror: object({
-      'backendRef!': object(backendFields, needsPort),
-      percent: integer(0, 100),
-      fraction: object({
-        'numerator!': integer(0, 2 ** 31 - 1),
-        denominator: integer(1, 2 ** 31 - 1, { default: 100 }),
-      }),
-    }),
-    requestRedirect: object({
-      scheme: oneOf(['http', 'https']),
-      hostname,
-      path: pathModifier,
-      port,
-      statusCode: { type: 'integer', enum: [301, 302, 303, 307, 308], default: 302 },
-    }),
-    urlRewrite: object({ hostname, path: pathModifier }),
-    extensionRef: object({ 'group!': group, 'kind!': kind, 'name!': objectName }),
-    cors: object({
-      allowOrigins: list(text(253, { minLength: 1 }), 64),
-      allowCredentials: flag,
-      allowMethods: list(oneOf([...METHODS, '*']), 9),
-      allowHeaders: list(headerName, 64),
-      exposeHeaders: list(headerName, 64),
-      maxAge: integer(1, 2 ** 31 - 1, { default: 5 }),
-    }),
-  },
-  rules(
-    ...Object.entries(FILTER_FIELDS).map(([type, field]) =>
-      rule(isFor(field, type), `${field} belongs to the type ${type}, and to no other`),
+    extensionRef: object(localReference),
+    ...own,
+  };
+  const known = Object.entries(FILTER_FIELDS).filter(([, field]) => field in fields);
+  return object(
+    { 'type!': oneOf(known.map(([type]) => type)), ...fields },
+    rules(
+      ...known.map(([type, field]) =>
+        rule(isFor(field, type), `${field} belongs to the type ${type}, and to no other`),
+      ),
     ),
-  ),
-);
+  );
+}
+
+const filter = filterWith({
+  requestMirror: object({
+    'backendRef!': object(backendFields, needsPort),
+    percent: integer(0, 100),
+    fraction: object({
+      'numerator!': integer(0, 2 ** 31 - 1),
+      denominator: integer(1, 2 ** 31 - 1, { default: 100 }),
+    }),
+  }),
+  requestRedirect: object({
+    scheme: oneOf(['http', 'https']),
+    hostname,
+    path: pathModifier,
+    port,
+    statusCode: { type: 'integer', enum: [301, 302, 303, 307, 308], default: 302 },
+  }),
+  urlRewrite: object({ hostname, path: pathModifier }),
+  cors: object({
+    allowOrigins: list(text(253, { minLength: 1 }), 64),
+    allowCredentials: flag,
+    allowMethods: list(oneOf([...METHODS, '*']), 9),
+    allowHeaders: list(headerName, 64),
+    exposeHeaders: list(headerName, 64),
+    maxAge: integer(1, 2 ** 31 - 1, { default: 5 }),
+  }),
+});
+
+export const weight = integer(0, 1_000_000, { default: 1 });
 
 export const valueMatch = (maxLength: number) =>
   object({
@@ -151,13 +165,7 @@ const routeRule = object(
     filters: list(filter, 16),
     backendRefs: described(
       'Services that share the requests by weight.',
-      list(
-        object(
-          { ...backendFields, weight: integer(0, 1_000_000, { default: 1 }), filters: list(filter, 16) },
-          needsPort,
-        ),
-        16,
-      ),
+      list(object({ ...backendFields, weight, filters: list(filter, 16) }, needsPort), 16),
     ),
     timeouts: object({ request: duration, backendRequest: duration }),
   },
@@ -169,18 +177,20 @@ const routeRule = object(
   ),
 );
 
-export const parentReference = object({
-  group: { ...group, default: GROUP },
-  kind: { ...kind, default: 'Gateway' },
-  'name!': objectName,
-  namespace,
-  sectionName,
-  port,
-});
+export const parentReference = object({ ...referenceTo(GROUP, 'Gateway'), sectionName, port });
+
+export const parentRefs = described(
+  'Gateways, or listeners of them, that the route is for.',
+  list(parentReference, 32),
+);
+export const hostnames = described(
+  'Names that the route is for; none: all of the listener.',
+  list(hostname, 16),
+);
 
 export const httpRouteSpec: Schema = object({
-  parentRefs: described('Gateways, or listeners of them, that the route is for.', list(parentReference, 32)),
-  hostnames: described('Names that the route is for; none: all of the listener.', list(hostname, 16)),
+  parentRefs,
+  hostnames,
   rules: {
     ...list(routeRule, 16),
     minItems: 1,

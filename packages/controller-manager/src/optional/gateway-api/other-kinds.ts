@@ -1,22 +1,21 @@
 /** Specs of the kinds beside Gateway and HTTPRoute. */
 import {
   backendFields,
-  headerModifier,
-  isFor,
+  filterWith,
+  hostnames,
+  localReference,
   needsPort,
-  parentReference,
+  parentRefs,
   valueMatch,
+  weight,
 } from './http-route.ts';
 import {
   described,
-  group,
   hostname,
   integer,
-  kind,
   list,
   map,
   object,
-  objectName,
   oneOf,
   rule,
   rules,
@@ -25,34 +24,9 @@ import {
   text,
 } from './schema.ts';
 
-const parentRefs = described(
-  'Gateways, or listeners of them, that the route is for.',
-  list(parentReference, 32),
-);
-const weight = integer(0, 1_000_000, { default: 1 });
-
-/** The field that belongs to each type of a GRPCRoute's filters. */
-const FILTER_FIELDS: Readonly<Record<string, string>> = {
-  RequestHeaderModifier: 'requestHeaderModifier',
-  ResponseHeaderModifier: 'responseHeaderModifier',
-  RequestMirror: 'requestMirror',
-  ExtensionRef: 'extensionRef',
-};
-
-const filter = object(
-  {
-    'type!': oneOf(Object.keys(FILTER_FIELDS)),
-    requestHeaderModifier: headerModifier,
-    responseHeaderModifier: headerModifier,
-    requestMirror: object({ 'backendRef!': object(backendFields, needsPort), percent: integer(0, 100) }),
-    extensionRef: object({ 'group!': group, 'kind!': kind, 'name!': objectName }),
-  },
-  rules(
-    ...Object.entries(FILTER_FIELDS).map(([type, field]) =>
-      rule(isFor(field, type), `${field} belongs to the type ${type}, and to no other`),
-    ),
-  ),
-);
+const filter = filterWith({
+  requestMirror: object({ 'backendRef!': object(backendFields, needsPort), percent: integer(0, 100) }),
+});
 
 const grpcMatch = object({
   method: object(
@@ -68,7 +42,7 @@ const grpcMatch = object({
 
 export const grpcRouteSpec: Schema = object({
   parentRefs,
-  hostnames: described('Names that the route is for; none: all of the listener.', list(hostname, 16)),
+  hostnames,
   rules: list(
     object({
       name: sectionName,
@@ -100,8 +74,6 @@ export const tlsRouteSpec: Schema = object({
   ),
   'rules!': streamRules,
 });
-
-const localReference = { 'group!': group, 'kind!': kind, 'name!': objectName };
 
 export const backendTlsPolicySpec: Schema = object({
   'targetRefs!': described(

@@ -5,7 +5,6 @@ import { gatewayApiInstaller } from './controller.ts';
 export const gatewayApi: readonly Registration[] = [
   {
     name: 'gateway-api-installer',
-    component: 'gateway-api-installer',
     ownRole: 'system:controller:gateway-api-installer',
     make: (deps, { flags }) => (flags['gateway-api'] ? gatewayApiInstaller(deps) : undefined),
   },

@@ -40,8 +40,7 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
         made.push({ name: wanted.name, resourceClaimName: claim.metadata.name });
       } catch (error) {
         const message = `PodResourceClaim ${wanted.name}: ${errorMessage(error)}`;
-        const regarding = { apiVersion: 'v1', kind: 'Pod', metadata: pod.metadata };
-        events.event(regarding, 'Warning', 'FailedResourceClaimCreation', message);
+        events.event(pod, 'Warning', 'FailedResourceClaimCreation', message);
         throw error;
       }
     }

@@ -117,12 +117,7 @@ export function deviceTaintEvictionController(
     return [...(device?.taints ?? []), ...taintsByRules(rules?.list() ?? [], place)];
   }
 
-  function tell({ metadata }: CachedPod, message: string): void {
-    events.event(
-      { apiVersion: 'v1', kind: 'Pod', metadata },
-      'Normal',
-      'DeviceTaintManagerEviction',
-      message,
-    );
+  function tell(pod: CachedPod, message: string): void {
+    events.event(pod, 'Normal', 'DeviceTaintManagerEviction', message);
   }
 }
