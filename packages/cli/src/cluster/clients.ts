@@ -14,11 +14,12 @@ export function adminKubeconfig({ folder, plan }: DriverLab): string {
   return folder.kubeconfig;
 }
 
-/** A client of the API as the lab's administrator. */
-export async function adminClient(lab: DriverLab): Promise<KubeClient> {
+/** A client of the API as the lab's administrator. With `using`, it is closed at the end of the block. */
+export async function adminClient(lab: DriverLab): Promise<KubeClient & Disposable> {
   const { createClient, loadKubeconfig } = await import('@kubelab/client');
   const config = await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' });
-  return createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
+  const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
+  return Object.assign(client, { [Symbol.dispose]: () => client.close() });
 }
 
 /** Where the lab's store is reached from this machine, and the files of its administrator. */

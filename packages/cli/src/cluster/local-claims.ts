@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { isStatus, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
+import { ignoring, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { adminClient } from './clients.ts';
@@ -97,16 +97,12 @@ export async function deleteClaims(client: KubeClient, volumes: readonly Persist
   // The name that a released volume remembers may be that of another claim by now.
   for (const { spec } of volumes.filter(({ status }) => status?.phase === 'Bound')) {
     const { namespace, name = '' } = spec?.claimRef ?? {};
-    await client.delete(PersistentVolumeClaim, { namespace, name }).catch(ignoreGone);
+    await client.delete(PersistentVolumeClaim, { namespace, name }).catch(ignoring('NotFound'));
   }
 }
 
 /** For a node that is gone, which can no longer remove their folders. */
 export async function deleteVolumes(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
   for (const { metadata } of volumes)
-    await client.delete(PersistentVolume, { name: metadata.name }).catch(ignoreGone);
-}
-
-function ignoreGone(error: unknown): void {
-  if (!isStatus(error, 'NotFound')) throw error;
+    await client.delete(PersistentVolume, { name: metadata.name }).catch(ignoring('NotFound'));
 }

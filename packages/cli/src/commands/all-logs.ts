@@ -31,24 +31,20 @@ const LOOK_MS = 2000;
 
 /** Prints the logs of all matching pods in order of time, including pods that are already removed. */
 export async function printAllLogs(lab: OpenLab, options: AllLogsOptions): Promise<void> {
-  const client = await adminClient(lab);
-  try {
-    const startedAt = new Date().toISOString();
-    const runs = await runsOf(client, options);
-    const past = [
-      ...runs.flatMap((run) => [
-        ...(run.restarts > 0 ? [linesOf(lab, run, { previous: 'true', ...since(options) })] : []),
-        linesOf(lab, run, since(options)),
-      ]),
-      ...(await removedLogs(lab, client, options)),
-    ];
-    // When logs are followed, later lines are printed by the part that follows them.
-    const isOver = (line: LogLine) => options.follow && !isBefore(line, { time: startedAt, text: '' });
-    for await (const line of mergeByTime(past)) if (!isOver(line)) print(line);
-    if (options.follow) await followAll(lab, client, options, startedAt);
-  } finally {
-    client.close();
-  }
+  using client = await adminClient(lab);
+  const startedAt = new Date().toISOString();
+  const runs = await runsOf(client, options);
+  const past = [
+    ...runs.flatMap((run) => [
+      ...(run.restarts > 0 ? [linesOf(lab, run, { previous: 'true', ...since(options) })] : []),
+      linesOf(lab, run, since(options)),
+    ]),
+    ...(await removedLogs(lab, client, options)),
+  ];
+  // When logs are followed, later lines are printed by the part that follows them.
+  const isOver = (line: LogLine) => options.follow && !isBefore(line, { time: startedAt, text: '' });
+  for await (const line of mergeByTime(past)) if (!isOver(line)) print(line);
+  if (options.follow) await followAll(lab, client, options, startedAt);
 }
 
 interface Run {

@@ -64,12 +64,8 @@ export const backup = defineCommand({
 
 /** A backup only needs the store, so it is made also while the API is down. */
 async function leftOut(lab: OpenLab): Promise<string[]> {
-  const client = await adminClient(lab);
+  using client = await adminClient(lab);
   const unknown = ['static pods and the data of your own volumes, if there are any: the API does not answer'];
-  try {
-    const asked = leftOutOfBackup(client).catch(() => unknown);
-    return await Promise.race([asked, delay(ANSWER_MS, unknown, { ref: false })]);
-  } finally {
-    client.close();
-  }
+  const asked = leftOutOfBackup(client).catch(() => unknown);
+  return await Promise.race([asked, delay(ANSWER_MS, unknown, { ref: false })]);
 }

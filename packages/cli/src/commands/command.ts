@@ -13,8 +13,6 @@ export interface CommandSpec<S extends FlagSpecs> {
   readonly flags: S;
   /** The least and the greatest number of words beside the flags. */
   readonly words?: readonly [number, number];
-  /** Whether everything after `--` is passed on to another program. */
-  readonly passesOn?: boolean;
   run(input: CommandInput<S>): Promise<number>;
 }
 

@@ -41,15 +41,11 @@ export const demo = defineCommand({
       return 0;
     }
     const lab = await openLab(flags.name);
-    const client = await adminClient(lab);
-    try {
-      const waitMs = flags.wait ?? WAIT_MS;
-      await awaitApi(client, lab, waitMs);
-      await (flags.remove ? remove(client, waitMs) : start(client, lab.plan, waitMs));
-      return 0;
-    } finally {
-      client.close();
-    }
+    using client = await adminClient(lab);
+    const waitMs = flags.wait ?? WAIT_MS;
+    await awaitApi(client, lab, waitMs);
+    await (flags.remove ? remove(client, waitMs) : start(client, lab.plan, waitMs));
+    return 0;
   },
 });
 

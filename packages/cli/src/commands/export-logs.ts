@@ -3,6 +3,7 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { finished } from 'node:stream/promises';
+import type { Pod } from '@kubelab/api';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { readApiText } from '@kubelab/lab/api';
 import type { MemberPlan } from '@kubelab/lab/core/plan';
@@ -10,17 +11,6 @@ import { type OpenLab, openLab } from '@kubelab/lab/open';
 import { MEMBERS_SCHEDULER } from '@kubelab/supervisor/core/member-pods';
 import { gatherView } from '../status/gather.ts';
 import { defineCommand } from './command.ts';
-
-interface PodList {
-  readonly items: readonly {
-    readonly metadata: { readonly name: string; readonly namespace: string };
-    readonly spec: {
-      readonly nodeName?: string;
-      readonly containers: readonly { readonly name: string }[];
-      readonly initContainers?: readonly { readonly name: string }[];
-    };
-  }[];
-}
 
 /** The API resources to save, by file name. */
 const OBJECTS: Readonly<Record<string, string>> = {
@@ -90,11 +80,11 @@ async function writePodLogs(
 ): Promise<void> {
   // The logs of members are written by themselves.
   const others = `fieldSelector=${encodeURIComponent(`spec.schedulerName!=${MEMBERS_SCHEDULER}`)}`;
-  const { items } = JSON.parse(await readApiText(lab, `/api/v1/pods?${others}`)) as PodList;
+  const { items } = JSON.parse(await readApiText(lab, `/api/v1/pods?${others}`)) as { items: Pod[] };
   for (const { metadata, spec } of items) {
     // It waits to be scheduled.
     if (spec.nodeName === undefined) continue;
-    const { namespace, name } = metadata;
+    const { namespace = '', name } = metadata;
     for (const container of [...(spec.initContainers ?? []), ...spec.containers]) {
       await attempt(`${namespace}/${name}/${container.name}`, async () => {
         const query = `container=${encodeURIComponent(container.name)}&timestamps=true`;

@@ -1,5 +1,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { StorageClass } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { clocksOfLab } from '@kubelab/lab/core/timings';
 import { type OpenLab, openLab } from '@kubelab/lab/open';
@@ -28,30 +30,26 @@ export const exportObjects = defineCommand({
   async run({ flags, words: [folder = ''] }) {
     const lab = await openLab(flags.name);
     await requireEmpty(folder);
-    const client = await adminClient(lab);
-    try {
-      const { found, failures } = await readUsersObjects(client);
-      const defaults = await defaultsOf(lab, client);
-      const isWanted = ({ object }: { object: Manifest }) => flags.secrets || object.kind !== 'Secret';
-      const wanted = found.filter(isWanted);
-      for (const { object, resource } of wanted)
-        await write(join(folder, fileOf(object, resource)), portable(object, defaults));
-      for (const failure of failures) process.stderr.write(`left out: ${failure}\n`);
-      for (const notice of wanted.flatMap(({ object }) => boundToLab(object) ?? []))
-        process.stderr.write(`${notice}\n`);
-      const hasDefinitions = wanted.some(({ object }) => object.kind === 'CustomResourceDefinition');
-      process.stdout.write(
-        [
-          `${wanted.length} ${wanted.length === 1 ? 'object' : 'objects'} of lab "${lab.plan.name}" are in ${folder}`,
-          secretsLine(flags.secrets, found.length - wanted.length),
-          ...(wanted.length === 0 ? [] : ['', ...applyLines(folder, hasDefinitions)]),
-          '',
-        ].join('\n'),
-      );
-      return failures.length === 0 ? 0 : 1;
-    } finally {
-      client.close();
-    }
+    using client = await adminClient(lab);
+    const { found, failures } = await readUsersObjects(client);
+    const defaults = await defaultsOf(lab, client);
+    const isWanted = ({ object }: { object: Manifest }) => flags.secrets || object.kind !== 'Secret';
+    const wanted = found.filter(isWanted);
+    for (const { object, resource } of wanted)
+      await write(join(folder, fileOf(object, resource)), portable(object, defaults));
+    for (const failure of failures) process.stderr.write(`left out: ${failure}\n`);
+    for (const notice of wanted.flatMap(({ object }) => boundToLab(object) ?? []))
+      process.stderr.write(`${notice}\n`);
+    const hasDefinitions = wanted.some(({ object }) => object.kind === 'CustomResourceDefinition');
+    process.stdout.write(
+      [
+        `${wanted.length} ${wanted.length === 1 ? 'object' : 'objects'} of lab "${lab.plan.name}" are in ${folder}`,
+        secretsLine(flags.secrets, found.length - wanted.length),
+        ...(wanted.length === 0 ? [] : ['', ...applyLines(folder, hasDefinitions)]),
+        '',
+      ].join('\n'),
+    );
+    return failures.length === 0 ? 0 : 1;
   },
 });
 
@@ -64,18 +62,12 @@ async function requireEmpty(folder: string): Promise<void> {
   if (entries.length > 0) throw new UsageError(`${folder} is not empty`, 'choose a new folder');
 }
 
-async function defaultsOf(
-  lab: OpenLab,
-  client: Awaited<ReturnType<typeof adminClient>>,
-): Promise<LabDefaults> {
-  const { items } = await client.raw<{ readonly items: readonly Manifest[] }>(
-    'get',
-    '/apis/storage.k8s.io/v1/storageclasses',
-  );
+async function defaultsOf(lab: OpenLab, client: KubeClient): Promise<LabDefaults> {
+  const { items } = await client.list(StorageClass);
+  const standard = items.find(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS] === 'true');
   const clocks = clocksOfLab(lab.plan);
   return {
-    storageClass: items.find(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS] === 'true')?.metadata
-      .name,
+    storageClass: standard?.metadata.name,
     tolerationSeconds: [clocks.notReadyToleration, clocks.unreachableToleration],
   };
 }

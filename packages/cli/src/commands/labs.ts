@@ -62,15 +62,7 @@ function table(rows: readonly LabRow[]): string {
     ['NAME', 'DRIVER', 'STATE', 'NODES', 'SERVER'],
     ...rows.map((row) => [row.name, row.driver, row.state, String(row.nodes), row.server]),
   ];
-  const widths =
-    cells[0]?.map((_, column) => Math.max(...cells.map((line) => (line[column] ?? '').length))) ?? [];
-  return cells
-    .map(
-      (line) =>
-        `${line
-          .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-          .join('   ')
-          .trimEnd()}\n`,
-    )
-    .join('');
+  const widthOf = (column: number) => Math.max(...cells.map((line) => (line[column] ?? '').length));
+  const padded = (line: string[]) => line.map((cell, column) => cell.padEnd(widthOf(column))).join('   ');
+  return cells.map((line) => `${padded(line).trimEnd()}\n`).join('');
 }

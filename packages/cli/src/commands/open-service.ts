@@ -33,48 +33,44 @@ const TRY_MS = 1000;
 /** Prints how this machine reaches a Service, best way first. If there is no way, it forwards a port and stays until it is interrupted. */
 export async function openService(lab: DriverLab, request: ServiceRequest): Promise<number> {
   const wanted = parseService(request.word, request.namespace);
-  const client = await adminClient(lab);
-  try {
-    const service = await getService(client, wanted);
-    const port = choosePort(service, wanted.port);
-    if (!request.forward) {
-      const { namespace } = wanted;
-      const [{ items: ingresses }, { items: nodes }] = await Promise.all([
-        client.list(Ingress, { namespace }),
-        client.list(Node),
-      ]);
-      const published = membersOf(lab.plan, 'lb')[0]?.published;
-      const webPorts =
-        published?.web === undefined || published.webTls === undefined
-          ? undefined
-          : { plain: published.web, tls: published.webTls };
-      const ways = await reachableOf(waysTo(service, port, { ingresses, nodes, webPorts }));
-      const width = Math.max(...ways.map(({ address }) => address.length));
-      for (const { address, by } of ways) process.stdout.write(`${address.padEnd(width)}  ${by}\n`);
-      const url = ways.find(({ address }) => address.startsWith('http'))?.address;
-      if (url !== undefined) request.onAddress(url);
-      if (ways.length > 0) return 0;
-    }
-    if (lab.plan.driver === 'hollow')
-      throw new Error('pods of hollow nodes have no processes: nothing answers for the Service');
-    if (port.protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
-    // Reports a Service without endpoints now rather than with the first connection.
-    await chooseEndpoint(client, service, port);
-    const forward = await openForward(
-      lab,
-      request.localPort,
-      () => chooseEndpoint(client, service, port),
-      (message) => process.stderr.write(`${message}\n`),
-    );
-    const address = addressOf(port, '127.0.0.1', forward.port);
-    process.stdout.write(`${address}  forwarded until you press Ctrl+C\n`);
-    if (address.startsWith('http')) request.onAddress(address);
-    await interrupted();
-    forward.close();
-    return 0;
-  } finally {
-    client.close();
+  using client = await adminClient(lab);
+  const service = await getService(client, wanted);
+  const port = choosePort(service, wanted.port);
+  if (!request.forward) {
+    const { namespace } = wanted;
+    const [{ items: ingresses }, { items: nodes }] = await Promise.all([
+      client.list(Ingress, { namespace }),
+      client.list(Node),
+    ]);
+    const published = membersOf(lab.plan, 'lb')[0]?.published;
+    const webPorts =
+      published?.web === undefined || published.webTls === undefined
+        ? undefined
+        : { plain: published.web, tls: published.webTls };
+    const ways = await reachableOf(waysTo(service, port, { ingresses, nodes, webPorts }));
+    const width = Math.max(...ways.map(({ address }) => address.length));
+    for (const { address, by } of ways) process.stdout.write(`${address.padEnd(width)}  ${by}\n`);
+    const url = ways.find(({ address }) => address.startsWith('http'))?.address;
+    if (url !== undefined) request.onAddress(url);
+    if (ways.length > 0) return 0;
   }
+  if (lab.plan.driver === 'hollow')
+    throw new Error('pods of hollow nodes have no processes: nothing answers for the Service');
+  if (port.protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
+  // Reports a Service without endpoints now rather than with the first connection.
+  await chooseEndpoint(client, service, port);
+  const forward = await openForward(
+    lab,
+    request.localPort,
+    () => chooseEndpoint(client, service, port),
+    (message) => process.stderr.write(`${message}\n`),
+  );
+  const address = addressOf(port, '127.0.0.1', forward.port);
+  process.stdout.write(`${address}  forwarded until you press Ctrl+C\n`);
+  if (address.startsWith('http')) request.onAddress(address);
+  await interrupted();
+  forward.close();
+  return 0;
 }
 
 interface ServiceName {

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { isStatus, Node, type PersistentVolume, Pod } from '@kubelab/api';
+import { ignoring, Node, type PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { hostedBy } from '@kubelab/lab/core/control-plane-pods';
@@ -65,7 +65,7 @@ export const remove = defineCommand({
       });
       await recordMarks({ folder: lab.folder, plan });
       await writeClaim(claimOf(lab.folder.path, plan));
-      await client.delete(Node, { name: node.name }).catch(ignoreGone);
+      await client.delete(Node, { name: node.name }).catch(ignoring('NotFound'));
     } finally {
       client.close();
     }
@@ -108,7 +108,7 @@ async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Pro
     if (!nodes.some(({ metadata }) => metadata.name === name)) return false;
     await deleteVolumes(client, await vacate(client, name, flags));
     await releaseLink(client, name);
-    await client.delete(Node, { name }).catch(ignoreGone);
+    await client.delete(Node, { name }).catch(ignoring('NotFound'));
   } finally {
     client.close();
   }
@@ -123,7 +123,7 @@ async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Pro
 async function drain(client: KubeClient, node: string, timeoutMs: number): Promise<void> {
   await client
     .patch(Node, { name: node }, { spec: { unschedulable: true } }, { type: 'merge' })
-    .catch(ignoreGone);
+    .catch(ignoring('NotFound'));
   const endMs = performance.now() + timeoutMs;
   for (;;) {
     const pods = (await client.list(Pod)).items.filter((pod) => pod.spec.nodeName === node && isMovable(pod));
@@ -139,9 +139,7 @@ async function drain(client: KubeClient, node: string, timeoutMs: number): Promi
       await client
         .createSubresource(Pod, ref, 'eviction', { apiVersion: 'policy/v1', kind: 'Eviction', metadata: ref })
         // A disruption budget refuses the eviction for now.
-        .catch((error: unknown) => {
-          if (!isStatus(error, 'TooManyRequests')) ignoreGone(error);
-        });
+        .catch(ignoring('NotFound', 'TooManyRequests'));
     }
     await delay(DRAIN_POLL_MS);
   }
@@ -151,8 +149,4 @@ function isMovable({ metadata }: Pod): boolean {
   const owners = metadata.ownerReferences ?? [];
   const isMirror = metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
   return !isMirror && !owners.some(({ kind }) => kind === 'DaemonSet');
-}
-
-function ignoreGone(error: unknown): void {
-  if (!isStatus(error, 'NotFound')) throw error;
 }

@@ -81,33 +81,25 @@ function randomText(length: number): string {
 }
 
 async function list(lab: OpenLab): Promise<string> {
-  const client = await adminClient(lab);
-  try {
-    const { items } = await client.list(Secret, { namespace: NAMESPACE, fieldSelector: `type=${TYPE}` });
-    const rows = items.map(({ data = {} }) => {
-      const field = (name: string) => Buffer.from(data[name] ?? '', 'base64').toString();
-      return [field('token-id'), field('expiration') || '<forever>', field('description') || '<none>'];
-    });
-    return [['TOKEN ID', 'EXPIRES', 'DESCRIPTION'], ...rows]
-      .map(([id = '', expires = '', text = '']) => `${id.padEnd(11)}${expires.padEnd(23)}${text}\n`)
-      .join('');
-  } finally {
-    client.close();
-  }
+  using client = await adminClient(lab);
+  const { items } = await client.list(Secret, { namespace: NAMESPACE, fieldSelector: `type=${TYPE}` });
+  const rows = items.map(({ data = {} }) => {
+    const field = (name: string) => Buffer.from(data[name] ?? '', 'base64').toString();
+    return [field('token-id'), field('expiration') || '<forever>', field('description') || '<none>'];
+  });
+  return [['TOKEN ID', 'EXPIRES', 'DESCRIPTION'], ...rows]
+    .map(([id = '', expires = '', text = '']) => `${id.padEnd(11)}${expires.padEnd(23)}${text}\n`)
+    .join('');
 }
 
 async function remove(lab: OpenLab, text: string | undefined): Promise<void> {
   const id = text === undefined ? undefined : (parseToken(text)?.id ?? text);
   if (id === undefined || !/^[a-z0-9]{6}$/.test(id))
     throw new UsageError('which token?', '"kubelab token list" shows the ids');
-  const client = await adminClient(lab);
-  try {
-    await client
-      .delete(Secret, { name: `bootstrap-token-${id}`, namespace: NAMESPACE })
-      .catch((error: unknown) => {
-        throw isStatus(error, 'NotFound') ? new UsageError(`there is no bootstrap token "${id}"`) : error;
-      });
-  } finally {
-    client.close();
-  }
+  using client = await adminClient(lab);
+  await client
+    .delete(Secret, { name: `bootstrap-token-${id}`, namespace: NAMESPACE })
+    .catch((error: unknown) => {
+      throw isStatus(error, 'NotFound') ? new UsageError(`there is no bootstrap token "${id}"`) : error;
+    });
 }

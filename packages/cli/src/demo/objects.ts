@@ -2,8 +2,8 @@ import {
   ConfigMap,
   Deployment,
   getCondition,
+  ignoring,
   Ingress,
-  isStatus,
   Namespace,
   Node,
   PersistentVolumeClaim,
@@ -51,9 +51,7 @@ export async function removeDemo(client: KubeClient): Promise<string | undefined
   const [pods, alive] = await Promise.all([client.list(Pod, { namespace }), readyNodes(client)]);
   // A dead node cannot report that its pods have ended, so they would keep the namespace until it returns.
   for (const { metadata } of pods.items.filter(({ spec }) => !alive.has(spec.nodeName ?? ''))) {
-    await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch((error: unknown) => {
-      if (!isStatus(error, 'NotFound')) throw error;
-    });
+    await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch(ignoring('NotFound'));
   }
   return pods.items.length > 0 ? 'its pods are ending' : `the namespace ${namespace} is being deleted`;
 }

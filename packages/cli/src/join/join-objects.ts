@@ -4,7 +4,7 @@ import {
   ClusterRole,
   ClusterRoleBinding,
   ConfigMap,
-  isStatus,
+  ignoring,
   type KubeObject,
   type NewObject,
   type ResourceType,
@@ -141,9 +141,7 @@ async function ensure<T extends KubeObject>(
   type: ResourceType<T>,
   object: NewObject<T>,
 ): Promise<void> {
-  await client.create(type, object).catch((error: unknown) => {
-    if (!isStatus(error, 'AlreadyExists')) throw error;
-  });
+  await client.create(type, object).catch(ignoring('AlreadyExists'));
 }
 
 /** Other keys of the ConfigMap are kept, such as the signatures of the bootstrap signer. */

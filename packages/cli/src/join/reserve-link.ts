@@ -1,4 +1,4 @@
-import { ConfigMap, isStatus } from '@kubelab/api';
+import { ConfigMap, ignoring, isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { realRandom } from '@kubelab/component-base';
 import { freeNodeAddress, JOIN_LINKS, type NodeLink, parseLinks, VNI_MAX } from '@kubelab/lab/core/joining';
@@ -41,8 +41,6 @@ export async function reserveLink(
 export async function releaseLink(client: KubeClient, node: string): Promise<void> {
   await client
     .patch(ConfigMap, PLACE, { data: { [node]: null } }, { type: 'merge' })
-    .catch((error: unknown) => {
-      // No node has ever joined this lab.
-      if (!isStatus(error, 'NotFound')) throw error;
-    });
+    // No node has ever joined a lab that lacks the ConfigMap.
+    .catch(ignoring('NotFound'));
 }
