@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { IngressClass, isStatus } from '@kubelab/api';
+import { ignoring, IngressClass } from '@kubelab/api';
 import {
   createClient,
   createInformerFactory,
@@ -92,9 +92,6 @@ function parsePorts(text: string | undefined): IngressServerOptions['publishedPo
 
 async function ensureClass(client: KubeClient, name: string): Promise<void> {
   const annotations = { 'ingressclass.kubernetes.io/is-default-class': 'true' };
-  try {
-    await client.create(IngressClass, { metadata: { name, annotations }, spec: { controller: CONTROLLER } });
-  } catch (error) {
-    if (!isStatus(error, 'AlreadyExists')) throw error;
-  }
+  const ingressClass = { metadata: { name, annotations }, spec: { controller: CONTROLLER } };
+  await client.create(IngressClass, ingressClass).catch(ignoring('AlreadyExists'));
 }

@@ -66,10 +66,7 @@ export function membersOf(conf: ConfState): NodeId[] {
 
 /** Why a change cannot be applied to a configuration. */
 export class ConfChangeError extends Error {
-  constructor(message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = 'ConfChangeError';
-  }
+  override readonly name = 'ConfChangeError';
 }
 
 /** The configuration after `change`. Throws `ConfChangeError` when it does not fit: nothing is half done. */

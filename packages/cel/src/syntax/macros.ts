@@ -61,16 +61,14 @@ const exists: Make = ([predicate], _args, at) => ({
   step: call('_||_', at, accumulated(at), given(predicate)),
 });
 
+const add = (value: Expression, at: number) => call('_+_', at, accumulated(at), value);
+const onlyIf = (predicate: Expression | undefined, step: Expression, at: number) =>
+  call('_?_:_', at, given(predicate), step, accumulated(at));
+
 const existsOne: Make = ([predicate], _args, at) => ({
   start: literal(0n, at),
   condition: literal(true, at),
-  step: call(
-    '_?_:_',
-    at,
-    given(predicate),
-    call('_+_', at, accumulated(at), literal(1n, at)),
-    accumulated(at),
-  ),
+  step: onlyIf(predicate, add(literal(1n, at), at), at),
   result: call('_==_', at, accumulated(at), literal(1n, at)),
 });
 
@@ -88,14 +86,12 @@ function collect(
           ? { kind: 'list', position: at, items: [] }
           : { kind: 'map', position: at, entries: [] },
       condition: literal(true, at),
-      step: rest.length === 1 ? step : call('_?_:_', at, given(rest[0]), step, accumulated(at)),
+      step: rest.length === 1 ? step : onlyIf(rest[0], step, at),
     };
   };
 }
 
-const toList = collect('list', (transform, _args, at) =>
-  call('_+_', at, accumulated(at), single(transform, at)),
-);
+const toList = collect('list', (transform, _args, at) => add(single(transform, at), at));
 const toMap = collect('map', (transform, args, at) =>
   call('cel.@mapInsert', at, accumulated(at), given(args[0]), transform),
 );
@@ -106,13 +102,7 @@ const toMapEntry = collect('map', (transform, _args, at) =>
 const filter: Make = ([predicate], args, at) => ({
   start: { kind: 'list', position: at, items: [] },
   condition: literal(true, at),
-  step: call(
-    '_?_:_',
-    at,
-    given(predicate),
-    call('_+_', at, accumulated(at), single(given(args[0]), at)),
-    accumulated(at),
-  ),
+  step: onlyIf(predicate, add(single(given(args[0]), at), at), at),
 });
 
 const MACROS: Readonly<Record<string, Make>> = {

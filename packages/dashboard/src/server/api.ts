@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import type { Agent } from 'node:https';
 import { lookupOnce } from '@kubelab/component-base/lookup';
@@ -36,16 +35,6 @@ export class Api {
 
   constructor(options: ApiOptions) {
     this.#options = options;
-  }
-
-  static async fromFiles(
-    options: Omit<ApiOptions, 'ca' | 'cert' | 'key'>,
-    files: { readonly ca: string; readonly cert: string; readonly key: string },
-  ): Promise<Api> {
-    const [ca, cert, key] = await Promise.all(
-      [files.ca, files.cert, files.key].map((path) => readFile(path, 'utf8')),
-    );
-    return new Api({ ...options, ca: ca ?? '', cert: cert ?? '', key: key ?? '' });
   }
 
   /** The options of a WebSocket to the current API server. */

@@ -25,20 +25,10 @@ export class Control {
 
   send(method: string, path: string): Promise<IncomingMessage> {
     const { ca, cert, key } = this.#options;
-    this.#agent ??= new (https().Agent)({ keepAlive: true, ca, cert, key });
-    const agent = this.#agent;
+    const agent = (this.#agent ??= new (https().Agent)({ keepAlive: true, ca, cert, key }));
+    const { hostname: host, port } = this.#url;
     return new Promise((resolve, reject) => {
-      const outgoing = https().request(
-        {
-          host: this.#url.hostname,
-          port: this.#url.port,
-          method,
-          path,
-          agent,
-          timeout: ANSWER_MS,
-        },
-        resolve,
-      );
+      const outgoing = https().request({ host, port, method, path, agent, timeout: ANSWER_MS }, resolve);
       outgoing.once('timeout', () => outgoing.destroy(new Error('the control service does not answer')));
       outgoing.once('error', reject);
       outgoing.end();

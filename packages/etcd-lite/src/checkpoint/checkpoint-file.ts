@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { assert, type Disk, type DiskFile } from '@kubelab/component-base';
+import type { Disk, DiskFile } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import type { KeyVersion } from '../core/mvcc/key-version.ts';
 import { encodeFrame, FRAME_HEADER_BYTES, frameAt, frameLength } from '../wal/frame.ts';
 import { FrameBuffer } from '../wal/frame-buffer.ts';
 import { hex16 } from '../wal/segment.ts';
-import { type CheckpointRecord, checkpointRecordCodec, type WireSnapshotMetadata } from '../wire.ts';
+import { type CheckpointRecord, checkpointRecordCodec } from '../wire.ts';
 import { versionsFrame } from './versions-frame.ts';
 
 /** A record to write: versions as they are in the store, or any other part of the state. */
@@ -151,15 +151,6 @@ export async function* readCheckpoint(
   } finally {
     await file.close();
   }
-}
-
-/** Reads only the metadata of a checkpoint. */
-export async function checkpointMetadata(disk: Disk, path: string): Promise<WireSnapshotMetadata> {
-  for await (const { record } of readCheckpoint(disk, path)) {
-    assert(record.header !== null, 'CKPT-1', path);
-    return record.header.metadata;
-  }
-  throw new CheckpointDamagedError(path, 0, 'the file is empty');
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {

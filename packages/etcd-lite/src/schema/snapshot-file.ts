@@ -4,10 +4,7 @@ import { DatabaseReader } from '../bbolt/reader.ts';
 
 /** The file is not the snapshot that was saved. The message says what is wrong, where, and what to do. */
 export class SnapshotRefusedError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'SnapshotRefusedError';
-  }
+  override readonly name = 'SnapshotRefusedError';
 }
 
 export interface SnapshotFile {

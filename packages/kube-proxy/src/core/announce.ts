@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Node, Service } from '@kubelab/api';
+import { isConditionTrue, type Node, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 
 /** A load balancer's address. If only nodes with an endpoint may announce it, they are listed. */
@@ -47,7 +47,7 @@ export function announcedBy(
 }
 
 function isReady({ status }: DeepReadonly<Node>): boolean {
-  return status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
+  return isConditionTrue(status?.conditions, 'Ready');
 }
 
 function weight(address: string, node: string): string {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostPort } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
-import type { ServicePort, Target } from './services.ts';
+import { distinctTargets, type ServicePort, type Target } from './services.ts';
 
 /** Chains of the tables `nat` and `filter` under upstream's names, with their rules in order. */
 export interface IptablesRules {
@@ -46,7 +46,7 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
     const name = shortHash(port.id);
     const is = (address: string, number: number) =>
       `-d ${address}/${hostBits(address)} -p ${protocol} -m ${protocol} --dport ${number}`;
-    for (const target of unique([...internal, ...external, ...everywhere]))
+    for (const target of distinctTargets([...internal, ...external, ...everywhere]))
       nat.set(endpointChain(name, target), endpointRules(target, port, name, settings));
     if (internal.length > 0)
       nat.set(`KUBE-SVC-${name}`, [`! -s ${clusterCidr} ${TO_MARK}`, ...spread(internal, name, port)]);
@@ -192,10 +192,6 @@ function hostBits(address: string): number {
 
 function endpointChain(name: string, { address, port }: Target): string {
   return `KUBE-SEP-${shortHash(`${name}/${address}:${port}`)}`;
-}
-
-function unique(targets: readonly Target[]): Target[] {
-  return [...new Map(targets.map((target) => [`${target.address}:${target.port}`, target])).values()];
 }
 
 /** A chain's name has at most 28 characters. */

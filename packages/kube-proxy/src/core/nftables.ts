@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
 import type { MapSpec, RuleSet } from './ruleset.ts';
-import type { ServicePort, Target } from './services.ts';
+import { distinctTargets, type ServicePort, type Target } from './services.ts';
 
 /** Upstream's name of its table. */
 export const TABLE = 'ip kube-proxy';
@@ -93,7 +93,7 @@ function compilePort(port: ServicePort, settings: ProxySettings): PortRules {
   const refusedAddresses: string[] = [];
   const refusedNodePorts: string[] = [];
   const name = shortHash(port.id);
-  const targets = unique([...port.internal, ...port.external, ...port.everywhere]);
+  const targets = distinctTargets([...port.internal, ...port.external, ...port.everywhere]);
   for (const target of targets) addTarget(chains, sets, name, target, port, settings);
   const key = `${port.protocol} . ${port.port}`;
   if (port.internal.length > 0) chains.set(`svc-${name}`, serviceRules(port, name, settings));
@@ -265,10 +265,6 @@ function affinitySet(name: string, { address, port }: Target, seconds: number): 
 /** Names have no colons. */
 function nameOf(address: string): string {
   return address.replaceAll(':', '.');
-}
-
-function unique(targets: readonly Target[]): Target[] {
-  return [...new Map(targets.map((target) => [`${target.address}:${target.port}`, target])).values()];
 }
 
 /** The length of chain names is limited. 40 bits are enough for the Services of one cluster. */

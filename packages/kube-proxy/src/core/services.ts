@@ -258,3 +258,7 @@ export function healthChecks(
     return [{ port, namespace, name, localEndpoints: Math.max(countOf('IPv4'), countOf('IPv6')) }];
   });
 }
+
+export function distinctTargets(targets: readonly Target[]): Target[] {
+  return [...new Map(targets.map((target) => [`${target.address}:${target.port}`, target])).values()];
+}

@@ -22,10 +22,7 @@ export interface EnvInput {
 
 /** An object to which the pod refers does not exist: `CreateContainerConfigError`. */
 export class ConfigError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'ConfigError';
-  }
+  override readonly name = 'ConfigError';
 }
 
 export function containerEnv({ container, services, objects, fields }: EnvInput): Map<string, string> {

@@ -1,4 +1,4 @@
-import { isStatus, Pod } from '@kubelab/api';
+import { ignoring, isStatus, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { isStaticPod, mirroredUid, mirrorOf } from '../core/static-pod.ts';
@@ -98,15 +98,9 @@ export class MirrorPods {
   }
 
   async #delete(key: string, { metadata: { name, namespace, uid } }: PodObject): Promise<void> {
-    try {
-      await this.#options.client.delete(
-        Pod,
-        { name, namespace },
-        { gracePeriodSeconds: 0, preconditions: { uid } },
-      );
-    } catch (error) {
-      if (!isStatus(error, 'NotFound', 'Conflict')) throw error; // gone, or another pod by this name
-    }
+    await this.#options.client
+      .delete(Pod, { name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } })
+      .catch(ignoring('NotFound', 'Conflict')); // gone, or another pod by this name
     this.#mirrors.delete(key);
   }
 

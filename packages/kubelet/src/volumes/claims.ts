@@ -1,4 +1,4 @@
-import { isStatus, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
+import { ignoring, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { PodObject, VolumeSpec } from '../core/types.ts';
 import { VolumeError } from './volume-error.ts';
@@ -17,15 +17,14 @@ export function claimOf(pod: PodObject, volume: VolumeSpec): string | undefined 
 }
 
 export async function boundClaim(client: KubeClient, pod: PodObject, name: string): Promise<BoundClaim> {
-  const claim = await get(() =>
-    client.get(PersistentVolumeClaim, { namespace: pod.metadata.namespace, name }),
-  );
+  const { namespace } = pod.metadata;
+  const claim = await client.get(PersistentVolumeClaim, { namespace, name }).catch(ignoring('NotFound'));
   if (claim === undefined) throw new VolumeError(`persistentvolumeclaim "${name}" not found`);
   const volumeName = claim.spec?.volumeName;
   if (volumeName === undefined || claim.status?.phase !== 'Bound') {
     throw new VolumeError(`persistentvolumeclaim "${name}" is not bound`);
   }
-  const volume = await get(() => client.get(PersistentVolume, { name: volumeName }));
+  const volume = await client.get(PersistentVolume, { name: volumeName }).catch(ignoring('NotFound'));
   if (volume === undefined) throw new VolumeError(`persistentvolume "${volumeName}" not found`);
   return { claim, volume };
 }
@@ -65,13 +64,4 @@ export function unservedSource(source: object, name: string): VolumeError {
       ? `volume "${name}" is of the kind ${kind}, which this node cannot mount: use a CSI driver for it`
       : `volume "${name}" is of the kind ${kind}, which needs the CSI driver ${driver}: use it by a volume of the kind csi`,
   );
-}
-
-async function get<T>(ask: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await ask();
-  } catch (error) {
-    if (isStatus(error, 'NotFound')) return undefined;
-    throw error;
-  }
 }

@@ -1,4 +1,4 @@
-import { ConfigMap, isStatus, type KubeObject, type ResourceType, RuntimeClass, Secret } from '@kubelab/api';
+import { ConfigMap, ignoring, type KubeObject, type ResourceType, RuntimeClass, Secret } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
 import { retryForbidden } from './retry-forbidden.ts';
@@ -51,13 +51,7 @@ export class ObjectStore {
   }
 
   async #fetch<T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string) {
-    try {
-      return await retryForbidden(this.#clock, () =>
-        this.#client.get(type, namespace === '' ? { name } : { namespace, name }),
-      );
-    } catch (error) {
-      if (isStatus(error, 'NotFound')) return undefined;
-      throw error;
-    }
+    const ref = namespace === '' ? { name } : { namespace, name };
+    return retryForbidden(this.#clock, () => this.#client.get(type, ref)).catch(ignoring('NotFound'));
   }
 }

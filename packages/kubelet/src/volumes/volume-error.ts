@@ -1,7 +1,4 @@
 /** A volume could not be set up. The pod waits, and the kubelet tries again. */
 export class VolumeError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'VolumeError';
-  }
+  override readonly name = 'VolumeError';
 }

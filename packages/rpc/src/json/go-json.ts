@@ -16,10 +16,7 @@ export class JsonNumber {
 
 /** Not JSON, or nested too deeply. */
 export class JsonSyntaxError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'JsonSyntaxError';
-  }
+  override readonly name = 'JsonSyntaxError';
 }
 
 const DEPTH_MAX = 100;

@@ -23,10 +23,10 @@ import {
   type ResponseHeader,
   type TxnRequest,
   type TxnResponse,
-  textOf,
 } from '@kubelab/rpc/etcd';
 import type { Running } from '../world/sim-node.ts';
 import type { Answer, Request, Seen } from './operation.ts';
+import { text } from './received.ts';
 
 /** The part of etcd's API that the clients use, provided by a simulated member or by a connection to a real one. */
 export interface Store {
@@ -78,18 +78,17 @@ export function callOf(path: string): CallInfo {
 export async function call(store: Store, request: Request): Promise<Answer> {
   switch (request.type) {
     case 'put': {
-      const put = putRequest(request.key, request.value, request.lease);
-      const { header, prevKv } = await store.put(put);
-      return { revision: revisionOf(header), previous: prevKv ? [seen(prevKv)] : [] };
+      const response = await store.put(putRequest(request.key, request.value, request.lease));
+      return { revision: revisionOf(response), previous: response.prevKv ? [seen(response.prevKv)] : [] };
     }
     case 'delete': {
       const range = { key: bytesOf(request.key), rangeEnd: bytesOf(request.end ?? '') };
-      const { header, prevKvs } = await store.deleteRange({ ...range, prevKv: true });
-      return { revision: revisionOf(header), previous: (prevKvs ?? []).map(seen) };
+      const response = await store.deleteRange({ ...range, prevKv: true });
+      return { revision: revisionOf(response), previous: (response.prevKvs ?? []).map(seen) };
     }
     case 'get': {
-      const { header, kvs } = await store.range(rangeRequest(request.key, request.end, request.serializable));
-      return { revision: revisionOf(header), found: (kvs ?? []).map(seen) };
+      const response = await store.range(rangeRequest(request.key, request.end, request.serializable));
+      return { revision: revisionOf(response), found: (response.kvs ?? []).map(seen) };
     }
     case 'cas': {
       const txn = txnRequest({
@@ -97,33 +96,28 @@ export async function call(store: Store, request: Request): Promise<Answer> {
         success: [{ requestPut: putRequest(request.key, request.value, 0) }],
         failure: [{ requestRange: rangeRequest(request.key, undefined, false) }],
       });
-      const { header, succeeded, responses } = await store.txn(txn);
-      const [op] = responses ?? [];
-      const { responseRange: range, responsePut: put } = op ?? {};
+      const response = await store.txn(txn);
+      const { responseRange: range, responsePut: put } = response.responses?.[0] ?? {};
       return {
-        revision: revisionOf(header),
-        succeeded: succeeded === true,
+        revision: revisionOf(response),
+        succeeded: response.succeeded === true,
         previous: put?.prevKv ? [seen(put.prevKv)] : [],
         found: (range?.kvs ?? []).map(seen),
       };
     }
-    case 'grant': {
-      const { header, TTL } = await store.leaseGrant({ ID: request.lease, TTL: request.ttlSeconds });
-      return { revision: revisionOf(header), ttlSeconds: Number(TTL) };
-    }
-    case 'keep-alive': {
-      const { header, TTL } = await store.leaseKeepAlive(request.lease);
-      return { revision: revisionOf(header), ttlSeconds: Number(TTL) };
-    }
-    case 'revoke': {
-      const { header } = await store.leaseRevoke({ ID: request.lease });
-      return { revision: revisionOf(header) };
-    }
-    case 'compact': {
-      const { header } = await store.compact({ revision: request.revision, physical: false });
-      return { revision: revisionOf(header) };
-    }
+    case 'grant':
+      return renewal(await store.leaseGrant({ ID: request.lease, TTL: request.ttlSeconds }));
+    case 'keep-alive':
+      return renewal(await store.leaseKeepAlive(request.lease));
+    case 'revoke':
+      return { revision: revisionOf(await store.leaseRevoke({ ID: request.lease })) };
+    case 'compact':
+      return { revision: revisionOf(await store.compact({ revision: request.revision, physical: false })) };
   }
+}
+
+function renewal(response: Init<LeaseKeepAliveResponse>): Answer {
+  return { revision: revisionOf(response), ttlSeconds: Number(response.TTL) };
 }
 
 /** Whether the error guarantees that the request had no effect. */
@@ -179,14 +173,18 @@ function rangeRequest(key: string, end: string | undefined, serializable: boolea
   };
 }
 
-function revisionOf(header: Init<ResponseHeader> | null | undefined): number {
+export function revisionOf({
+  header,
+}: {
+  readonly header?: Init<ResponseHeader> | null | undefined;
+}): number {
   return header?.revision ?? 0;
 }
 
 function seen(kv: Init<KeyValue>): Seen {
   return {
-    key: textOf(Uint8Array.from(kv.key ?? [])),
-    value: textOf(Uint8Array.from(kv.value ?? [])),
+    key: text(kv.key),
+    value: text(kv.value),
     modRevision: kv.modRevision ?? 0,
     createRevision: kv.createRevision ?? 0,
     version: kv.version ?? 0,

@@ -67,6 +67,6 @@ function textOfKv(kv: Init<KeyValue>): string {
   return `${text(kv.key)}=${text(kv.value)} m${kv.modRevision} c${kv.createRevision} v${kv.version}`;
 }
 
-function text(bytes: Init<Uint8Array> | undefined): string {
+export function text(bytes: Init<Uint8Array> | undefined): string {
   return textOf(Uint8Array.from((bytes as Uint8Array) ?? []));
 }

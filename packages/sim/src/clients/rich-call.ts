@@ -11,17 +11,16 @@ import {
   type RangeRequest,
   type RangeResponse,
   type RequestOp,
-  type ResponseHeader,
   type ResponseOp,
   SortOrder,
   SortTarget,
   type TxnRequest,
   type TxnResponse,
-  textOf,
 } from '@kubelab/rpc/etcd';
 import type { Running } from '../world/sim-node.ts';
-import { callOf, txnRequest } from './call.ts';
+import { callOf, revisionOf, txnRequest } from './call.ts';
 import type { Answer } from './operation.ts';
+import { text } from './received.ts';
 import type { CompareSpec, OpSpec, RangeSpec, RichRequest, TxnSpec } from './rich-request.ts';
 
 /** Sends a request to a simulated member's services. */
@@ -175,12 +174,4 @@ export function hasWritten({ responses }: Init<TxnResponse>): boolean {
     ({ responsePut, responseDeleteRange, responseTxn }) =>
       !!responsePut || (responseDeleteRange?.deleted ?? 0) > 0 || (!!responseTxn && hasWritten(responseTxn)),
   );
-}
-
-function revisionOf({ header }: { readonly header?: Init<ResponseHeader> | null | undefined }): number {
-  return header?.revision ?? 0;
-}
-
-function text(bytes: Init<Uint8Array> | undefined): string {
-  return textOf(Uint8Array.from((bytes as Uint8Array) ?? []));
 }

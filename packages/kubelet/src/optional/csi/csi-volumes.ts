@@ -5,7 +5,7 @@ import {
   attachedVolumeName,
   attachmentName,
   CSIDriver,
-  isStatus,
+  ignoring,
   Secret,
   VolumeAttachment,
 } from '@kubelab/api';
@@ -280,12 +280,7 @@ export class CsiVolumes {
   }
 
   async #rules(name: string): Promise<CSIDriver['spec']> {
-    try {
-      return (await this.#options.client.get(CSIDriver, { name })).spec;
-    } catch (error) {
-      if (isStatus(error, 'NotFound')) return {};
-      throw error;
-    }
+    return (await this.#options.client.get(CSIDriver, { name }).catch(ignoring('NotFound')))?.spec ?? {};
   }
 
   /** Waits until the driver's controller has attached the volume to this node. Returns the attachment's metadata. */
@@ -295,13 +290,9 @@ export class CsiVolumes {
     const endMs = clock.monotonic() + ATTACH_MS;
     let problem = 'its driver has not attached it yet';
     while (clock.monotonic() < endMs) {
-      try {
-        const { status } = await client.get(VolumeAttachment, { name });
-        if (status?.attached === true) return status.attachmentMetadata ?? {};
-        problem = status?.attachError?.message ?? problem;
-      } catch (error) {
-        if (!isStatus(error, 'NotFound')) throw error;
-      }
+      const status = (await client.get(VolumeAttachment, { name }).catch(ignoring('NotFound')))?.status;
+      if (status?.attached === true) return status.attachmentMetadata ?? {};
+      problem = status?.attachError?.message ?? problem;
       await clock.sleep(ATTACH_POLL_MS);
     }
     throw new VolumeError(`volume ${volume} is not attached to this node: ${problem}`);

@@ -5,7 +5,6 @@ import { basename, dirname, join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { HttpError } from '../../http-error.ts';
-import type { NodeEngine } from './node-engine.ts';
 import type { Exchange, Route } from './server.ts';
 
 const run = promisify(execFile);
@@ -15,53 +14,48 @@ const TAR = 'application/x-tar';
 export const archiveRoutes: readonly Route[] = [
   {
     on: 'HEAD /containers/{id}/archive',
-    handle: (exchange) =>
-      withFiles(exchange, async (root, path) => {
-        const { response } = exchange;
-        response.setHeader('X-Docker-Container-Path-Stat', await statHeader(root, path));
-        exchange.reply(200);
-      }),
+    handle: withFiles(async (exchange, root, path) => {
+      exchange.response.setHeader('X-Docker-Container-Path-Stat', await statHeader(root, path));
+      exchange.reply(200);
+    }),
   },
   {
     on: 'GET /containers/{id}/archive',
-    handle: (exchange) =>
-      withFiles(exchange, async (root, path) => {
-        exchange.response.setHeader('X-Docker-Container-Path-Stat', await statHeader(root, path));
-        const place = join(await resolveWithin(root, dirname(path)), basename(path));
-        const isFolder = /\/\.?$/.test(exchange.query.get('path') ?? '') && path !== '/';
-        // What a link with a slash behind it leads to is named like the link.
-        const source = isFolder ? await resolveWithin(root, path) : place;
-        const rename = `s|^${escaped(basename(source))}|${basename(path) || '.'}|`;
-        const words =
-          path === '/'
-            ? ['-C', root, '.']
-            : [`--transform=${rename};`, '-C', dirname(source), basename(source)];
-        await send(exchange, ['--create', '--one-file-system', ...words]);
-      }),
+    handle: withFiles(async (exchange, root, path) => {
+      exchange.response.setHeader('X-Docker-Container-Path-Stat', await statHeader(root, path));
+      const place = join(await resolveWithin(root, dirname(path)), basename(path));
+      const isFolder = /\/\.?$/.test(exchange.query.get('path') ?? '') && path !== '/';
+      // What a link with a slash behind it leads to is named like the link.
+      const source = isFolder ? await resolveWithin(root, path) : place;
+      const rename = `s|^${escaped(basename(source))}|${basename(path) || '.'}|`;
+      const words =
+        path === '/'
+          ? ['-C', root, '.']
+          : [`--transform=${rename};`, '-C', dirname(source), basename(source)];
+      await send(exchange, ['--create', '--one-file-system', ...words]);
+    }),
   },
   {
     on: 'PUT /containers/{id}/archive',
-    handle: (exchange) =>
-      withFiles(exchange, async (root, path) => {
-        const folder = await resolveWithin(root, path);
-        if (!(await lstat(folder)).isDirectory())
-          throw new HttpError(400, `extraction point is not a directory: ${path}`);
-        const tar = spawn('tar', ['--extract', '--no-same-owner', '-C', folder], {
-          stdio: ['pipe', 'ignore', 'pipe'],
-        });
-        let problem = '';
-        tar.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
-        const ended = new Promise<number | null>((resolve) => tar.once('close', resolve));
-        // If tar ends early, its own message says why.
-        await pipeline(exchange.request, tar.stdin).catch(() => undefined);
-        if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'the files were not written');
-        exchange.reply(200);
-      }),
+    handle: withFiles(async (exchange, root, path) => {
+      const folder = await resolveWithin(root, path);
+      if (!(await lstat(folder)).isDirectory())
+        throw new HttpError(400, `extraction point is not a directory: ${path}`);
+      const tar = spawn('tar', ['--extract', '--no-same-owner', '-C', folder], {
+        stdio: ['pipe', 'ignore', 'pipe'],
+      });
+      let problem = '';
+      tar.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
+      const ended = new Promise<number | null>((resolve) => tar.once('close', resolve));
+      // If tar ends early, its own message says why.
+      await pipeline(exchange.request, tar.stdin).catch(() => undefined);
+      if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'the files were not written');
+      exchange.reply(200);
+    }),
   },
   {
     on: 'GET /containers/{id}/export',
-    handle: (exchange) =>
-      withFiles(exchange, (root) => send(exchange, ['--create', '--one-file-system', '-C', root, '.'])),
+    handle: withFiles((exchange, root) => send(exchange, ['--create', '--one-file-system', '-C', root, '.'])),
   },
 ];
 
@@ -72,26 +66,22 @@ async function send({ stream, signal }: Exchange, words: readonly string[]): Pro
 }
 
 /** Gives `use` the folder that is the container's root, and the path as the container knows it. */
-async function withFiles(
-  { engine, parts, query }: Exchange,
-  use: (root: string, path: string) => Promise<void>,
-): Promise<void> {
-  const container = await engine.find(parts['id'] ?? '');
-  const path = posix.resolve('/', query.get('path') ?? '/');
-  if (container.pid !== 0) return use(`/proc/${container.pid}/root`, path);
-  const folder = await mkdtemp(join(engine.folder, 'files-'));
-  await mount(engine, container.snapshot, folder);
-  try {
-    await use(folder, path);
-  } finally {
-    await run('umount', [folder]);
-    await rmdir(folder);
-  }
-}
-
-async function mount(engine: NodeEngine, snapshot: string, folder: string): Promise<void> {
-  const [command = 'mount', ...words] = await engine.ctr.mountCommand(snapshot, folder);
-  await run(command, words);
+function withFiles(use: (exchange: Exchange, root: string, path: string) => Promise<void>): Route['handle'] {
+  return async (exchange) => {
+    const { engine, parts, query } = exchange;
+    const container = await engine.find(parts['id'] ?? '');
+    const path = posix.resolve('/', query.get('path') ?? '/');
+    if (container.pid !== 0) return use(exchange, `/proc/${container.pid}/root`, path);
+    const folder = await mkdtemp(join(engine.folder, 'files-'));
+    const [command = 'mount', ...words] = await engine.ctr.mountCommand(container.snapshot, folder);
+    await run(command, words);
+    try {
+      await use(exchange, folder, path);
+    } finally {
+      await run('umount', [folder]);
+      await rmdir(folder);
+    }
+  };
 }
 
 /**

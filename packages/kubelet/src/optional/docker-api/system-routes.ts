@@ -19,29 +19,20 @@ export const systemRoutes: readonly Route[] = [
     on: 'GET /version',
     async handle({ engine, reply }) {
       const version = await versionOf(engine);
-      const architecture = ARCHITECTURES[arch()] ?? arch();
-      reply(200, {
-        Platform: { Name: 'containerd, by its CRI' },
-        Components: [
-          {
-            Name: 'containerd',
-            Version: version,
-            Details: {
-              ApiVersion: API_VERSION,
-              MinAPIVersion: MIN_API_VERSION,
-              Os: 'linux',
-              Arch: architecture,
-            },
-          },
-        ],
-        Version: version,
+      const details = {
         ApiVersion: API_VERSION,
         MinAPIVersion: MIN_API_VERSION,
+        Os: 'linux',
+        Arch: ARCHITECTURES[arch()] ?? arch(),
+      };
+      reply(200, {
+        Platform: { Name: 'containerd, by its CRI' },
+        Components: [{ Name: 'containerd', Version: version, Details: details }],
+        Version: version,
+        ...details,
         GitCommit: '',
         GoVersion: '',
         BuildTime: '',
-        Os: 'linux',
-        Arch: architecture,
         KernelVersion: release(),
       });
     },

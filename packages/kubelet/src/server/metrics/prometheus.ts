@@ -7,6 +7,11 @@ import type { Sample } from './sampler.ts';
 type Pick<T> = (sample: Sample) => T;
 const seconds = (nanoseconds: number) => nanoseconds / 1e9;
 
+/** By Prometheus' convention the names of counters, and no others, end with `_total`. */
+function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
+  return { name, help, type: name.endsWith('_total') ? 'counter' : 'gauge', samples };
+}
+
 /** `/metrics/resource`, which the metrics server reads. */
 export function resourceMetrics(node: Sample | undefined, pods: readonly PodFigures[]): MetricFamily[] {
   const cpu: Pick<number> = (sample) => seconds(sample.cpuNanoseconds);
@@ -28,73 +33,45 @@ export function resourceMetrics(node: Sample | undefined, pods: readonly PodFigu
         ...(isTimed ? { atMs: one.sample.atMs } : {}),
       })),
     );
-  const family = (
-    name: string,
-    help: string,
-    type: MetricFamily['type'],
-    samples: readonly MetricSample[],
-  ) => ({
-    name,
-    help: `[STABLE] ${help}`,
-    type,
-    samples,
-  });
+  const stable = (name: string, help: string, samples: readonly MetricSample[]) =>
+    family(name, `[STABLE] ${help}`, samples);
   return [
-    family(
+    stable(
       'container_cpu_usage_seconds_total',
       'Cumulative cpu time consumed by the container in core-seconds',
-      'counter',
       ofContainers(({ sample }) => cpu(sample)),
     ),
-    family(
+    stable(
       'container_memory_working_set_bytes',
       'Current working set of the container in bytes',
-      'gauge',
       ofContainers(({ sample }) => memory(sample)),
     ),
-    family(
+    stable(
       'container_start_time_seconds',
       'Start time of the container since unix epoch in seconds',
-      'gauge',
       ofContainers(({ startedAtMs }) => startedAtMs / 1000, false),
     ),
-    family(
+    stable(
       'node_cpu_usage_seconds_total',
       'Cumulative cpu time consumed by the node in core-seconds',
-      'counter',
       ofNode(cpu),
     ),
-    family(
-      'node_memory_working_set_bytes',
-      'Current working set of the node in bytes',
-      'gauge',
-      ofNode(memory),
-    ),
-    family(
+    stable('node_memory_working_set_bytes', 'Current working set of the node in bytes', ofNode(memory)),
+    stable(
       'pod_cpu_usage_seconds_total',
       'Cumulative cpu time consumed by the pod in core-seconds',
-      'counter',
       ofPods(cpu),
     ),
-    family(
-      'pod_memory_working_set_bytes',
-      'Current working set of the pod in bytes',
-      'gauge',
-      ofPods(memory),
-    ),
-    family(
-      'resource_scrape_error',
-      '1 if there was an error while getting container metrics, 0 otherwise',
-      'gauge',
-      [{ value: 0 }],
-    ),
+    stable('pod_memory_working_set_bytes', 'Current working set of the pod in bytes', ofPods(memory)),
+    stable('resource_scrape_error', '1 if there was an error while getting container metrics, 0 otherwise', [
+      { value: 0 },
+    ]),
   ];
 }
 
 interface Counted {
   readonly name: string;
   readonly help: string;
-  readonly type: MetricFamily['type'];
   readonly read: (sample: Sample) => number;
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -103,63 +80,53 @@ const COUNTED: readonly Counted[] = [
   {
     name: 'container_cpu_usage_seconds_total',
     help: 'Cumulative cpu time consumed in seconds.',
-    type: 'counter',
     read: (one) => seconds(one.cpuNanoseconds),
     labels: { cpu: 'total' },
   },
   {
     name: 'container_cpu_user_seconds_total',
     help: 'Cumulative user cpu time consumed in seconds.',
-    type: 'counter',
     read: (one) => seconds(one.userNanoseconds),
   },
   {
     name: 'container_cpu_system_seconds_total',
     help: 'Cumulative system cpu time consumed in seconds.',
-    type: 'counter',
     read: (one) => seconds(one.systemNanoseconds),
   },
   {
     name: 'container_cpu_cfs_periods_total',
     help: 'Number of elapsed enforcement period intervals.',
-    type: 'counter',
     read: (one) => one.periods,
   },
   {
     name: 'container_cpu_cfs_throttled_periods_total',
     help: 'Number of throttled period intervals.',
-    type: 'counter',
     read: (one) => one.throttledPeriods,
   },
   {
     name: 'container_cpu_cfs_throttled_seconds_total',
     help: 'Total time duration the container has been throttled.',
-    type: 'counter',
     read: (one) => seconds(one.throttledNanoseconds),
   },
   {
     name: 'container_memory_usage_bytes',
     help: 'Current memory usage in bytes, including all memory regardless of when it was accessed',
-    type: 'gauge',
     read: (one) => one.memoryBytes,
   },
   {
     name: 'container_memory_working_set_bytes',
     help: 'Current working set in bytes.',
-    type: 'gauge',
     read: (one) => one.workingSetBytes,
   },
-  { name: 'container_memory_rss', help: 'Size of RSS in bytes.', type: 'gauge', read: (one) => one.rssBytes },
+  { name: 'container_memory_rss', help: 'Size of RSS in bytes.', read: (one) => one.rssBytes },
   {
     name: 'container_memory_cache',
     help: 'Number of bytes of page cache memory.',
-    type: 'gauge',
     read: (one) => one.cacheBytes,
   },
   {
     name: 'container_last_seen',
     help: 'Last time a container was seen by the exporter',
-    type: 'gauge',
     read: (one) => Math.round(one.atMs / 1000),
   },
 ];
@@ -200,10 +167,7 @@ export function cadvisorMetrics(
   const rows = pods.flatMap(({ pod, containers }) => {
     const place = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name };
     const sum = sumOf(containers.map(({ sample }) => sample));
-    const each = containers.map((one) => ({
-      labels: { container: one.name, id: one.id, image: one.image, name: one.id, ...place },
-      sample: one.sample,
-    }));
+    const each = containers.map((one) => ({ labels: labelsOf(pod, one), sample: one.sample }));
     const whole = { container: '', id: `/kubepods/pod${pod.metadata.uid}`, image: '', name: '', ...place };
     return sum === undefined ? [] : [{ labels: whole, sample: sum }, ...each];
   });
@@ -213,76 +177,51 @@ export function cadvisorMetrics(
       sample: node,
     });
   }
-  const counted = COUNTED.map(({ name, help, type, read, labels }) => ({
-    name,
-    help,
-    type,
-    samples: rows.map((row) => ({
-      labels: { ...row.labels, ...labels },
-      value: read(row.sample),
-      atMs: row.sample.atMs,
-    })),
-  }));
+  const counted = COUNTED.map(({ name, help, read, labels: more }) => {
+    const samples = rows.map(({ labels, sample }) => ({
+      labels: { ...labels, ...more },
+      value: read(sample),
+      atMs: sample.atMs,
+    }));
+    return family(name, help, samples);
+  });
   const wholes = rows.filter(({ labels }) => labels.container === '');
-  const interfaces = INTERFACE.map(([name, help, field]) => ({
-    name,
-    help,
-    type: 'counter' as const,
-    samples: wholes.flatMap(({ labels, sample }) =>
-      sample.network.map((one) => ({
-        labels: { ...labels, interface: one.name },
-        value: one[field],
-        atMs: sample.atMs,
-      })),
-    ),
-  }));
-  const gauge = (name: string, help: string, samples: readonly MetricSample[]): MetricFamily => ({
-    name,
-    help,
-    type: 'gauge',
-    samples,
+  const interfaces = INTERFACE.map(([name, help, field]) => {
+    const samples = wholes.flatMap(({ labels, sample: { network, atMs } }) =>
+      network.map((one) => ({ labels: { ...labels, interface: one.name }, value: one[field], atMs })),
+    );
+    return family(name, help, samples);
   });
   return [
     ...counted,
     ...interfaces,
     ...specMetrics(pods),
-    gauge('machine_cpu_cores', 'Number of logical CPU cores.', [{ value: machine.cpu }]),
-    gauge('machine_memory_bytes', 'Amount of memory installed on the machine.', [
+    family('machine_cpu_cores', 'Number of logical CPU cores.', [{ value: machine.cpu }]),
+    family('machine_memory_bytes', 'Amount of memory installed on the machine.', [
       { value: machine.memoryBytes },
     ]),
-    gauge('container_scrape_error', '1 if there was an error while getting container metrics, 0 otherwise', [
+    family('container_scrape_error', '1 if there was an error while getting container metrics, 0 otherwise', [
       { value: 0 },
     ]),
   ];
 }
 
+function labelsOf({ metadata }: PodFigures['pod'], { name, id, image }: ContainerFigures) {
+  return { container: name, id, image, name: id, namespace: metadata.namespace ?? '', pod: metadata.name };
+}
+
 const CFS_PERIOD_MICROSECONDS = 100_000;
 
 function specMetrics(pods: readonly PodFigures[]): MetricFamily[] {
-  const gauge = (
-    name: string,
-    help: string,
-    read: (one: ContainerFigures) => number | undefined,
-  ): MetricFamily => ({
-    name,
-    help,
-    type: 'gauge',
-    samples: pods.flatMap(({ pod, containers }) =>
+  const gauge = (name: string, help: string, read: (one: ContainerFigures) => number | undefined) => {
+    const samples = pods.flatMap(({ pod, containers }) =>
       containers.flatMap((one) => {
         const value = read(one);
-        const { name: podName, namespace = '' } = pod.metadata;
-        const labels = {
-          container: one.name,
-          id: one.id,
-          image: one.image,
-          name: one.id,
-          namespace,
-          pod: podName,
-        };
-        return value === undefined ? [] : [{ labels, value }];
+        return value === undefined ? [] : [{ labels: labelsOf(pod, one), value }];
       }),
-    ),
-  });
+    );
+    return family(name, help, samples);
+  };
   const limit = ({ spec }: ContainerFigures, name: string) => {
     const quantity = spec.resources?.limits?.[name];
     return quantity === undefined ? undefined : Number(parseQuantity(quantity).nanos) / 1e9;

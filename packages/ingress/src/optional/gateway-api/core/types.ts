@@ -1,4 +1,4 @@
-import { type KubeObject, type ResourceType, resourceType } from '@kubelab/api';
+import { type DeepReadonly, type KubeObject, type LabelSelector, resourceType } from '@kubelab/api';
 
 /** The kinds of the Gateway API with the fields that are used here. Names are upstream's. */
 export const GROUP = 'gateway.networking.k8s.io';
@@ -17,13 +17,10 @@ export interface GatewayClass extends KubeObject {
   status?: { conditions?: Condition[]; supportedFeatures?: { name: string }[] };
 }
 
-export interface LabelSelector {
-  readonly matchLabels?: Readonly<Record<string, string>>;
-  readonly matchExpressions?: readonly {
-    readonly key: string;
-    readonly operator: string;
-    readonly values?: readonly string[];
-  }[];
+/** The namespaces from which objects may attach. */
+export interface AllowedNamespaces {
+  readonly from?: string;
+  readonly selector?: DeepReadonly<LabelSelector>;
 }
 
 export interface ObjectReference {
@@ -45,7 +42,7 @@ export interface Listener {
     readonly frontendValidation?: unknown;
   };
   readonly allowedRoutes?: {
-    readonly namespaces?: { readonly from?: string; readonly selector?: LabelSelector };
+    readonly namespaces?: AllowedNamespaces;
     readonly kinds?: readonly { readonly group?: string; readonly kind: string }[];
   };
 }
@@ -83,9 +80,7 @@ export interface Gateway extends KubeObject {
     addresses?: { type?: string; value?: string }[];
     infrastructure?: { parametersRef?: unknown };
     /** The namespaces whose ListenerSets may add listeners; by default none. */
-    allowedListeners?: {
-      readonly namespaces?: { readonly from?: string; readonly selector?: LabelSelector };
-    };
+    allowedListeners?: { readonly namespaces?: AllowedNamespaces };
   };
   status?: GatewayStatus;
 }
@@ -178,40 +173,23 @@ export interface RouteParentStatus {
   readonly conditions: readonly Condition[];
 }
 
-export interface HttpRoute extends KubeObject {
-  spec: { parentRefs?: ParentReference[]; hostnames?: string[]; rules?: HttpRule[] };
+interface RouteWith<Rules> extends KubeObject {
+  spec: { parentRefs?: ParentReference[]; hostnames?: string[] } & Rules;
   status?: { parents?: readonly RouteParentStatus[] };
 }
+
+export type HttpRoute = RouteWith<{ rules?: HttpRule[] }>;
 
 export interface GrpcMatch {
   readonly method?: { readonly type?: string; readonly service?: string; readonly method?: string };
   readonly headers?: readonly TextMatch[];
 }
 
-export interface GrpcRoute extends KubeObject {
-  spec: {
-    parentRefs?: ParentReference[];
-    hostnames?: string[];
-    rules?: {
-      readonly name?: string;
-      readonly matches?: readonly GrpcMatch[];
-      readonly filters?: readonly HttpFilter[];
-      readonly backendRefs?: readonly BackendReference[];
-    }[];
-  };
-  status?: { parents?: readonly RouteParentStatus[] };
-}
+type GrpcRule = Omit<HttpRule, 'matches' | 'timeouts'> & { readonly matches?: readonly GrpcMatch[] };
+export type GrpcRoute = RouteWith<{ rules?: GrpcRule[] }>;
 
-/** A TLSRoute, TCPRoute or UDPRoute: it leads connections, or datagrams, and not requests. */
-export interface StreamRoute extends KubeObject {
-  spec: {
-    parentRefs?: ParentReference[];
-    /** Only of TLSRoutes. */
-    hostnames?: string[];
-    rules: { readonly name?: string; readonly backendRefs?: readonly BackendReference[] }[];
-  };
-  status?: { parents?: readonly RouteParentStatus[] };
-}
+/** A TLSRoute, TCPRoute or UDPRoute: it leads connections, or datagrams, and not requests. Only TLSRoutes have host names. */
+export type StreamRoute = RouteWith<{ rules: Pick<HttpRule, 'name' | 'backendRefs'>[] }>;
 
 export type RouteKind = 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute' | 'UDPRoute';
 
@@ -252,17 +230,11 @@ export function isPassthrough({ protocol, tls }: Listener): boolean {
   return protocol === 'TLS' && tls?.mode === 'Passthrough';
 }
 
-export const GatewayClass: ResourceType<GatewayClass> = resourceType(
-  GROUP,
-  'v1',
-  'gatewayclasses',
-  'GatewayClass',
-  false,
-);
-export const Gateway: ResourceType<Gateway> = resourceType(GROUP, 'v1', 'gateways', 'Gateway', true);
-export const HttpRoute: ResourceType<HttpRoute> = resourceType(GROUP, 'v1', 'httproutes', 'HTTPRoute', true);
+export const GatewayClass = resourceType<GatewayClass>(GROUP, 'v1', 'gatewayclasses', 'GatewayClass', false);
+export const Gateway = resourceType<Gateway>(GROUP, 'v1', 'gateways', 'Gateway', true);
+export const HttpRoute = resourceType<HttpRoute>(GROUP, 'v1', 'httproutes', 'HTTPRoute', true);
 /** Every release of the Gateway API serves this version. */
-export const ReferenceGrant: ResourceType<ReferenceGrant> = resourceType(
+export const ReferenceGrant = resourceType<ReferenceGrant>(
   GROUP,
   'v1beta1',
   'referencegrants',
