@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { connect } from 'node:http2';
+import { once } from 'node:events';
+import { connect, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
 import { get } from 'node:https';
 import { after, before, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
@@ -123,4 +124,18 @@ test('a request by HTTP/2 may have hundreds of headers and more than 64 KiB of t
       .resume(),
   );
   assert.equal(code, 200);
+});
+
+test('answers by HTTP/2 that have no body end with their headers', async (t) => {
+  const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert, cert: admin.cert, key: admin.key });
+  t.after(() => session.close());
+  const ask = async (headers: OutgoingHttpHeaders) => {
+    const stream = session.request({ ':path': '/openapi/v3', ...headers });
+    const [answer] = (await once(stream, 'response')) as [IncomingHttpHeaders];
+    return { code: answer[':status'], etag: answer['etag'], hasBody: (await stream.toArray()).length > 0 };
+  };
+  const { etag, ...first } = await ask({});
+  assert.deepEqual(first, { code: 200, hasBody: true });
+  assert.deepEqual(await ask({ 'if-none-match': etag }), { code: 304, etag, hasBody: false });
+  assert.deepEqual(await ask({ ':method': 'HEAD' }), { code: 200, etag, hasBody: false });
 });
