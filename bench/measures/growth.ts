@@ -12,6 +12,8 @@ import { labProcesses } from '../support/lab-processes.ts';
 
 const PODS = Number(process.env['BENCH_PODS'] ?? 600);
 const REST_S = Number(process.env['BENCH_REST_SECONDS'] ?? 10);
+/** These pods are meant to fill the API servers' histories, which keep 4,096 changes of each resource. */
+const FIRST_PODS = 1400;
 const PODS_AT_ONCE = 200;
 const WAIT_MS = 120_000;
 /** Events and old revisions are kept for a time on purpose. Here that time is short, so that only what stays for ever is seen. */
@@ -41,7 +43,7 @@ export const growth: Measure = {
       return heapsOf(bench, folder);
     };
     // The first pods fill the buffers of fixed size, and have the code compiled.
-    const before = await churn(Math.min(PODS, 2000));
+    const before = await churn(FIRST_PODS);
     const after = await churn(PODS);
     await delay(REST_S * 1000);
     const rested = await heapsOf(bench, folder);
