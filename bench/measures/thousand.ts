@@ -55,7 +55,7 @@ export const thousand: Measure = {
         what: `${podCount} pods from creation to Running`,
         unit: 's',
         value: podCount / perSecond,
-        atMost: podCount / PODS_PER_SECOND,
+        atMost: Number((podCount / PODS_PER_SECOND).toFixed(1)),
         note: `${perSecond.toFixed(0)} a second, ${cpuMs.toFixed(1)} ms of CPU each`,
       },
       { what: 'all processes with the pods, PSS', unit: 'MB', value: full.megabytes },
