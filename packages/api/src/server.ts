@@ -12,6 +12,7 @@ export {
 export {
   encodeProtobuf,
   encodeProtobufItem,
+  encodeProtobufList,
   messageOfItem,
   protobufBody,
   protobufListHead,

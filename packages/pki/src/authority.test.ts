@@ -5,7 +5,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import * as library from '@peculiar/x509';
 import { createAuthority, issueCertificate } from './authority.ts';
-import { createCertificateRequest, signCertificateRequest } from './certificate-request.ts';
+import { certificateRequestOf, createCertificateRequest, signCertificateRequest } from './requests.ts';
 
 const NOW_MS = Date.parse('2049-06-01T12:00:00Z');
 const authority = await createAuthority('test-ca', NOW_MS);
@@ -59,4 +59,16 @@ test('a certificate has the same issuer and extensions, byte for byte, as one th
 test('a wrong address is refused', async () => {
   const request = { commonName: 'a', ipAddresses: ['10.0.0'], usages: [] };
   await assert.rejects(issueCertificate(authority, request, NOW_MS), /"10.0.0" is no IP address/);
+});
+
+test('a certificate request says which names it asks for', async () => {
+  const wanted = {
+    commonName: 'a',
+    organizations: ['b'],
+    dnsNames: ['c.example'],
+    ipAddresses: ['10.0.0.1'],
+  };
+  const { request } = await createCertificateRequest(wanted);
+  assert.deepEqual(certificateRequestOf(request), { ...wanted, emailAddresses: [], uris: [] });
+  assert.throws(() => certificateRequestOf(authority.cert), /must be CERTIFICATE REQUEST/);
 });

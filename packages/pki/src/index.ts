@@ -7,3 +7,4 @@ export {
 } from './authority.ts';
 export * from './kubeconfig.ts';
 export * from './lab-pki.ts';
+export * from './requests.ts';

@@ -49,6 +49,14 @@ export function messageOfItem(item: Buffer): Buffer {
   return item.subarray(at + 1);
 }
 
+/** The message of a list whose items are the results of `encodeProtobuf`. */
+export function encodeProtobufList(metadata: object, items: readonly Uint8Array[]): Buffer {
+  return written((writer) => {
+    for (const item of items.toReversed()) writeBytes(writer, ITEMS_FIELD, item);
+    writeFields(writer, LIST_MESSAGE, { metadata });
+  });
+}
+
 /** The beginning of a list's complete body. The rest is its items, one after the other. */
 export function protobufListHead(type: Type, metadata: object, items: readonly Uint8Array[]): Buffer {
   const itemsLength = items.reduce((length, item) => length + item.length, 0);

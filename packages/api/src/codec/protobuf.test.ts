@@ -10,6 +10,7 @@ import { anyObject, randomFrom } from '../testing/index.ts';
 import {
   encodeProtobuf,
   encodeProtobufItem,
+  encodeProtobufList,
   LIST_MESSAGE,
   messageOfItem,
   protobufBody,
@@ -117,6 +118,10 @@ test('a list that is joined from its head and its items is the list encoded at o
       assert.deepEqual(
         Buffer.concat([protobufListHead(type, metadata, items), ...items]),
         protobufBody(type, encodeProtobuf('PodList', { metadata, items: pods })),
+      );
+      assert.deepEqual(
+        encodeProtobufList(metadata, items.map(messageOfItem)),
+        encodeProtobuf('PodList', { metadata, items: pods }),
       );
       assert.deepEqual(
         items.map(messageOfItem),
