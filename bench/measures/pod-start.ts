@@ -26,7 +26,7 @@ export const podStart: Measure = {
       const skipped = 'no driver with real containers works here (or there is no static busybox)';
       return [{ what: 'pod start ÷ engine', unit: '×', atMost: FIGURE, skipped }];
     }
-    const bench = await startLab(context, driver, SMALL_LAB);
+    const bench = await startLab(context, driver, [...SMALL_LAB, '--runtime', 'docker']);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
     // This pod stays, because its containers are the pattern for the others, and its volumes are mounted there too.
