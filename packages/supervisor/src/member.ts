@@ -47,7 +47,10 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     await rm(folder.socket, { force: true });
     const server = await serveSupervisor(folder.socket, async (request) => {
       await carryOut(request);
-      return { ok: true, pid: process.pid, processes: request.op === 'status' ? members.keeper.list() : [] };
+      const all = members.keeper.list();
+      // A lab may have a thousand members, so the answer about one has only that one.
+      const processes = 'member' in request ? all.filter(({ name }) => name === request.member) : all;
+      return { ok: true, pid: process.pid, processes };
     });
     onStop(() => void server.close());
     log.info('supervising', { members: plan.members.length });
