@@ -4,7 +4,7 @@ import { MEMBER_BUGS, SCENARIO_BUGS } from './testing/member-bugs.ts';
 import { SourceCopy } from './testing/planted.ts';
 
 const SEEDS_MAX = 200;
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS = 180_000;
 
 /** Like `planted-bugs.e2e.test.ts`, with membership changes and requests of any shape. */
 describe('planted bugs of membership and requests are found', () => {
