@@ -1,3 +1,5 @@
+import { type Ask, source } from './source.ts';
+
 /** An error response of the API, with the server's message. */
 export class ApiError extends Error {
   readonly code: number;
@@ -23,15 +25,6 @@ export interface Status {
   };
 }
 
-export interface Ask {
-  readonly method?: string;
-  readonly body?: unknown;
-  /** Content type of the body; default: JSON. */
-  readonly type?: string;
-  readonly accept?: string;
-  readonly signal?: AbortSignal;
-}
-
 const NO_KEY = 401;
 const TOKEN_ENDED =
   'The server does not accept this token: it has expired or was withdrawn. The menu at the top right takes another one.';
@@ -42,34 +35,18 @@ export function whenVisitEnds(act: () => void): void {
   onNoKey = act;
 }
 
-export async function askText(
-  path: string,
-  { method = 'GET', body, type, accept, signal }: Ask = {},
-): Promise<string> {
-  let response: Response;
-  try {
-    response = await fetch(path, {
-      method,
-      headers: {
-        accept: accept ?? 'application/json',
-        ...(body === undefined ? {} : { 'content-type': type ?? 'application/json' }),
-      },
-      ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
-      ...(signal === undefined ? {} : { signal }),
-    });
-  } catch (error) {
-    if (signal?.aborted === true) throw error;
-    throw new ApiError(0, undefined, 'The dashboard does not answer.');
-  }
-  const text = await response.text();
-  if (response.ok) return text;
+export async function askText(path: string, ask: Ask = {}): Promise<string> {
+  const { code, text } = await source.ask(path, ask).catch((error: unknown) => {
+    throw ask.signal?.aborted === true ? error : new ApiError(0, undefined, 'The dashboard does not answer.');
+  });
+  if (code < 300) return text;
   const status = statusOf(text);
-  if (response.status === NO_KEY) {
+  if (code === NO_KEY) {
     // A 401 of the dashboard itself has no `reason`. One of the API server has, and concerns the user's token.
     if (status?.reason === undefined) onNoKey();
     else throw new ApiError(NO_KEY, { ...status, message: TOKEN_ENDED }, text);
   }
-  throw new ApiError(response.status, status, text);
+  throw new ApiError(code, status, text);
 }
 
 export async function askJson<T>(path: string, ask?: Ask): Promise<T> {

@@ -1,0 +1,90 @@
+import { decodeEvent, type PageMessage } from '../../../src/core/channel-words.ts';
+import { CONNECTION_LOST } from './channel.ts';
+import type { Source, Stream, StreamHandlers } from './source.ts';
+
+const RETRY_MS = [250, 500, 1000, 2000];
+
+/** The page's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was lost. */
+class Channel {
+  #socket: WebSocket | undefined;
+  readonly #streams = new Map<number, StreamHandlers>();
+  readonly #waiting: PageMessage[] = [];
+  #next = 1;
+  #failures = 0;
+  #pause: ReturnType<typeof setTimeout> | undefined;
+
+  open(op: 'read' | 'exec', path: string, handlers: StreamHandlers, accept?: string): Stream {
+    const id = this.#next++;
+    this.#streams.set(id, handlers);
+    this.#send(op === 'read' && accept !== undefined ? { id, op, path, accept } : { id, op, path });
+    return {
+      input: (text) => this.#send({ id, op: 'input', text }),
+      size: (columns, rows) => this.#send({ id, op: 'size', columns, rows }),
+      end: () => {
+        if (this.#streams.delete(id)) this.#send({ id, op: 'end' });
+      },
+    };
+  }
+
+  #send(message: PageMessage): void {
+    if (this.#socket?.readyState === WebSocket.OPEN) {
+      this.#socket.send(JSON.stringify(message));
+      return;
+    }
+    this.#waiting.push(message);
+    this.#connect();
+  }
+
+  #connect(): void {
+    if (this.#socket !== undefined || this.#pause !== undefined) return;
+    const socket = new WebSocket(`ws://${location.host}/channel`);
+    this.#socket = socket;
+    socket.addEventListener('open', () => {
+      this.#failures = 0;
+      for (const message of this.#waiting.splice(0)) socket.send(JSON.stringify(message));
+    });
+    socket.addEventListener('message', ({ data }) => {
+      const { id, kind, text } = decodeEvent(String(data));
+      const handlers = this.#streams.get(id);
+      if (kind === 'open') handlers?.onOpen?.();
+      else if (kind === 'data') handlers?.onData(text);
+      else {
+        this.#streams.delete(id);
+        handlers?.onEnd(text);
+      }
+    });
+    socket.addEventListener('close', () => {
+      this.#socket = undefined;
+      const pauseMs = RETRY_MS[Math.min(this.#failures++, RETRY_MS.length - 1)] ?? 2000;
+      this.#pause = setTimeout(() => {
+        this.#pause = undefined;
+        if (this.#waiting.length > 0) this.#connect();
+      }, pauseMs);
+      // Streams that are still in use are opened again after a reconnect.
+      this.#waiting.length = 0;
+      const lost = [...this.#streams.values()];
+      this.#streams.clear();
+      for (const handlers of lost) handlers.onEnd(CONNECTION_LOST);
+    });
+  }
+}
+
+const channel = new Channel();
+
+/** A running lab, reached through the dashboard's server. */
+export const liveSource: Source = {
+  isReadOnly: false,
+  async ask(path, { method = 'GET', body, type, accept, signal }) {
+    const response = await fetch(path, {
+      method,
+      headers: {
+        accept: accept ?? 'application/json',
+        ...(body === undefined ? {} : { 'content-type': type ?? 'application/json' }),
+      },
+      ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
+      ...(signal === undefined ? {} : { signal }),
+    });
+    return { code: response.status, text: await response.text() };
+  },
+  open: (...words) => channel.open(...words),
+};

@@ -1,0 +1,44 @@
+/** Everything that the page reads or changes goes through one source: a live lab, or the file that `kubelab record` has written. */
+export interface Source {
+  /** True for a recording. Views then leave out whatever would change the lab, or needs one that runs. */
+  readonly isReadOnly: boolean;
+  /** Answers a path of the dashboard's server. Rejects only if there is no answer at all. */
+  ask(path: string, ask: Ask): Promise<Answer>;
+  /** Opens a watch, a log or a shell. */
+  open(op: 'read' | 'exec', path: string, handlers: StreamHandlers, accept?: string): Stream;
+}
+
+export interface Ask {
+  readonly method?: string;
+  readonly body?: unknown;
+  /** Content type of the body; default: JSON. */
+  readonly type?: string;
+  readonly accept?: string;
+  readonly signal?: AbortSignal;
+}
+
+export interface Answer {
+  /** The HTTP status. */
+  readonly code: number;
+  readonly text: string;
+}
+
+export interface StreamHandlers {
+  onOpen?(): void;
+  readonly onData: (text: string) => void;
+  /** `why` is empty after a normal end. */
+  readonly onEnd: (why: string) => void;
+}
+
+export interface Stream {
+  input(text: string): void;
+  size(columns: number, rows: number): void;
+  end(): void;
+}
+
+/** The page's entry sets it once, before anything is drawn. It must not be used while modules load. */
+export let source: Source;
+
+export function readFrom(chosen: Source): void {
+  source = chosen;
+}
