@@ -4,6 +4,7 @@ export * from './clock.ts';
 export * from './component.ts';
 export * from './disk.ts';
 export * from './flags.ts';
+export { listen } from './listen.ts';
 export * from './log.ts';
 export {
   type Arguments,

@@ -5,6 +5,7 @@ import type { Server } from 'node:https';
 import { createServer, type Socket } from 'node:net';
 import type { FlagSpecs } from './flags.ts';
 import { IDLE_CONNECTION } from './http.ts';
+import { listen } from './listen.ts';
 import { errorMessage, type Logger } from './log.ts';
 import { type MetricFamily, METRICS_CONTENT_TYPE, metricsText, processMetrics } from './metrics-text.ts';
 
@@ -55,10 +56,7 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
     secure ??= secureServer();
     secure.emit('connection', socket);
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(Number(port), host, resolve);
-  });
+  await listen(server, { port: Number(port), host });
   log.info('serving metrics', { address: host, port: Number(port) });
   return () => {
     server.close();

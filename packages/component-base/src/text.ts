@@ -28,3 +28,12 @@ export function textEncodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le
   if ((first === 0xfe && second === 0xff) || (first === 0 && (second ?? 0) > 0)) return 'utf-16be';
   return 'utf-8';
 }
+
+/** Text that is not percent-encoded correctly is taken as it is. */
+export function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,7 +1,7 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
 import { decode, encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
-import { errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage, listen, type Logger } from '@kubelab/component-base';
 import { encodeAnswer } from './core/fit.ts';
 import { answerFromHosts, formatError, type RespondOptions, respond, serverFailure } from './core/respond.ts';
 import type { ClusterView } from './core/zone.ts';
@@ -52,11 +52,7 @@ export class DnsServer {
       this.#udp.once('error', reject);
       this.#udp.bind(port, address, resolve);
     });
-    const bound = this.#udp.address().port;
-    await new Promise<void>((resolve, reject) => {
-      this.#tcp.once('error', reject);
-      this.#tcp.listen(bound, address, resolve);
-    });
+    await listen(this.#tcp, { port: this.#udp.address().port, host: address });
     this.#udp.on('error', (error) => this.#options.log.warn('socket error', { err: error.message }));
   }
 

@@ -1,4 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net';
+import { listen } from '@kubelab/component-base';
 
 /** The first bytes of an HTTP/2 connection without TLS (RFC 9113 §3.4). */
 const HTTP2_PREFACE = Buffer.from('PRI * HTTP/2.0\r\n');
@@ -20,10 +21,7 @@ export class PortFront {
   }
 
   listen(port: number, address: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(port, address, () => resolve());
-    });
+    return listen(this.#server, { port, host: address });
   }
 
   get port(): number {

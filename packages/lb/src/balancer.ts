@@ -1,5 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import type { Logger } from '@kubelab/component-base';
+import { listen, type Logger } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
 
 export interface BalancerOptions {
@@ -50,10 +50,7 @@ export class Balancer {
   #listen({ host, port }: Address): Promise<void> {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => void this.#serve(client));
     this.#servers.push(server);
-    return new Promise((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(port, host, () => resolve());
-    });
+    return listen(server, { port, host });
   }
 
   async #serve(client: Socket): Promise<void> {

@@ -1,5 +1,6 @@
 /** Lets a request act as another user whom its headers name, if the user who sent it may (upstream: `endpoints/filters/impersonation`). */
 import { ApiError, errors } from '@kubelab/api';
+import { percentDecoded } from '@kubelab/component-base/text';
 import { type AccessRequest, type Authorizer, forbiddenError } from '../authz/authorizer.ts';
 import { headerValues } from '../core/header-values.ts';
 import type { ApiRequest } from '../core/messages.ts';
@@ -70,7 +71,7 @@ function wantedUser(request: Headers): User | undefined {
   const extra = Object.fromEntries(
     Object.keys(request.headers)
       .filter((header) => header.startsWith(EXTRA_PREFIX))
-      .map((header) => [decoded(header.slice(EXTRA_PREFIX.length)), headerValues(request, header)]),
+      .map((header) => [percentDecoded(header.slice(EXTRA_PREFIX.length)), headerValues(request, header)]),
   );
   const hasExtra = Object.keys(extra).length > 0;
   if (name !== '') return { name, uid, groups, ...(hasExtra && { extra }) };
@@ -78,13 +79,4 @@ function wantedUser(request: Headers): User | undefined {
   throw errors.badRequest(
     `requested ${JSON.stringify({ uid, groups, extra })} without impersonating a user name`,
   );
-}
-
-/** What is not valid percent-encoding is taken as it is. */
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

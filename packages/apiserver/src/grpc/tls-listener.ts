@@ -1,7 +1,7 @@
 import { constants } from 'node:crypto';
 import type { AddressInfo } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import type { Logger } from '@kubelab/component-base';
+import { listen, type Logger } from '@kubelab/component-base';
 import type { Peer } from '../core/messages.ts';
 import { peerOfSocket } from '../http/peer.ts';
 
@@ -51,11 +51,9 @@ export class TlsListener {
     return this.#peers.get(address);
   }
 
-  listen(host: string, port: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(port, host, () => resolve((this.#server.address() as AddressInfo).port));
-    });
+  async listen(host: string, port: number): Promise<number> {
+    await listen(this.#server, { port, host });
+    return (this.#server.address() as AddressInfo).port;
   }
 
   /** Accepts no more connections. Open ones stay. */

@@ -1,4 +1,5 @@
 import { errors } from '@kubelab/api';
+import { percentDecoded } from '@kubelab/component-base/text';
 import { headerValues } from '../../core/header-values.ts';
 import type { ApiRequest } from '../../core/messages.ts';
 import type { User } from '../../core/user.ts';
@@ -24,7 +25,7 @@ export function userOfHeaders(
       header.startsWith(one.toLowerCase()),
     );
     if (prefix !== undefined && value)
-      extra[decoded(header.slice(prefix.length))] = [...headerValues(request, header)];
+      extra[percentDecoded(header.slice(prefix.length))] = [...headerValues(request, header)];
   }
   return {
     name,
@@ -34,12 +35,4 @@ export function userOfHeaders(
     ),
     ...(Object.keys(extra).length === 0 ? {} : { extra }),
   };
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
