@@ -6,13 +6,10 @@ import { Secret } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { enqueueSelf } from '../shared/watching.ts';
 import { deleteSeen } from '../shared/writes.ts';
-import { TOKEN_TYPE, tokenEndMs } from './token.ts';
+import { TOKEN_SECRETS, tokenEndMs } from './token.ts';
 
 export function tokenCleaner({ client, informers, clock }: ControllerDeps): ControllerSpec {
-  const tokens = informers.filtered(Secret, {
-    namespace: 'kube-system',
-    fieldSelector: `type=${TOKEN_TYPE}`,
-  });
+  const tokens = informers.filtered(Secret, TOKEN_SECRETS);
   return {
     name: 'token-cleaner-controller',
     workers: 1,

@@ -7,15 +7,12 @@ import { ConfigMap, Secret, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { detachedSignature, SIGNATURE_PREFIX } from '@kubelab/pki/cluster-info';
 import { onAny } from '../shared/watching.ts';
-import { TOKEN_TYPE, tokenEndMs, tokenField } from './token.ts';
+import { TOKEN_SECRETS, tokenEndMs, tokenField } from './token.ts';
 
 const KEY = 'kube-public/cluster-info';
 
 export function bootstrapSigner({ client, informers, clock }: ControllerDeps): ControllerSpec {
-  const tokens = informers.filtered(Secret, {
-    namespace: 'kube-system',
-    fieldSelector: `type=${TOKEN_TYPE}`,
-  });
+  const tokens = informers.filtered(Secret, TOKEN_SECRETS);
   const infos = informers.filtered(ConfigMap, {
     namespace: 'kube-public',
     fieldSelector: 'metadata.name=cluster-info',

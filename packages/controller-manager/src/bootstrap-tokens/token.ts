@@ -1,7 +1,10 @@
 import type { Secret } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
-export const TOKEN_TYPE = 'bootstrap.kubernetes.io/token';
+export const TOKEN_SECRETS = {
+  namespace: 'kube-system',
+  fieldSelector: 'type=bootstrap.kubernetes.io/token',
+};
 
 /** A field of a bootstrap token's Secret; empty if the Secret does not have it. */
 export function tokenField(secret: Cached<Secret>, field: string): string {

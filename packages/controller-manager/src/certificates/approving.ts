@@ -3,15 +3,15 @@
  * one.
  * Reads: certificatesigningrequests, nodes (cache). Writes: certificatesigningrequests/approval, subjectaccessreviews.
  */
-import { CertificateSigningRequest, Node, setCondition, type SubjectAccessReview } from '@kubelab/api';
+import { CertificateSigningRequest, Node, type SubjectAccessReview } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
 import type { ControllerManagerFlags } from '../flags.ts';
-import { copyOf, type Cached } from '../shared/objects.ts';
+import type { Cached } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { signers } from './signers.ts';
-import { isDecided } from './state.ts';
+import { isDecided, withCondition } from './state.ts';
 
 const KUBELET_CLIENT = 'kubernetes.io/kube-apiserver-client-kubelet';
 const KUBELET_SERVING = 'kubernetes.io/kubelet-serving';
@@ -45,15 +45,8 @@ export function approvingController(
       if (why === undefined && signerName === KUBELET_SERVING && approvesServing && isNew(request))
         return { requeueAfterMs: 1000 };
       if (why === undefined) return done;
-      const approved = copyOf<CertificateSigningRequest>(request);
-      const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message: why };
-      const nowText = rfc3339(clock.now());
-      const conditions = setCondition(
-        approved.status?.conditions,
-        { ...condition, lastUpdateTime: nowText },
-        nowText,
-      );
-      approved.status = { ...approved.status, conditions };
+      const condition = { type: 'Approved', reason: 'AutoApproved', message: why };
+      const approved = withCondition(request, condition, rfc3339(clock.now()));
       await client.update(CertificateSigningRequest, approved, { subresource: 'approval' });
       return done;
     },

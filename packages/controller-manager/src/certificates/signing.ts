@@ -2,15 +2,14 @@
  * CertificateSigningRequest signer — signs approved requests that comply with the rules of their signer.
  * Reads: certificatesigningrequests (cache). Writes: certificatesigningrequests/status.
  */
-import { CertificateSigningRequest, setCondition } from '@kubelab/api';
+import { CertificateSigningRequest } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { ControllerManagerFlags } from '../flags.ts';
-import { copyOf } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { signers } from './signers.ts';
-import { hasCondition } from './state.ts';
+import { hasCondition, withCondition } from './state.ts';
 
 const SECONDS_MIN = 600;
 
@@ -35,8 +34,8 @@ export function signingController(
         hasCondition(request, 'Failed')
       )
         return done;
-      const signed = copyOf<CertificateSigningRequest>(request);
-      const { spec } = signed;
+      let signed = request;
+      const { spec } = request;
       const pem = Buffer.from(spec.request, 'base64').toString('latin1');
       let refusal: string | undefined;
       try {
@@ -48,25 +47,15 @@ export function signingController(
           const validMs = Math.min(askedMs, flags['cluster-signing-duration']);
           const wanted = { usages: spec.usages ?? [], validMs, nowMs: clock.now() };
           const certificate = await signCertificateRequest(authority, pem, wanted);
-          signed.status = { ...signed.status, certificate: Buffer.from(certificate).toString('base64') };
+          const status = { ...request.status, certificate: Buffer.from(certificate).toString('base64') };
+          signed = { ...request, status };
         }
       } catch (error) {
         refusal = `unable to parse csr: ${errorMessage(error)}`;
       }
       if (refusal !== undefined) {
-        const nowText = rfc3339(clock.now());
-        const failed = {
-          type: 'Failed',
-          status: 'True',
-          reason: 'SignerValidationFailure',
-          message: refusal,
-        };
-        const conditions = setCondition(
-          signed.status?.conditions,
-          { ...failed, lastUpdateTime: nowText },
-          nowText,
-        );
-        signed.status = { ...signed.status, conditions };
+        const failed = { type: 'Failed', reason: 'SignerValidationFailure', message: refusal };
+        signed = withCondition(request, failed, rfc3339(clock.now()));
       }
       await client.updateStatus(CertificateSigningRequest, signed);
       return done;

@@ -1,4 +1,4 @@
-import type { CertificateSigningRequest } from '@kubelab/api';
+import { type CertificateSigningRequest, setCondition } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
 type Request = Cached<CertificateSigningRequest>;
@@ -10,4 +10,17 @@ export function hasCondition({ status }: Request, type: 'Approved' | 'Denied' | 
 /** Whether the request was approved or denied. */
 export function isDecided(request: Request): boolean {
   return hasCondition(request, 'Approved') || hasCondition(request, 'Denied');
+}
+
+/** The request with one more condition that is true. */
+export function withCondition(
+  request: Request,
+  condition: { readonly type: string; readonly reason: string; readonly message: string },
+  nowText: string,
+): Request {
+  const added = { ...condition, status: 'True', lastUpdateTime: nowText };
+  return {
+    ...request,
+    status: { ...request.status, conditions: setCondition(request.status?.conditions, added, nowText) },
+  };
 }

@@ -21,7 +21,7 @@ import type { ControllerManagerFlags } from '../flags.ts';
 import type { Cached } from '../shared/objects.ts';
 import { onAny } from '../shared/watching.ts';
 import { ifFree } from '../shared/writes.ts';
-import { corefile, dnsEndpoints, dnsPorts, dnsService, dnsSubsets, NAME, NAMESPACE } from './plan.ts';
+import { corefile, dnsEndpoints, dnsService, dnsSubsets, NAME, NAMESPACE, PORTS } from './plan.ts';
 
 const KEY = `${NAMESPACE}/${NAME}`;
 const LABELS = {
@@ -92,7 +92,7 @@ export function clusterDnsController(
     }
     const ownerReferences = [newControllerRef(service, Service)];
     const metadata = { namespace: NAMESPACE, name, labels: LABELS, ownerReferences };
-    const ports = dnsPorts.map((port) => ({ ...port }));
+    const ports = PORTS.map((port) => ({ ...port }));
     await ifFree(() => client.create(EndpointSlice, { metadata, addressType, ports, endpoints: wanted }));
   }
 

@@ -11,7 +11,7 @@ const LABELS = {
   'kubernetes.io/cluster-service': 'true',
   'kubernetes.io/name': 'kube-dns',
 };
-const PORTS = [
+export const PORTS = [
   { name: 'dns', protocol: 'UDP', port: DNS_PORT },
   { name: 'dns-tcp', protocol: 'TCP', port: DNS_PORT },
 ];
@@ -39,8 +39,6 @@ export function corefile(clusterDomain: string): NewObject<ConfigMap> {
   ];
   return { metadata: { namespace: NAMESPACE, name: 'coredns' }, data: { Corefile: lines.join('\n') } };
 }
-
-export const dnsPorts = PORTS;
 
 /** DNS-1: one endpoint for each Ready node, because the server on any other node may not answer. */
 export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 'IPv4'): Endpoint[] {

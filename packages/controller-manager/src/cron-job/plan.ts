@@ -7,6 +7,7 @@ import {
   parseCron,
 } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
+import { endCondition } from '../job/plan.ts';
 import { byCreation, copyOf, type Cached, timeMs } from '../shared/objects.ts';
 
 export type CachedCronJob = Cached<CronJob>;
@@ -35,9 +36,7 @@ export function isActive(job: CachedJob): boolean {
 
 /** `Complete` or `Failed`; undefined while the job runs. */
 export function endOf(job: CachedJob): string | undefined {
-  return (job.status?.conditions ?? []).find(
-    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
-  )?.type;
+  return endCondition(job)?.type;
 }
 
 /** Throws if the schedule or the time zone is invalid. */

@@ -106,13 +106,10 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
     return createError ?? removeError;
   }
 
-  function tellEnded({ metadata }: CachedDaemonSet, pod: CachedPod): void {
-    const { apiVersion, kind } = DaemonSet;
-    const about = { apiVersion, kind, metadata };
+  function tellEnded(set: CachedDaemonSet, pod: CachedPod): void {
     const where = `daemon pod ${pod.metadata.namespace}/${pod.metadata.name} on node ${targetNode(pod)}`;
     if (pod.status?.phase === 'Failed')
-      events.event(about, 'Warning', 'FailedDaemonPod', `Found failed ${where}, will try to kill it`);
-    else
-      events.event(about, 'Normal', 'SucceededDaemonPod', `Found succeeded ${where}, will try to delete it`);
+      events.event(set, 'Warning', 'FailedDaemonPod', `Found failed ${where}, will try to kill it`);
+    else events.event(set, 'Normal', 'SucceededDaemonPod', `Found succeeded ${where}, will try to delete it`);
   }
 }

@@ -117,7 +117,7 @@ export function planDaemons(
   hash: string,
   nowMs: number,
 ): DaemonPlan {
-  const byNode = podsByNode(pods);
+  const byNode = Map.groupBy(pods, targetNode);
   const createOn: string[] = [];
   const remove: CachedPod[] = [];
   const replaced: CachedPod[] = [];
@@ -176,7 +176,7 @@ function surgeLimit(set: CachedDaemonSet, nodes: readonly CachedNode[]): number 
 function surge(
   set: CachedDaemonSet,
   nodes: readonly CachedNode[],
-  byNode: ReadonlyMap<string, CachedPod[]>,
+  byNode: ReadonlyMap<string | undefined, CachedPod[]>,
   hash: string,
   nowMs: number,
 ): { readonly createOn: string[]; readonly remove: CachedPod[] } {
@@ -200,20 +200,11 @@ function surge(
   return { createOn: [...broken, ...working.slice(0, room)], remove };
 }
 
-function podsByNode(pods: readonly CachedPod[]): Map<string, CachedPod[]> {
-  const byNode = new Map<string, CachedPod[]>();
-  for (const pod of pods) {
-    const node = targetNode(pod);
-    if (node !== undefined) byNode.set(node, [...(byNode.get(node) ?? []), pod]);
-  }
-  return byNode;
-}
-
 /** Pods with an old template that may be deleted now: broken ones at once, working ones as far as maxUnavailable allows. */
 function outdated(
   set: CachedDaemonSet,
   nodes: readonly CachedNode[],
-  byNode: ReadonlyMap<string, CachedPod[]>,
+  byNode: ReadonlyMap<string | undefined, CachedPod[]>,
   hash: string,
   nowMs: number,
 ): CachedPod[] {
@@ -245,7 +236,7 @@ export function daemonStatus(
   hash: string,
   nowMs: number,
 ): { readonly status: DaemonSetStatus; readonly nextCheckMs?: number } {
-  const byNode = podsByNode(pods);
+  const byNode = Map.groupBy(pods, targetNode);
   const counts = { desired: 0, current: 0, misscheduled: 0, ready: 0, updated: 0, available: 0 };
   let nextCheckMs = Number.POSITIVE_INFINITY;
   for (const node of nodes) {

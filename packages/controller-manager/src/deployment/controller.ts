@@ -47,11 +47,9 @@ export function deploymentController({ client, informers, events, clock }: Contr
     workers: WORKERS,
     watch(enqueue) {
       enqueueSelf(deployments, enqueue);
-      onOwned(sets, deployments, Deployment, enqueue, (set) => {
-        for (const deployment of deployments.byNamespace(set.metadata.namespace ?? '')) {
-          if (matcherOf(deployment).matches(set.metadata.labels)) enqueue(objectKey(deployment));
-        }
-      });
+      onOwned(sets, deployments, Deployment, enqueue, (deployment, set) =>
+        matcherOf(deployment).matches(set.metadata.labels),
+      );
       // Only the strategy Recreate depends on single pods, because it waits for the end of the last old one.
       pods.addHandler({
         onDelete: (pod) => {
@@ -70,7 +68,7 @@ export function deploymentController({ client, informers, events, clock }: Contr
     if (deployment === undefined) return done;
     if (matcherOf(deployment).isEmpty) {
       const why = 'This deployment is selecting all pods. A non-empty selector is required.';
-      tell(deployment, 'Warning', 'SelectingAll', why);
+      events.event(deployment, 'Warning', 'SelectingAll', why);
       return done;
     }
     const view = { deployment, sets: await claimSets(deployment), podsOf };
@@ -115,12 +113,17 @@ export function deploymentController({ client, informers, events, clock }: Contr
       await client.create(ReplicaSet, set);
       const size = set.spec.replicas ?? 0;
       if (size > 0)
-        tell(deployment, 'Normal', 'ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${size}`);
+        events.event(
+          deployment,
+          'Normal',
+          'ScalingReplicaSet',
+          `Scaled up replica set ${name} from 0 to ${size}`,
+        );
     } catch (error) {
       if (isStatus(error, 'AlreadyExists')) return await resolveCollision(deployment, name);
       if (isNamespaceTerminating(error)) return;
       const message = `Failed to create new replica set "${name}": ${errorMessage(error)}`;
-      tell(deployment, 'Warning', reasons.createFailed, message);
+      events.event(deployment, 'Warning', reasons.createFailed, message);
       const failed = condition('Progressing', 'False', reasons.createFailed, message);
       const conditions = [...withCondition(plan.status.conditions ?? [], failed, clock.now())];
       await client.updateStatus(Deployment, { ...deployment, status: { ...plan.status, conditions } });
@@ -152,7 +155,7 @@ export function deploymentController({ client, informers, events, clock }: Contr
     const before = set.spec.replicas ?? 1;
     if (before === replicas) return;
     const way = replicas > before ? 'up' : 'down';
-    tell(deployment, 'Normal', 'ScalingReplicaSet', `Scaled ${way} replica set ${sizeChange(draft)}`);
+    events.event(deployment, 'Normal', 'ScalingReplicaSet', `Scaled ${way} replica set ${sizeChange(draft)}`);
   }
 
   /** The annotation is written with the status, because any other write of it would count as a new generation. */
@@ -170,16 +173,6 @@ export function deploymentController({ client, informers, events, clock }: Contr
       ...(isRevised && { annotations: { ...annotations, [REVISION]: revision } }),
     };
     await client.updateStatus(Deployment, { ...deployment, metadata, status });
-  }
-
-  function tell(
-    deployment: CachedDeployment,
-    type: 'Normal' | 'Warning',
-    reason: string,
-    message: string,
-  ): void {
-    const { apiVersion, kind } = Deployment;
-    events.event({ apiVersion, kind, metadata: deployment.metadata }, type, reason, message);
   }
 }
 

@@ -1,4 +1,10 @@
-import type { DeploymentStatus, NewObject, Pod, ReplicaSet } from '@kubelab/api';
+import {
+  type DeploymentStatus,
+  isPodTerminal,
+  type NewObject,
+  type Pod,
+  type ReplicaSet,
+} from '@kubelab/api';
 import { sum, type Cached } from '../shared/objects.ts';
 import {
   draftOf,
@@ -116,9 +122,7 @@ function planRecreate(
 
 function hasRunningPods(sets: readonly CachedSet[], podsOf: DeploymentView['podsOf']): boolean {
   if (sum(sets, (set) => set.status?.replicas ?? 0) > 0) return true;
-  return sets
-    .flatMap(podsOf)
-    .some((pod) => pod.status?.phase !== 'Succeeded' && pod.status?.phase !== 'Failed');
+  return sets.flatMap(podsOf).some((pod) => !isPodTerminal(pod));
 }
 
 /** If there is no Progressing condition yet, records that the rollout found an existing set. */

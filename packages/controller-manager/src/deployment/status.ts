@@ -1,6 +1,6 @@
 import { type DeploymentCondition, type DeploymentStatus, getCondition, transitionTime } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
-import { sum, timeMs } from '../shared/objects.ts';
+import { sum, timeMs, withoutZeros } from '../shared/objects.ts';
 import type { CachedSet } from './draft.ts';
 import { progressDeadlineMs, rolloutLimits, type CachedDeployment, wantedReplicas } from './limits.ts';
 
@@ -55,11 +55,6 @@ export function countStatus(
       : { collisionCount: deployment.status.collisionCount }),
     conditions: [...conditions],
   };
-}
-
-/** Upstream omits counts of zero. */
-export function withoutZeros<T extends Record<string, number>>(counts: T): Partial<T> {
-  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count !== 0)) as Partial<T>;
 }
 
 export function condition(
@@ -155,11 +150,9 @@ function withReplicaFailure(
   sets: readonly CachedSet[],
   nowMs: number,
 ): DeploymentCondition[] {
-  const failures = [newSet, ...sets].flatMap((set) => {
-    const failure = getCondition(set?.status?.conditions, 'ReplicaFailure');
-    return failure === undefined ? [] : [failure];
-  });
-  const [failure] = failures;
+  const failure = [newSet, ...sets]
+    .map((set) => getCondition(set?.status?.conditions, 'ReplicaFailure'))
+    .find((found) => found !== undefined);
   if (failure === undefined) return conditions.filter(({ type }) => type !== 'ReplicaFailure');
   const { status, reason, message } = failure;
   return [...withCondition(conditions, { type: 'ReplicaFailure', status, reason, message }, nowMs)];

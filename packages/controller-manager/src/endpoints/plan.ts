@@ -11,7 +11,7 @@ import {
   type CachedService,
   servingOf,
 } from '../shared/endpoint-address.ts';
-import { compareText } from '../shared/objects.ts';
+import { compareText, sum } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 
 /** Endpoints have at most this many addresses; EndpointSlices have them all. */
@@ -81,10 +81,7 @@ export function truncate(subsets: readonly EndpointSubset[]): {
     left -= taken.length;
     return taken;
   };
-  const total = subsets.reduce(
-    (n, s) => n + (s.addresses?.length ?? 0) + (s.notReadyAddresses?.length ?? 0),
-    0,
-  );
+  const total = sum(subsets, (s) => (s.addresses?.length ?? 0) + (s.notReadyAddresses?.length ?? 0));
   if (total <= ADDRESSES_MAX) return { subsets: [...subsets], isOverCapacity: false };
   const withReady = subsets.map((subset) => ({ subset, addresses: take(subset.addresses) }));
   const all = withReady.map(({ subset, addresses }) => ({

@@ -12,10 +12,10 @@ import { type KubeObject, type OwnerReference, parseGroupVersion, type ResourceT
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { assert } from '@kubelab/component-base';
 import { discover, type ServedType } from '../shared/discovery.ts';
-import { refOf, type Cached } from '../shared/objects.ts';
+import type { Cached } from '../shared/objects.ts';
 import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
-import { ifThere } from '../shared/writes.ts';
+import { deleteSeen, ifThere, patchSeen } from '../shared/writes.ts';
 import { AbsentOwners } from './absent-owners.ts';
 import { FOREGROUND, type GraphNode, ORPHAN, OwnerGraph } from './graph.ts';
 import { Monitors } from './monitors.ts';
@@ -139,7 +139,7 @@ export function garbageCollector(
       return;
     }
     assert([...verdicts.values()].every((verdict) => verdict !== 'solid') && verdicts.size > 0, 'K3');
-    let { uid, resourceVersion } = live.metadata;
+    let seen = live;
     if (plan.unblockOwners) {
       const freed = (live.metadata.ownerReferences ?? []).map((owner) => ({
         ...owner,
@@ -147,14 +147,9 @@ export function garbageCollector(
       }));
       const written = await writeOwners(type, live, freed);
       if (written === undefined) return;
-      ({ uid, resourceVersion } = written.metadata);
+      seen = written;
     }
-    await ifThere(() =>
-      client.delete(type, refOf(live), {
-        propagationPolicy: plan.policy,
-        preconditions: { uid, resourceVersion },
-      }),
-    );
+    await deleteSeen(client, type, seen, { propagationPolicy: plan.policy });
   }
 
   /** Asks the API server, because the graph may be outdated and must not decide about deletions. */
@@ -214,9 +209,7 @@ export function garbageCollector(
     const live = await getLive(node);
     if (live === undefined) return;
     const finalizers = (live.metadata.finalizers ?? []).filter((name) => name !== finalizer);
-    const { uid, resourceVersion } = live.metadata;
-    const metadata = { uid, resourceVersion, finalizers };
-    await ifThere(() => client.patch(node.type, refOf(live), { metadata }, { type: 'merge' }));
+    await ifThere(() => patchSeen(client, node.type, live, { metadata: { finalizers } }));
   }
 
   /** The present object; undefined if it is gone, or if another object has its name. */
@@ -233,9 +226,7 @@ export function garbageCollector(
     live: KubeObject,
     ownerReferences: readonly OwnerReference[],
   ): Promise<KubeObject | undefined> {
-    const { uid, resourceVersion } = live.metadata;
-    const patch = { metadata: { uid, resourceVersion, ownerReferences } };
-    return ifThere(() => client.patch(type, refOf(live), patch, { type: 'merge' }));
+    return ifThere(() => patchSeen(client, type, live, { metadata: { ownerReferences } }));
   }
 }
 

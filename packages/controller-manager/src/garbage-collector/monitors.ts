@@ -12,6 +12,7 @@ import {
   Node,
   Pod,
   PodDisruptionBudget,
+  qualifiedResource,
   ReplicaSet,
   ReplicationController,
   type ResourceType,
@@ -85,16 +86,19 @@ export class Monitors {
         onUpdate: (_old, object) => look(graph.upsert(nodeOf(type, object))),
         onDelete: ({ metadata }) => look(graph.remove(metadata.uid)),
       });
-      this.#running.set(idOf(type), { hasSynced: () => informer.hasSynced(), stop: () => undefined });
+      this.#running.set(qualifiedResource(type), {
+        hasSynced: () => informer.hasSynced(),
+        stop: () => undefined,
+      });
     }
   }
 
   /** Starts watching new resources, and stops watching those that are no longer served. */
   follow(served: readonly ServedType[]): void {
-    const wanted = new Map(served.filter(isCollectable).map((type) => [idOf(type), type]));
+    const wanted = new Map(served.filter(isCollectable).map((type) => [qualifiedResource(type), type]));
     for (const [id, type] of wanted) if (!this.#running.has(id)) this.#running.set(id, this.#start(type));
     for (const [id, monitor] of this.#running) {
-      if (wanted.has(id) || SHARED.some((type) => idOf(type) === id)) continue;
+      if (wanted.has(id) || SHARED.some((type) => qualifiedResource(type) === id)) continue;
       monitor.stop();
       this.#running.delete(id);
     }
@@ -107,7 +111,7 @@ export class Monitors {
   #start(type: ResourceType): Monitor {
     const stop = new AbortController();
     const { graph, look, onApiChange } = this.#options;
-    const isExtending = EXTENDING.has(idOf(type));
+    const isExtending = EXTENDING.has(qualifiedResource(type));
     const store = new GraphStore(type, graph, (uids) => {
       if (isExtending) onApiChange();
       look(uids);
@@ -149,9 +153,5 @@ class GraphStore implements ReflectorStore<KubeObject> {
 
 function isCollectable(type: ServedType): boolean {
   const can = (verb: string) => type.verbs.has(verb);
-  return can('list') && can('watch') && can('delete') && !IGNORED.has(idOf(type));
-}
-
-function idOf({ group, resource }: ResourceType): string {
-  return group === '' ? resource : `${resource}.${group}`;
+  return can('list') && can('watch') && can('delete') && !IGNORED.has(qualifiedResource(type));
 }

@@ -1,5 +1,5 @@
 /** Calculates how many replicas a metric asks for (upstream's replica calculator). Pure. */
-import { cpuMillis, getCondition, isTerminating, podRequests } from '@kubelab/api';
+import { cpuMillis, getCondition, isPodReady, isSidecar, isTerminating, podRequests } from '@kubelab/api';
 import { timeMs } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import type { PodMetric, PodMetrics } from './metrics-client.ts';
@@ -86,10 +86,7 @@ export function replicasByRatio(
   if (view.currentReplicas === 0) return replicaCount(ratio);
   if (isTolerable(ratio, view)) return view.currentReplicas;
   if (view.pods.length === 0) throw new Error(`unable to calculate ready pods: ${NO_PODS}`);
-  const ready = view.pods.filter(
-    ({ status }) =>
-      status?.phase === 'Running' && getCondition(status.conditions, 'Ready')?.status === 'True',
-  );
+  const ready = view.pods.filter((pod) => pod.status?.phase === 'Running' && isPodReady(pod));
   return replicaCount(ratio * ready.length);
 }
 
@@ -192,10 +189,9 @@ function requestOf(pod: CachedPod, resource: string, container: string | undefin
       throw new Error(`missing pod-level request for ${resource} in Pod ${pod.metadata.name}`);
     return resource === 'cpu' ? request : request * 1000;
   }
-  const counted = [
-    ...pod.spec.containers,
-    ...(pod.spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always'),
-  ].filter(({ name }) => container === undefined || name === container);
+  const counted = [...pod.spec.containers, ...(pod.spec.initContainers ?? []).filter(isSidecar)].filter(
+    ({ name }) => container === undefined || name === container,
+  );
   if (counted.length === 0) throw new Error(`container ${container} not found in Pod ${pod.metadata.name}`);
   return counted.reduce((total, { name, resources }) => {
     const request = resources?.requests?.[resource];

@@ -22,13 +22,12 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
-import { refOf } from '../shared/objects.ts';
 import { OwnedPods, podFromTemplate } from '../shared/owned-pods.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf } from '../shared/watching.ts';
-import { ifThere } from '../shared/writes.ts';
+import { ifThere, patchSeen } from '../shared/writes.ts';
 import { isTracked, TRACKING } from './count.ts';
 import { INDEX, INDEX_FAILURES, INDEX_IGNORED_FAILURES } from './indexes.ts';
 import { isFinished, type JobPlan, type NewPod, planJob, type CachedJob, statusAfterWrites } from './plan.ts';
@@ -136,10 +135,8 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
   }
 
   async function release(pod: CachedPod): Promise<void> {
-    const { uid, resourceVersion } = pod.metadata;
     const finalizers = (pod.metadata.finalizers ?? []).filter((name) => name !== TRACKING);
-    const patch = { metadata: { uid, resourceVersion, finalizers } };
-    await ifThere(() => client.patch(Pod, refOf(pod), patch, { type: 'merge' }));
+    await ifThere(() => patchSeen(client, Pod, pod, { metadata: { finalizers } }));
   }
 }
 

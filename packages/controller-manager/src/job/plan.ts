@@ -8,7 +8,7 @@ import {
   type JobStatus,
 } from '@kubelab/api';
 import { byUsefulness, podsToDelete } from '../shared/deletion-order.ts';
-import type { Cached } from '../shared/objects.ts';
+import { type Cached, withoutZeros } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { advanceLedger, hasFailed, replacesOnlyEnded, tally } from './count.ts';
 import { completedIndexes, failedIndexes, hasValidIndex, indexOf, isIndexed, rangesText } from './indexes.ts';
@@ -45,8 +45,13 @@ const PODS_PER_PASS_MAX = 500;
 
 const ENDS: Readonly<Record<string, string>> = { SuccessCriteriaMet: 'Complete', FailureTarget: 'Failed' };
 
+/** The condition `Complete` or `Failed` of a Job that has ended. */
+export function endCondition(job: CachedJob): Cached<JobCondition> | undefined {
+  return trueCondition(job, 'Complete', 'Failed');
+}
+
 export function isFinished(job: CachedJob): boolean {
-  return trueCondition(job, 'Complete', 'Failed') !== undefined;
+  return endCondition(job) !== undefined;
 }
 
 function trueCondition(job: CachedJob, ...types: readonly string[]): Cached<JobCondition> | undefined {
@@ -110,10 +115,10 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
     release: ledger.release,
     status: {
       ...(startTime === undefined ? {} : { startTime }),
-      ...nonZero({ active: active.length }),
+      ...withoutZeros({ active: active.length }),
       ready: active.filter(isPodReady).length,
       terminating: going.length,
-      ...nonZero({
+      ...withoutZeros({
         succeeded: indexes?.size ?? ledger.status.succeeded ?? 0,
         failed: ledger.status.failed ?? 0,
       }),
@@ -132,7 +137,7 @@ export function statusAfterWrites({ status, create, remove }: JobPlan): JobStatu
   const { active = 0, ready = 0, terminating = 0, ...rest } = status;
   return {
     ...rest,
-    ...nonZero({ active: active - remove.length + create.length }),
+    ...withoutZeros({ active: active - remove.length + create.length }),
     ready: ready - remove.filter(isPodReady).length,
     terminating: terminating + remove.length,
   };
@@ -143,10 +148,6 @@ function newOutcomes(job: CachedJob, target: JobOutcome, isIdle: boolean): JobOu
   const { type, reason, message } = target;
   const first = trueCondition(job, type) === undefined ? [{ type, reason, message }] : [];
   return isIdle ? [...first, { type: ENDS[type] ?? type, reason, message }] : first;
-}
-
-function nonZero(counts: Record<string, number>): Record<string, number> {
-  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count !== 0));
 }
 
 function wantedActive(job: CachedJob, succeeded: number, active: number): number {

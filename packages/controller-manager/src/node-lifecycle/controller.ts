@@ -18,12 +18,11 @@ import {
 } from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import type { ControllerManagerFlags } from '../flags.ts';
-import { refOf } from '../shared/objects.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { setPodCondition } from '../shared/pod-condition.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
-import { ifThere } from '../shared/writes.ts';
+import { ifThere, patchSeen } from '../shared/writes.ts';
 import {
   evictionTaintOf,
   type EvictionDecision,
@@ -174,15 +173,7 @@ export function nodeLifecycleController(
   async function taint(node: CachedNode): Promise<number | undefined> {
     const { decision, waitMs } = decisionFor(node);
     const taints = wantedTaints(node, decision, rfc3339(clock.now()));
-    if (!semanticEqual(taints, node.spec.taints)) {
-      const { uid, resourceVersion } = node.metadata;
-      await client.patch(
-        Node,
-        refOf(node),
-        { metadata: { uid, resourceVersion }, spec: { taints } },
-        { type: 'merge' },
-      );
-    }
+    if (!semanticEqual(taints, node.spec.taints)) await patchSeen(client, Node, node, { spec: { taints } });
     return waitMs;
   }
 
@@ -225,8 +216,7 @@ export function nodeLifecycleController(
 
   async function markUnready(pod: CachedPod, nowText: string): Promise<void> {
     await setPodCondition(client, pod, { type: 'Ready', status: 'False' }, nowText);
-    const about = { apiVersion: Pod.apiVersion, kind: Pod.kind, metadata: pod.metadata };
-    events.event(about, 'Warning', 'NodeNotReady', 'Node is not ready');
+    events.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready');
   }
 
   function isRecentlyAlive(node: CachedNode): boolean {

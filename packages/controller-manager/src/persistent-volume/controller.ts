@@ -22,9 +22,10 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
-import { refOf, type Cached } from '../shared/objects.ts';
+import type { Cached } from '../shared/objects.ts';
 import { claimNamesOf } from '../shared/pods.ts';
-import { deleteSeen, ifFree, ifThere } from '../shared/writes.ts';
+import { onLatest } from '../shared/watching.ts';
+import { deleteSeen, ifFree, ifThere, patchSeen } from '../shared/writes.ts';
 import {
   BOUND_BY_CONTROLLER,
   claimRefOf,
@@ -39,6 +40,7 @@ import {
 import {
   driverFor,
   folderOf,
+  HOSTNAME,
   isLocalPathProvisioner,
   isOurs,
   REMOVE_FOLDERS,
@@ -98,11 +100,7 @@ export function persistentVolumeBinder(
         enqueue(CLAIM + objectKey(claim));
         if (claim.spec?.volumeName !== undefined) enqueue(VOLUME + claim.spec.volumeName);
       };
-      volumes.addHandler({
-        onAdd: wakeVolume,
-        onUpdate: (_old, volume) => wakeVolume(volume),
-        onDelete: wakeVolume,
-      });
+      onLatest(volumes, wakeVolume);
       claims.addHandler({
         onAdd: wakeClaim,
         onUpdate: (_old, claim) => wakeClaim(claim),
@@ -329,12 +327,10 @@ export function persistentVolumeBinder(
       .find((one) => folder.hostname === undefined || one.metadata.labels?.[HOSTNAME] === folder.hostname);
     // If the node is gone, so is the folder.
     if (node !== undefined) {
-      const { uid, resourceVersion, annotations } = node.metadata;
+      const { annotations } = node.metadata;
       const entries = withEntry(annotations?.[REMOVE_FOLDERS], folder.entry);
-      if (entries !== annotations?.[REMOVE_FOLDERS]) {
-        const patch = { metadata: { uid, resourceVersion, annotations: { [REMOVE_FOLDERS]: entries } } };
-        await client.patch(Node, refOf(node), patch, { type: 'merge' });
-      }
+      if (entries !== annotations?.[REMOVE_FOLDERS])
+        await patchSeen(client, Node, node, { metadata: { annotations: { [REMOVE_FOLDERS]: entries } } });
     }
     await deleteSeen(client, PersistentVolume, volume);
   }
@@ -369,5 +365,3 @@ export function persistentVolumeBinder(
     events.event(about, type, reason, message);
   }
 }
-
-const HOSTNAME = 'kubernetes.io/hostname';

@@ -11,7 +11,7 @@ export const NODE_DRIVER = 'node.storage.kubelab.dev';
 export const SHARED_DRIVER = 'shared.storage.kubelab.dev';
 /** The provisioner of kind and k3s, which their tutorials name. Its volumes are folders on one node, too. */
 const LOCAL_PATH = 'rancher.io/local-path';
-const HOSTNAME = 'kubernetes.io/hostname';
+export const HOSTNAME = 'kubernetes.io/hostname';
 /** The folders that the node has to remove: `node/pvc-…` and `shared/pvc-…`, separated by commas. */
 export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
 

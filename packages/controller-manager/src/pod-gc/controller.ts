@@ -21,6 +21,7 @@ import type { ControllerManagerFlags } from '../flags.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
 import { refOf, type Cached } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
+import { patchSeen } from '../shared/writes.ts';
 import { type Collectable, collectablePods } from './plan.ts';
 
 const SWEEP = 'sweep';
@@ -91,17 +92,13 @@ export function podGcController(
   async function collect({ pod, disruption }: Collectable): Promise<void> {
     try {
       if (!isPodTerminal(pod)) {
-        const { uid, resourceVersion, generation: observedGeneration } = pod.metadata;
+        const observedGeneration = pod.metadata.generation;
         const target = { type: 'DisruptionTarget', status: 'True', observedGeneration, ...disruption };
         const conditions =
           disruption === undefined
             ? undefined
             : setCondition<Cached<PodCondition>>(pod.status?.conditions, target, rfc3339(clock.now()));
-        const patch = {
-          metadata: { uid, resourceVersion },
-          status: { phase: 'Failed', observedGeneration, conditions },
-        };
-        await client.patch(Pod, refOf(pod), patch, { type: 'merge', subresource: 'status' });
+        await patchSeen(client, Pod, pod, { status: { phase: 'Failed', observedGeneration, conditions } });
       }
       await client.delete(Pod, refOf(pod), {
         gracePeriodSeconds: 0,

@@ -3,7 +3,7 @@ import {
   isPodReady,
   isPodTerminal,
   isTerminating,
-  type PodTemplateSpec,
+  labelSetMatcher,
   type ReplicaSet,
   type ReplicaSetStatus,
   type ReplicationController,
@@ -76,10 +76,11 @@ export function replicaStatus(
     .map((pod) => msUntilAvailable(pod, minReadySeconds, now.ms))
     .filter((ms) => ms !== undefined);
   const pending = waits.filter((ms) => ms > 0);
+  const templateLabels = labelSetMatcher(owner.spec.template?.metadata?.labels);
   const conditions = failureConditions(owner, failure, now.text);
   const status: ReplicaSetStatus = {
     replicas: active.length,
-    fullyLabeledReplicas: active.filter((pod) => hasLabelsOf(pod, owner.spec.template)).length,
+    fullyLabeledReplicas: active.filter((pod) => templateLabels.matches(pod.metadata.labels)).length,
     readyReplicas: active.filter(isPodReady).length,
     availableReplicas: waits.length - pending.length,
     terminatingReplicas: owned.filter((pod) => isTerminating(pod) && !isPodTerminal(pod)).length,
@@ -100,10 +101,4 @@ function failureConditions(
   const old = conditions.find((condition) => condition.type === 'ReplicaFailure');
   if (old?.reason === failure.reason) return conditions;
   return [...others, { type: 'ReplicaFailure', status: 'True', lastTransitionTime: nowText, ...failure }];
-}
-
-function hasLabelsOf(pod: CachedPod, template: Cached<PodTemplateSpec> | undefined): boolean {
-  return Object.entries(template?.metadata?.labels ?? {}).every(
-    ([key, value]) => pod.metadata.labels?.[key] === value,
-  );
 }

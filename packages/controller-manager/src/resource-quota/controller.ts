@@ -9,7 +9,6 @@ import {
   addLists,
   isInScope,
   isPodTerminal,
-  type KubeObject,
   maskList,
   objectKey,
   Pod,
@@ -18,10 +17,10 @@ import {
   type ResourceList,
   ResourceQuota,
   semanticEqual,
+  splitKey,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { discover, type ServedType } from '../shared/discovery.ts';
-import type { Cached } from '../shared/objects.ts';
+import { discover, objectsOf, type ServedType } from '../shared/discovery.ts';
 import { DeletionMonitors } from './monitors.ts';
 
 /** Many deletions often come together, and are counted once. */
@@ -57,7 +56,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       });
     },
     async reconcile(key) {
-      const { namespace, name } = refOfKey(key);
+      const { namespace, name } = splitKey(key);
       if (quotas.get(key) === undefined) return done;
       // RQ-1: the quota has to be read before the objects that it counts. Upstream's role allows a list, but no get.
       const { items } = await client.list(ResourceQuota, {
@@ -75,7 +74,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       let failure: unknown;
       for (const type of counted) {
         try {
-          for (const item of await allOf(type, namespace))
+          for await (const item of objectsOf(client, type, namespace))
             if (isInScope(quota, type, item))
               used = addLists(used, maskList(quotaUsage(type, item, clock.now()), names));
         } catch (error) {
@@ -103,25 +102,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       (type) => type.namespaced && type.verbs.has('list') && quotaNamesOf(type, names).length > 0,
     );
   }
-
-  async function allOf(type: ServedType, namespace: string): Promise<Cached<KubeObject>[]> {
-    const items: Cached<KubeObject>[] = [];
-    for (let next: string | undefined; next !== ''; ) {
-      const page = await client.list(type, { namespace, limit: PAGE_ITEMS, continue: next });
-      items.push(...page.items);
-      next = page.metadata.continue ?? '';
-    }
-    return items;
-  }
 }
-
-const PAGE_ITEMS = 500;
 
 function zeroes(hard: ResourceList): Record<string, string> {
   return Object.fromEntries(Object.keys(hard).map((name) => [name, '0']));
-}
-
-function refOfKey(key: string): { namespace: string; name: string } {
-  const slash = key.indexOf('/');
-  return { namespace: key.slice(0, slash), name: key.slice(slash + 1) };
 }

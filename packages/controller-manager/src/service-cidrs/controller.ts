@@ -5,7 +5,7 @@ import { rfc3339 } from '@kubelab/component-base';
 import { isInNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
 import { refOf } from '../shared/objects.ts';
 import { onAny } from '../shared/watching.ts';
-import { ifThere } from '../shared/writes.ts';
+import { ifThere, patchSeen } from '../shared/writes.ts';
 
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
 /** API servers may assign addresses of a range until they have observed its deletion. */
@@ -72,10 +72,8 @@ export function serviceCidrController({ client, informers, clock }: ControllerDe
       .some(({ metadata: { name } }) => holds(cidr, name) && !others.some((other) => holds(other, name)));
   }
 
-  async function setFinalizers({ metadata }: CachedCidr, finalizers: readonly string[]): Promise<void> {
-    const { uid, resourceVersion } = metadata;
-    const patch = { metadata: { uid, resourceVersion, finalizers } };
-    await ifThere(() => client.patch(ServiceCIDR, refOf({ metadata }), patch, { type: 'merge' }));
+  async function setFinalizers(cidr: CachedCidr, finalizers: readonly string[]): Promise<void> {
+    await ifThere(() => patchSeen(client, ServiceCIDR, cidr, { metadata: { finalizers } }));
   }
 
   async function setReady(cidr: CachedCidr, wanted: typeof READY): Promise<void> {

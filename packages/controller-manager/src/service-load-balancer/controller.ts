@@ -10,7 +10,7 @@ import { objectKey, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
 import { assert } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
-import { refOf } from '../shared/objects.ts';
+import { patchSeen } from '../shared/writes.ts';
 import { AddressRange } from './address-range.ts';
 
 /** An address may become free without an event that this controller sees. */
@@ -97,9 +97,7 @@ export function serviceLoadBalancerController(
     service: DeepReadonly<Service>,
     ingress: readonly { readonly ip: string; readonly ipMode: string }[],
   ): Promise<void> {
-    const { uid, resourceVersion } = service.metadata;
-    const patch = { metadata: { uid, resourceVersion }, status: { loadBalancer: { ingress } } };
-    await client.patch(Service, refOf(service), patch, { type: 'merge', subresource: 'status' });
+    await patchSeen(client, Service, service, { status: { loadBalancer: { ingress } } });
   }
 }
 

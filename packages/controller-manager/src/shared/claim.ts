@@ -7,14 +7,14 @@ import {
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { allOrThrow } from './slow-start.ts';
-import { ifThere } from './writes.ts';
+import { ifThere, patchSeen } from './writes.ts';
 import { refOf, type Cached } from './objects.ts';
 
 /** The changes to make an owner's objects consistent with its selector. */
 export interface ClaimPlan<T> {
-  readonly owned: readonly T[];
-  readonly toAdopt: readonly T[];
-  readonly toRelease: readonly T[];
+  readonly owned: T[];
+  readonly toAdopt: T[];
+  readonly toRelease: T[];
 }
 
 /**
@@ -27,7 +27,7 @@ export function planClaim<T extends Cached<KubeObject>>(
   candidates: readonly T[],
   matches: (object: T) => boolean,
 ): ClaimPlan<T> {
-  const plan = { owned: [] as T[], toAdopt: [] as T[], toRelease: [] as T[] };
+  const plan: ClaimPlan<T> = { owned: [], toAdopt: [], toRelease: [] };
   const ownerIsGoing = owner.metadata.deletionTimestamp !== undefined;
   for (const object of candidates) {
     const isGoing = object.metadata.deletionTimestamp !== undefined;
@@ -54,22 +54,22 @@ export async function carryOutClaim<T extends KubeObject>(
   type: ResourceType<T>,
   plan: ClaimPlan<Cached<T>>,
 ): Promise<Cached<T>[]> {
+  // Returns undefined if the object is gone already.
+  const writeOwners = (object: Cached<KubeObject>, ownerReferences: readonly Cached<OwnerReference>[]) =>
+    ifThere(() => patchSeen(client, type, object, { metadata: { ownerReferences } }));
   const owned: Cached<T>[] = [...plan.owned];
   if (plan.toAdopt.length > 0) {
     await assertOwnerLives(client, owner, ownerType);
     const ref = newControllerRef(owner, ownerType);
     for (const object of plan.toAdopt as readonly Cached<KubeObject>[]) {
-      const adopted = await writeOwners(client, type, object, [
-        ...(object.metadata.ownerReferences ?? []),
-        ref,
-      ]);
+      const adopted = await writeOwners(object, [...(object.metadata.ownerReferences ?? []), ref]);
       if (adopted !== undefined) owned.push(adopted as Cached<T>);
     }
   }
   await allOrThrow(
     (plan.toRelease as readonly Cached<KubeObject>[]).map((object) => {
       const others = object.metadata.ownerReferences?.filter((ref) => ref.uid !== owner.metadata.uid) ?? [];
-      return writeOwners(client, type, object, others);
+      return writeOwners(object, others);
     }),
   );
   return owned;
@@ -84,16 +84,4 @@ async function assertOwnerLives(
   if (live.metadata.uid !== owner.metadata.uid || live.metadata.deletionTimestamp !== undefined) {
     throw new Error(`${type.kind} ${owner.metadata.name} is gone or going: it adopts nothing`);
   }
-}
-
-/** Returns undefined if the object is gone already. */
-function writeOwners<T extends KubeObject>(
-  client: KubeClient,
-  type: ResourceType<T>,
-  object: Cached<KubeObject>,
-  ownerReferences: readonly Cached<OwnerReference>[],
-): Promise<T | undefined> {
-  const { uid, resourceVersion } = object.metadata;
-  const patch = { metadata: { uid, resourceVersion, ownerReferences } };
-  return ifThere(() => client.patch(type, refOf(object), patch, { type: 'merge' }));
 }

@@ -1,4 +1,10 @@
-import type { APIGroupList, APIResourceList, ResourceType } from '@kubelab/api';
+import {
+  type APIGroupList,
+  type APIResourceList,
+  type KubeObject,
+  parseGroupVersion,
+  type ResourceType,
+} from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 
@@ -43,9 +49,7 @@ function preferredOf(group: APIGroupList['groups'][number]): string | undefined 
 }
 
 function served(apiVersion: string, list: APIResourceList): ServedType[] {
-  const slash = apiVersion.indexOf('/');
-  const group = slash < 0 ? '' : apiVersion.slice(0, slash);
-  const version = apiVersion.slice(slash + 1);
+  const { group, version } = parseGroupVersion(apiVersion);
   return list.resources
     .filter(({ name }) => !name.includes('/'))
     .map(({ name, kind, namespaced, verbs }) => ({
@@ -58,4 +62,20 @@ function served(apiVersion: string, list: APIResourceList): ServedType[] {
       verbs: new Set(verbs),
       isScalable: list.resources.some((other) => other.name === `${name}/scale`),
     }));
+}
+
+const PAGE_ITEMS = 500;
+
+/** All objects of a served type, read from the server page by page. */
+export async function* objectsOf(
+  client: KubeClient,
+  type: ServedType,
+  namespace?: string,
+): AsyncIterable<KubeObject> {
+  let next: string | undefined;
+  do {
+    const page = await client.list(type, { namespace, limit: PAGE_ITEMS, continue: next });
+    yield* page.items;
+    next = page.metadata.continue;
+  } while (next);
 }

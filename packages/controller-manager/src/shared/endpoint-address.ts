@@ -1,6 +1,7 @@
 import {
   isPodReady,
   isPodTerminal,
+  isSidecar,
   isTerminating,
   type Pod,
   type Service,
@@ -70,10 +71,7 @@ export function resolvePorts(service: CachedService, pod: CachedPod): ResolvedPo
 function targetPort(port: Cached<ServicePort>, pod: CachedPod): number | undefined {
   const target = port.targetPort ?? port.port;
   if (typeof target === 'number') return target === 0 ? port.port : target;
-  const containers = [
-    ...pod.spec.containers,
-    ...(pod.spec.initContainers ?? []).filter((c) => c.restartPolicy === 'Always'),
-  ];
+  const containers = [...pod.spec.containers, ...(pod.spec.initContainers ?? []).filter(isSidecar)];
   return containers
     .flatMap((container) => container.ports ?? [])
     .find(({ name, protocol }) => name === target && (protocol ?? 'TCP') === (port.protocol ?? 'TCP'))

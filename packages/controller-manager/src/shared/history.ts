@@ -11,7 +11,6 @@ import {
   labelSelectorMatcher,
   newControllerRef,
   type NewObject,
-  objectKey,
   type PodTemplateSpec,
   type ResourceType,
   semanticEqual,
@@ -66,10 +65,7 @@ export class History<O extends Owner> {
   }
 
   watch(enqueue: Enqueue): void {
-    onOwned(this.#revisions, this.#owners, this.#type, enqueue, (orphan) => {
-      for (const owner of this.#owners.byNamespace(orphan.metadata.namespace ?? ''))
-        if (selects(owner, orphan)) enqueue(objectKey(owner));
-    });
+    onOwned(this.#revisions, this.#owners, this.#type, enqueue, selects);
   }
 
   /**

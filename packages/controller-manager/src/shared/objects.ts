@@ -47,3 +47,8 @@ export function conditionsOf<C>(owner: {
   const { conditions } = owner.status ?? {};
   return conditions === undefined ? {} : { conditions: conditions.map((condition) => copyOf<C>(condition)) };
 }
+
+/** Upstream omits counts of zero. */
+export function withoutZeros<T extends Record<string, number>>(counts: T): Partial<T> {
+  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count !== 0)) as Partial<T>;
+}

@@ -11,13 +11,7 @@ import {
   type PodTemplateSpec,
   type ResourceType,
 } from '@kubelab/api';
-import {
-  type ControllerDeps,
-  type EventType,
-  Expectations,
-  type Informer,
-  type ObjectKey,
-} from '@kubelab/client';
+import { type ControllerDeps, Expectations, type Informer, type ObjectKey } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { carryOutClaim, planClaim } from './claim.ts';
 import { type Cached, copyOf, refOf } from './objects.ts';
@@ -67,11 +61,7 @@ export class OwnedPods<O extends KubeObject> {
       onUpdate: (_old, pod) => isTerminating(pod) && this.#gone(pod),
       onDelete: (pod) => this.#gone(pod),
     });
-    onOwned(this.#pods, owners, type, enqueue, (pod) => {
-      for (const owner of owners.byNamespace(pod.metadata.namespace ?? '')) {
-        if (matcherOf(owner).matches(pod.metadata.labels)) enqueue(objectKey(owner));
-      }
-    });
+    onOwned(this.#pods, owners, type, enqueue, (owner, pod) => matcherOf(owner).matches(pod.metadata.labels));
   }
 
   /**
@@ -130,36 +120,30 @@ export class OwnedPods<O extends KubeObject> {
   }
 
   /** Returns false if the namespace is being deleted, so that no pod is needed. */
-  async #createOne(owner: Cached<O>, pod: NewObject<Pod>): Promise<boolean> {
+  async #createOne(owner: Cached<KubeObject>, pod: NewObject<Pod>): Promise<boolean> {
     try {
       const created = await this.#deps.client.create(Pod, pod);
-      this.#record(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${created.metadata.name}`);
+      this.#deps.events.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${created.metadata.name}`);
       return true;
     } catch (error) {
       if (isNamespaceTerminating(error)) return false;
-      this.#record(owner, 'Warning', 'FailedCreate', `Error creating: ${errorMessage(error)}`);
+      this.#deps.events.event(owner, 'Warning', 'FailedCreate', `Error creating: ${errorMessage(error)}`);
       throw error;
     }
   }
 
   /** Returns false if the pod was gone already. */
-  async #deleteOne(owner: Cached<O>, pod: CachedPod): Promise<boolean> {
+  async #deleteOne(owner: Cached<KubeObject>, pod: CachedPod): Promise<boolean> {
     try {
       await this.#deps.client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });
-      this.#record(owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`);
+      this.#deps.events.event(owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`);
       return true;
     } catch (error) {
       // A conflict means that another pod has this name now.
       if (isStatus(error, 'NotFound', 'Conflict')) return false;
-      this.#record(owner, 'Warning', 'FailedDelete', `Error deleting: ${errorMessage(error)}`);
+      this.#deps.events.event(owner, 'Warning', 'FailedDelete', `Error deleting: ${errorMessage(error)}`);
       throw error;
     }
-  }
-
-  #record(owner: Cached<O>, type: EventType, reason: string, message: string): void {
-    const { apiVersion, kind } = this.#of.type;
-    const { metadata } = owner as Cached<KubeObject>;
-    this.#deps.events.event({ apiVersion, kind, metadata }, type, reason, message);
   }
 
   #gone({ metadata: { uid } }: CachedPod): void {

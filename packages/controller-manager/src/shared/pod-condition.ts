@@ -2,6 +2,7 @@ import { getCondition, Pod, type PodCondition, transitionTime } from '@kubelab/a
 import type { KubeClient } from '@kubelab/client';
 import { refOf } from './objects.ts';
 import type { CachedPod } from './pods.ts';
+import { ifThere } from './writes.ts';
 
 /**
  * Sets one condition of exactly this pod (by uid). Conditions of other types stay as they are on the server, so that several controllers
@@ -22,4 +23,17 @@ export async function setPodCondition(
     status: { conditions: [{ ...condition, ...observed, lastTransitionTime }] },
   };
   await client.patch(Pod, refOf(pod), patch, { type: 'strategic', subresource: 'status' });
+}
+
+/** Marks exactly this pod as the target of a disruption, so that Jobs and people can tell why it ended, and deletes it. */
+export async function evictPod(
+  client: KubeClient,
+  pod: CachedPod,
+  why: { readonly reason: string; readonly message: string },
+  nowText: string,
+): Promise<void> {
+  await ifThere(async () => {
+    await setPodCondition(client, pod, { type: 'DisruptionTarget', status: 'True', ...why }, nowText);
+    await client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });
+  });
 }

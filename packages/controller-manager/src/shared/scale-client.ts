@@ -1,4 +1,4 @@
-import { isStatus, type Scale } from '@kubelab/api';
+import { isStatus, parseGroupVersion, type Scale } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
 import { type Discovery, discover, type ServedType } from './discovery.ts';
@@ -50,7 +50,7 @@ export class ScaleClient {
 
   /** Throws if the API server does not serve the kind. */
   async typeOf({ apiVersion = 'v1', kind }: ScaleTarget): Promise<ServedType> {
-    const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
+    const { group } = parseGroupVersion(apiVersion);
     const find = () =>
       this.#known?.discovery.resources.find((type) => type.group === group && type.kind === kind);
     const isOld =

@@ -18,10 +18,14 @@ export function onAny<T extends KubeObject>(informer: Informer<T>, fn: (object: 
   });
 }
 
+/** Calls `fn` with the latest state of each object that is added, changed or deleted. */
+export function onLatest<T extends KubeObject>(informer: Informer<T>, fn: (object: Cached<T>) => void): void {
+  informer.addHandler({ onAdd: fn, onUpdate: (_old, object) => fn(object), onDelete: fn });
+}
+
 /** Queues each changed object's own key, the simplest form of watching. */
 export function enqueueSelf<T extends KubeObject>(informer: Informer<T>, enqueue: Enqueue): void {
-  const wake = (object: Cached<T>) => enqueue(objectKey(object));
-  informer.addHandler({ onAdd: wake, onUpdate: (_old, object) => wake(object), onDelete: wake });
+  onLatest(informer, (object) => enqueue(objectKey(object)));
 }
 
 const ORPHANS = 'orphans';
@@ -42,15 +46,15 @@ export function orphansOf<T extends KubeObject>(
 
 /**
  * Queues the owners (of one kind) of changed objects: the present owner and, if it has changed, the previous one. The uid is compared, so
- * that a new owner with an old name is not queued for its predecessor's objects. Objects without a controller are passed to `onOrphan`,
- * because a matching controller may adopt them.
+ * that a new owner with an old name is not queued for its predecessor's objects. For an object without a controller, all owners are
+ * queued that may adopt it.
  */
 export function onOwned<T extends KubeObject, O extends KubeObject>(
   informer: Informer<T>,
   owners: Informer<O>,
   ownerType: ResourceType,
   enqueue: Enqueue,
-  onOrphan: (object: Cached<T>) => void = () => undefined,
+  mayAdopt?: (owner: Cached<O>, orphan: Cached<T>) => boolean,
 ): void {
   const ownerKeyOf = (object: CachedObject): ObjectKey | undefined => {
     const ref = controllerOf(object);
@@ -63,7 +67,10 @@ export function onOwned<T extends KubeObject, O extends KubeObject>(
   const wake = (object: Cached<T>) => {
     const key = ownerKeyOf(object);
     if (key !== undefined) enqueue(key);
-    else if (controllerOf(object) === undefined) onOrphan(object);
+    else if (mayAdopt !== undefined && controllerOf(object) === undefined) {
+      for (const owner of owners.byNamespace((object as CachedObject).metadata.namespace ?? ''))
+        if (mayAdopt(owner, object)) enqueue(objectKey(owner));
+    }
   };
   informer.addHandler({
     onAdd: wake,

@@ -1,4 +1,4 @@
-import { hasCause, ignoring, type KubeObject, type ResourceType } from '@kubelab/api';
+import { hasCause, ignoring, type KubeObject, type NewMeta, type ResourceType } from '@kubelab/api';
 import type { DeleteOptions, KubeClient } from '@kubelab/client';
 import { refOf, type Cached } from './objects.ts';
 
@@ -15,6 +15,21 @@ export async function ifFree<T>(create: () => Promise<T>): Promise<T | undefined
   return create().catch(ignoring('AlreadyExists'));
 }
 
+/** Merges changes into exactly this version of an object, or of its status. If it has changed, the request fails (Conflict). */
+export function patchSeen<T extends KubeObject>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  object: Cached<KubeObject>,
+  changes: { readonly metadata?: Cached<NewMeta>; readonly spec?: object; readonly status?: object },
+): Promise<T> {
+  const { uid, resourceVersion } = object.metadata;
+  const patch = { ...changes, metadata: { uid, resourceVersion, ...changes.metadata } };
+  return client.patch(type, refOf(object), patch, {
+    type: 'merge',
+    ...(changes.status && { subresource: 'status' }),
+  });
+}
+
 /**
  * Deletes an object in exactly this version. If it has changed, the request fails (Conflict) and the caller has to decide again. Returns
  * false if the object was gone.
@@ -27,11 +42,11 @@ export async function deleteSeen<T extends KubeObject>(
 ): Promise<boolean> {
   const { uid, resourceVersion } = object.metadata;
   const preconditions = { uid, resourceVersion };
-  const request = async () => {
-    await client.delete(type, refOf(object), { ...options, preconditions });
-    return true;
-  };
-  return (await ifThere(request)) ?? false;
+  return (
+    (await ifThere(() =>
+      client.delete(type, refOf(object), { ...options, preconditions }).then(() => true),
+    )) ?? false
+  );
 }
 
 /** In a namespace that is being deleted nothing can be created, and nothing needs to be. */

@@ -54,11 +54,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
             if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(objectKey(set));
         },
       });
-      onOwned(pods, sets, StatefulSet, enqueue, (pod) => {
-        for (const set of sets.byNamespace(pod.metadata.namespace ?? '')) {
-          if (matches(set, pod)) enqueue(objectKey(set));
-        }
-      });
+      onOwned(pods, sets, StatefulSet, enqueue, matches);
     },
     reconcile,
   };

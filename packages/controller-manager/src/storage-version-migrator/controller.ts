@@ -5,12 +5,12 @@
  * Invariants
  *   SVM-1  a migration only succeeds after every object that its list had was written since, or is gone
  */
-import { type Condition, ignoring, type KubeObject, StorageVersionMigration } from '@kubelab/api';
-import { type ControllerDeps, type ControllerSpec, type KubeClient } from '@kubelab/client';
+import { type Condition, ignoring, StorageVersionMigration } from '@kubelab/api';
+import type { ControllerDeps, ControllerSpec, KubeClient } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
-import { discover, type ServedType } from '../shared/discovery.ts';
+import { discover, objectsOf, type ServedType } from '../shared/discovery.ts';
+import { patchSeen } from '../shared/writes.ts';
 
-const PAGE_SIZE = 500;
 const LOOK_EVERY_MS = 5_000;
 
 /** Asks for migrations instead of watching them: their API is off by default, and a watch of nothing would hold up all controllers. */
@@ -71,23 +71,10 @@ function isOver({ status }: StorageVersionMigration): boolean {
 
 async function writeAll(client: KubeClient, type: ServedType): Promise<number> {
   let count = 0;
-  let next: string | undefined;
-  do {
-    const page = await client.list(type, { limit: PAGE_SIZE, continue: next });
-    for (const object of page.items) {
-      await writeAgain(client, type, object);
-      count++;
-    }
-    next = page.metadata.continue;
-  } while (next);
+  for await (const object of objectsOf(client, type)) {
+    // The patch is empty. Somebody else may have written or deleted the object since the list (SVM-1).
+    await patchSeen(client, type, object, {}).catch(ignoring('NotFound', 'Conflict'));
+    count++;
+  }
   return count;
-}
-
-async function writeAgain(client: KubeClient, type: ServedType, { metadata }: KubeObject): Promise<void> {
-  const { name, namespace, uid, resourceVersion } = metadata;
-  const patch = { metadata: { uid, resourceVersion } };
-  // Somebody else may have written or deleted it since the list (SVM-1).
-  await client
-    .patch(type, { name, namespace }, patch, { type: 'merge' })
-    .catch(ignoring('NotFound', 'Conflict'));
 }

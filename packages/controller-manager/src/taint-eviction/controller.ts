@@ -10,16 +10,13 @@ import { isTerminating, Node, objectKey, Pod, semanticEqual } from '@kubelab/api
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey } from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
-import { refOf, type Cached } from '../shared/objects.ts';
-import { setPodCondition } from '../shared/pod-condition.ts';
+import type { Cached } from '../shared/objects.ts';
+import { evictPod } from '../shared/pod-condition.ts';
 import type { CachedPod } from '../shared/pods.ts';
-import { ifThere } from '../shared/writes.ts';
 import { hasNoExecute, stayUnder } from './plan.ts';
 
 const WORKERS = 16;
 const DISRUPTION_TARGET = {
-  type: 'DisruptionTarget',
-  status: 'True',
   reason: 'DeletionByTaintManager',
   message: 'Taint manager: deleting due to NoExecute taint',
 };
@@ -80,7 +77,7 @@ export function taintEvictionController({
       assert(hasNoExecute(taints), 'TE-1');
       tolerating.delete(key);
       tell(pod, `Marking for deletion Pod ${key}`);
-      await evict(pod);
+      await evictPod(client, pod, DISRUPTION_TARGET, rfc3339(clock.now()));
       return done;
     },
   };
@@ -91,13 +88,6 @@ export function taintEvictionController({
     const sinceMsNow = clock.monotonic();
     tolerating.set(key, { uid: pod.metadata.uid, sinceMs: sinceMsNow });
     return sinceMsNow;
-  }
-
-  async function evict(pod: CachedPod): Promise<void> {
-    await ifThere(async () => {
-      await setPodCondition(client, pod, DISRUPTION_TARGET, rfc3339(clock.now()));
-      await client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });
-    });
   }
 
   function tell(pod: CachedPod, message: string): void {

@@ -4,6 +4,7 @@
  */
 import { Job } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
+import { endCondition } from '../job/plan.ts';
 import { refOf, type Cached, timeMs } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { deleteSeen, ifThere } from '../shared/writes.ts';
@@ -35,9 +36,7 @@ export function ttlAfterFinishedController({ client, informers, clock }: Control
 /** Undefined if the job has no TTL, has not finished, or is being deleted already. */
 function msLeft(job: Cached<Job>, nowMs: number): number | undefined {
   const ttl = job.spec.ttlSecondsAfterFinished;
-  const ended = job.status?.conditions?.find(
-    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
-  );
+  const ended = endCondition(job);
   if (ttl === undefined || ended === undefined || job.metadata.deletionTimestamp !== undefined)
     return undefined;
   return Math.max(0, timeMs(ended.lastTransitionTime) + ttl * 1000 - nowMs);

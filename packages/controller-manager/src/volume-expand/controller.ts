@@ -15,8 +15,8 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { isOurs } from '../persistent-volume/provisioner.ts';
-import type { CachedClaim, CachedVolume } from '../persistent-volume/plan.ts';
-import { refOf } from '../shared/objects.ts';
+import type { CachedClaim } from '../persistent-volume/plan.ts';
+import { patchSeen } from '../shared/writes.ts';
 
 export function volumeExpandController({ client, informers, events }: ControllerDeps): ControllerSpec {
   const claims = informers.of(PersistentVolumeClaim);
@@ -39,23 +39,18 @@ export function volumeExpandController({ client, informers, events }: Controller
       if (storageRequest(claim) <= storageCapacity(volume)) return done; // EXPAND-1
       if (storageClasses.get(claim.spec?.storageClassName ?? '')?.allowVolumeExpansion !== true) return done;
       if (!isOurs(volume.spec?.csi?.driver)) {
-        tell(claim, 'ExternalExpanding', 'waiting for an external controller to expand this PVC');
+        events.event(
+          claim,
+          'Normal',
+          'ExternalExpanding',
+          'waiting for an external controller to expand this PVC',
+        );
         return done;
       }
-      await grow(volume, claim);
-      tell(claim, 'VolumeResizeSuccessful', 'Resize volume succeeded');
+      const storage = claim.spec?.resources?.requests?.storage;
+      await patchSeen(client, PersistentVolume, volume, { spec: { capacity: { storage } } });
+      events.event(claim, 'Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
       return done;
     },
   };
-
-  async function grow(volume: CachedVolume, claim: CachedClaim): Promise<void> {
-    const { uid, resourceVersion } = volume.metadata;
-    const storage = claim.spec?.resources?.requests?.storage;
-    const patch = { metadata: { uid, resourceVersion }, spec: { capacity: { storage } } };
-    await client.patch(PersistentVolume, refOf(volume), patch, { type: 'merge' });
-  }
-
-  function tell(claim: CachedClaim, reason: string, message: string): void {
-    events.event(claim, 'Normal', reason, message);
-  }
 }

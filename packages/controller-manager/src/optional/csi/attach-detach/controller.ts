@@ -18,9 +18,9 @@ import { indexByNode, podsOn } from '../../../shared/node-index.ts';
 import type { Cached } from '../../../shared/objects.ts';
 import { type CachedPod, claimNamesOf } from '../../../shared/pods.ts';
 import { allOrThrow } from '../../../shared/slow-start.ts';
+import { onLatest } from '../../../shared/watching.ts';
 import { deleteSeen, ifFree } from '../../../shared/writes.ts';
-import { attachedVolumes } from './node-status.ts';
-import { holdsVolumes, planAttachments } from './plan.ts';
+import { attachedVolumes, holdsVolumes, planAttachments } from './plan.ts';
 
 const WORKERS = 4;
 const RETRY_MS = 2000;
@@ -39,9 +39,9 @@ export function attachDetachController({ client, informers, events, clock }: Con
     name: 'attachdetach-controller',
     workers: WORKERS,
     watch(enqueue) {
-      const ofPod = (pod: CachedPod) =>
-        void (pod.spec.nodeName !== undefined && claimNamesOf(pod).length > 0 && enqueue(pod.spec.nodeName));
-      pods.addHandler({ onAdd: ofPod, onUpdate: (_, pod) => ofPod(pod), onDelete: ofPod });
+      onLatest(pods, (pod) => {
+        if (pod.spec.nodeName !== undefined && claimNamesOf(pod).length > 0) enqueue(pod.spec.nodeName);
+      });
       const ofAttachment = ({ spec }: Cached<VolumeAttachment>) => enqueue(spec.nodeName);
       attachments.addHandler({
         onAdd: ofAttachment,

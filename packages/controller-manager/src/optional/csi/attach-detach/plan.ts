@@ -1,16 +1,19 @@
 import {
+  attachedVolumeName,
   attachmentName,
   type CSIDriver,
+  isConditionTrue,
+  isPodTerminal,
   type Node,
   type PersistentVolume,
   type VolumeAttachment,
 } from '@kubelab/api';
+import { OUT_OF_SERVICE } from '../../../pod-gc/plan.ts';
 import type { Cached } from '../../../shared/objects.ts';
 import type { CachedPod } from '../../../shared/pods.ts';
 
 /** The volumes of the lab's own classes are folders, which need not be attached. */
 const OWN_DRIVERS = /(^|\.)storage\.kubelab\.dev$/;
-const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 /** Time that a silent node gets to unmount a volume, as in upstream. */
 export const UNMOUNT_MS = 6 * 60_000;
 
@@ -82,11 +85,31 @@ function isAttached(name: string, { driver }: Pick<AttachSources, 'driver'>): bo
  * node that is out of service or has been silent for long.
  */
 export function holdsVolumes(pod: CachedPod, node: Cached<Node> | undefined, nowMs: number): boolean {
-  if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return false;
+  if (isPodTerminal(pod)) return false;
   const { deletionTimestamp } = pod.metadata;
   if (deletionTimestamp === undefined) return true;
   if (node === undefined) return false;
   if (node.spec.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true) return false;
-  const isReady = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');
-  return isReady === true || nowMs - Date.parse(deletionTimestamp) < UNMOUNT_MS;
+  return (
+    isConditionTrue(node.status?.conditions, 'Ready') || nowMs - Date.parse(deletionTimestamp) < UNMOUNT_MS
+  );
+}
+
+type AttachedVolume = { readonly name: string; readonly devicePath: string };
+
+/** Computes `volumesAttached` of a node's status from its attachments. Undefined if the status is up to date. */
+export function attachedVolumes(
+  node: Cached<Node>,
+  attachments: readonly Cached<VolumeAttachment>[],
+  volume: (name: string) => Cached<PersistentVolume> | undefined,
+): readonly AttachedVolume[] | undefined {
+  const names = attachments
+    .filter(({ spec, status }) => spec.nodeName === node.metadata.name && status?.attached === true)
+    .flatMap(({ spec }) => {
+      const { csi } = volume(spec.source.persistentVolumeName ?? '')?.spec ?? {};
+      return csi === undefined ? [] : attachedVolumeName(csi.driver, csi.volumeHandle);
+    })
+    .toSorted();
+  const told = (node.status?.volumesAttached ?? []).map(({ name }) => name).toSorted();
+  return names.join() === told.join() ? undefined : names.map((name) => ({ name, devicePath: '' }));
 }

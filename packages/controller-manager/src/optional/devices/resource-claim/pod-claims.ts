@@ -1,4 +1,5 @@
 import {
+  isControlledBy,
   newControllerRef,
   objectKey,
   Pod,
@@ -67,20 +68,20 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
   }
 
   /** The claim that the pod's status names, if it is still there and the pod's own. */
-  async function recorded({ metadata, status }: CachedPod, wanted: string): Promise<CachedClaim | undefined> {
-    const { namespace = '', uid } = metadata;
-    const name = status?.resourceClaimStatuses?.find((one) => one.name === wanted)?.resourceClaimName;
+  async function recorded(pod: CachedPod, wanted: string): Promise<CachedClaim | undefined> {
+    const { namespace = '' } = pod.metadata;
+    const name = pod.status?.resourceClaimStatuses?.find((one) => one.name === wanted)?.resourceClaimName;
     if (name === undefined) return undefined;
     const claim =
       claims.get(`${namespace}/${name}`) ??
       (await ifThere(() => client.get(ResourceClaim, { namespace, name })));
-    return claim !== undefined && isOwnedBy(claim, uid) ? claim : undefined;
+    return claim !== undefined && isControlledBy(claim, pod) ? claim : undefined;
   }
 
   /** One that an earlier pass has made without reaching the pod's status. */
-  function existing({ metadata: { namespace = '', uid } }: CachedPod, name: string): CachedClaim | undefined {
-    return [...claims.byNamespace(namespace), ...unseen.values()].find(
-      (claim) => claim.metadata.annotations?.[CLAIM_NAME] === name && isOwnedBy(claim, uid),
+  function existing(pod: CachedPod, name: string): CachedClaim | undefined {
+    return [...claims.byNamespace(pod.metadata.namespace ?? ''), ...unseen.values()].find(
+      (claim) => claim.metadata.annotations?.[CLAIM_NAME] === name && isControlledBy(claim, pod),
     );
   }
 
@@ -107,9 +108,6 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
     return claim;
   }
 }
-
-const isOwnedBy = ({ metadata }: CachedClaim, uid: string): boolean =>
-  metadata.ownerReferences?.some((owner) => owner.controller === true && owner.uid === uid) === true;
 
 /** Both names stay recognizable in a long one: each is shortened in proportion. */
 export function baseName(podName: string, claimName: string): string {

@@ -18,15 +18,12 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
-import { type Cached, refOf } from '../../../shared/objects.ts';
-import { setPodCondition } from '../../../shared/pod-condition.ts';
+import type { Cached } from '../../../shared/objects.ts';
+import { evictPod } from '../../../shared/pod-condition.ts';
 import type { CachedPod } from '../../../shared/pods.ts';
-import { ifThere } from '../../../shared/writes.ts';
 import { type AllocatedDevice, evictionMs, hasSameTaints } from './plan.ts';
 
 const DISRUPTION_TARGET = {
-  type: 'DisruptionTarget',
-  status: 'True',
   reason: 'DeletionByDeviceTaintManager',
   message: 'Device Taint manager: deleting due to NoExecute taint',
 };
@@ -90,10 +87,7 @@ export function deviceTaintEvictionController(
       }
       tolerating.delete(key);
       tell(pod, 'Marking for deletion');
-      await ifThere(async () => {
-        await setPodCondition(client, pod, DISRUPTION_TARGET, rfc3339(clock.now()));
-        await client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });
-      });
+      await evictPod(client, pod, DISRUPTION_TARGET, rfc3339(clock.now()));
       return done;
     },
   };

@@ -1,9 +1,13 @@
-import { type DeviceTaint, type ResourceClaim, semanticEqual, tolerates } from '@kubelab/api';
+import {
+  type DeviceRequestAllocationResult,
+  type DeviceTaint,
+  type ResourceClaim,
+  semanticEqual,
+  tolerates,
+} from '@kubelab/api';
 import { type Cached, timeMs } from '../../../shared/objects.ts';
 
-export type AllocatedDevice = NonNullable<
-  NonNullable<NonNullable<NonNullable<Cached<ResourceClaim>['status']>['allocation']>['devices']>['results']
->[number];
+export type AllocatedDevice = Cached<DeviceRequestAllocationResult>;
 
 const EFFECT = 'NoExecute';
 
