@@ -12,6 +12,30 @@ export async function repeat(
   }
 }
 
+/** Does the work after each interval, until the signal is aborted. */
+export async function every(
+  clock: Clock,
+  ms: number,
+  signal: AbortSignal,
+  work: () => Promise<void>,
+): Promise<void> {
+  for (;;) {
+    await clock.sleep(ms, signal).catch(() => undefined);
+    if (signal.aborted) return;
+    await work();
+  }
+}
+
+/** Returns a function that does the work once for all callers. After a failure the next caller tries again. */
+export function untilItWorks<T>(work: () => Promise<T>): () => Promise<T> {
+  let result: Promise<T> | undefined;
+  return () =>
+    (result ??= work().catch((error: unknown) => {
+      result = undefined;
+      throw error;
+    }));
+}
+
 /** The pause of a loop that others can cut short. */
 export class Pause {
   #woken = new AbortController();

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { replaceFile } from '../files.ts';
 
 /** A certificate with its key, both in one PEM file as in upstream's kubelet. */
 export interface CertificateFile {
@@ -28,8 +29,7 @@ export async function writeCertificateFile(
 ): Promise<CertificateFile> {
   const file = describe(path, `${cert.trimEnd()}\n${key.trimEnd()}\n`);
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await writeFile(`${path}.new`, file.pem, { mode: 0o600 });
-  await rename(`${path}.new`, path);
+  await replaceFile(path, file.pem);
   return file;
 }
 

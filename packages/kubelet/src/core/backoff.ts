@@ -2,12 +2,8 @@
  * Upstream's back-off: no delay after the first failure, then 10 s, doubled each time up to 5 min, and reset after twice the maximum
  * without a failure. Pure: the time is a parameter.
  */
-export interface BackoffLimits {
-  readonly initialMs: number;
-  readonly maxMs: number;
-}
-
-export const CONTAINER_BACKOFF: BackoffLimits = { initialMs: 10_000, maxMs: 300_000 };
+const INITIAL_MS = 10_000;
+const MAX_MS = 300_000;
 
 interface Entry {
   readonly delayMs: number;
@@ -15,12 +11,7 @@ interface Entry {
 }
 
 export class Backoff {
-  readonly #limits: BackoffLimits;
   readonly #entries = new Map<string, Entry>();
-
-  constructor(limits: BackoffLimits = CONTAINER_BACKOFF) {
-    this.#limits = limits;
-  }
 
   /** The time that `key` still has to wait after a failure at `eventMs`; 0 if it may be tried again. */
   remainingMs(key: string, eventMs: number, nowMs: number): number {
@@ -38,7 +29,7 @@ export class Backoff {
   next(key: string, eventMs: number, nowMs: number): void {
     const entry = this.#entries.get(key);
     const fresh = entry === undefined || this.#isStale(entry, eventMs);
-    const delayMs = fresh ? this.#limits.initialMs : Math.min(entry.delayMs * 2, this.#limits.maxMs);
+    const delayMs = fresh ? INITIAL_MS : Math.min(entry.delayMs * 2, MAX_MS);
     this.#entries.set(key, { delayMs, updatedMs: nowMs });
   }
 
@@ -48,7 +39,7 @@ export class Backoff {
   }
 
   #isStale(entry: Entry, eventMs: number): boolean {
-    return eventMs - entry.updatedMs > this.#limits.maxMs * 2;
+    return eventMs - entry.updatedMs > MAX_MS * 2;
   }
 }
 

@@ -33,11 +33,3 @@ export function sorted(cpus: Iterable<number>): number[] {
 export function union(...sets: readonly CpuSet[]): CpuSet {
   return new Set(sets.flatMap((cpus) => [...cpus]));
 }
-
-export function without(cpus: CpuSet, others: CpuSet): CpuSet {
-  return new Set([...cpus].filter((id) => !others.has(id)));
-}
-
-export function isWithin(cpus: CpuSet, all: CpuSet): boolean {
-  return without(cpus, all).size === 0;
-}

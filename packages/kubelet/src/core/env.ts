@@ -5,7 +5,7 @@
 import { Buffer } from 'node:buffer';
 import { expand } from './expand.ts';
 import { type FieldContext, fieldValue, resourceFieldValue } from './field-ref.ts';
-import { type ContainerSpec, podContainers } from './types.ts';
+import { containerNamed, type ContainerSpec } from './types.ts';
 
 /** Returns the values of a ConfigMap or Secret, or undefined if it does not exist. */
 export type KeyedObjects = (
@@ -56,7 +56,7 @@ function valueOf(
   if (from.fieldRef !== undefined) return fieldValue(from.fieldRef.fieldPath, fields);
   if (from.resourceFieldRef !== undefined) {
     const { containerName } = from.resourceFieldRef;
-    const named = podContainers(fields.pod).find(({ spec }) => spec.name === containerName)?.spec;
+    const named = containerNamed(fields.pod, containerName);
     return resourceFieldValue(from.resourceFieldRef, named ?? container, fields);
   }
   const ref = from.configMapKeyRef ?? from.secretKeyRef;

@@ -1,3 +1,4 @@
+import { fnv1a32 } from '@kubelab/api';
 import type { ContainerSpec } from './types.ts';
 import type { PodIdentity } from '../runtime/types.ts';
 
@@ -16,6 +17,30 @@ export const LABEL = {
 
 export const SANDBOX_CONTAINER = 'POD';
 
+export function labelsOf(
+  pod: PodIdentity,
+  container: string,
+  type: string,
+  node: string,
+): Record<string, string> {
+  return {
+    [LABEL.podName]: pod.name,
+    [LABEL.podNamespace]: pod.namespace,
+    [LABEL.podUid]: pod.uid,
+    [LABEL.containerName]: container,
+    [LABEL.type]: type,
+    [LABEL.node]: node,
+  };
+}
+
+export function podOf(labels: Readonly<Record<string, string>>): PodIdentity {
+  return {
+    name: labels[LABEL.podName] ?? '',
+    namespace: labels[LABEL.podNamespace] ?? '',
+    uid: labels[LABEL.podUid] ?? '',
+  };
+}
+
 /** `k8s_web_web-0_default_<uid>_0`, in the format of the Docker shim. */
 export function containerName(pod: PodIdentity, container: string, attempt: number): string {
   return ['k8s', container, pod.name, pod.namespace, pod.uid, attempt].join('_');
@@ -30,11 +55,7 @@ export function attemptOf(name: string): number {
 
 /** FNV-1a hash of the fields whose change requires a restart: name and image, as in upstream. */
 export function containerHash(container: ContainerSpec): string {
-  let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(JSON.stringify([container.name, container.image]))) {
-    hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
-  }
-  return hash.toString(16);
+  return fnv1a32(Buffer.from(JSON.stringify([container.name, container.image]))).toString(16);
 }
 
 /** The folder for a pod's logs, `<namespace>_<pod>_<uid>` as in upstream. */

@@ -5,6 +5,7 @@
  *   POD-2  a container that runs according to its spec is never stopped
  *   POD-3  nothing starts in a pod that is being deleted or has ended
  */
+import { isSidecar } from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
 import { type Ended, initRestartsAfter, shouldRestart } from './restart-policy.ts';
@@ -12,7 +13,6 @@ import {
   containerStatusesOf,
   type ContainerSpec,
   initContainers,
-  isSidecar,
   newestByName,
   type PodContainer,
   type PodObject,

@@ -1,7 +1,7 @@
 import { getCondition, transitionTime } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ResizeProblem } from './resize.ts';
-import type { ContainerStatus, PodCondition, PodObject } from './types.ts';
+import { type ContainerStatus, type PodCondition, type PodObject, sidecarNames } from './types.ts';
 
 export interface ConditionsInput {
   readonly pod: PodObject;
@@ -108,9 +108,7 @@ function initializedCondition(input: ConditionsInput): Verdict {
   const type = 'Initialized';
   if (input.phase === 'Succeeded') return { type, status: 'True', reason: 'PodCompleted' };
   if (input.isInitialized) return { type, status: 'True' };
-  const sidecars = new Set(
-    (input.pod.spec.initContainers ?? []).filter((c) => c.restartPolicy === 'Always').map((c) => c.name),
-  );
+  const sidecars = sidecarNames(input.pod);
   const incomplete = input.initContainerStatuses
     .filter((status) => !(sidecars.has(status.name) ? status.started === true : status.ready))
     .map((status) => status.name);
@@ -126,9 +124,7 @@ function containersReadyCondition(input: ConditionsInput): Verdict {
   const type = 'ContainersReady';
   if (input.phase === 'Succeeded') return { type, status: 'False', reason: 'PodCompleted' };
   if (input.phase === 'Failed') return { type, status: 'False', reason: 'PodFailed' };
-  const sidecars = new Set(
-    (input.pod.spec.initContainers ?? []).filter((c) => c.restartPolicy === 'Always').map((c) => c.name),
-  );
+  const sidecars = sidecarNames(input.pod);
   const unready = [
     ...input.initContainerStatuses.filter((status) => sidecars.has(status.name)),
     ...input.containerStatuses,

@@ -21,6 +21,7 @@ import {
   type PodRuntime,
   type PodStatus,
   podContainers,
+  sidecarNames,
 } from './types.ts';
 
 export interface PodStatusInput {
@@ -169,9 +170,7 @@ function phaseOf(
     const spec = specs.get(status.name);
     return spec === undefined || !restarts(pod, spec, lastEnd(status)?.exitCode ?? 0);
   };
-  const sidecars = new Set(
-    (pod.spec.initContainers ?? []).filter((c) => c.restartPolicy === 'Always').map((c) => c.name),
-  );
+  const sidecars = sidecarNames(pod);
   const plainInit = init.filter((status) => !sidecars.has(status.name));
   const initFailed = plainInit.some(
     (status) => (lastEnd(status)?.exitCode ?? 0) !== 0 && endsForGood(status, initRestartsAfter),

@@ -1,5 +1,5 @@
 /** Converts a container's requests, limits and security context to the form that runtimes need. Pure. */
-import { bytesOf, cpuMillis, podQosClass } from '@kubelab/api';
+import { bytesOf, cpuMillis, isSidecar, podQosClass } from '@kubelab/api';
 import {
   type ContainerResources,
   type ContainerSecurity,
@@ -7,7 +7,7 @@ import {
   type NamespaceOptions,
   type SeccompProfile,
 } from '../runtime/types.ts';
-import { type ContainerSpec, isSidecar, type PodObject } from './types.ts';
+import type { ContainerSpec, PodObject } from './types.ts';
 
 const SHARES_PER_CPU = 1024;
 const SHARES_MIN = 2;

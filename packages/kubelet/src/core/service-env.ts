@@ -1,6 +1,7 @@
 /** Environment variables for Services, which are older than DNS: `WEB_SERVICE_HOST` and Docker's link variables. Pure. */
 import type { Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { hostPort } from '@kubelab/component-base/ip';
 
 type ServiceObject = DeepReadonly<Service>;
 
@@ -23,7 +24,6 @@ export function serviceEnv(
 
 function addService(env: Map<string, string>, service: ServiceObject, ip: string): void {
   const prefix = variableName(service.metadata.name);
-  const host = ip.includes(':') ? `[${ip}]` : ip;
   const ports = service.spec.ports ?? [];
   const first = ports[0];
   env.set(`${prefix}_SERVICE_HOST`, ip);
@@ -34,11 +34,11 @@ function addService(env: Map<string, string>, service: ServiceObject, ip: string
       env.set(`${prefix}_SERVICE_PORT_${variableName(port.name)}`, String(port.port));
     }
   }
-  env.set(`${prefix}_PORT`, `${protocolOf(first)}://${host}:${first.port}`);
+  env.set(`${prefix}_PORT`, `${protocolOf(first)}://${hostPort(ip, first.port)}`);
   for (const port of ports) {
     const protocol = protocolOf(port);
     const link = `${prefix}_PORT_${port.port}_${protocol.toUpperCase()}`;
-    env.set(link, `${protocol}://${host}:${port.port}`);
+    env.set(link, `${protocol}://${hostPort(ip, port.port)}`);
     env.set(`${link}_PROTO`, protocol);
     env.set(`${link}_PORT`, String(port.port));
     env.set(`${link}_ADDR`, ip);

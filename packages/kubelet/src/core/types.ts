@@ -1,12 +1,13 @@
-import type {
-  Container,
-  ContainerState,
-  ContainerStatus,
-  Node,
-  Pod,
-  PodCondition,
-  PodStatus,
-  Volume,
+import {
+  type Container,
+  type ContainerState,
+  type ContainerStatus,
+  isSidecar,
+  type Node,
+  type Pod,
+  type PodCondition,
+  type PodStatus,
+  type Volume,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord, PodIdentity, PodSandbox } from '../runtime/types.ts';
@@ -33,11 +34,6 @@ export function podIdentity(pod: PodObject): PodIdentity {
 
 /** `ephemeral`: added to a running pod for debugging. It runs once and has no effect on the pod's status. */
 export type ContainerKind = 'init' | 'sidecar' | 'regular' | 'ephemeral';
-
-/** An init container that is always restarted is a sidecar: it starts in its order and keeps running. */
-export function isSidecar(container: ContainerSpec): boolean {
-  return container.restartPolicy === 'Always';
-}
 
 export interface PodContainer {
   readonly spec: ContainerSpec;
@@ -115,4 +111,12 @@ export interface Outcome {
   readonly output: string;
   /** The probe succeeds, but an event reports a warning. */
   readonly isWarning?: boolean;
+}
+
+export function sidecarNames({ spec }: PodObject): ReadonlySet<string> {
+  return new Set(spec.initContainers?.filter(isSidecar).map(({ name }) => name));
+}
+
+export function containerNamed(pod: PodObject, name: string | undefined): ContainerSpec | undefined {
+  return podContainers(pod).find(({ spec }) => spec.name === name)?.spec;
 }

@@ -1,7 +1,5 @@
-import { createReadStream } from 'node:fs';
-import { access, readFile } from 'node:fs/promises';
-import type Https from 'node:https';
-import type { Agent } from 'node:https';
+import { createReadStream, existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { archiveNames, withTag } from '../core/image-names.ts';
@@ -36,22 +34,15 @@ export async function findImageSources(flags: KubeletFlags): Promise<ImageSource
 
 /** A folder with archives named `<image with _ for / and :>.tar`. */
 export function folderSource(folder: string): ImageSource {
-  const find = async (image: string): Promise<string | undefined> => {
-    for (const name of archiveNames(image)) {
-      const path = join(folder, name);
-      const isThere = await access(path).then(
-        () => true,
-        () => false,
-      );
-      if (isThere) return path;
-    }
-    return undefined;
-  };
+  const find = (image: string) =>
+    archiveNames(image)
+      .map((name) => join(folder, name))
+      .find((path) => existsSync(path));
   return {
     name: folder,
-    lookUp: async (image) => ((await find(image)) === undefined ? undefined : ANY_ID),
+    lookUp: async (image) => (find(image) === undefined ? undefined : ANY_ID),
     async archive(image) {
-      const path = await find(image);
+      const path = find(image);
       if (path === undefined) throw new Error(`no archive of ${image} in ${folder}`);
       return createReadStream(path);
     },
@@ -82,7 +73,7 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
   return {
     name: endpoint,
     async lookUp(image, scope) {
-      const { code, body } = await get(https, agent, endpoint, 'inspect', image, scope);
+      const { code, body } = await get('inspect', image, scope);
       if (code === 404) {
         body.resume();
         return undefined;
@@ -93,32 +84,29 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
       return id;
     },
     async archive(image, scope) {
-      const { code, body } = await get(https, agent, endpoint, 'save', image, scope);
+      const { code, body } = await get('save', image, scope);
       if (code !== 200) throw new Error(`image server answered ${code}: ${await textOf(body)}`);
       return body;
     },
   };
-}
 
-function get(
-  https: Pick<typeof Https, 'get'>,
-  agent: Agent,
-  endpoint: string,
-  what: 'inspect' | 'save',
-  image: string,
-  scope: ImageScope | undefined,
-): Promise<{ code: number; body: Readable }> {
-  // The tag is required, because the name alone means all tags of the repository.
-  const url = new URL(`/v1/images/${what}?name=${encodeURIComponent(withTag(image))}`, endpoint);
-  if (scope === 'loaded') url.searchParams.set('scope', scope);
-  const timeout = what === 'save' ? ARCHIVE_TIMEOUT_MS : LOOK_UP_TIMEOUT_MS;
-  return new Promise((resolve, reject) => {
-    const request = https.get(url, { agent, timeout }, (response) =>
-      resolve({ code: response.statusCode ?? 0, body: response }),
-    );
-    request.on('timeout', () => request.destroy(new Error('image server does not answer')));
-    request.on('error', reject);
-  });
+  function get(
+    what: 'inspect' | 'save',
+    image: string,
+    scope: ImageScope | undefined,
+  ): Promise<{ code: number; body: Readable }> {
+    // The tag is required, because the name alone means all tags of the repository.
+    const url = new URL(`/v1/images/${what}?name=${encodeURIComponent(withTag(image))}`, endpoint);
+    if (scope === 'loaded') url.searchParams.set('scope', scope);
+    const timeout = what === 'save' ? ARCHIVE_TIMEOUT_MS : LOOK_UP_TIMEOUT_MS;
+    return new Promise((resolve, reject) => {
+      const request = https.get(url, { agent, timeout }, (response) =>
+        resolve({ code: response.statusCode ?? 0, body: response }),
+      );
+      request.on('timeout', () => request.destroy(new Error('image server does not answer')));
+      request.on('error', reject);
+    });
+  }
 }
 
 async function textOf(body: Readable): Promise<string> {

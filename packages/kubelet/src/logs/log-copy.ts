@@ -1,7 +1,8 @@
-import { appendFile, mkdir, open, stat } from 'node:fs/promises';
+import { appendFile, mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Writable } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
+import { sizeOf } from '../files.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { rotate } from './rotate.ts';
 
@@ -102,13 +103,6 @@ export function criLines(lines: Buffer, stream: string, after?: string): Buffer 
     start = end + 1;
   }
   return Buffer.concat(parts);
-}
-
-async function sizeOf(path: string): Promise<number> {
-  return stat(path).then(
-    ({ size }) => size,
-    () => 0,
-  );
 }
 
 /** The time of the last line in the file. */

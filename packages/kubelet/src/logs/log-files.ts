@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import type { PodObject } from '../core/types.ts';
+import { sizeOf } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { repeat } from '../loops.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
@@ -120,11 +121,7 @@ export class LogFiles {
   async #rotate(record: ContainerRecord): Promise<void> {
     const { runtime, fileBytesMax, filesMax, clock } = this.#options;
     const path = containerLogPath(this.#podDir, record);
-    const size = await stat(path).then(
-      (info) => info.size,
-      () => 0,
-    );
-    if (size < fileBytesMax || record.state !== 'running') return;
+    if ((await sizeOf(path)) < fileBytesMax || record.state !== 'running') return;
     const rotated = await rotate(path, filesMax, clock.now());
     try {
       await runtime.reopenLog?.(record.id);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
+import { every } from '../loops.ts';
 import { readManifest } from './read-manifest.ts';
 
 export interface ManifestOptions {
@@ -122,19 +123,6 @@ function followFolder(
     log.info('the manifest folder is looked at from time to time only', { path, err: errorMessage(error) });
   }
   void every(clock, flags['file-check-frequency'], signal, look);
-}
-
-async function every(
-  clock: Clock,
-  ms: number,
-  signal: AbortSignal,
-  work: () => Promise<void>,
-): Promise<void> {
-  for (;;) {
-    await clock.sleep(ms, signal).catch(() => undefined);
-    if (signal.aborted) return;
-    await work();
-  }
 }
 
 async function readUrl(

@@ -1,4 +1,4 @@
-import { ignoring, isStatus, Pod } from '@kubelab/api';
+import { ignoring, isStatus, objectKey, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { isStaticPod, mirroredUid, mirrorOf } from '../core/static-pod.ts';
@@ -37,22 +37,22 @@ export class MirrorPods {
   }
 
   observe(mirror: PodObject): void {
-    const before = this.#mirrors.get(keyOf(mirror));
-    this.#mirrors.set(keyOf(mirror), mirror);
+    const before = this.#mirrors.get(objectKey(mirror));
+    this.#mirrors.set(objectKey(mirror), mirror);
     this.kick();
     if (before?.metadata.uid !== mirror.metadata.uid) this.#tell(mirror);
   }
 
   forget(mirror: PodObject): void {
-    if (this.#mirrors.get(keyOf(mirror))?.metadata.uid === mirror.metadata.uid)
-      this.#mirrors.delete(keyOf(mirror));
+    if (this.#mirrors.get(objectKey(mirror))?.metadata.uid === mirror.metadata.uid)
+      this.#mirrors.delete(objectKey(mirror));
     this.kick();
   }
 
   /** The object to which a pod's status is written: for a static pod its mirror, or undefined while there is none. */
   target(pod: PodObject): PodObject | undefined {
     if (!isStaticPod(pod)) return pod;
-    const mirror = this.#mirrors.get(keyOf(pod));
+    const mirror = this.#mirrors.get(objectKey(pod));
     return mirror !== undefined && mirroredUid(mirror) === pod.metadata.uid ? mirror : undefined;
   }
 
@@ -82,7 +82,7 @@ export class MirrorPods {
   }
 
   async #reconcile(): Promise<void> {
-    const wanted = new Map(this.#staticPods.map((pod) => [keyOf(pod), pod]));
+    const wanted = new Map(this.#staticPods.map((pod) => [objectKey(pod), pod]));
     const wasDeleted = [...this.#mirrors.values()].some(
       ({ metadata }) => metadata.deletionTimestamp !== undefined,
     );
@@ -119,8 +119,4 @@ export class MirrorPods {
     const uid = mirroredUid(mirror);
     if (uid !== undefined) this.#options.workers.byUid.get(uid)?.reportAgain();
   }
-}
-
-function keyOf({ metadata }: PodObject): string {
-  return `${metadata.namespace}/${metadata.name}`;
 }

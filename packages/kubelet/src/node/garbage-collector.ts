@@ -7,6 +7,7 @@ import {
   imagesToRemove,
   type ImageGcPolicy,
 } from '../core/garbage.ts';
+import { every } from '../loops.ts';
 import type { NodeReporter } from './node-reporter.ts';
 import { diskSignals } from './node-signals.ts';
 
@@ -41,9 +42,7 @@ export class GarbageCollector {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, flags, log, runtime } = this.#options;
-    while (!signal.aborted) {
-      await clock.sleep(COLLECT_MS, signal).catch(() => undefined);
-      if (signal.aborted) return;
+    await every(clock, COLLECT_MS, signal, async () => {
       try {
         await this.#removeDeadContainers();
         const disk = await diskSignals((await runtime.imagePath()) ?? flags['root-dir']);
@@ -51,7 +50,7 @@ export class GarbageCollector {
       } catch (err) {
         log.warn('garbage not collected', { err: errorMessage(err) });
       }
-    }
+    });
   }
 
   /** To be called when the disk is nearly full: removes any unused image, whatever its age. */

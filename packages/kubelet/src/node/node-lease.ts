@@ -1,4 +1,4 @@
-import { isStatus, Lease } from '@kubelab/api';
+import { ignoring, isStatus, Lease } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { type Clock, type Logger, msToBeat, rfc3339Micro } from '@kubelab/component-base';
 import type { KubeletFlags } from '../flags.ts';
@@ -67,15 +67,9 @@ async function renew(options: NodeLeaseOptions, known: Lease | undefined, timeou
   const uid = options.reporter.node?.metadata.uid;
   const owner =
     uid === undefined ? {} : { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: nodeName, uid }] };
-  let lease = known;
-  if (lease === undefined) {
-    try {
-      lease = await client.get(Lease, ref, { timeoutMs });
-    } catch (error) {
-      if (!isStatus(error, 'NotFound')) throw error;
-      return client.create(Lease, { metadata: { ...ref, ...owner }, spec }, { timeoutMs });
-    }
-  }
+  const lease = known ?? (await client.get(Lease, ref, { timeoutMs }).catch(ignoring('NotFound')));
+  if (lease === undefined)
+    return client.create(Lease, { metadata: { ...ref, ...owner }, spec }, { timeoutMs });
   try {
     const renewed = { ...lease, metadata: { ...lease.metadata, ...owner }, spec };
     return await client.update(Lease, renewed, { timeoutMs });

@@ -256,25 +256,18 @@ function withdrawn(node: NodeObject | undefined): Record<string, null> {
 
 /** The fields that the kubelet writes, so that changes in others do not count. */
 function kubeletFields(node: NodeObject | undefined): NodeObject['status'] {
-  const {
+  const status = node?.status ?? {};
+  const { addresses, capacity, allocatable, daemonEndpoints, nodeInfo, volumesInUse = [] } = status;
+  const conditions = status.conditions?.filter(({ type }) => OWN_CONDITIONS.has(type));
+  return {
     addresses,
     capacity,
     allocatable,
     conditions,
     daemonEndpoints,
-    images: held,
+    images: status.images,
     nodeInfo,
     volumesInUse,
-  } = node?.status ?? {};
-  return {
-    addresses,
-    capacity,
-    allocatable,
-    conditions: conditions?.filter(({ type }) => OWN_CONDITIONS.has(type)),
-    daemonEndpoints,
-    images: held,
-    nodeInfo,
-    volumesInUse: volumesInUse ?? [],
   };
 }
 

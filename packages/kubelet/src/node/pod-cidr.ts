@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
-import { open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
+import { replaceFile } from '../files.ts';
 
 /** Stores the node's pod CIDR in a file, which is read when the engine starts, even before the API answers. */
 export class PodCidrFile {
@@ -22,15 +22,7 @@ export class PodCidrFile {
     if (cidr === this.#cidr || !areNetworks(cidr)) return false;
     if (this.#path !== undefined) {
       mkdirSync(dirname(this.#path), { recursive: true });
-      const temporary = `${this.#path}.tmp`;
-      const file = await open(temporary, 'w', 0o644);
-      try {
-        await file.writeFile(`${cidr}\n`);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-      await rename(temporary, this.#path);
+      await replaceFile(this.#path, `${cidr}\n`, 0o644);
     }
     this.#cidr = cidr;
     return true;

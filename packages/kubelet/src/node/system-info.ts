@@ -1,10 +1,11 @@
-import { readFile, statfs } from 'node:fs/promises';
-import { arch, cpus, hostname, release, totalmem } from 'node:os';
+import { statfs } from 'node:fs/promises';
+import { cpus, hostname, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
 import { parseResolvConf } from '../core/dns.ts';
 import type { SystemInfo } from '../core/node-status.ts';
+import { textOrEmpty } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
-import type { DnsConfig } from '../runtime/types.ts';
+import { ARCH, type DnsConfig } from '../runtime/types.ts';
 
 /** What the kubelet learns from the machine when it starts. */
 export interface Machine {
@@ -18,29 +19,22 @@ export interface Machine {
   readonly oomScoreMin: number;
 }
 
-const GO_ARCH: Readonly<Record<string, string>> = {
-  x64: 'amd64',
-  arm64: 'arm64',
-  ia32: '386',
-  s390x: 's390x',
-};
-
 export async function readMachine(flags: KubeletFlags): Promise<Machine> {
   return {
     nodeName: flags['hostname-override'] ?? hostname().toLowerCase(),
     system: await systemInfo(),
     capacity: await machineCapacity(flags['root-dir']),
-    nodeDns: parseResolvConf(await read(flags['resolv-conf'])),
+    nodeDns: parseResolvConf(await textOrEmpty(flags['resolv-conf'])),
     oomScoreMin: await lowestOomScore(),
   };
 }
 
 export async function systemInfo(): Promise<SystemInfo> {
   const [machineId, bootId, systemUuid, osRelease] = await Promise.all([
-    read('/etc/machine-id'),
-    read('/proc/sys/kernel/random/boot_id'),
-    read('/sys/class/dmi/id/product_uuid'),
-    read('/etc/os-release'),
+    textOrEmpty('/etc/machine-id'),
+    textOrEmpty('/proc/sys/kernel/random/boot_id'),
+    textOrEmpty('/sys/class/dmi/id/product_uuid'),
+    textOrEmpty('/etc/os-release'),
   ]);
   return {
     machineId,
@@ -49,7 +43,7 @@ export async function systemInfo(): Promise<SystemInfo> {
     kernelVersion: release(),
     osImage: /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(osRelease)?.[1] ?? 'Linux',
     os: 'linux',
-    arch: GO_ARCH[arch()] ?? arch(),
+    arch: ARCH,
   };
 }
 
@@ -70,7 +64,7 @@ const CAP_SYS_RESOURCE = 24n;
 
 /** The lowest OOM score that processes of this node may get: less than their parent's needs a capability. */
 async function lowestOomScore(): Promise<number> {
-  const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await read('/proc/self/status')) ?? [];
+  const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await textOrEmpty('/proc/self/status')) ?? [];
   return ((BigInt(`0x${mask}`) >> CAP_SYS_RESOURCE) & 1n) === 1n ? -1000 : 0;
 }
 
@@ -82,11 +76,4 @@ async function diskBytes(path: string): Promise<number | undefined> {
   } catch {
     return dirname(path) === path ? undefined : diskBytes(dirname(path));
   }
-}
-
-async function read(path: string): Promise<string> {
-  return readFile(path, 'utf8').then(
-    (text) => text.trim(),
-    () => '',
-  );
 }

@@ -1,11 +1,10 @@
 import { createServer, type Server } from 'node:net';
+import { listen } from '@kubelab/component-base';
 import type { GrpcServer } from '@kubelab/rpc';
 
 /** Serves gRPC on a socket of the file system. */
-export function serveSocket(server: GrpcServer, path: string): Promise<Server> {
-  return new Promise((resolve, reject) => {
-    const listener = createServer((socket) => server.serve(socket));
-    listener.once('error', reject);
-    listener.listen(path, () => resolve(listener));
-  });
+export async function serveSocket(server: GrpcServer, path: string): Promise<Server> {
+  const listener = createServer((socket) => server.serve(socket));
+  await listen(listener, { path });
+  return listener;
 }

@@ -1,5 +1,6 @@
 import { hostPort } from '@kubelab/component-base/ip';
 import { connect } from 'node:http2';
+import { percentDecoded } from '@kubelab/component-base/text';
 import type { Outcome } from '../core/types.ts';
 
 const SERVING = 1;
@@ -47,7 +48,8 @@ export function askGrpcHealth(
     const readCode = (headers: { readonly [name: string]: unknown }) => {
       const { 'grpc-status': status, 'grpc-message': text } = headers;
       if (typeof status === 'string') code = status;
-      if (typeof text === 'string') message = decoded(text);
+      // gRPC encodes messages as in URLs, and some servers do not.
+      if (typeof text === 'string') message = percentDecoded(text);
     };
     stream.on('response', readCode);
     stream.on('trailers', readCode);
@@ -75,15 +77,6 @@ const CODES = (
   'FailedPrecondition Aborted OutOfRange Unimplemented Internal Unavailable DataLoss Unauthenticated'
 ).split(' ');
 const UNIMPLEMENTED = '12';
-
-/** gRPC encodes messages as in URLs, and some servers do not. */
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
 
 function rpcError(code: string, message: string): string {
   return `rpc error: code = ${CODES[Number(code)] ?? `Code(${code})`} desc = ${message}`;

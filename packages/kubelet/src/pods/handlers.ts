@@ -1,26 +1,13 @@
 /** The actions of probes and hooks: run a command, HTTP request, TCP connection, gRPC request, sleep. */
 import { connect } from 'node:net';
+import type { DeepReadonly, LifecycleHandler, Probe } from '@kubelab/api';
 import { hostPort } from '@kubelab/component-base/ip';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import type { ContainerSpec, Outcome } from '../core/types.ts';
 import type { Runtime } from '../runtime/types.ts';
 
-export interface HandlerSpec {
-  readonly exec?: { readonly command?: readonly string[] | undefined } | undefined;
-  readonly httpGet?:
-    | {
-        readonly path?: string | undefined;
-        readonly port: number | string;
-        readonly host?: string | undefined;
-        readonly scheme?: string | undefined;
-        readonly httpHeaders?: readonly { readonly name: string; readonly value: string }[] | undefined;
-      }
-    | undefined;
-  readonly tcpSocket?: { readonly port: number | string; readonly host?: string | undefined } | undefined;
-  readonly grpc?: { readonly port: number; readonly service?: string | undefined } | undefined;
-  readonly sleep?: { readonly seconds: number } | undefined;
-}
+export type HandlerSpec = DeepReadonly<LifecycleHandler & Pick<Probe, 'grpc'>>;
 
 export interface HandlerTarget {
   readonly runtime: Runtime;
@@ -161,9 +148,8 @@ function connectError(error: NodeJS.ErrnoException, dialed: string): string {
 
 function urlText({ scheme = 'HTTP', host, port, path = '/' }: HttpGet, target: HandlerTarget): string {
   const name = host === undefined || host === '' ? target.podIp : host;
-  const authority = name.includes(':') ? `[${name}]` : name;
   const rest = path.startsWith('/') ? path : `/${path}`;
-  return `${scheme.toLowerCase()}://${authority}:${portNumber(port, target.container)}${rest}`;
+  return `${scheme.toLowerCase()}://${hostPort(name, portNumber(port, target.container))}${rest}`;
 }
 
 function connectTcp(host: string, port: number, timeoutMs: number): Promise<Outcome> {

@@ -1,5 +1,5 @@
-import { type Clock, type Logger } from '@kubelab/component-base';
-import type { PodListing, Runtime, RuntimeEvent, RuntimeVersion, StateEntry } from '../runtime/types.ts';
+import type { Clock, Logger } from '@kubelab/component-base';
+import type { PodListing, Runtime, RuntimeEvent, StateEntry } from '../runtime/types.ts';
 
 export interface PlegOptions {
   readonly runtime: Runtime;
@@ -8,7 +8,7 @@ export interface PlegOptions {
   /** Interval at which all states are compared, in case an event was lost. */
   readonly relistMs: number;
   /** Called when the runtime has become available, with all of this node's pods in it. */
-  readonly onUp: (version: RuntimeVersion, listing: PodListing) => void;
+  readonly onUp: (version: string, listing: PodListing) => void;
   readonly onDown: (error: unknown) => void;
   readonly onEvent: (event: RuntimeEvent) => void;
   readonly onStates: (states: readonly StateEntry[]) => void;
@@ -33,7 +33,7 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
       const ended = runtime.subscribe(options.onEvent, signal);
       ended.catch(() => undefined); // awaited below, after the listing
       options.onUp(version, await answer(options, runtime.listPods()));
-      log.info('container runtime is up', { runtime: version.runtime });
+      log.info('container runtime is up', { runtime: version });
       wasUp = true;
       retryMs = RETRY_MS_MIN;
       await relistUntil(options, ended, signal);

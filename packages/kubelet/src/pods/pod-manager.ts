@@ -5,7 +5,7 @@ import { Backoff } from '../core/backoff.ts';
 import { serviceEnv } from '../core/service-env.ts';
 import { isStaticPod } from '../core/static-pod.ts';
 import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
-import type { PodIdentity, PodListing, RuntimeVersion, StateEntry } from '../runtime/types.ts';
+import type { PodIdentity, PodListing, StateEntry } from '../runtime/types.ts';
 import type { PodDeps, PodManagerDeps } from './deps.ts';
 import { runPleg } from './pleg.ts';
 import { PodWorker } from './pod-worker.ts';
@@ -97,8 +97,8 @@ export class PodManager {
     for (const worker of this.#workers.values()) worker.stop();
   }
 
-  #onRuntimeUp(version: RuntimeVersion, listing: PodListing): void {
-    this.#setRuntime(version.runtime, groupByPod(listing));
+  #onRuntimeUp(version: string, listing: PodListing): void {
+    this.#setRuntime(version, groupByPod(listing));
     this.#syncStaticPods();
     if (!this.#deps.workers.hasSynced) return;
     for (const worker of this.#workers.values()) worker.invalidate();

@@ -49,9 +49,9 @@ export class PodView {
   readonly killing = new Set<string>();
   /** Runs that ended because their container has changed. They are replaced whatever the restart policy is. */
   readonly replaced = new Set<string>();
+  readonly #ending = Promise.withResolvers<void>();
   /** Resolves when the pod is to be deleted, so that no more waits are useful. */
-  readonly ending: Promise<void>;
-  #end: () => void = () => undefined;
+  readonly ending = this.#ending.promise;
   /** The pod in the API: it has no deletion timestamp, it has one, or it is gone. */
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
   #status: PodStatus | undefined;
@@ -65,9 +65,6 @@ export class PodView {
     this.pod = withAllocation(pod, this.#allocation);
     this.appliedResources = this.pod.spec.resources;
     this.runtime = runtime;
-    this.ending = new Promise((resolve) => {
-      this.#end = resolve;
-    });
   }
 
   /** Sets the present pod from the API. */
@@ -97,7 +94,7 @@ export class PodView {
 
   end(presence: 'deleting' | 'deleted'): void {
     if (this.isInApi) this.#presence = presence;
-    this.#end();
+    this.#ending.resolve();
   }
 
   get hasReportedStatus(): boolean {

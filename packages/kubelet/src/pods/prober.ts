@@ -142,22 +142,17 @@ export class Prober implements ProbeResults {
     verdict: Verdict,
   ): Promise<boolean> {
     if (kind !== 'startup' && this.startup(id) !== 'passed') return true; // PROBE-1
-    const { runtime, clock, log } = this.#options;
-    const target = { runtime, clock, containerId: id, container: probed.container, podIp: probed.podIp };
+    const { runtime, clock, event, log } = this.#options;
+    const { pod, container, podIp } = probed;
+    const target = { runtime, clock, containerId: id, container, podIp };
     const outcome = await runHandler(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
     if (probed.isStopped) return false;
-    if (outcome.isWarning === true) {
-      this.#options.event(
-        probed.pod,
-        'Warning',
-        'ProbeWarning',
-        `${WORDS[kind]} probe warning: ${outcome.output}`,
-        probed.container.name,
-      );
-    }
-    const { name: podName, namespace = '', uid } = probed.pod.metadata;
+    const warn = (reason: string, what: string) =>
+      event(pod, 'Warning', reason, `${WORDS[kind]} probe ${what}: ${outcome.output}`, container.name);
+    if (outcome.isWarning === true) warn('ProbeWarning', 'warning');
+    const { name: podName, namespace = '', uid } = pod.metadata;
     this.outcomes.add({
-      container: probed.container.name,
+      container: container.name,
       namespace,
       pod: podName,
       pod_uid: uid,
@@ -165,21 +160,15 @@ export class Prober implements ProbeResults {
       result: outcome.ok ? 'successful' : 'failed',
     });
     if (!outcome.ok) {
-      this.#options.event(
-        probed.pod,
-        'Warning',
-        'Unhealthy',
-        `${WORDS[kind]} probe failed: ${outcome.output}`,
-        probed.container.name,
-      );
-      log.debug('probe failed', { pod: probed.pod.metadata.name, container: probed.container.name, kind });
+      warn('Unhealthy', 'failed');
+      log.debug('probe failed', { pod: podName, container: container.name, kind });
     }
     verdict.inRow = verdict.last === outcome.ok ? verdict.inRow + 1 : 1;
     verdict.last = outcome.ok;
     const threshold = outcome.ok ? (spec.successThreshold ?? 1) : (spec.failureThreshold ?? 3);
     if (verdict.inRow < threshold || verdict.passes === outcome.ok) return true;
     verdict.passes = outcome.ok;
-    this.#options.workers.kick(probed.pod.metadata.uid);
+    this.#options.workers.kick(uid);
     if (kind === 'startup' && outcome.ok) this.#askAtOnce(id, probed);
     return kind === 'readiness' || (kind === 'liveness' && outcome.ok);
   }

@@ -1,4 +1,4 @@
-import { type PodObject, podContainers, type PodRuntime } from '../core/types.ts';
+import { containerNamed, type PodObject, podContainers, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 import { runHandler } from './handlers.ts';
@@ -100,7 +100,7 @@ export async function stopContainer(
   podIp: string,
   { untilTurn, message = `Stopping container ${record.name}` }: StopOptions = {},
 ): Promise<void> {
-  const container = podContainers(pod).find(({ spec }) => spec.name === record.name)?.spec;
+  const container = containerNamed(pod, record.name);
   deps.event(pod, 'Normal', 'Killing', message, record.name);
   deps.log.info('stopping container', {
     pod: pod.metadata.name,

@@ -1,5 +1,5 @@
 import { Writable } from 'node:stream';
-import { podContainers, type PodObject, type PodRuntime } from '../core/types.ts';
+import { containerNamed, type PodObject, type PodRuntime } from '../core/types.ts';
 import type { PodDeps } from './deps.ts';
 
 const FALLBACK_LINES = 80;
@@ -14,7 +14,7 @@ export async function readTerminationMessages(
 ): Promise<void> {
   for (const record of runtime.containers) {
     if (record.state !== 'exited' || into.has(record.id)) continue;
-    const container = podContainers(pod).find(({ spec }) => spec.name === record.name)?.spec;
+    const container = containerNamed(pod, record.name);
     let text = await deps.volumes.terminationMessage(pod.metadata.uid, record.name, record.attempt);
     const fallsBack = container?.terminationMessagePolicy === 'FallbackToLogsOnError';
     if (text === '' && fallsBack && record.exitCode !== 0) text = await logTail(deps, record.id, record.tty);

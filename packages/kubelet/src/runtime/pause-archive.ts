@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pauseElf } from './docker/pause-elf.ts';
-import { RuntimeError } from './types.ts';
+import { ARCH, RuntimeError } from './types.ts';
 
 /** The image of the pause container, the first one of every pod. */
 export const PAUSE_IMAGE = 'kubelab/pause:1';
@@ -10,15 +10,14 @@ export const PAUSE_IMAGE = 'kubelab/pause:1';
 /** This image as a `docker save` archive for the machine's architecture. */
 export async function pauseArchive(): Promise<Readable> {
   const { pack } = await import('tar-stream');
-  const architecture = { x64: 'amd64', arm64: 'arm64' }[process.arch as string] ?? process.arch;
-  const elf = pauseElf(architecture);
-  if (elf === undefined) throw new RuntimeError('refused', `there is no pause program for ${architecture}`);
+  const elf = pauseElf(ARCH);
+  if (elf === undefined) throw new RuntimeError('refused', `there is no pause program for ${ARCH}`);
   const layer = pack();
   layer.entry({ name: 'pause', mode: 0o755, mtime: new Date(0) }, elf);
   layer.finalize();
   const files = await buffer(layer);
   const config = JSON.stringify({
-    architecture,
+    architecture: ARCH,
     os: 'linux',
     config: { Entrypoint: ['/pause'] },
     rootfs: { type: 'layers', diff_ids: [`sha256:${sha256(files)}`] },

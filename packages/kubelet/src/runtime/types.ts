@@ -15,7 +15,8 @@ export interface Runtime {
   readonly hasStrictGroups?: boolean;
   /** True if the runtime writes logs to `--pod-logs-dir` itself, and the kubelet rotates them. */
   readonly writesLogFiles?: boolean;
-  version(): Promise<RuntimeVersion>;
+  /** `docker://20.10.24`, as in nodeInfo.containerRuntimeVersion. */
+  version(): Promise<string>;
   /** The security features that it supports. If absent, only capabilities and seccomp. */
   features?(): Promise<EngineFeatures>;
 
@@ -87,19 +88,19 @@ export class RuntimeError extends Error {
   }
 }
 
+/** Returns undefined if the container or image does not exist (any more). */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!(error instanceof RuntimeError) || error.reason !== 'not-found') throw error;
+}
+
+/** This machine's architecture by the name that Go, and so images and nodes, give it. */
+export const ARCH = { x64: 'amd64', ia32: '386' }[process.arch as string] ?? process.arch;
+
 /** The security features of an engine. */
 export interface EngineFeatures {
   readonly appArmor: boolean;
   readonly seLinux: boolean;
   readonly userNamespaces: boolean;
-}
-
-export interface RuntimeVersion {
-  /** `docker://20.10.24`, as in nodeInfo.containerRuntimeVersion. */
-  readonly runtime: string;
-  /** Go's names: `linux`, `amd64`. */
-  readonly os: string;
-  readonly arch: string;
 }
 
 export interface PodIdentity {
@@ -338,7 +339,6 @@ export interface ImageInfo {
   readonly user?: string;
   /** The engine's name for the image, if it differs from the requested one. */
   readonly reference?: string;
-  readonly createdAtMs?: number;
   /** True if the runtime itself needs the image, which is then never removed. */
   readonly isPinned?: boolean;
 }

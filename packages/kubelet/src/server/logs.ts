@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { Writable } from 'node:stream';
 import { queryBoolean } from '@kubelab/api';
-import { podContainers, type PodObject } from '../core/types.ts';
+import { containerNamed, containerStatusesOf, type PodObject } from '../core/types.ts';
 import { runsOf } from '../core/pod-status.ts';
 import type { ContainerRecord, LogOptions, Runtime } from '../runtime/types.ts';
 import { HttpError } from '../http-error.ts';
@@ -56,13 +56,13 @@ export async function runForLog(
   name: string,
   previous: boolean,
 ): Promise<ContainerRecord> {
-  if (!podContainers(pod).some(({ spec }) => spec.name === name)) {
+  if (containerNamed(pod, name) === undefined) {
     throw new HttpError(404, `container "${name}" is not valid for pod "${pod.metadata.name}"`);
   }
   const { containers } = await runtime.listPods(pod.metadata.uid);
   const runs = runsOf(containers, name).filter(({ startedAtMs }) => startedAtMs !== undefined);
   // The previous run is the one in the status's Last State, even while the container waits for its next run.
-  const status = statusesOf(pod).find((each) => each.name === name);
+  const status = containerStatusesOf(pod.status).find((each) => each.name === name);
   const told = status?.lastState?.terminated?.containerID;
   const [newest, older] = runs;
   // A container that ended for good has a current run, not a previous one.
@@ -78,21 +78,11 @@ export async function runForLog(
       `previous terminated container "${name}" in pod "${pod.metadata.name}" not found`,
     );
   }
-  const reason =
-    statusesOf(pod).find((status) => status.name === name)?.state?.waiting?.reason ?? 'ContainerCreating';
+  const reason = status?.state?.waiting?.reason ?? 'ContainerCreating';
   throw new HttpError(
     400,
     `container "${name}" in pod "${pod.metadata.name}" is waiting to start: ${reason}`,
   );
-}
-
-function statusesOf({ status }: PodObject) {
-  const {
-    containerStatuses = [],
-    initContainerStatuses = [],
-    ephemeralContainerStatuses = [],
-  } = status ?? {};
-  return [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses];
 }
 
 /** If a container waits for its next run, the last one is the previous one. */

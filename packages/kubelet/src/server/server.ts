@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   type Clock,
   errorMessage,
+  listen,
   type Logger,
   METRICS_CONTENT_TYPE,
   metricsText,
@@ -16,12 +17,11 @@ import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { PodListing, Runtime } from '../runtime/types.ts';
-import { type Authorizer, type Decision } from './authorizer.ts';
+import type { Authorizer, Decision } from './authorizer.ts';
 import { HttpError } from '../http-error.ts';
 import { Attacher } from './attach.ts';
 import { isWholeLog, logQuery, runForLog, sendLog } from './logs.ts';
 import { type NodeLogPlaces, serveNodeLogs } from './node-logs.ts';
-import { dialPod } from './port-forward.ts';
 import { serveRemoteCommand } from './remote-command.ts';
 import type { MetricsEndpoints } from './metrics/endpoints.ts';
 
@@ -63,10 +63,7 @@ export async function startServer(options: KubeletServerOptions): Promise<Server
   });
   server.on('tlsClientError', (err) => options.log.debug('TLS handshake failed', { err }));
   reloadOnChange(server, options, first);
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(options.flags.port, options.flags.address, resolve);
-  });
+  await listen(server, { port: options.flags.port, host: options.flags.address });
   return server;
 }
 
@@ -197,6 +194,20 @@ async function upgrade(
     await serveRemoteCommand({ runtime: options.runtime, attacher }, command, request, socket, head);
   } catch (error) {
     refuseUpgrade(socket, error instanceof HttpError ? error.status : 500, errorMessage(error));
+  }
+}
+
+/** Connects to a port of a pod. Errors have the text that kubectl prints. */
+async function dialPod(runtime: Runtime, pod: PodObject, port: number): Promise<Duplex> {
+  const { name, uid } = pod.metadata;
+  try {
+    const { sandboxes } = await runtime.listPods(uid);
+    const sandbox = sandboxes.find(({ isReady }) => isReady);
+    if (sandbox === undefined) throw new Error('the pod has no running sandbox');
+    return await runtime.portForward(sandbox.id, port);
+  } catch (error) {
+    const where = `error forwarding port ${port} to pod ${name}, uid ${uid}`;
+    throw new Error(`${where}: ${errorMessage(error)}`, { cause: error });
   }
 }
 

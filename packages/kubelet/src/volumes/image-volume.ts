@@ -1,16 +1,13 @@
 import { spawn } from 'node:child_process';
-import { access, mkdir, rename, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { VolumeError } from './volume-error.ts';
 
 /** Unpacks the files of an image into a folder once. The folder gets its final name only when it is complete. */
 export async function unpackImage(folder: string, open: () => Promise<Readable>): Promise<void> {
-  const isThere = await access(folder).then(
-    () => true,
-    () => false,
-  );
-  if (isThere) return;
+  if (existsSync(folder)) return;
   const partial = `${folder}.partial`;
   await rm(partial, { recursive: true, force: true });
   await mkdir(partial, { recursive: true, mode: 0o755 });

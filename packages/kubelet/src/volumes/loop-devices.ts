@@ -1,4 +1,5 @@
-import { access, readdir, readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
 import { runCommand } from '../network/commands.ts';
 import { VolumeError } from './volume-error.ts';
@@ -41,12 +42,8 @@ export async function detachLoop(file: string): Promise<void> {
 
 /** The folder of devices in a container has only those that were there when it began. */
 async function makeNode(device: string): Promise<void> {
-  const isThere = await access(device).then(
-    () => true,
-    () => false,
-  );
   const number = /\d+$/.exec(device)?.[0];
-  if (!isThere && number !== undefined)
+  if (!existsSync(device) && number !== undefined)
     await runCommand('mknod', ['-m', '0660', device, 'b', String(LOOP_MAJOR), number]);
 }
 

@@ -1,6 +1,6 @@
 /** The files of volumes with API data. */
 import { fieldValue, type FieldContext, resourceFieldValue } from '../core/field-ref.ts';
-import { type PodObject, podContainers, type VolumeSpec } from '../core/types.ts';
+import { containerNamed, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { ProjectedFile } from './atomic-writer.ts';
 import type { ObjectStore } from './object-store.ts';
 import type { TokenManager } from './token-manager.ts';
@@ -110,9 +110,7 @@ function downwardFiles(
 ): Files {
   const files: Files = new Map();
   for (const { path, fieldRef, resourceFieldRef, mode = defaultMode } of items) {
-    const container = podContainers(pod).find(
-      ({ spec }) => spec.name === resourceFieldRef?.containerName,
-    )?.spec;
+    const container = containerNamed(pod, resourceFieldRef?.containerName);
     const text =
       fieldRef !== undefined
         ? fieldValue(fieldRef.fieldPath, fields)

@@ -40,8 +40,8 @@ export class PodMounts {
   }
 }
 
-async function isMounted(folder: string): Promise<boolean> {
+export async function isMounted(folder: string, type = ''): Promise<boolean> {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
   // The kernel writes a space in a path as \040.
-  return mounts.includes(` ${folder.replaceAll(' ', '\\040')} `);
+  return mounts.includes(` ${folder.replaceAll(' ', '\\040')} ${type}`);
 }

@@ -6,6 +6,7 @@ import { bytesOf, podLimits } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
+import { untilItWorks } from '../loops.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
 import { writeAtomically } from './atomic-writer.ts';
 import type { BlockDevices } from './block-devices.ts';
@@ -72,7 +73,6 @@ export class VolumeManager {
   readonly #claimed: ClaimedVolumes;
   /** Where the volumes of running pods are, by the pods' uids. */
   readonly #paths = new Map<string, VolumePaths>();
-  #secrets: Promise<void> | undefined;
 
   constructor(options: VolumeManagerOptions) {
     this.#options = options;
@@ -144,14 +144,10 @@ export class VolumeManager {
   }
 
   /** Secrets and tokens of all pods are below one folder. */
-  #prepareSecrets(): Promise<void> {
-    const folder = this.#secretFolder();
-    this.#secrets ??= this.#options.hasOwnMounts === true ? mountMemory(folder) : makePrivate(folder);
-    this.#secrets.catch(() => {
-      this.#secrets = undefined; // the next volume tries again
-    });
-    return this.#secrets;
-  }
+  readonly #prepareSecrets = untilItWorks(async () => {
+    if (this.#options.hasOwnMounts === true) await mountMemory(this.#secretFolder());
+    else await mkdir(this.#secretFolder(), { recursive: true, mode: 0o700 });
+  });
 
   #secretFolder(uid = ''): string {
     return join(this.#options.rootDir, 'secrets', uid);
@@ -345,16 +341,9 @@ function isAlwaysReadOnly(pod: PodObject, name: string): boolean {
   return emptyDir === undefined && hostPath === undefined && ephemeral === undefined;
 }
 
-async function makePrivate(folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-}
-
 /** A volume in memory counts for the pod's memory, so it may not be larger than that. */
 function memorySize(pod: PodObject, sizeLimit: string | number | undefined): number | undefined {
-  const limits = [
-    ...(sizeLimit === undefined ? [] : [bytesOf(sizeLimit)]),
-    ...(podLimits(pod)['memory'] === undefined ? [] : [podLimits(pod)['memory'] ?? 0]),
-  ].filter((bytes) => bytes > 0);
+  const limits = [bytesOf(sizeLimit ?? 0), podLimits(pod)['memory'] ?? 0].filter((bytes) => bytes > 0);
   return limits.length === 0 ? undefined : Math.min(...limits);
 }
 

@@ -5,6 +5,7 @@ import { errorMessage } from '@kubelab/component-base';
 import type { Refusal } from '../../core/admission.ts';
 import { sorted } from '../../core/cpu-set.ts';
 import type { ContainerSpec, PodContainer, PodObject } from '../../core/types.ts';
+import { every } from '../../loops.ts';
 import type { NodeFacts } from '../../node/node-facts.ts';
 import type { PodWorkers } from '../../pods/pod-workers.ts';
 import { RuntimeError } from '../../runtime/types.ts';
@@ -115,12 +116,10 @@ class CpuManager implements OptionalPart, HintProvider {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, flags } = this.#deps;
-    for (;;) {
-      await clock.sleep(flags['cpu-manager-reconcile-period'], signal).catch(() => undefined);
-      if (signal.aborted) return;
+    await every(clock, flags['cpu-manager-reconcile-period'], signal, async () => {
       for (const podUid of this.#topology.endedPods()) await this.#topology.release(podUid);
       await this.#reconcile();
-    }
+    });
   }
 
   #cpuset(podUid: string, container: string): string {

@@ -1,7 +1,7 @@
 /** What the flags of the CPU manager mean on this node. */
 import { UsageError } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
-import { type CpuSet, formatCpuSet, isWithin } from '../../core/cpu-set.ts';
+import { type CpuSet, formatCpuSet } from '../../core/cpu-set.ts';
 import { choiceOf, type KubeletFlags } from '../../flags.ts';
 import type { NodeFacts } from '../../node/node-facts.ts';
 import type { CpuTopology } from '../topology-manager/core/cpu-topology.ts';
@@ -63,7 +63,7 @@ export function reservedCpus(
   const all = new Set(topology.map(({ id }) => id));
   const count = Math.ceil((facts.size.cpuMillis - (facts.allocatable['cpu'] ?? 0)) / 1000);
   const reserved = facts.reservedCpus ?? takeCpus(topology, all, count);
-  if (!isWithin(reserved, all))
+  if (!reserved.isSubsetOf(all))
     throw new Error(
       `--reserved-cpus: the node has the CPUs ${formatCpuSet(all)}, and not all of ${formatCpuSet(reserved)}`,
     );

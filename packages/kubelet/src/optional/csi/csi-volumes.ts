@@ -11,6 +11,7 @@ import {
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
+import { secretTexts } from '../../core/env.ts';
 import type { PodObject } from '../../core/types.ts';
 import { missingDriver } from '../../volumes/driver-volumes.ts';
 import { takeOwnership } from '../../volumes/ownership.ts';
@@ -300,10 +301,7 @@ export class CsiVolumes {
 
   async #secrets(ref: SecretRef | undefined): Promise<Record<string, string>> {
     if (ref === undefined) return {};
-    const { data = {} } = await this.#options.client.get(Secret, ref);
-    return Object.fromEntries(
-      Object.entries(data).map(([key, value]) => [key, Buffer.from(value.toString(), 'base64').toString()]),
-    );
+    return secretTexts((await this.#options.client.get(Secret, ref)).data);
   }
 
   #podFolder(uid: string): string {

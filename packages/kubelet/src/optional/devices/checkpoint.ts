@@ -1,4 +1,4 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readState, replaceFile } from '../../files.ts';
 import { type DeviceGrant, grantCodec } from './messages.ts';
 
 /** The devices of one resource that a container has, and the options that its plugin granted with them. */
@@ -46,19 +46,13 @@ export async function writeCheckpoint(path: string, { allocations, registered }:
       RegisteredDevices: registered,
     },
   };
-  await writeFile(`${path}.new`, JSON.stringify(file), { mode: 0o600, flush: true });
-  await rename(`${path}.new`, path);
+  await replaceFile(path, JSON.stringify(file));
 }
 
 /** Returns an empty checkpoint if there is no file yet. Throws if the file cannot be read. */
 export async function readCheckpoint(path: string): Promise<Checkpoint> {
-  let text: string;
-  try {
-    text = await readFile(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { allocations: [], registered: {} };
-    throw error;
-  }
+  const text = await readState(path);
+  if (text === undefined) return { allocations: [], registered: {} };
   const { Data: data } = JSON.parse(text) as CheckpointFile;
   return {
     allocations: (data.PodDeviceEntries ?? []).map((entry) => ({

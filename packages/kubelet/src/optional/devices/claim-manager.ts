@@ -1,9 +1,9 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
 import { ResourceClaim, type ResourceStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { ContainerSpec, PodObject } from '../../core/types.ts';
+import { readState, replaceFile } from '../../files.ts';
 import { retryForbidden } from '../../volumes/retry-forbidden.ts';
 import type { ClaimName, DraDriver, PreparedDevice } from './dra-driver.ts';
 import { cdiGrant, type DeviceGrant } from './messages.ts';
@@ -165,18 +165,13 @@ export class ClaimManager {
 
   async #load(): Promise<Map<string, PreparedClaim>> {
     if (this.#state !== undefined) return this.#state;
-    const text = await readFile(this.#options.stateFile, 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return '[]';
-      throw error;
-    });
+    const text = (await readState(this.#options.stateFile)) ?? '[]';
     this.#state ??= new Map((JSON.parse(text) as PreparedClaim[]).map((claim) => [claim.uid, claim]));
     return this.#state;
   }
 
   async #save(state: ReadonlyMap<string, PreparedClaim>): Promise<void> {
-    const { stateFile } = this.#options;
-    await writeFile(`${stateFile}.new`, JSON.stringify([...state.values()]), { mode: 0o600, flush: true });
-    await rename(`${stateFile}.new`, stateFile);
+    await replaceFile(this.#options.stateFile, JSON.stringify([...state.values()]));
   }
 }
 

@@ -103,25 +103,21 @@ export class DeviceManager {
 
   /** The devices that a container has. */
   devicesOf(podUid: string, container: string): readonly ShownDevice[] {
-    return this.#allocations
-      .filter((entry) => entry.podUid === podUid && entry.container === container)
-      .flatMap(({ resource, deviceIds }) =>
-        deviceIds.flatMap(
-          (id) => this.#plugins.get(resource)?.show(id) ?? [{ resourceName: resource, deviceIds: [id] }],
-        ),
-      );
+    return this.#allocationsOf(podUid, container).flatMap(({ resource, deviceIds }) =>
+      deviceIds.flatMap(
+        (id) => this.#plugins.get(resource)?.show(id) ?? [{ resourceName: resource, deviceIds: [id] }],
+      ),
+    );
   }
 
   healthOf({ metadata }: PodObject, { name }: ContainerSpec): readonly ResourceStatus[] {
-    return this.#allocations
-      .filter(({ podUid, container }) => podUid === metadata.uid && container === name)
-      .map(({ resource, deviceIds }) => ({
-        name: resource,
-        resources: deviceIds.map((id) => ({
-          resourceID: id,
-          health: this.#plugins.get(resource)?.healthOf(id) ?? 'Healthy',
-        })),
-      }));
+    return this.#allocationsOf(metadata.uid, name).map(({ resource, deviceIds }) => ({
+      name: resource,
+      resources: deviceIds.map((id) => ({
+        resourceID: id,
+        health: this.#plugins.get(resource)?.healthOf(id) ?? 'Healthy',
+      })),
+    }));
   }
 
   /** Those that pods have, or could have. */
@@ -154,17 +150,17 @@ export class DeviceManager {
   /** The options that the container gets with its devices. Its plugins are informed that it starts. */
   async prepare(pod: PodObject, container: string): Promise<readonly DeviceGrant[]> {
     await this.allocate(pod); // a pod that was let in before the plugin had registered has none yet
-    const own = this.#allocations.filter(
-      (entry) => entry.podUid === pod.metadata.uid && entry.container === container,
-    );
+    const own = this.#allocationsOf(pod.metadata.uid, container);
     for (const { resource, deviceIds } of own) await this.#plugins.get(resource)?.preStart(deviceIds);
     return own.map(({ grant }) => grant);
   }
 
   #find(podUid: string, { container, resource }: Pick<DeviceWish, 'container' | 'resource'>) {
-    return this.#allocations.find(
-      (entry) => entry.podUid === podUid && entry.container === container && entry.resource === resource,
-    );
+    return this.#allocationsOf(podUid, container).find((entry) => entry.resource === resource);
+  }
+
+  #allocationsOf(podUid: string, container: string): Allocation[] {
+    return this.#allocations.filter((entry) => entry.podUid === podUid && entry.container === container);
   }
 
   async #allocateOne(podUid: string, wish: DeviceWish, wishes: readonly DeviceWish[]): Promise<void> {

@@ -1,4 +1,5 @@
 import { loadProto } from '@kubelab/rpc';
+import type { DeviceMapping } from '../../runtime/types.ts';
 
 /** The version of the device plugins' API that plugins name when they register. */
 export const API_VERSION = 'v1beta1';
@@ -42,11 +43,7 @@ export interface DeviceGrant {
     readonly hostPath: string;
     readonly readOnly: boolean;
   }[];
-  readonly devices: readonly {
-    readonly containerPath: string;
-    readonly hostPath: string;
-    readonly permissions: string;
-  }[];
+  readonly devices: readonly DeviceMapping[];
   readonly annotations: Readonly<Record<string, string>>;
   readonly cdiDevices: readonly { readonly name: string }[];
 }

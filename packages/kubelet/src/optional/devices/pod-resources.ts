@@ -1,7 +1,8 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isSidecar } from '@kubelab/api';
 import { GrpcServer, loadProto, RpcError, StatusCode } from '@kubelab/rpc';
-import { type ContainerSpec, isSidecar, type PodObject } from '../../core/types.ts';
+import type { ContainerSpec, PodObject } from '../../core/types.ts';
 import type { OptionalPart } from '../part.ts';
 import type { ClaimManager } from './claim-manager.ts';
 import type { DeviceManager } from './device-manager.ts';

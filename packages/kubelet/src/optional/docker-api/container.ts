@@ -1,12 +1,12 @@
 /** Reads a container, or a pod's sandbox, from CRI's answers. Pure. */
-import { containerName, LABEL, SANDBOX_CONTAINER } from '../../core/names.ts';
+import { containerName, LABEL, podOf, SANDBOX_CONTAINER } from '../../core/names.ts';
 import {
   CONTAINER_STATE,
   type ContainerStatus,
   type PodSandboxStatus,
   SANDBOX_READY,
 } from '../../runtime/cri/messages.ts';
-import { podOf } from '../../runtime/cri/records.ts';
+import { timeMs } from '../../runtime/cri/records.ts';
 import type { ProcessSpec } from '../../runtime/cri/tasks.ts';
 import { shortName } from './names.ts';
 
@@ -101,9 +101,9 @@ export function containerOf(status: ContainerStatus, info: ContainerInfo): Conta
     image: shortName(status.image?.image ?? status.imageRef),
     imageId: status.imageRef,
     state: isRunning ? 'running' : isCreated ? 'created' : 'exited',
-    createdAtMs: ms(status.createdAt) ?? 0,
-    startedAtMs: ms(status.startedAt),
-    finishedAtMs: ms(status.finishedAt),
+    createdAtMs: timeMs(status.createdAt) ?? 0,
+    startedAtMs: timeMs(status.startedAt),
+    finishedAtMs: timeMs(status.finishedAt),
     exitCode: status.exitCode,
     isOutOfMemory: status.reason === 'OOMKilled',
     error: status.message,
@@ -120,7 +120,7 @@ export function containerOf(status: ContainerStatus, info: ContainerInfo): Conta
 
 export function sandboxOf(status: PodSandboxStatus, info: SandboxInfo, imageId: string): Container {
   const isReady = status.state === SANDBOX_READY;
-  const createdAtMs = ms(status.createdAt) ?? 0;
+  const createdAtMs = timeMs(status.createdAt) ?? 0;
   const attempt = status.metadata?.attempt ?? 0;
   return {
     id: status.id,
@@ -146,9 +146,4 @@ export function sandboxOf(status: PodSandboxStatus, info: SandboxInfo, imageId: 
     config: {},
     snapshot: info.snapshotKey ?? status.id,
   };
-}
-
-/** Converts nanoseconds since the epoch; 0 means "not yet". */
-function ms(nanoseconds: number | bigint): number | undefined {
-  return Number(nanoseconds) === 0 ? undefined : Math.floor(Number(nanoseconds) / 1e6);
 }

@@ -1,4 +1,5 @@
 import { Writable } from 'node:stream';
+import { write } from '../../runtime/docker/demux.ts';
 
 const HEADER_BYTES = 8;
 
@@ -9,14 +10,7 @@ export function muxed(target: Writable, stream: 1 | 2): Writable {
       const header = Buffer.alloc(HEADER_BYTES);
       header[0] = stream;
       header.writeUInt32BE(chunk.length, 4);
-      if (target.write(Buffer.concat([header, chunk])) || target.destroyed) return done();
-      const go = () => {
-        target.off('drain', go);
-        target.off('close', go);
-        done();
-      };
-      target.once('drain', go);
-      target.once('close', go);
+      write(target, Buffer.concat([header, chunk])).then(() => done(), done);
     },
   });
 }

@@ -2,12 +2,11 @@ import type { Clock } from '@kubelab/component-base';
 import { CriClient } from '../../runtime/cri/client.ts';
 import { criRuntime } from '../../runtime/cri/cri-runtime.ts';
 import { Ctr } from '../../runtime/cri/ctr.ts';
-import {
-  CONTAINER_STATE,
-  type ContainerStatus,
-  type Image,
-  type ListedContainer,
-  type PodSandboxStatus,
+import type {
+  ContainerStatus,
+  Image,
+  ListedContainer,
+  PodSandboxStatus,
 } from '../../runtime/cri/messages.ts';
 import { Tasks } from '../../runtime/cri/tasks.ts';
 import type { Runtime } from '../../runtime/types.ts';
@@ -98,25 +97,13 @@ export class NodeEngine {
   }
 
   async #container(containerId: string): Promise<Container> {
-    const { status, info } = await this.cri.call<{ status: ContainerStatus } & Info>('ContainerStatus', {
-      containerId,
-      verbose: true,
-    });
-    return containerOf(status, JSON.parse(info['info'] ?? '{}') as ContainerInfo);
+    const { status, info } = await this.cri.inspect<ContainerStatus, ContainerInfo>('container', containerId);
+    return containerOf(status, info);
   }
 
   async #sandbox(podSandboxId: string): Promise<Container> {
-    const { status, info } = await this.cri.call<{ status: PodSandboxStatus } & Info>('PodSandboxStatus', {
-      podSandboxId,
-      verbose: true,
-    });
-    const told = JSON.parse(info['info'] ?? '{}') as SandboxInfo;
-    return sandboxOf(status, told, (await this.#image(told.image ?? ''))?.id ?? '');
-  }
-
-  async isRunning(containerId: string): Promise<boolean> {
-    const { status } = await this.cri.call<{ status: ContainerStatus }>('ContainerStatus', { containerId });
-    return status.state === CONTAINER_STATE.running;
+    const { status, info } = await this.cri.inspect<PodSandboxStatus, SandboxInfo>('sandbox', podSandboxId);
+    return sandboxOf(status, info, (await this.#image(info.image ?? ''))?.id ?? '');
   }
 
   async images(): Promise<NodeImage[]> {

@@ -1,7 +1,9 @@
 /** The engine itself: `docker version`, `info` and `system df`. */
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { arch, cpus, hostname, release, totalmem } from 'node:os';
 import { LABEL } from '../../core/names.ts';
+import { ARCH } from '../../runtime/types.ts';
 import { listedContainer } from './container-views.ts';
 import { listedImage } from './image.ts';
 import type { Exchange, Route } from './server.ts';
@@ -9,7 +11,6 @@ import type { Exchange, Route } from './server.ts';
 /** The newest version of the API whose answers these are, and the oldest one that clients may ask for. */
 const API_VERSION = '1.44';
 const MIN_API_VERSION = '1.24';
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 const MACHINES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
 export const systemRoutes: readonly Route[] = [
@@ -23,7 +24,7 @@ export const systemRoutes: readonly Route[] = [
         ApiVersion: API_VERSION,
         MinAPIVersion: MIN_API_VERSION,
         Os: 'linux',
-        Arch: ARCHITECTURES[arch()] ?? arch(),
+        Arch: ARCH,
       };
       reply(200, {
         Platform: { Name: 'containerd, by its CRI' },
@@ -77,7 +78,7 @@ function ping({ response, request }: Exchange): void {
 }
 
 async function versionOf(engine: Exchange['engine']): Promise<string> {
-  return (await engine.runtime.version()).runtime.replace(/^.*:\/\//, '').replace(/~.*$/, '');
+  return (await engine.runtime.version()).replace(/^.*:\/\//, '').replace(/~.*$/, '');
 }
 
 async function info({ engine, reply }: Exchange): Promise<void> {
@@ -88,10 +89,7 @@ async function info({ engine, reply }: Exchange): Promise<void> {
     readFile('/etc/os-release', 'utf8').catch(() => ''),
   ]);
   const count = (state: string) => containers.filter((one) => one.state === state).length;
-  const hasUnified = await readFile('/sys/fs/cgroup/cgroup.controllers').then(
-    () => true,
-    () => false,
-  );
+  const hasUnified = existsSync('/sys/fs/cgroup/cgroup.controllers');
   reply(200, {
     ID: containers[0]?.labels[LABEL.node] ?? hostname(),
     Containers: containers.length,

@@ -1,4 +1,4 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readState, replaceFile } from '../../files.ts';
 
 interface PolicyState {
   readonly policyName: string;
@@ -18,10 +18,7 @@ export class StateFile<State extends PolicyState> {
 
   /** Gives `restore` the state of an earlier kubelet, if there is one. Throws if it was made by another policy or does not fit the node. */
   async load(policyName: string, restore?: (state: State) => void): Promise<void> {
-    const text = await readFile(this.#path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return undefined;
-      throw error;
-    });
+    const text = await readState(this.#path);
     if (text === undefined) return;
     try {
       const state = JSON.parse(text) as State;
@@ -39,10 +36,7 @@ export class StateFile<State extends PolicyState> {
   }
 
   save(state: State): Promise<void> {
-    const write = async () => {
-      await writeFile(`${this.#path}.new`, JSON.stringify(state), { mode: 0o600, flush: true });
-      await rename(`${this.#path}.new`, this.#path);
-    };
+    const write = () => replaceFile(this.#path, JSON.stringify(state));
     this.#saved = this.#saved.then(write, write);
     return this.#saved;
   }

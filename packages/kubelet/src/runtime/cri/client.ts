@@ -2,6 +2,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { loadProto, RpcError, StatusCode } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import { RuntimeError } from '../types.ts';
+import type { ContainerStatus } from './messages.ts';
 
 /** Calls the two services of a CRI runtime. Errors are `RuntimeError`s. */
 export class CriClient {
@@ -21,6 +22,21 @@ export class CriClient {
 
   callImages<T>(rpc: string, request: object): Promise<T> {
     return withReason(this.channel.unary<T>(this.#images, rpc, request));
+  }
+
+  async containerStatus(containerId: string): Promise<ContainerStatus> {
+    return (await this.call<{ status: ContainerStatus }>('ContainerStatus', { containerId })).status;
+  }
+
+  /** The status of a sandbox or container, with the JSON that the runtime adds to a verbose answer. */
+  async inspect<Status, Info>(what: 'sandbox' | 'container', id: string): Promise<Inspected<Status, Info>> {
+    const [rpc, key] =
+      what === 'sandbox' ? ['PodSandboxStatus', 'podSandboxId'] : ['ContainerStatus', 'containerId'];
+    const { status, info } = await this.call<{ status: Status; info: Record<string, string> }>(rpc, {
+      [key]: id,
+      verbose: true,
+    });
+    return { status, info: JSON.parse(info['info'] ?? '{}') as Info };
   }
 
   close(): void {
@@ -44,3 +60,5 @@ function runtimeError(error: unknown): RuntimeError {
     code === StatusCode.NOT_FOUND ? 'not-found' : code === StatusCode.UNAVAILABLE ? 'down' : 'refused';
   return new RuntimeError(reason, errorMessage(error).replace(/^\d+ [A-Z_]+: /, ''), { cause: error });
 }
+
+type Inspected<Status, Info> = { readonly status: Status; readonly info: Info };

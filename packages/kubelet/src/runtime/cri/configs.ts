@@ -1,13 +1,12 @@
 /** Converts the kubelet's configs to CRI's messages. Pure; upstream: `kuberuntime_container_linux.go`. */
 import { kernelHostname } from '../../core/hosts-file.ts';
-import { LABEL, podLogFolder, SANDBOX_CONTAINER } from '../../core/names.ts';
+import { LABEL, labelsOf, podLogFolder, SANDBOX_CONTAINER } from '../../core/names.ts';
 import {
   type AppliedResources,
   type ContainerConfig,
   type ContainerResources,
   CPU_PERIOD_US,
   type NamespaceOptions,
-  type PodIdentity,
   type PodSandboxConfig,
 } from '../types.ts';
 import { NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION } from './messages.ts';
@@ -160,16 +159,5 @@ function userMessage(user: string | undefined): UserMessage {
   return {
     ...(/^\d+$/.test(name) ? { runAsUser: { value: Number(name) } } : { runAsUsername: name }),
     ...(group === undefined ? {} : { runAsGroup: { value: Number(group) } }),
-  };
-}
-
-function labelsOf(pod: PodIdentity, container: string, type: string, node: string): Record<string, string> {
-  return {
-    [LABEL.podName]: pod.name,
-    [LABEL.podNamespace]: pod.namespace,
-    [LABEL.podUid]: pod.uid,
-    [LABEL.containerName]: container,
-    [LABEL.type]: type,
-    [LABEL.node]: node,
   };
 }

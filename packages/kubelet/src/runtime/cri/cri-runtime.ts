@@ -2,13 +2,14 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
-import { containerLogPath, LABEL } from '../../core/names.ts';
+import { containerLogPath, LABEL, podOf } from '../../core/names.ts';
 import { diskUsage } from '../../volumes/disk-usage.ts';
 import { cgroupStats } from '../docker/cgroup-stats.ts';
 import { PodPorts } from '../docker/port-forward.ts';
 import {
   type AppliedResources,
   type ContainerRecord,
+  ignoreNotFound,
   type PodSandboxConfig,
   type Runtime,
   RuntimeError,
@@ -24,13 +25,12 @@ import { criImages } from './images.ts';
 import { readLog } from './log-file.ts';
 import {
   CONTAINER_STATE,
-  type ContainerStatus,
   type Int64,
   type ListedContainer,
   type PodSandboxStatus,
   SANDBOX_READY,
 } from './messages.ts';
-import { containerRecord, hasTerminal, podOf, sandboxRecord } from './records.ts';
+import { containerRecord, hasTerminal, sandboxRecord } from './records.ts';
 import { converse } from './streams.ts';
 
 export interface CriRuntimeOptions {
@@ -72,13 +72,12 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
   /** The pids of containers and sandboxes, for their counters. */
   const pids = new Map<string, number>();
   const ports = new PodPorts(async (podSandboxId) => {
-    const { status, info } = await call<{ status: PodSandboxStatus; info: Record<string, string> }>(
-      'PodSandboxStatus',
-      { podSandboxId, verbose: true },
+    const { status, info } = await client.inspect<PodSandboxStatus, { pid?: number }>(
+      'sandbox',
+      podSandboxId,
     );
-    const { pid = 0 } = JSON.parse(info['info'] ?? '{}') as { pid?: number };
     const ip = status.network?.ip ?? '';
-    return { pid: status.state === SANDBOX_READY ? pid : 0, isOnHost: ip === '', ip };
+    return { pid: status.state === SANDBOX_READY ? (info.pid ?? 0) : 0, isOnHost: ip === '', ip };
   }, clock);
 
   const call = <T>(rpc: string, request: object): Promise<T> => client.call<T>(rpc, request);
@@ -90,14 +89,8 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     writesLogFiles: true,
     ...images,
     async version() {
-      const { runtimeName, runtimeVersion } = await call<{ runtimeName: string; runtimeVersion: string }>(
-        'Version',
-        {
-          version: 'v1',
-        },
-      );
-      const arch = { x64: 'amd64', arm64: 'arm64' }[process.arch as string] ?? process.arch;
-      return { runtime: `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`, os: 'linux', arch };
+      const told = await call<{ runtimeName: string; runtimeVersion: string }>('Version', { version: 'v1' });
+      return `${told.runtimeName}://${told.runtimeVersion.replace(/^v/, '')}`;
     },
 
     async runPodSandbox(config) {
@@ -135,7 +128,6 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
         propagation: 'private',
       } as const;
       const mounts = takesHosts ? [...config.mounts, hosts] : config.mounts;
-      const places = { ...options, nodeName };
       const { containerId: id } = await call<{ containerId: string }>('CreateContainer', {
         podSandboxId: sandboxId,
         config: containerMessage({ ...config, mounts }, nodeName),
@@ -151,7 +143,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
             sysctls: {},
             cgroupParent: config.cgroupParent,
           },
-          places,
+          options,
         ),
       });
       podUids.set(id, config.pod.uid);
@@ -188,10 +180,8 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
       const { sandboxes, containers } = await listed(podUid);
       const newestFirst = (a: { attempt: number }, b: { attempt: number }) => b.attempt - a.attempt;
       const found = await Promise.all([
-        Promise.all(
-          sandboxes.map(({ id }) => ignoreNotFound(async () => sandboxRecord(await sandboxStatus(id)))),
-        ),
-        Promise.all(containers.map((container) => ignoreNotFound(() => recordOf(container)))),
+        Promise.all(sandboxes.map(({ id }) => sandboxStatus(id).then(sandboxRecord, ignoreNotFound))),
+        Promise.all(containers.map((container) => recordOf(container).catch(ignoreNotFound))),
       ]);
       return {
         sandboxes: found[0].flatMap((record) => record ?? []).toSorted(newestFirst),
@@ -218,9 +208,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
               ? undefined
               : (await self.listStates()).find((entry) => entry.id === id)?.podUid),
           isRunning: async (id) => {
-            const { status } = await call<{ status: ContainerStatus }>('ContainerStatus', {
-              containerId: id,
-            }).catch(() => ({ status: undefined }));
+            const status = await client.containerStatus(id).catch(() => undefined);
             if (status !== undefined) return status.state === CONTAINER_STATE.running;
             return sandboxStatus(id).then(
               ({ state }) => state === SANDBOX_READY,
@@ -263,8 +251,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
       return converse(url, io, tty);
     },
     async attach(id, io) {
-      const { status } = await call<{ status: ContainerStatus }>('ContainerStatus', { containerId: id });
-      const tty = hasTerminal(status);
+      const tty = hasTerminal(await client.containerStatus(id));
       const { url } = await call<{ url: string }>('Attach', {
         containerId: id,
         tty,
@@ -277,10 +264,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     portForward: (sandboxId, port) => ports.connect(sandboxId, port),
     async logs(id, logOptions, out, signal) {
       const path = await logPathOf(id);
-      const isRunning = async () => {
-        const { status } = await call<{ status: ContainerStatus }>('ContainerStatus', { containerId: id });
-        return status.state === CONTAINER_STATE.running;
-      };
+      const isRunning = async () => (await client.containerStatus(id)).state === CONTAINER_STATE.running;
       await readLog(path, { ...logOptions, isRunning: () => isRunning().catch(() => false) }, out, signal);
     },
 
@@ -307,11 +291,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
   return self;
 
   async function callUnlessDone(rpc: string, request: object): Promise<void> {
-    try {
-      await call(rpc, request);
-    } catch (error) {
-      if (!(error instanceof RuntimeError) || error.reason !== 'not-found') throw error;
-    }
+    await call(rpc, request).catch(ignoreNotFound);
   }
 
   async function sandboxStatus(id: string): Promise<PodSandboxStatus> {
@@ -322,12 +302,11 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     const known = hostnames.get(podSandboxId);
     if (known !== undefined) return known;
     // The sandbox is from before the kubelet's restart.
-    const { info } = await call<{ info: Record<string, string> }>('PodSandboxStatus', {
+    const { info } = await client.inspect<unknown, { config?: { hostname?: string } }>(
+      'sandbox',
       podSandboxId,
-      verbose: true,
-    });
-    const { config } = JSON.parse(info['info'] ?? '{}') as { config?: { hostname?: string } };
-    return config?.hostname ?? '';
+    );
+    return info.config?.hostname ?? '';
   }
 
   async function listed(podUid?: string) {
@@ -346,7 +325,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     id,
     podSandboxId,
   }: Pick<ListedContainer, 'id' | 'podSandboxId'>): Promise<ContainerRecord> {
-    const { status } = await call<{ status: ContainerStatus }>('ContainerStatus', { containerId: id });
+    const status = await client.containerStatus(id);
     podUids.set(id, podOf(status.labels).uid);
     const record = containerRecord(status, podSandboxId, scheme);
     const resources = updated.get(id) ?? record.resources;
@@ -354,7 +333,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
   }
 
   async function logPathOf(id: string): Promise<string> {
-    const { status } = await call<{ status: ContainerStatus }>('ContainerStatus', { containerId: id });
+    const status = await client.containerStatus(id);
     if (status.logPath !== '') return status.logPath;
     const { name = '', attempt = 0 } = status.metadata ?? {};
     return containerLogPath(logRoot, { pod: podOf(status.labels), name, attempt });
@@ -362,15 +341,10 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
 
   /** Returns 0 if the container or sandbox is not running. */
   async function pidOf(id: string): Promise<number> {
-    const [rpc, name, running] = sandboxIds.has(id)
-      ? (['PodSandboxStatus', 'podSandboxId', SANDBOX_READY] as const)
-      : (['ContainerStatus', 'containerId', CONTAINER_STATE.running] as const);
-    const { status, info } = await call<{ status: { state: number }; info: Record<string, string> }>(rpc, {
-      [name]: id,
-      verbose: true,
-    });
-    if (status.state !== running) return 0;
-    return (JSON.parse(info['info'] ?? '{}') as { pid?: number }).pid ?? 0;
+    const what = sandboxIds.has(id) ? 'sandbox' : 'container';
+    const { status, info } = await client.inspect<{ state: number }, { pid?: number }>(what, id);
+    const running = what === 'sandbox' ? SANDBOX_READY : CONTAINER_STATE.running;
+    return status.state === running ? (info.pid ?? 0) : 0;
   }
 
   async function statsOf(id: string): Promise<StatsMessage | null> {
@@ -402,14 +376,4 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
 
 function entryOf(id: string, labels: Readonly<Record<string, string>>, isRunning: boolean): StateEntry {
   return { id, podUid: podOf(labels).uid, isRunning };
-}
-
-/** Returns undefined if the object was removed between listing and reading it. */
-async function ignoreNotFound<T>(look: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await look();
-  } catch (error) {
-    if (error instanceof RuntimeError && error.reason === 'not-found') return undefined;
-    throw error;
-  }
 }

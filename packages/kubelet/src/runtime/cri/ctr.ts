@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Readable, Transform, type TransformCallback, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { type RegistryCredentials, RuntimeError, type StreamIo } from '../types.ts';
+import { ARCH, type RegistryCredentials, RuntimeError, type StreamIo } from '../types.ts';
 
 /** containerd's namespace for Kubernetes. */
 const NAMESPACE = 'k8s.io';
@@ -91,14 +91,8 @@ export class Ctr {
 
   /** Writes an archive as `docker save` does. `begin` gives its target, and is only called if there is something to write. */
   async save(names: readonly string[], begin: () => Writable): Promise<void> {
-    const arch = { x64: 'amd64', arm64: 'arm64' }[process.arch as string] ?? process.arch;
-    const child = this.#spawn([
-      ...(await this.#images('export')),
-      '--platform',
-      `linux/${arch}`,
-      '-',
-      ...names,
-    ]);
+    const exporting = await this.#images('export');
+    const child = this.#spawn([...exporting, '--platform', `linux/${ARCH}`, '-', ...names]);
     let problem = '';
     child.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
     child.stdin.end();

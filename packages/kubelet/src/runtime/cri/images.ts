@@ -1,4 +1,5 @@
 import type { Clock } from '@kubelab/component-base';
+import { untilItWorks } from '../../loops.ts';
 import { digestName } from '../by-digest.ts';
 import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
 import type { Runtime } from '../types.ts';
@@ -23,7 +24,6 @@ interface CriImages extends Pick<Runtime, ImageCalls> {
 
 /** The images of a CRI runtime. CRI can only pull them; `ctr` reads and writes archives. */
 export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages {
-  let pauseImage: Promise<void> | undefined;
   const image = <T>(rpc: string, request: object): Promise<T> => client.callImages<T>(rpc, request);
 
   const images: CriImages = {
@@ -67,13 +67,7 @@ export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages 
       return imageFilesystems[0]?.fsId?.mountpoint;
     },
 
-    ensurePauseImage() {
-      pauseImage ??= loadPauseImage().catch((error: unknown) => {
-        pauseImage = undefined; // the next pod tries again
-        throw error;
-      });
-      return pauseImage;
-    },
+    ensurePauseImage: untilItWorks(loadPauseImage),
   };
   return images;
 

@@ -2,8 +2,8 @@
 import { watch } from 'node:fs';
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import type { Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
+import { write } from '../docker/demux.ts';
 import type { LogOptions, LogSinks } from '../types.ts';
 
 export interface LogEntry {
@@ -263,18 +263,5 @@ function changeOf(path: string, signal: AbortSignal): Promise<void> {
     } catch {
       // The file does not exist at the moment; the timer checks again.
     }
-  });
-}
-
-function write(sink: Writable, data: Buffer): Promise<void> {
-  if (sink.destroyed || sink.write(data)) return Promise.resolve();
-  return new Promise((resolve) => {
-    const go = () => {
-      sink.off('drain', go);
-      sink.off('close', go);
-      resolve();
-    };
-    sink.once('drain', go);
-    sink.once('close', go);
   });
 }

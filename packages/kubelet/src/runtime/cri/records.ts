@@ -1,6 +1,6 @@
 /** Converts CRI's responses to the kubelet's types. Pure. */
-import { LABEL } from '../../core/names.ts';
-import type { AppliedResources, ContainerRecord, ImageInfo, PodIdentity, PodSandbox } from '../types.ts';
+import { LABEL, podOf } from '../../core/names.ts';
+import type { AppliedResources, ContainerRecord, ImageInfo, PodSandbox } from '../types.ts';
 import { RESOURCES_ANNOTATION, TERMINAL_ANNOTATION } from './configs.ts';
 import {
   CONTAINER_STATE,
@@ -11,18 +11,8 @@ import {
   SANDBOX_READY,
 } from './messages.ts';
 
-type Labels = Readonly<Record<string, string>>;
-
-export function podOf(labels: Labels): PodIdentity {
-  return {
-    name: labels[LABEL.podName] ?? '',
-    namespace: labels[LABEL.podNamespace] ?? '',
-    uid: labels[LABEL.podUid] ?? '',
-  };
-}
-
 /** Converts nanoseconds to milliseconds; 0 means "not yet". */
-function time(nanoseconds: Int64): number | undefined {
+export function timeMs(nanoseconds: Int64): number | undefined {
   return Number(nanoseconds) === 0 ? undefined : Math.floor(Number(nanoseconds) / 1e6);
 }
 
@@ -34,15 +24,15 @@ export function sandboxRecord(status: PodSandboxStatus): PodSandbox {
     pod: podOf(status.labels),
     attempt: status.metadata?.attempt ?? 0,
     isReady,
-    createdAtMs: time(status.createdAt) ?? 0,
+    createdAtMs: timeMs(status.createdAt) ?? 0,
     ip: isReady ? (status.network?.ip ?? '') : '',
     ...(isReady && moreIps.length > 0 ? { moreIps } : {}),
   };
 }
 
 export function containerRecord(status: ContainerStatus, sandboxId: string, scheme: string): ContainerRecord {
-  const startedAtMs = time(status.startedAt);
-  const createdAtMs = time(status.createdAt) ?? 0;
+  const startedAtMs = timeMs(status.startedAt);
+  const createdAtMs = timeMs(status.createdAt) ?? 0;
   const isRunning = status.state === CONTAINER_STATE.running;
   // A container that could not start is reported as exited, with a reason but without a start time.
   const hasEnded = status.state === CONTAINER_STATE.exited || status.state > CONTAINER_STATE.exited;
@@ -64,7 +54,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string, sche
     ...(startedAtMs === undefined ? {} : { startedAtMs }),
     ...(hasEnded
       ? {
-          finishedAtMs: time(status.finishedAt) ?? createdAtMs,
+          finishedAtMs: timeMs(status.finishedAt) ?? createdAtMs,
           exitCode: status.exitCode,
           oomKilled: status.reason === 'OOMKilled',
           ...(cannotStart && status.message !== '' ? { error: status.message } : {}),

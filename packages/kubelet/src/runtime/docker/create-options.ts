@@ -1,14 +1,8 @@
 /** Converts the kubelet's configs to the engine's options for new containers. Pure. */
 import { kernelHostname } from '../../core/hosts-file.ts';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
-import { containerName, LABEL, SANDBOX_CONTAINER } from '../../core/names.ts';
-import {
-  type ContainerConfig,
-  CPU_PERIOD_US,
-  type Mount,
-  type PodIdentity,
-  type PodSandboxConfig,
-} from '../types.ts';
+import { containerName, LABEL, labelsOf, SANDBOX_CONTAINER } from '../../core/names.ts';
+import { type ContainerConfig, CPU_PERIOD_US, type Mount, type PodSandboxConfig } from '../types.ts';
 
 /** The pause program sleeps nearly all the time and uses hardly any memory, so it should never be the first to be killed. */
 const PAUSE_CPU_SHARES = 2;
@@ -23,7 +17,7 @@ export function sandboxOptions(
   return {
     name: containerName(pod, SANDBOX_CONTAINER, config.attempt),
     Image: image,
-    Labels: { ...config.labels, ...labels(pod, SANDBOX_CONTAINER, 'podsandbox', node) },
+    Labels: { ...config.labels, ...labelsOf(pod, SANDBOX_CONTAINER, 'podsandbox', node) },
     // With the host's network, the engine does not allow a separate host name.
     ...(onHostNetwork ? {} : { Hostname: kernelHostname(config) }),
     ...(onHostNetwork || domainname === undefined || config.hasFullHostname === true
@@ -64,7 +58,7 @@ export function containerOptions(
     name: containerName(pod, config.name, config.attempt),
     Image: config.image,
     Labels: {
-      ...labels(pod, config.name, 'container', node),
+      ...labelsOf(pod, config.name, 'container', node),
       [LABEL.sandboxId]: sandboxId,
       [LABEL.hash]: config.hash,
     },
@@ -166,15 +160,4 @@ function seccompOption(
 ): string[] {
   if (type === 'runtime-default') return [];
   return [`seccomp=${type === 'unconfined' ? type : profile}`];
-}
-
-function labels(pod: PodIdentity, container: string, type: string, node: string): Record<string, string> {
-  return {
-    [LABEL.podName]: pod.name,
-    [LABEL.podNamespace]: pod.namespace,
-    [LABEL.podUid]: pod.uid,
-    [LABEL.containerName]: container,
-    [LABEL.type]: type,
-    [LABEL.node]: node,
-  };
 }

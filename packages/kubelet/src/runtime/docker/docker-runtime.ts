@@ -4,20 +4,21 @@ import { type Clock, errorMessage, must } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
 import { type HostsInput, hostsFile } from '../../core/hosts-file.ts';
-import { LABEL } from '../../core/names.ts';
+import { LABEL, podOf } from '../../core/names.ts';
+import { untilItWorks } from '../../loops.ts';
 import {
   type ContainerConfig,
   type ContainerRecord,
   type ContainerStats,
   CPU_PERIOD_US,
   type EngineFeatures,
+  ignoreNotFound,
   type PodListing,
   type PodSandbox,
   type PodSandboxConfig,
   type Runtime,
   RuntimeError,
   type RuntimeEvent,
-  type RuntimeVersion,
   type StateEntry,
 } from '../types.ts';
 import { diskUsage } from '../../volumes/disk-usage.ts';
@@ -25,11 +26,18 @@ import { cgroupStats } from './cgroup-stats.ts';
 import { containerOptions, sandboxOptions } from './create-options.ts';
 import { call, callUnlessDone, connectEngine, type Engine, httpCodeOf } from './engine.ts';
 import { watchEvents } from './events.ts';
-import { exportImage, imageStatus, listImages, loadImage, pullImage, removeImage } from './images.ts';
-import { ensurePauseImage } from './pause-image.ts';
+import {
+  ensurePauseImage,
+  exportImage,
+  imageStatus,
+  listImages,
+  loadImage,
+  pullImage,
+  removeImage,
+} from './images.ts';
 import { privilegedReplacement, withPrivileges } from './privileged.ts';
 import { PodPorts, type SandboxPlace } from './port-forward.ts';
-import { addressesOf, containerRecord, isSandbox, podOf, sandboxRecord } from './records.ts';
+import { addressesOf, containerRecord, isSandbox, sandboxRecord } from './records.ts';
 import { execSync } from './exec-sync.ts';
 import { attach, exec, logs } from './streams.ts';
 
@@ -55,27 +63,18 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
   const ports = new PodPorts((id) => sandboxPlace(engine, id, families()), clock);
   /** The pids of containers whose counters were read, because asking the engine each time would take longer than reading them. */
   const pids = new Map<string, number>();
-  let pauseImage: Promise<string> | undefined;
+  const pauseImage = untilItWorks(() => ensurePauseImage(engine));
   let privileges: ReturnType<typeof privilegedReplacement> | undefined;
-  let known: Promise<EngineFeatures> | undefined;
-  const features = () =>
-    (known ??= featuresOf(engine).catch((error: unknown) => {
-      known = undefined; // the next container asks again
-      throw error;
-    }));
+  const features = untilItWorks(() => featuresOf(engine));
 
   return {
     scheme: 'docker',
     isHollow: false,
-    version: () => version(engine),
+    version: async () => `docker://${(await call(engine.version())).Version}`,
 
     features,
     async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-      pauseImage ??= ensurePauseImage(engine).catch((error: unknown) => {
-        pauseImage = undefined; // the next pod tries again
-        throw error;
-      });
-      const id = await createFresh(engine, sandboxOptions(config, await pauseImage, nodeName));
+      const id = await createFresh(engine, sandboxOptions(config, await pauseImage(), nodeName));
       const container = engine.getContainer(id);
       await call(container.start());
       const info = await call(container.inspect());
@@ -201,11 +200,6 @@ async function sandboxPlace(
   };
 }
 
-async function version(engine: Engine): Promise<RuntimeVersion> {
-  const { Version, Os, Arch } = await call(engine.version());
-  return { runtime: `docker://${Version}`, os: Os, arch: Arch };
-}
-
 /** Creates a container. An existing one with the same name can only be left over from an earlier attempt, and is removed. */
 async function createFresh(
   engine: Engine,
@@ -230,14 +224,10 @@ async function listPods(
   const containers: ContainerRecord[] = [];
   await Promise.all(
     found.map(async ({ Id, Labels }) => {
-      try {
-        const info = await call(engine.getContainer(Id).inspect());
-        if (isSandbox(Labels)) sandboxes.push(sandboxRecord(info, families));
-        else containers.push(containerRecord(info));
-      } catch (error) {
-        // The container was removed between listing and reading it.
-        if (!(error instanceof RuntimeError) || error.reason !== 'not-found') throw error;
-      }
+      const info = await call(engine.getContainer(Id).inspect()).catch(ignoreNotFound);
+      if (info === undefined) return; // removed since the list
+      if (isSandbox(Labels)) sandboxes.push(sandboxRecord(info, families));
+      else containers.push(containerRecord(info));
     }),
   );
   const newestFirst = (a: { attempt: number }, b: { attempt: number }) => b.attempt - a.attempt;

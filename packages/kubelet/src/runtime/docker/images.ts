@@ -1,9 +1,9 @@
 /** Finds, pulls, loads and removes the engine's images. */
 import type { Readable } from 'node:stream';
-import { type ImageInfo, type RegistryCredentials, RuntimeError } from '../types.ts';
+import { ignoreNotFound, type ImageInfo, type RegistryCredentials } from '../types.ts';
 import { call, callUnlessDone, type Engine } from './engine.ts';
 import { digestName } from '../by-digest.ts';
-import { PAUSE_IMAGE } from '../pause-archive.ts';
+import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
 import { loadedImages, readProgress } from './progress.ts';
 import { imageInfo } from './records.ts';
 
@@ -16,12 +16,7 @@ export async function imageStatus(engine: Engine, image: string): Promise<ImageI
 }
 
 async function inspect(engine: Engine, image: string): Promise<ImageInfo | undefined> {
-  try {
-    return imageInfo(await call(engine.getImage(image).inspect()));
-  } catch (error) {
-    if (error instanceof RuntimeError && error.reason === 'not-found') return undefined;
-    throw error;
-  }
+  return call(engine.getImage(image).inspect()).then(imageInfo, ignoreNotFound);
 }
 
 export async function pullImage(
@@ -61,12 +56,11 @@ export async function exportImage(engine: Engine, image: string): Promise<Readab
 
 export async function listImages(engine: Engine): Promise<readonly ImageInfo[]> {
   const found = await call(engine.listImages());
-  return found.map(({ Id, RepoTags, RepoDigests, Size, Created }) => ({
+  return found.map(({ Id, RepoTags, RepoDigests, Size }) => ({
     id: Id,
     names: (RepoTags ?? []).filter((name) => name !== '<none>:<none>'),
     digests: (RepoDigests ?? []).filter((name) => name !== '<none>@<none>'),
     sizeBytes: Size,
-    createdAtMs: Created * 1000,
     isPinned: (RepoTags ?? []).includes(PAUSE_IMAGE),
   }));
 }
@@ -78,4 +72,11 @@ export async function removeImage(engine: Engine, image: string): Promise<void> 
   if (info !== undefined && (await inspect(engine, info.id)) !== undefined) {
     await call(engine.getImage(info.id).remove());
   }
+}
+
+/** Makes sure that the engine has the image of the pause container, and returns its name. */
+export async function ensurePauseImage(engine: Engine): Promise<string> {
+  if ((await inspect(engine, PAUSE_IMAGE)) === undefined)
+    await loadImage(engine, await pauseArchive(), PAUSE_IMAGE);
+  return PAUSE_IMAGE;
 }

@@ -1,13 +1,12 @@
 /** Converts the engine's responses to the kubelet's types. Pure. */
 import type { ContainerInspectInfo, ImageInspectInfo } from 'dockerode';
 import type { IpFamily } from '@kubelab/component-base/ip';
-import { attemptOf, LABEL } from '../../core/names.ts';
+import { attemptOf, LABEL, podOf } from '../../core/names.ts';
 import {
   type AppliedResources,
   type ContainerRecord,
   CPU_PERIOD_US,
   type ImageInfo,
-  type PodIdentity,
   type PodSandbox,
 } from '../types.ts';
 
@@ -15,14 +14,6 @@ import {
 const EXIT_CANNOT_START = 128;
 
 type Labels = Readonly<Record<string, string>>;
-
-export function podOf(labels: Labels): PodIdentity {
-  return {
-    name: labels[LABEL.podName] ?? '',
-    namespace: labels[LABEL.podNamespace] ?? '',
-    uid: labels[LABEL.podUid] ?? '',
-  };
-}
 
 export function isSandbox(labels: Labels): boolean {
   return labels[LABEL.type] === 'podsandbox';

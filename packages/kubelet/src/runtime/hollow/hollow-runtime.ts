@@ -47,7 +47,7 @@ export class HollowRuntime implements Runtime {
   }
 
   async version() {
-    return { runtime: 'hollow://1', os: 'linux', arch: process.arch === 'x64' ? 'amd64' : process.arch };
+    return 'hollow://1';
   }
 
   /** Without processes, no restriction can be broken. */

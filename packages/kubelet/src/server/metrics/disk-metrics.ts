@@ -2,6 +2,7 @@ import { statfs } from 'node:fs/promises';
 import type { Clock, MetricFamily } from '@kubelab/component-base';
 import type { Runtime } from '../../runtime/types.ts';
 import type { PodFigures } from './figures.ts';
+import { containerGauges } from './prometheus.ts';
 
 /** Reading a container's files takes longer than reading its counters, so the results are cached for this time, as in cAdvisor. */
 const FRESH_MS = 60_000;
@@ -27,36 +28,14 @@ export class DiskMetrics {
   }
 
   async families(pods: readonly PodFigures[]): Promise<MetricFamily[]> {
-    const containers = pods.flatMap(({ pod, containers: all }) =>
-      all.map(({ id, name, image }) => ({
-        id,
-        labels: {
-          container: name,
-          id,
-          image,
-          name: id,
-          device: '',
-          namespace: pod.metadata.namespace ?? '',
-          pod: pod.metadata.name,
-        },
-      })),
-    );
-    await this.#refresh(containers.map(({ id }) => id));
+    await this.usage(pods);
     const disk = await statfs(this.#rootDir).catch(() => undefined);
-    const gauge = (name: string, help: string, read: (id: string) => number | undefined): MetricFamily => ({
-      name,
-      help,
-      type: 'gauge',
-      samples: containers.flatMap(({ id, labels }) => {
-        const value = read(id);
-        return value === undefined ? [] : [{ labels, value }];
-      }),
-    });
+    const gauge = containerGauges(pods, { device: '' });
     return [
       gauge(
         'container_fs_usage_bytes',
         'Number of bytes that are consumed by the container on this filesystem.',
-        (id) => this.#bytes.get(id),
+        ({ id }) => this.#bytes.get(id),
       ),
       gauge(
         'container_fs_limit_bytes',

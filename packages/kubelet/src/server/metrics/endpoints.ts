@@ -10,7 +10,7 @@ import type { PodObject } from '../../core/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { DiskMetrics } from './disk-metrics.ts';
 import { podFigures, type PodFigures, runningIds, sumOf } from './figures.ts';
-import { cadvisorMetrics, resourceMetrics } from './prometheus.ts';
+import { cadvisorMetrics, family, resourceMetrics } from './prometheus.ts';
 import { type Sample, StatsSampler } from './sampler.ts';
 import { statsSummary } from './summary.ts';
 import { VolumeFigures, type VolumeFiguresDeps } from './volume-figures.ts';
@@ -102,28 +102,17 @@ export class MetricsEndpoints {
     const states = await runtime.listPods();
     const count = (state: string) =>
       states.containers.filter((container) => container.state === state).length;
+    const podCount = states.sandboxes.filter(({ isReady }) => isReady).length;
+    const byState = ['created', 'running', 'exited'].map((state) => ({
+      labels: { container_state: state },
+      value: count(state),
+    }));
     return [
-      {
-        name: 'kubelet_node_name',
-        help: "The node's name. The count is always 1.",
-        type: 'gauge',
-        samples: [{ labels: { node: nodeName }, value: 1 }],
-      },
-      {
-        name: 'kubelet_running_pods',
-        help: 'Number of pods that have a running pod sandbox',
-        type: 'gauge',
-        samples: [{ value: states.sandboxes.filter(({ isReady }) => isReady).length }],
-      },
-      {
-        name: 'kubelet_running_containers',
-        help: 'Number of containers currently running',
-        type: 'gauge',
-        samples: ['created', 'running', 'exited'].map((state) => ({
-          labels: { container_state: state },
-          value: count(state),
-        })),
-      },
+      family('kubelet_node_name', "The node's name. The count is always 1.", [
+        { labels: { node: nodeName }, value: 1 },
+      ]),
+      family('kubelet_running_pods', 'Number of pods that have a running pod sandbox', [{ value: podCount }]),
+      family('kubelet_running_containers', 'Number of containers currently running', byState),
       ...(await this.#volumes.families(this.#deps.pods())),
       requests.family,
       ...(this.#deps.features === undefined ? [] : [this.#deps.features.metrics]),

@@ -1,5 +1,6 @@
-import { type MetricFamily, type MetricSample } from '@kubelab/component-base';
+import type { MetricFamily, MetricSample } from '@kubelab/component-base';
 import { parseQuantity } from '@kubelab/api';
+import { CPU_PERIOD_US } from '../../runtime/types.ts';
 import type { ContainerFigures, PodFigures } from './figures.ts';
 import { sumOf } from './figures.ts';
 import type { Sample } from './sampler.ts';
@@ -8,7 +9,7 @@ type Pick<T> = (sample: Sample) => T;
 const seconds = (nanoseconds: number) => nanoseconds / 1e9;
 
 /** By Prometheus' convention the names of counters, and no others, end with `_total`. */
-function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
+export function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
   return { name, help, type: name.endsWith('_total') ? 'counter' : 'gauge', samples };
 }
 
@@ -206,22 +207,33 @@ export function cadvisorMetrics(
   ];
 }
 
-function labelsOf({ metadata }: PodFigures['pod'], { name, id, image }: ContainerFigures) {
-  return { container: name, id, image, name: id, namespace: metadata.namespace ?? '', pod: metadata.name };
+function labelsOf({ metadata }: PodFigures['pod'], { name, id, image }: ContainerFigures, more = {}) {
+  return {
+    container: name,
+    id,
+    image,
+    name: id,
+    ...more,
+    namespace: metadata.namespace ?? '',
+    pod: metadata.name,
+  };
 }
 
-const CFS_PERIOD_MICROSECONDS = 100_000;
-
-function specMetrics(pods: readonly PodFigures[]): MetricFamily[] {
-  const gauge = (name: string, help: string, read: (one: ContainerFigures) => number | undefined) => {
+/** Returns a function that makes a gauge with a sample for each container for which `read` has a value. */
+export function containerGauges(pods: readonly PodFigures[], moreLabels = {}) {
+  return (name: string, help: string, read: (one: ContainerFigures) => number | undefined): MetricFamily => {
     const samples = pods.flatMap(({ pod, containers }) =>
       containers.flatMap((one) => {
         const value = read(one);
-        return value === undefined ? [] : [{ labels: labelsOf(pod, one), value }];
+        return value === undefined ? [] : [{ labels: labelsOf(pod, one, moreLabels), value }];
       }),
     );
     return family(name, help, samples);
   };
+}
+
+function specMetrics(pods: readonly PodFigures[]): MetricFamily[] {
+  const gauge = containerGauges(pods);
   const limit = ({ spec }: ContainerFigures, name: string) => {
     const quantity = spec.resources?.limits?.[name];
     return quantity === undefined ? undefined : Number(parseQuantity(quantity).nanos) / 1e9;
@@ -237,10 +249,10 @@ function specMetrics(pods: readonly PodFigures[]): MetricFamily[] {
       'Memory limit for the container.',
       (one) => limit(one, 'memory') ?? 0,
     ),
-    gauge('container_spec_cpu_period', 'CPU period of the container.', () => CFS_PERIOD_MICROSECONDS),
+    gauge('container_spec_cpu_period', 'CPU period of the container.', () => CPU_PERIOD_US),
     gauge('container_spec_cpu_quota', 'CPU quota of the container.', (one) => {
       const cores = limit(one, 'cpu');
-      return cores === undefined ? undefined : Math.round(cores * CFS_PERIOD_MICROSECONDS);
+      return cores === undefined ? undefined : Math.round(cores * CPU_PERIOD_US);
     }),
   ];
 }

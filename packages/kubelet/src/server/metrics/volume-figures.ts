@@ -1,6 +1,6 @@
 import type { Clock, MetricFamily, MetricSample } from '@kubelab/component-base';
 import type { PodObject } from '../../core/types.ts';
-import type { VolumeUsage } from '../../volumes/volume-usage.ts';
+import type { UsageFigures, VolumeUsage } from '../../volumes/volume-usage.ts';
 
 /** Drivers are asked no more often than this, as upstream. */
 const FRESH_MS = 60_000;
@@ -62,12 +62,12 @@ export class VolumeFigures {
         const labels = { namespace, persistentvolumeclaim: volume.claim };
         claims.set(`${namespace}/${volume.claim}`, { labels, volume });
       }
-    const families = FAMILIES.map(({ name, help, read }) => ({
+    const families = FAMILIES.map(({ name, help, field }) => ({
       name: `kubelet_volume_stats_${name}`,
       help,
       type: 'gauge' as const,
       samples: [...claims.values()].flatMap(({ labels, volume }): MetricSample[] => {
-        const value = read(volume);
+        const value = volume[field];
         return value === undefined ? [] : [{ labels, value: Number(value) }];
       }),
     }));
@@ -75,36 +75,16 @@ export class VolumeFigures {
   }
 }
 
-const FAMILIES: readonly {
-  readonly name: string;
-  readonly help: string;
-  readonly read: (volume: VolumeUsage) => number | boolean | undefined;
-}[] = [
-  {
-    name: 'capacity_bytes',
-    help: 'Capacity in bytes of the volume',
-    read: ({ capacityBytes }) => capacityBytes,
-  },
-  {
-    name: 'available_bytes',
-    help: 'Number of available bytes in the volume',
-    read: ({ availableBytes }) => availableBytes,
-  },
-  { name: 'used_bytes', help: 'Number of used bytes in the volume', read: ({ usedBytes }) => usedBytes },
-  { name: 'inodes', help: 'Maximum number of inodes in the volume', read: ({ inodes }) => inodes },
-  {
-    name: 'inodes_free',
-    help: 'Number of free inodes in the volume',
-    read: ({ inodesFree }) => inodesFree,
-  },
-  {
-    name: 'inodes_used',
-    help: 'Number of used inodes in the volume',
-    read: ({ inodesUsed }) => inodesUsed,
-  },
+const FAMILIES: readonly { name: string; help: string; field: keyof UsageFigures }[] = [
+  { name: 'capacity_bytes', help: 'Capacity in bytes of the volume', field: 'capacityBytes' },
+  { name: 'available_bytes', help: 'Number of available bytes in the volume', field: 'availableBytes' },
+  { name: 'used_bytes', help: 'Number of used bytes in the volume', field: 'usedBytes' },
+  { name: 'inodes', help: 'Maximum number of inodes in the volume', field: 'inodes' },
+  { name: 'inodes_free', help: 'Number of free inodes in the volume', field: 'inodesFree' },
+  { name: 'inodes_used', help: 'Number of used inodes in the volume', field: 'inodesUsed' },
   {
     name: 'health_status_abnormal',
     help: 'Abnormal volume health status. The count is either 1 or 0. 1 indicates the volume is unhealthy, 0 indicates volume is healthy',
-    read: ({ isAbnormal }) => isAbnormal,
+    field: 'isAbnormal',
   },
 ];

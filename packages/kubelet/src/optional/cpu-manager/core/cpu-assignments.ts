@@ -1,4 +1,4 @@
-import { type CpuSet, formatCpuSet, isWithin, parseCpuSet, union, without } from '../../../core/cpu-set.ts';
+import { type CpuSet, formatCpuSet, parseCpuSet, union } from '../../../core/cpu-set.ts';
 import { type CpuTopology, threadsPerCore } from '../../topology-manager/core/cpu-topology.ts';
 import { cpuHints } from './cpu-hints.ts';
 import { distributeCpus } from './distribute-cpus.ts';
@@ -61,7 +61,7 @@ export class CpuAssignments {
   }
 
   get assignable(): CpuSet {
-    return without(this.#all, this.#reserved);
+    return this.#all.difference(this.#reserved);
   }
 
   cpusOf(podUid: string, container: string): CpuSet | undefined {
@@ -89,7 +89,7 @@ export class CpuAssignments {
       ),
     );
     const first = this.#take(near, Math.min(count, near.size));
-    const rest = this.#take(without(free, first), count - first.size);
+    const rest = this.#take(free.difference(first), count - first.size);
     const ofPod = this.#byPod.get(podUid) ?? new Map<string, CpuSet>();
     this.#byPod.set(podUid, ofPod.set(container, union(first, rest)));
   }
@@ -123,13 +123,13 @@ export class CpuAssignments {
     );
     const known = union(shared, ...assigned);
     const expected = this.#options.strictReservation ? this.assignable : this.#all;
-    if (!this.#options.strictReservation && !isWithin(this.#reserved, shared))
+    if (!this.#options.strictReservation && !this.#reserved.isSubsetOf(shared))
       throw new Error(
         `not all reserved cpus: "${formatCpuSet(this.#reserved)}" are present in defaultCpuSet: "${defaultCpuSet}"`,
       );
     if (assigned.some((cpus) => [...cpus].some((id) => shared.has(id))))
       throw new Error(`the CPUs of a container overlap with default cpuset "${defaultCpuSet}"`);
-    if (!isWithin(known, expected) || !isWithin(expected, known))
+    if (!known.isSubsetOf(expected) || !expected.isSubsetOf(known))
       throw new Error(
         `current set of available CPUs "${formatCpuSet(expected)}" doesn't match with CPUs in state "${formatCpuSet(known)}"`,
       );
@@ -146,14 +146,14 @@ export class CpuAssignments {
 
   get #free(): CpuSet {
     const taken = [...this.#byPod.values()].flatMap((containers) => [...containers.values()]);
-    return without(this.assignable, union(...taken));
+    return this.assignable.difference(union(...taken));
   }
 
   #leftBy(podUid: string, runsOnce: ReadonlySet<string>): CpuSet {
     const containers = [...(this.#byPod.get(podUid) ?? [])];
     const cpusOf = (isRunOnce: boolean) =>
       union(...containers.flatMap(([name, cpus]) => (runsOnce.has(name) === isRunOnce ? [cpus] : [])));
-    return without(cpusOf(true), cpusOf(false));
+    return cpusOf(true).difference(cpusOf(false));
   }
 
   #take(free: CpuSet, count: number): CpuSet {

@@ -1,6 +1,6 @@
 /** Which devices a container gets. Pure; upstream: `devicemanager/manager.go`. */
-import { amountOf } from '@kubelab/api';
-import { type ContainerSpec, isSidecar, type PodObject } from '../../../core/types.ts';
+import { amountOf, isSidecar } from '@kubelab/api';
+import type { ContainerSpec, PodObject } from '../../../core/types.ts';
 
 export interface DeviceWish {
   readonly container: string;
