@@ -124,6 +124,9 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   export: () => typed('lab export "my manifests"', /my manifests/),
   'export-logs': () =>
     typed('lab export-logs "my logs" && test -s "my logs/members/node-1.log"', /^logs of lab/m),
+  save: () => typed('lab save demo', /^saved \d+ objects/),
+  saves: () => typed('lab saves', /^first-ready .*\ndemo /m),
+  reset: () => typed('lab kubectl create configmap later && lab reset demo', /is as it was at "demo"/),
   async backup() {
     const image = `127.0.0.1:${seen.registry}/pushed:1`;
     await typed(

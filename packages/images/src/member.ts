@@ -7,12 +7,14 @@ import {
   type ComponentContext,
   type ComponentOptions,
   errorMessage,
+  must,
   UsageError,
 } from '@kubelab/component-base';
 import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { serveMetricsPort } from '@kubelab/component-base/metrics-port';
 import { giveToOwnerOf } from '@kubelab/lab/folder/owners';
 import { ImageStore } from '@kubelab/lab/images/store';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { parseAddress } from '@kubelab/lb';
 import { containerLab } from '@kubelab/supervisor/containers/container-lab';
 import { identityOf, serveControl } from '@kubelab/supervisor/control/serve';
@@ -23,7 +25,7 @@ import { serveImages } from './serve.ts';
 
 type Context = ComponentContext<typeof imagesFlags>;
 
-const CONTROL_PATHS = /^\/(v1\/(lab|members)|containerLogs|stats)\b/;
+const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
 
 /**
  * The lab's image server, the only member with access to the host engine's socket. A lab of containers has no supervisor, so this member
@@ -39,6 +41,9 @@ export const images: ComponentOptions<typeof imagesFlags> = {
     await listenForMetrics(context);
     await showMembers(context);
     listenAsRegistry(context);
+    saveWhenReady(context).catch((err: unknown) =>
+      context.log.warn('the lab has no save of how it was when first ready', { err }),
+    );
   },
 };
 
@@ -81,6 +86,14 @@ async function showMembers({ flags, clock, log, onStop }: Context): Promise<void
   onStop(
     showContainers({ server, pki, images: flags['images-dir'], routes: flags['host-routes'], clock, log }),
   );
+}
+
+async function saveWhenReady(context: Context): Promise<void> {
+  const { flags, signal } = context;
+  if (flags['member-pods-server'] === undefined || !new SaveFolder(flags['images-dir']).isFirstDue) return;
+  const { saveComposeLab } = await import('@kubelab/supervisor/containers/first-ready');
+  await saveComposeLab(must(await containerLab(flags['images-dir']).site?.()), signal);
+  await giveFilesToUser(context);
 }
 
 function listenAsRegistry(context: Context): void {

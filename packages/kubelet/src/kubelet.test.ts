@@ -335,3 +335,37 @@ test('a hollow node without files and progress runs pods, and still says why one
     );
   assert.deepEqual(await readdir(test.rootDir), []);
 });
+
+test('MANAGER-2 a pod that has failed runs again when it is put back with its uid', async () => {
+  const started = await start();
+  const { client, runtime } = started;
+  const { metadata, spec } = await client.create(Pod, testPod('web'));
+  const putBack = {
+    'at once after its deletion': () => {
+      client.removeNow(Pod, 'default/web');
+      client.seed(Pod, { metadata, spec, status: { phase: 'Pending' } });
+    },
+    'while the watch was broken': () =>
+      client.mutate(Pod, 'default/web', (pod) => (pod.status = { phase: 'Pending' })),
+  };
+  for (const [when, act] of Object.entries(putBack)) {
+    started.kubelet.pods.evict(
+      await isPhase(started, 'web', 'Running'),
+      { reason: 'Evicted', message: 'full' },
+      0,
+    );
+    await isPhase(started, 'web', 'Failed');
+    act();
+    const again = await isPhase(started, 'web', 'Running');
+    assert.deepEqual(
+      [again.metadata.uid, again.status?.containerStatuses?.[0]?.restartCount],
+      [metadata.uid, 0],
+      when,
+    );
+    assert.deepEqual(
+      (await runtime.listPods()).containers.map(({ state }) => state),
+      ['running'],
+      when,
+    );
+  }
+});

@@ -62,8 +62,8 @@ function servedVersion(
   const names = crd.status?.acceptedNames ?? crd.spec.names;
   const apiVersion = groupVersion(group, version.name);
   const schema = schemaOf(version);
-  // The name contains the generation, because the schema may change.
-  const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${crd.metadata.generation ?? 0}`;
+  // The name contains the revision, because the schema may change, and after a reset a generation comes a second time.
+  const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${revision}`;
   const kind = { group, version: version.name, kind: names.kind };
   const fields = selectableFieldsOf(version);
   const openapi = {

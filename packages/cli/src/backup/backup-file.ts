@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { CONTROL_PLANE_MAX, type LabPlan, MEMBER_KINDS, HOLLOW_NODES_MAX } from '@kubelab/lab/core/plan';
+import { EXACT, HARMLESS } from '@kubelab/lab/folder/exact-tar';
 import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images/check-tar';
 import { extract } from 'tar-stream';
 
@@ -26,11 +27,6 @@ export const SNAPSHOT = 'store.db';
 export const VOLUMES = 'volumes';
 const HEADER_BYTES_MAX = 4 << 20;
 const ENTRIES_MAX = 10_000_000;
-const XATTRS = ['--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
-/** With these words GNU tar keeps holes and extended attributes. Labels of SELinux belong to the machine. */
-export const EXACT = { create: ['--format=posix', '--sparse', ...XATTRS], extract: XATTRS } as const;
-/** Pods keep writing while their data is read. */
-const HARMLESS = /changed as we read it|removed before we read it|socket ignored/;
 
 interface Contents {
   readonly header: BackupHeader;
@@ -165,6 +161,8 @@ async function requireSound(path: string, folder: string): Promise<void> {
     ...limits,
     isOfPods: (name) => /^data\/(shared-volumes|[^/]+\/kubelet\/volumes)\/[^/]+\/./s.test(name),
     inner(archive) {
+      if (/^images\/saves\/.+\.tar$/s.test(archive))
+        return { ...limits, isOfPods: (name) => /^[^/]+\/./s.test(name) };
       if (!archive.startsWith(`${VOLUMES}/`)) return undefined;
       const claims = archive === `${VOLUMES}/shared.tar` ? /^[^/]+\/./s : /^kubelet\/volumes\/[^/]+\/./s;
       return { ...limits, isOfPods: (name) => claims.test(name) };

@@ -9,12 +9,10 @@ import { dataVolumeName, sharedVolumeName, volumeMount } from '@kubelab/lab/driv
 import { ensureImage } from '@kubelab/lab/drivers/docker/image';
 import { imageInUse, labLabels } from '@kubelab/lab/drivers/docker/objects';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { EXACT } from './backup-file.ts';
+import { EXACT, HARMLESS } from '@kubelab/lab/folder/exact-tar';
 
 /** Within a node's volume: the data of claims that pods of this node have. */
 const CLAIMS = 'kubelet/volumes';
-/** Pods go on writing while their data is read. */
-const HARMLESS = /changed as we read it|removed before we read it|socket ignored/;
 
 interface ClaimData {
   readonly archive: string;

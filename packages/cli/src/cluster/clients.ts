@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { KubeClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
-import { fromHost, membersOf } from '@kubelab/lab/core/plan';
 import type { OutsideStore } from '@kubelab/lab/core/upstream';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { storeAccess } from '@kubelab/lab/folder/store-access';
 import type { EtcdClient } from '@kubelab/rpc/client';
 
 /** The path of the administrator's kubeconfig. The folder of a node that has joined another lab has none. */
@@ -20,19 +19,6 @@ export async function adminClient(lab: DriverLab): Promise<KubeClient & Disposab
   const config = await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' });
   const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
   return Object.assign(client, { [Symbol.dispose]: () => client.close() });
-}
-
-/** Where the lab's store is reached from this machine, and the files of its administrator. */
-export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
-  const file = (name: string) => join(folder.path, 'pki/etcd', name);
-  return (
-    plan.store ?? {
-      urls: membersOf(plan, 'etcd').map((etcd) => `https://${fromHost(plan, etcd, 'client')}`),
-      caFile: file('ca.crt'),
-      certFile: file('admin.crt'),
-      keyFile: file('admin.key'),
-    }
-  );
 }
 
 /** A client of the store as its administrator. */

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, refuseCompose } from '@kubelab/lab/open';
+import { takeTurn } from '@kubelab/lab/saves/lock';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
 import { leftOutOfBackup } from '../backup/left-out.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
@@ -17,7 +19,7 @@ const ANSWER_MS = 5000;
 export const backup = defineCommand({
   usage: 'backup <file>',
   summary:
-    'Writes a lab\'s objects, certificates, loaded images and volume data into one file for "kubelab restore".',
+    'Writes a lab\'s objects, certificates, loaded images, saves and volume data into one file for "kubelab restore".',
   flags: {},
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
@@ -29,6 +31,8 @@ export const backup = defineCommand({
         '"kubelab export" writes its objects as manifests, and "etcdctl snapshot save" its store',
       );
     if (existsSync(file)) throw new UsageError(`${file} is there already`, 'choose a new file');
+    // The lab's saves go into the file, and must not change meanwhile.
+    await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
     const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));
     try {
       await saveSnapshot(lab, join(scratch, SNAPSHOT));

@@ -1,5 +1,5 @@
 import { openLab } from '@kubelab/lab/open';
-import { storeAccess } from '../cluster/clients.ts';
+import { storeAccess } from '@kubelab/lab/folder/store-access';
 import { shellQuote } from '../core/shell-quote.ts';
 import { defineCommand } from './command.ts';
 

@@ -91,6 +91,15 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     summary: 'write the objects you created as manifests for any Kubernetes',
     load: async () => (await import('./export.ts')).exportObjects,
   },
+  save: {
+    summary: 'keep the objects, files of claims and nodes under a name',
+    load: async () => (await import('./save.ts')).save,
+  },
+  saves: { summary: "list the lab's saves", load: async () => (await import('./save.ts')).saves },
+  reset: {
+    summary: 'go back to a save, or to the lab as it was when first ready',
+    load: async () => (await import('./reset.ts')).reset,
+  },
   backup: {
     summary: 'write a whole lab into one file',
     load: async () => (await import('./backup.ts')).backup,

@@ -2,6 +2,7 @@ import { COMPOSE_LAB } from '@kubelab/lab/compose/plan';
 import { fromHost, membersOf } from '@kubelab/lab/core/plan';
 import { labNames } from '@kubelab/lab/folder/folder';
 import { type OpenLab, openCompose, openLab } from '@kubelab/lab/open';
+import { table } from '../core/table.ts';
 import { defineCommand } from './command.ts';
 
 interface LabRow {
@@ -29,7 +30,7 @@ export const labs = defineCommand({
     if (!names.includes(COMPOSE_LAB) && (await openCompose(COMPOSE_LAB).catch(() => undefined)))
       names.unshift(COMPOSE_LAB);
     const rows = await Promise.all(names.map(describe));
-    process.stdout.write(flags.json ? `${JSON.stringify(rows)}\n` : table(rows));
+    process.stdout.write(flags.json ? `${JSON.stringify(rows)}\n` : listOf(rows));
     return 0;
   },
 });
@@ -56,13 +57,10 @@ async function stateOf(lab: OpenLab): Promise<string> {
   return up === 0 ? 'stopped' : `${up}/${lab.plan.members.length} up`;
 }
 
-function table(rows: readonly LabRow[]): string {
+function listOf(rows: readonly LabRow[]): string {
   if (rows.length === 0) return 'no labs: "kubelab up" makes one\n';
-  const cells = [
+  return table([
     ['NAME', 'DRIVER', 'STATE', 'NODES', 'SERVER'],
     ...rows.map((row) => [row.name, row.driver, row.state, String(row.nodes), row.server]),
-  ];
-  const widthOf = (column: number) => Math.max(...cells.map((line) => (line[column] ?? '').length));
-  const padded = (line: string[]) => line.map((cell, column) => cell.padEnd(widthOf(column))).join('   ');
-  return cells.map((line) => `${padded(line).trimEnd()}\n`).join('');
+  ]);
 }

@@ -2,9 +2,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
-import { type LabPlan, membersOf } from '@kubelab/lab/core/plan';
-import type { LabRequest } from '@kubelab/lab/core/planning';
-import { relocatePlan } from '@kubelab/lab/core/relocate-plan';
+import { membersOf } from '@kubelab/lab/core/plan';
+import { relocatePlan, requestOf } from '@kubelab/lab/core/relocate-plan';
 import { driverOf } from '@kubelab/lab/drivers/index';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
 import { withdrawClaim } from '@kubelab/lab/folder/claims';
@@ -89,20 +88,6 @@ async function fillVolumes(lab: OpenLab, scratch: string): Promise<void> {
   await restoreStore(lab, join(scratch, SNAPSHOT), dataOf);
   for (const member of membersOf(lab.plan, 'etcd')) await loadStoreData(lab, member, dataOf(member.name));
   await loadClaims(lab, join(scratch, VOLUMES));
-}
-
-/** The resources that the lab needs on this machine: the same number of ports as before, and ports of nodes that were chosen by number. */
-function requestOf(plan: LabPlan, name: string): LabRequest {
-  const count = (kind: 'node' | 'etcd' | 'apiserver') => membersOf(plan, kind).length;
-  return {
-    ...plan,
-    name,
-    insecurePort: undefined,
-    nodes: count('node'),
-    etcd: count('etcd'),
-    apiservers: count('apiserver'),
-    nodeSettings: membersOf(plan, 'node').flatMap(({ node }) => (node === undefined ? [] : [node])),
-  };
 }
 
 function tell(line: string): void {

@@ -8,6 +8,7 @@ import { driverOf } from '@kubelab/lab/drivers/index';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
 import { LabFolder } from '@kubelab/lab/folder/folder';
 import { type OpenLab, openCompose } from '@kubelab/lab/open';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { asCalled } from '../as-called.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { bringUp } from '../up/bring-up.ts';
@@ -140,6 +141,7 @@ export const up = defineCommand({
     );
     const next = { version: 1, plan, down: [] } as const;
     await folder.create(next);
+    if (isNew) await new SaveFolder(folder.images).setFirstDue(true);
     const lab = { folder, state: next, plan, driver: await driverOf(plan.driver) };
     if (state !== undefined) {
       await stopChangedParts(lab, state.plan);

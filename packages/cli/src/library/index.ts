@@ -15,6 +15,8 @@ export type { Lab, LabMember, LabOptions, LabStatus } from './types.ts';
  */
 const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 
+const UNNAMED_SAVE = 'unnamed';
+
 /** Running labs, which are removed when the process ends. */
 const running = new Map<string, Readonly<Record<string, string>>>();
 /** The process needs only one listener for all its labs. */
@@ -40,6 +42,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
   try {
     await run(['up', '--name', name, ...flagsOf(options)], env, options.onOutput);
     if (options.images !== undefined && options.images.length > 0) await kubelab('load', ...options.images);
+    let usualSave: string[] = [];
     const variables = parseExports(await kubelab('env'));
     return {
       name,
@@ -52,6 +55,18 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
       start: async (member) => void (await kubelab('start', member)),
       pause: async (member) => void (await kubelab('pause', member)),
       resume: async (member) => void (await kubelab('resume', member)),
+      async save(save = UNNAMED_SAVE) {
+        await kubelab('save', '--', save);
+        if (save === UNNAMED_SAVE) usualSave = [save];
+      },
+      async reset(save, { restartPods = false } = {}) {
+        await kubelab(
+          'reset',
+          `--restart-pods=${restartPods}`,
+          '--',
+          ...(save === undefined ? usualSave : [save]),
+        );
+      },
       status: async () => JSON.parse(await kubelab('status', '--json')) as LabStatus,
       down,
       [Symbol.asyncDispose]: down,

@@ -44,6 +44,13 @@ export interface Lab extends AsyncDisposable {
   /** Freezes a member: it keeps its connections open but does not answer. */
   pause(member: string): Promise<void>;
   resume(member: string): Promise<void>;
+  /** Keeps the objects, the files of claims and the list of nodes. It replaces a save of the same name. */
+  save(name?: string): Promise<void>;
+  /**
+   * Goes back to a save, and resolves when its pods are Ready again. Without a name that is the last `save()` without one, or else the lab
+   * as it was when first ready. With `restartPods`, pods that are unchanged start again too.
+   */
+  reset(name?: string, options?: { readonly restartPods?: boolean }): Promise<void>;
   status(): Promise<LabStatus>;
   /** Stops the lab and removes everything of it. */
   down(): Promise<void>;

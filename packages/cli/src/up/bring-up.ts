@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { errorMessage } from '@kubelab/component-base';
 import { type LabPlan, MEMBER_KINDS, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
 import { firstToStart, withoutStandby } from '@kubelab/lab/core/standby';
 import { isUpstream } from '@kubelab/lab/core/upstream';
@@ -11,6 +12,9 @@ import { ensurePki } from '@kubelab/lab/folder/pki';
 import { KUBELAB } from '@kubelab/lab/main-file';
 import type { OpenLab } from '@kubelab/lab/open';
 import { startProxy } from '@kubelab/lab/proxy/control';
+import { labSite } from '@kubelab/lab/saves/lab-site';
+import { saveFirstReady } from '@kubelab/lab/saves/save';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { Listr } from 'listr2';
 import { pageAddress } from '../cluster/page-address.ts';
 import { commandLines } from '../core/command-lines.ts';
@@ -100,6 +104,14 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
         task: (_, step) => dnsReady(waiter(step)),
       },
       {
+        title: 'A save for "kubelab reset"',
+        enabled: () => new SaveFolder(open.folder.images).isFirstDue && !isUpstream(open.plan, 'apiserver'),
+        task: (_, step) =>
+          saveFirstReady(labSite(open)).catch((error: unknown) =>
+            step.skip(`No save for "kubelab reset": ${errorMessage(error)}`),
+          ),
+      },
+      {
         title: `${standby.length} members that stand by`,
         enabled: () => standby.length > 0,
         task: () => open.driver.start(open, standby),
@@ -112,7 +124,9 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     ],
     { renderer: options.quiet ? 'silent' : process.stdout.isTTY ? 'default' : 'simple' },
   );
-  await tellIfInterrupted(open.plan, () => steps.run()).catch(async (error: unknown) => {
+  const flag = nameFlag(open.plan);
+  const left = `what has started goes on; "kubelab up${flag}" completes it, "kubelab down${flag}" removes it`;
+  await tellIfInterrupted(left, () => steps.run()).catch(async (error: unknown) => {
     if (!options.quiet) process.stderr.write(await explainFailure(open, failing));
     throw error;
   });

@@ -21,11 +21,8 @@ export async function labelNodes(lab: OpenLab): Promise<void> {
   await recordMarks(lab);
 }
 
-/** Tells the lab's members what a Node gets that is deleted and registers again. */
+/** Tells the lab's members the settings of its nodes: for a Node that is deleted and registers again, and for saves. */
 export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
-  const marks = membersOf(plan, 'node').map(({ name, node }) => [
-    name,
-    { labels: node?.labels, taints: node?.taints },
-  ]);
+  const marks = membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]);
   await writeFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
 }

@@ -37,12 +37,33 @@ export interface RestoreOptions {
  * another one, or from none, cannot connect.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
-  const { disk, log, random, snapshot, dataDir, cluster, bumpRevision } = options;
+  const { disk, log, snapshot, dataDir, bumpRevision } = options;
   if ((await disk.list(dataDir)).length > 0)
     throw new SnapshotRefusedError(`data-dir "${dataDir}" not empty or could not be read`);
   log.info('restoring snapshot', { path: snapshot, 'data-dir': dataDir });
   const { state, digest } = await readSnapshot(options);
-  const clusterId = restoredClusterId(cluster.id, `${digest} ${bumpRevision}`);
+  await writeMember(options, state, `${digest} ${bumpRevision}`);
+  log.info('restored snapshot', {
+    path: snapshot,
+    'data-dir': dataDir,
+    revision: state.store.revision,
+    keys: state.store.range(ALL_KEYS, 0, 1).count,
+  });
+}
+
+/** Writes the data directory of a member whose first state this is. All members of the new cluster need the same `origin`. */
+export async function writeMember(
+  {
+    disk,
+    log,
+    random,
+    dataDir,
+    cluster,
+  }: Pick<RestoreOptions, 'disk' | 'log' | 'random' | 'dataDir' | 'cluster'>,
+  state: State,
+  origin: string,
+): Promise<void> {
+  const clusterId = restoredClusterId(cluster.id, origin);
   const founding = {
     ...foundingOf(cluster),
     clusterId,
@@ -62,12 +83,6 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const metadata = { ...RESTORED, conf: confOf(cluster.members.map(({ raftId }) => raftId)) };
   const checkpointer = new Checkpointer(disk, snapFolder, clusterId, log);
   await checkpointer.write(() => ({ state: { ...state, members }, metadata }));
-  log.info('restored snapshot', {
-    path: snapshot,
-    'data-dir': dataDir,
-    revision: state.store.revision,
-    keys: state.store.range(ALL_KEYS, 0, 1).count,
-  });
 }
 
 async function readSnapshot(

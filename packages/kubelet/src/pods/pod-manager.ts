@@ -1,4 +1,4 @@
-import { isMirrorPod, MEMBERS_SCHEDULER, Pod, Service } from '@kubelab/api';
+import { isMirrorPod, MEMBERS_SCHEDULER, objectKey, Pod, Service } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { Backoff } from '../core/backoff.ts';
@@ -17,6 +17,7 @@ const RELIST_MS = 10_000;
  * Runs one worker for each pod that is bound to this node or exists in its runtime.
  * Invariants
  *   MANAGER-1  no container is started or removed before both the API's pods and the runtime's containers are known
+ *   MANAGER-2  a pod that a reset puts back with its uid starts anew, after its earlier containers are gone
  */
 export class PodManager {
   readonly #deps: PodDeps;
@@ -44,7 +45,7 @@ export class PodManager {
     this.#pods.addHandler({
       onAdd: (pod) => this.#update(pod),
       onUpdate: (old, pod) => {
-        if (old.metadata.uid !== pod.metadata.uid) this.#remove(old);
+        if (old.metadata.uid !== pod.metadata.uid || isPutBack(old, pod)) this.#remove(old);
         this.#update(pod);
       },
       onDelete: (pod) => this.#remove(pod),
@@ -147,7 +148,7 @@ export class PodManager {
   #createOrUpdateWorker(pod: PodObject, known: ReadonlyMap<string, PodRuntime>): void {
     const { uid } = pod.metadata;
     const worker = this.#workers.get(uid) ?? this.#addWorker(pod, known.get(uid) ?? noRuntime);
-    worker.update(pod);
+    if (worker.isInApi) worker.update(pod); // MANAGER-2
   }
 
   #remove(pod: DeepReadonly<Pod>): void {
@@ -161,6 +162,8 @@ export class PodManager {
       this.#workers.delete(uid);
       this.#known?.delete(uid);
       if (isStaticPod(pod)) this.#syncStaticPods();
+      const again = worker.isInApi ? undefined : this.#pods.get(objectKey(pod));
+      if (again?.metadata.uid === uid) this.#update(again); // MANAGER-2
     });
     this.#workers.set(uid, worker);
     return worker;
@@ -191,6 +194,16 @@ export class PodManager {
     for (const uid of (await cgroups?.podUids()) ?? [])
       if (!this.#workers.has(uid)) await cgroups?.remove(uid);
   }
+}
+
+/** Whether a reset has deleted the pod and put it back while the watch was broken. Nothing else takes these fields away. */
+function isPutBack(old: PodObject, pod: PodObject): boolean {
+  return (
+    (old.metadata.deletionTimestamp !== undefined && pod.metadata.deletionTimestamp === undefined) ||
+    (old.status?.startTime !== undefined &&
+      pod.status?.startTime === undefined &&
+      pod.status?.phase === 'Pending')
+  );
 }
 
 function groupByPod({ sandboxes, containers }: PodListing): Map<string, PodRuntime> {

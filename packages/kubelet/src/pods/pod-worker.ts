@@ -1,4 +1,5 @@
 import { isStatus, Pod } from '@kubelab/api';
+import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
@@ -69,6 +70,10 @@ export class PodWorker implements WorkerHandle {
     return this.#admission === 'admitted' && !this.#view.isTerminal;
   }
 
+  get isInApi(): boolean {
+    return this.#view.isInApi;
+  }
+
   get knownRuntime(): PodRuntime | undefined {
     return this.#view.runtime;
   }
@@ -77,7 +82,9 @@ export class PodWorker implements WorkerHandle {
     this.#view.take(pod);
     if (pod.metadata.deletionTimestamp !== undefined) {
       this.#view.end('deleting');
-      this.#hurry(pod.metadata.deletionGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT);
+      this.#hurry(
+        isEndedByReset(pod) ? 0 : (pod.metadata.deletionGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT),
+      );
     }
     this.kick();
   }
@@ -92,6 +99,8 @@ export class PodWorker implements WorkerHandle {
 
   remove(pod: PodObject): void {
     this.#view.end('deleted');
+    // A status that is not written yet must not reach a pod that a reset puts back with this uid.
+    this.#deps.statuses.forget(this.uid);
     this.update(pod);
   }
 
@@ -295,8 +304,10 @@ export class PodWorker implements WorkerHandle {
     prober.stopPod(this.uid);
     const grace =
       metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
+    const running = runtime.containers.filter(({ state }) => state === 'running');
+    if (isEndedByReset(this.pod)) await Promise.all(running.map(({ id }) => engine.stopContainer(id, 0)));
     // If the API has already removed the pod, the grace period is upstream's minimum of one second.
-    await this.#stopAll(runtime, this.#view.isInApi ? grace : Math.max(1, grace));
+    else await this.#stopAll(runtime, this.#view.isInApi ? grace : Math.max(1, grace));
     const after = await this.#view.readRuntimeAgain();
     const removal = Promise.all(after.containers.map(({ id }) => engine.removeContainer(id))).then(() =>
       Promise.all(after.sandboxes.map(({ id }) => engine.removePodSandbox(id))),
@@ -335,6 +346,10 @@ export class PodWorker implements WorkerHandle {
     statuses.forget(this.uid);
     this.#onGone();
   }
+}
+
+function isEndedByReset({ metadata }: PodObject): boolean {
+  return metadata.annotations?.[ENDED_BY_RESET] === metadata.uid;
 }
 
 function isAlive({ containers, sandboxes }: PodRuntime): boolean {

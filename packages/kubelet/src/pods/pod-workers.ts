@@ -9,6 +9,8 @@ export interface WorkerHandle {
   readonly podIps: readonly string[];
   /** Whether the pod was admitted and has not ended. */
   readonly usesResources: boolean;
+  /** False from the call of `remove` on. */
+  readonly isInApi: boolean;
   /** Undefined if the runtime has to be asked. */
   readonly knownRuntime: PodRuntime | undefined;
   update(pod: PodObject): void;

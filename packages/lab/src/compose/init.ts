@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ComponentOptions, UsageError } from '@kubelab/component-base';
@@ -10,6 +11,7 @@ import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki-plan.ts';
 import { askEngine } from '../images/engine.ts';
+import { SaveFolder } from '../saves/save-folder.ts';
 import { composePlan } from './plan.ts';
 import { refusalOfEngine } from './require-engine.ts';
 
@@ -48,6 +50,8 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     if (family === undefined)
       throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
     const plan = composePlan(flags['api-port'], family);
+    if (!existsSync(join(flags.folder, 'kubeconfig')))
+      await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now());
     const registries = registriesOfEngine((await askEngine<EngineRegistryInfo>('/info')) ?? {});
     for (const node of membersOf(plan, 'node')) {

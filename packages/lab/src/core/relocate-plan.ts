@@ -1,5 +1,5 @@
-import type { LabPlan, MemberPlan } from './plan.ts';
-import { type Allocator, planMember } from './planning.ts';
+import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
+import { type Allocator, type LabRequest, planMember } from './planning.ts';
 
 /** The same lab under another name and with free ports of this machine. Members keep their names and settings. Pure. */
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
@@ -22,4 +22,18 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
     };
   };
   return { ...moved, members: plan.members.map(move) };
+}
+
+/** The resources that the lab needs on this machine: the same number of ports as before, and ports of nodes that were chosen by number. */
+export function requestOf(plan: LabPlan, name: string): LabRequest {
+  const count = (kind: 'node' | 'etcd' | 'apiserver') => membersOf(plan, kind).length;
+  return {
+    ...plan,
+    name,
+    insecurePort: undefined,
+    nodes: count('node'),
+    etcd: count('etcd'),
+    apiservers: count('apiserver'),
+    nodeSettings: membersOf(plan, 'node').flatMap(({ node }) => (node === undefined ? [] : [node])),
+  };
 }

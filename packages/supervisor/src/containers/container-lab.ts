@@ -23,7 +23,7 @@ export function containerLab(images: string): LabControl {
   const marks = new CutMarks(images);
   const ownLab = () => (own ??= findOwnLab());
   const store = new StoreReader(async () => storeOfContainers(await list(await ownLab())));
-  return {
+  const control: LabControl = {
     async read() {
       const { lab } = await ownLab();
       // If the store cannot be asked yet, the lab is shown without the store's status.
@@ -51,6 +51,15 @@ export function containerLab(images: string): LabControl {
     async usage() {
       return usageOfContainers(await list(await ownLab()));
     },
+    async site() {
+      const { containerSite } = await import('./container-site.ts');
+      return containerSite({
+        control,
+        images,
+        containers: async () => list(await ownLab()),
+        storeOf: storeOfContainers,
+      });
+    },
     async operate(member, operation) {
       const containers = await list(await ownLab());
       const host = containers.find(({ hosted }) => hosted.includes(member));
@@ -68,6 +77,7 @@ export function containerLab(images: string): LabControl {
         await cutContainer(container.id, { kind: 'node' }, network);
     },
   };
+  return control;
 }
 
 /**

@@ -6,6 +6,7 @@ import type { MemberKind } from '@kubelab/lab/core/plan';
 import type { MemberState } from '@kubelab/lab/drivers/driver';
 import type { LastFault } from '@kubelab/lab/last-fault';
 import { isOperation, type Operation, OPERATIONS } from '@kubelab/lab/operate';
+import type { Site } from '@kubelab/lab/saves/site';
 import { DASHBOARD_USER } from '@kubelab/pki/names';
 import { logRequestOf } from '../core/member-log.ts';
 import { type MemberUsage, usageSummary } from './member-usage.ts';
@@ -54,6 +55,8 @@ export interface LabControl {
   log?(member: string): Promise<unknown>;
   /** The log of the member that this pod represents. For a node it is the log of one of its processes. */
   podLog?(podName: string): Promise<PodLog | undefined>;
+  /** The lab as saves and resets need it. */
+  site?(): Promise<Site>;
   /** The CPU and memory of the members that are shown as pods. */
   usage?(): Promise<readonly MemberUsage[]>;
 }
@@ -67,7 +70,7 @@ export interface PodLog {
 const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 
 /**
- * `GET /v1/lab` and `POST /v1/members/<name>/<operation>`.
+ * `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>` and `POST /v1/back/<revision>`.
  * CTRL-1: only the dashboard's identity is served, and only members of this lab can be operated on. API servers may read members' logs
  * and usage.
  */
@@ -95,6 +98,8 @@ export async function serveControl(
     if (version === 'v1' && what === 'lab' && method === 'GET') reply(200, await control.read());
     else if (version === 'v1' && what === 'members' && operation === 'log' && method === 'GET')
       reply(200, (await control.log?.(decodeURIComponent(member))) ?? { entries: [] });
+    else if (version === 'v1' && (what === 'saves' || what === 'back') && method === 'POST' && control.site)
+      reply(200, await (await import('./saves.ts'))[what](await control.site(), decodeURIComponent(member)));
     else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });
     else if (method !== 'POST') reply(405, { message: 'POST is expected' });
     else if (!isOperation(operation)) reply(404, { message: `operations: ${OPERATIONS.join(', ')}` });

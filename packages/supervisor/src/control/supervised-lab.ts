@@ -76,6 +76,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
         }),
       );
     },
+    site: async () => (await import('@kubelab/lab/saves/lab-site')).labSite(await openFolder(folder)),
     async operate(member, operation) {
       const lab = await openFolder(folder);
       await operate(lab, [requireMember(lab.plan, member)], operation);

@@ -1,5 +1,5 @@
 import { type ComponentOptions, must, UsageError } from '@kubelab/component-base';
-import type { MemberCommands } from '@kubelab/lab/drivers/docker/shared-container';
+import { CONTROLLER_SIGNALS, type MemberCommands } from '@kubelab/lab/drivers/docker/shared-container';
 import { Keeper, type RunningProcess } from '@kubelab/lab/processes/keeper';
 import { MemberHost } from './member-host.ts';
 import type { Ended, Order } from './messages.ts';
@@ -28,7 +28,10 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
       onStop(() => keeper.stopAll());
       for (const [name, words] of Object.entries(JSON.parse(flags.members) as MemberCommands)) {
         const shared = { process: 'shared-process', words, logFile: '/dev/stderr', cutFile: '' };
-        keeper.start(name, { command: '', args: [], shared });
+        const start = () => keeper.start(name, { command: '', args: [], shared });
+        start();
+        if (words[0] !== 'controller-manager' && words[0] !== 'scheduler') continue;
+        process.on(CONTROLLER_SIGNALS.kill, () => void keeper.kill(name)).on(CONTROLLER_SIGNALS.start, start);
       }
       return Promise.resolve();
     }

@@ -5,6 +5,9 @@ import type { LabPlan, MemberPlan } from '../../core/plan.ts';
 /** The command of each member, by its name. */
 export type MemberCommands = Readonly<Record<string, readonly string[]>>;
 
+/** The signals by which a reset kills and starts the controller manager and the scheduler in such a container. */
+export const CONTROLLER_SIGNALS = { kill: 'SIGTTIN', start: 'SIGTTOU' } as const;
+
 const FLAG = '--members=';
 
 export function sharedCommand(commands: MemberCommands): string[] {

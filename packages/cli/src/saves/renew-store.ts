@@ -1,0 +1,154 @@
+/** Finds out whether a lab's store works, and makes one that does not anew from a save. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { errorMessage } from '@kubelab/component-base';
+import { inside, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { isUpstream } from '@kubelab/lab/core/upstream';
+import { CONTAINER_PATHS, containerName } from '@kubelab/lab/drivers/docker/containers';
+import type { OpenLab } from '@kubelab/lab/open';
+import { EVENTS, NODES, type Objects, PODS } from '@kubelab/lab/saves/core/objects';
+import { viaContainer } from '@kubelab/lab/saves/in-containers';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { StoreCopy } from '@kubelab/lab/saves/store-copy';
+import { type StoreGateway, StoreRefusal } from '@kubelab/lab/saves/store-gateway';
+
+/** A store whose members all run, and that has not answered after this time, counts as broken. */
+const ANSWER_MS = 30_000;
+const POLL_MS = 100;
+/** A store that cannot be read may have got far beyond every revision that is known of it, also by restores of backups. */
+const REVISIONS_BEYOND = 100_000_000_000;
+
+/** The file `.renewal` beside the saves. Until `isDone`, some members may have the new data and others the old. */
+interface Renewal {
+  readonly revision: number;
+  readonly isDone: boolean;
+}
+
+interface Status {
+  readonly header?: { readonly revision?: string };
+  readonly errors?: readonly string[];
+}
+
+const renewalFile = ({ folder }: OpenLab) => join(new SaveFolder(folder.images).path, '.renewal');
+
+async function lastRenewal(lab: OpenLab): Promise<Renewal | undefined> {
+  const written = await readFile(renewalFile(lab), 'utf8').catch(() => undefined);
+  return written === undefined ? undefined : (JSON.parse(written) as Renewal);
+}
+
+async function noteRenewal(lab: OpenLab, renewal: Renewal): Promise<void> {
+  await writeFile(`${renewalFile(lab)}.new`, JSON.stringify(renewal), { flush: true });
+  await rename(`${renewalFile(lab)}.new`, renewalFile(lab));
+}
+
+/** Waits until every member of the store answers. Returns what is wrong if they do not, or if the store takes no writes. */
+export async function faultOfStore(lab: OpenLab, store: StoreGateway): Promise<string | undefined> {
+  if ((await lastRenewal(lab))?.isDone === false)
+    return 'an earlier reset was interrupted while it made the store anew';
+  const members = membersOf(lab.plan, 'etcd');
+  const check = async (url: string) => {
+    const failure = await store.probe(url).then(
+      () => undefined,
+      (error: unknown) => error as Error,
+    );
+    const { errors = [] } = await store.askMember<Status>(url, 'maintenance/status', {});
+    const alarm = /alarm:(\w+)/.exec(errors.join())?.[1];
+    if (alarm !== undefined) throw new StoreRefusal(`it has the alarm ${alarm}`);
+    if (failure !== undefined) throw failure;
+    return undefined;
+  };
+  for (const untilMs = performance.now() + ANSWER_MS; ; await delay(POLL_MS)) {
+    try {
+      // The members of a store outside the lab are not ours to bring back, so one of them is enough.
+      await Promise.all((members.length === 0 ? [await store.connect()] : store.urls).map(check));
+      return undefined;
+    } catch (error) {
+      if (error instanceof StoreRefusal || performance.now() > untilMs) return errorMessage(error);
+    }
+    const states = await lab.driver.status(lab);
+    const failing = members.find(({ name }) => states.get(name)?.state === 'restarting');
+    if (failing !== undefined) return `${failing.name} ends whenever it is started`;
+  }
+}
+
+/**
+ * Kills the members that write to the store, and gives the store's members new data with the saved objects. The caller starts them again.
+ * Pods and nodes stay as the old store has them, so that the reset which follows ends the pods that differ and no others. Returns false if
+ * no member could tell them.
+ * RENEW-1: the new store's revisions lie beyond all that a client may have seen, and those before count as compacted.
+ */
+export async function renewStore(
+  lab: OpenLab,
+  store: StoreGateway,
+  saved: { readonly objects: Objects; readonly revision: number },
+  fault: string,
+): Promise<boolean> {
+  const { plan, driver } = lab;
+  const members = membersOf(plan, 'etcd');
+  if (members.length === 0 || isUpstream(plan, 'etcd') || members.some(({ host }) => host !== undefined))
+    throw new Error(
+      `the store does not work (${fault}), and a reset only makes kubelab's own store anew, outside pods`,
+    );
+  const last = await lastRenewal(lab);
+  const remains = last?.isDone === false ? undefined : await remainsOf(store);
+  const afterRevision =
+    Math.max(saved.revision, last?.revision ?? 0, remains?.revision ?? 0) + REVISIONS_BEYOND;
+  // Events need a lease of the store, which the reset gets for them.
+  const replaced = remains === undefined ? [EVENTS] : [EVENTS, PODS, NODES];
+  const objects = [...saved.objects].filter(([key]) => !replaced.some((prefix) => key.startsWith(prefix)));
+  const keys = [...objects, ...(remains?.objects ?? [])].map(([key, { value }]) => ({
+    key: Buffer.from(key, 'latin1'),
+    value: Buffer.from(value, 'base64'),
+  }));
+  const { writeStoreOfKeys } = await import('@kubelab/etcd-lite/store-of-keys');
+  await noteRenewal(lab, { revision: afterRevision, isDone: false });
+  for (const kind of ['controller-manager', 'apiserver', 'etcd'] as const)
+    for (const member of membersOf(plan, kind)) await driver.kill(lab, member);
+  const initialCluster = members.map((member) => `${member.name}=https://${inside(member, 'peer')}`);
+  for (const member of members) {
+    const folder = plan.driver === 'docker' ? `${renewalFile(lab)}.data` : lab.folder.data(member.name);
+    await rm(folder, { recursive: true, force: true });
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await writeStoreOfKeys(folder, {
+      keys,
+      afterRevision,
+      name: member.name,
+      initialCluster,
+      token: plan.name,
+    });
+    if (plan.driver === 'docker') await moveIntoVolume(lab, member, folder);
+  }
+  await noteRenewal(lab, { revision: afterRevision, isDone: true });
+  return remains !== undefined;
+}
+
+/** The pods and nodes of the member that has got furthest. It answers for itself without a quorum, and when it is full. */
+async function remainsOf(store: StoreGateway): Promise<StoreCopy | undefined> {
+  const reading = store.urls.map(async (url) => {
+    const copy = new StoreCopy({ ask: (path, body) => store.askMember(url, path, body) });
+    for (const prefix of [PODS, NODES]) await copy.read(prefix, { serializable: true });
+    return copy;
+  });
+  const copies = (await Promise.allSettled(reading)).flatMap((one) =>
+    one.status === 'fulfilled' ? [one.value] : [],
+  );
+  // A member that has lost its data and begun alone knows no node.
+  return copies.filter(({ objects }) => objects.size > 0).toSorted((a, b) => b.revision - a.revision)[0];
+}
+
+async function moveIntoVolume({ plan }: OpenLab, member: MemberPlan, folder: string): Promise<void> {
+  const via = await viaContainer(containerName(plan, member), false);
+  const unpack = ['sh', '-c', 'find "$0" -mindepth 1 -delete && tar -C "$0" -xof -', CONTAINER_PATHS.data];
+  const pipe = spawn('sh', ['-c', 'tar -C "$0" -cf - member | "$@"', folder, ...via, ...unpack], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    // The tar of a Mac would add a file of attributes for each.
+    env: { ...process.env, COPYFILE_DISABLE: '1' },
+  });
+  const [messages, [code]] = await Promise.all([text(pipe.stderr), once(pipe, 'close')]);
+  await rm(folder, { recursive: true });
+  if (code !== 0) throw new Error(`the new data did not reach ${member.name}: ${messages.trim()}`);
+}

@@ -1,0 +1,58 @@
+/** Makes a lab's nodes those of a save. Each function returns the lab with its new plan. */
+import { type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { planMember } from '@kubelab/lab/core/planning';
+import { requestOf } from '@kubelab/lab/core/relocate-plan';
+import { sharedProcessOf } from '@kubelab/lab/core/shared-processes';
+import { claimPlan } from '@kubelab/lab/folder/allocate';
+import { claimOf, writeClaim } from '@kubelab/lab/folder/claims';
+import type { OpenLab } from '@kubelab/lab/open';
+import { inTurns } from '@kubelab/lab/operate';
+import type { Save } from '@kubelab/lab/saves/save-folder';
+import { recordMarks } from '../up/label-nodes.ts';
+
+export async function withoutLaterNodes(lab: OpenLab, save: Save): Promise<OpenLab> {
+  const later = membersOf(lab.plan, 'node').filter(({ name }) => !(name in save.nodes));
+  if (later.length === 0) return lab;
+  await inTurns(later, (node) => lab.driver.discard(lab, node));
+  return withPlan(lab, {
+    ...lab.plan,
+    members: lab.plan.members.filter((member) => !later.includes(member)),
+  });
+}
+
+/** The names of the nodes that were removed since the save. */
+export function removedNodes({ plan }: OpenLab, save: Save): string[] {
+  const present = new Set(plan.members.map(({ name }) => name));
+  return Object.keys(save.nodes).filter((name) => !present.has(name));
+}
+
+/** Plans the removed nodes again, with their settings. They are not started here. */
+export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLab> {
+  const { plan, folder } = lab;
+  const request = {
+    ...requestOf(plan, plan.name),
+    nodes: Object.keys(save.nodes).length,
+    nodeSettings: Object.values(save.nodes),
+  };
+  const next = await claimPlan(folder, plan, request, (allocate) => {
+    const added = removedNodes(lab, save).map((name): MemberPlan => {
+      const index = Number(name.slice('node-'.length));
+      const member = planMember(plan, 'node', index, allocate);
+      return { ...member, process: sharedProcessOf(request, 'node', index), node: save.nodes[name] };
+    });
+    return { ...plan, members: [...plan.members, ...added] };
+  });
+  // The balancer forwards the ports of nodes in namespaces, and reads them at its start.
+  const hasPorts = removedNodes(lab, save).some((name) => (save.nodes[name]?.ports ?? []).length > 0);
+  if (plan.driver === 'netns' && hasPorts)
+    await inTurns(membersOf(plan, 'lb'), (lb) => lab.driver.stop(lab, lb));
+  return withPlan(lab, next);
+}
+
+async function withPlan(lab: OpenLab, plan: LabPlan): Promise<OpenLab> {
+  const state = { ...lab.state, plan, down: [] };
+  await lab.folder.write(state);
+  await recordMarks({ folder: lab.folder, plan });
+  await writeClaim(claimOf(lab.folder.path, plan));
+  return { ...lab, state, plan };
+}

@@ -1,0 +1,235 @@
+/**
+ * What has to be written so that the store has the saved objects again. Pure.
+ * Invariants
+ *   RESET-1  a key never changes its uid in one write: the other object is deleted first, as watchers expect
+ *   RESET-2  a pod that is as it was saved is not ended, and what members report about themselves never goes back
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { EndpointSlice, KubeObject, Lease, Node, PersistentVolume, Pod } from '@kubelab/api';
+import {
+  EVENTS,
+  hasEnded,
+  isLeftAlone,
+  isReady,
+  LEASES,
+  nodeOf,
+  NODES,
+  objectOf,
+  type Objects,
+  podOf,
+  PODS,
+  SLICES,
+  type Stored,
+  under,
+  valueOf,
+} from './objects.ts';
+
+export interface Change {
+  readonly key: string;
+  /** Absent for a deletion. */
+  readonly value?: string;
+  /** The version from which parts of the value were taken. The write is left out if there is a newer one. */
+  readonly ifRevision?: number | undefined;
+}
+
+export interface Comparison {
+  readonly saved: Objects;
+  readonly live: Objects;
+  /** The lab's own nodes. */
+  readonly nodes: ReadonlySet<string>;
+  /** The keys of pods that start again even if they are unchanged. */
+  readonly restart: ReadonlySet<string>;
+  /** The keys of pods that this reset has created. They may have got on since. */
+  readonly created: ReadonlySet<string>;
+}
+
+export interface Differences {
+  /** Steps, one after the other. The writes of one step need no order. */
+  readonly writes: readonly (readonly Change[])[];
+  /** The keys of pods that have to leave their nodes. */
+  readonly ending: readonly string[];
+  /** Pods to create when those have left. */
+  readonly starting: readonly Change[];
+}
+
+/** Other objects are in these, so they come first and go last. */
+const HOLDS_OTHERS = /^\/registry\/(namespaces|apiextensions\.k8s\.io\/customresourcedefinitions)\//;
+
+export function differences(comparison: Comparison): Differences {
+  const { saved, live } = comparison;
+  const deletions: Change[] = [];
+  const puts: Change[] = [];
+  const ending: string[] = [];
+  const starting: Change[] = [];
+  for (const key of new Set([...saved.keys(), ...live.keys()])) {
+    const [then, now] = [saved.get(key), live.get(key)];
+    if (key.startsWith(EVENTS) || (now !== undefined && isLeftAlone(key, now))) continue;
+    const isPod = key.startsWith(PODS);
+    if (isPod && isOnItsWay(key, comparison)) continue;
+    if (then !== undefined && now !== undefined && (isPod ? goesOn(key, comparison) : isSameOne(then, now))) {
+      puts.push(...amendment(key, then, now, comparison.nodes));
+      continue;
+    }
+    // RESET-1
+    if (now !== undefined && isPod) ending.push(key);
+    else if (now !== undefined) deletions.push({ key });
+    if (then !== undefined) (isPod ? starting : puts).push({ key, value: anew(key, then, comparison.nodes) });
+  }
+  const part = (changes: readonly Change[], isHolder: boolean) =>
+    changes.filter(({ key }) => HOLDS_OTHERS.test(key) === isHolder);
+  const writes = [part(deletions, false), part(deletions, true), part(puts, true), part(puts, false)];
+  return { writes, ending, starting };
+}
+
+export function keysOf({ writes, ending, starting }: Differences): string[] {
+  return [...new Set([...ending, ...[...writes.flat(), ...starting].map(({ key }) => key)])];
+}
+
+export function eventChanges(saved: Objects, live: Objects): Change[] {
+  return [
+    ...under(EVENTS, live).flatMap(([key]) => (saved.has(key) ? [] : [{ key }])),
+    ...under(EVENTS, saved).flatMap(([key, { value }]) =>
+      live.get(key)?.value === value ? [] : [{ key, value }],
+    ),
+  ];
+}
+
+/** A value that cannot be read, such as an encrypted one, has no uid to tell. */
+function isSameOne(then: Stored, now: Stored): boolean {
+  return then.value === now.value || objectOf(then)?.metadata.uid === objectOf(now)?.metadata.uid;
+}
+
+/** A pod that was being deleted when it was saved is put back once, and then goes its way. */
+function isOnItsWay(key: string, { saved, live, created }: Comparison): boolean {
+  const [then, now] = [podOf(saved.get(key))?.metadata, podOf(live.get(key))?.metadata];
+  if (!created.has(key)) return false;
+  if (now === undefined) return then?.deletionTimestamp !== undefined;
+  return now.uid === then?.uid && now.deletionTimestamp === then.deletionTimestamp;
+}
+
+/** Whether the pod's containers are still those that were saved. RESET-2 */
+function goesOn(key: string, { saved, live, restart }: Comparison): boolean {
+  const [then, now] = [podOf(saved.get(key)), podOf(live.get(key))];
+  if (then === undefined || now === undefined || (restart.has(key) && !hasEnded(then))) return false;
+  const restarts = ({ status }: Pod) =>
+    (status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0);
+  return (
+    then.metadata.uid === now.metadata.uid &&
+    then.metadata.deletionTimestamp === now.metadata.deletionTimestamp &&
+    isDeepStrictEqual(then.spec, now.spec) &&
+    hasEnded(then) === hasEnded(now) &&
+    (isReady(now) || !isReady(then)) &&
+    restarts(now) <= restarts(then)
+  );
+}
+
+/** The write for an object that is still there, if it needs one. */
+function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<string>): Change[] {
+  if (then.value === now.value && !key.startsWith(NODES)) return [];
+  const [saved, live] = [objectOf(then), objectOf(now)];
+  const merged = saved && live && withReports(key, saved, live, nodes);
+  if (merged === undefined) return [{ key, value: then.value }];
+  const value = valueOf(merged);
+  return isDeepStrictEqual(objectOf({ value }), live) ? [] : [{ key, value, ifRevision: now.revision }];
+}
+
+/** The saved object with the parts of the live one that a running process reports. Undefined if it has none. RESET-2 */
+function withReports(
+  key: string,
+  saved: KubeObject,
+  live: KubeObject,
+  nodes: ReadonlySet<string>,
+): object | undefined {
+  // A leader that finds another holder in its Lease gives up.
+  if (key.startsWith(LEASES)) return { ...saved, spec: (live as Lease).spec };
+  // These follow the addresses that pods have now.
+  if (followsPods(saved) && followsPods(live)) return live;
+  if (key.startsWith(PODS))
+    return (saved as Pod).spec.nodeName === undefined
+      ? undefined
+      : { ...saved, status: (live as Pod).status };
+  if (!key.startsWith(NODES)) return undefined;
+  const { conditions, addresses, daemonEndpoints, nodeInfo, images, volumesInUse } =
+    (live as Node).status ?? {};
+  const reports = { conditions, addresses, daemonEndpoints, nodeInfo, images, volumesInUse };
+  return { ...alive(saved as Node, nodes), status: { ...(saved as Node).status, ...reports } };
+}
+
+function followsPods({ kind, metadata: { labels = {} } }: KubeObject): boolean {
+  if (kind === 'Endpoints') return labels['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller';
+  return (
+    kind === 'EndpointSlice' &&
+    labels['endpointslice.kubernetes.io/managed-by'] === 'endpointslice-controller.k8s.io'
+  );
+}
+
+const OF_DEAD_NODES = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']);
+
+/** All nodes of the lab run after a reset, so none gets a taint back that would evict its pods. */
+function alive(node: Node, nodes: ReadonlySet<string>): Node {
+  const taints = node.spec?.taints?.filter(({ key }) => !OF_DEAD_NODES.has(key));
+  if (!nodes.has(node.metadata.name) || taints?.length === node.spec?.taints?.length) return node;
+  return { ...node, spec: { ...node.spec, taints: taints?.length === 0 ? undefined : taints } };
+}
+
+/** The value of an object that is created again. A pod that is to run looks as if it had just been bound, since its containers are gone. */
+function anew(key: string, stored: Stored, nodes: ReadonlySet<string>): string {
+  const node = key.startsWith(NODES) ? nodeOf(stored) : undefined;
+  if (node !== undefined) return valueOf(alive(node, nodes));
+  const pod = key.startsWith(PODS) ? podOf(stored) : undefined;
+  if (pod === undefined || hasEnded(pod) || pod.status?.containerStatuses === undefined) return stored.value;
+  const { qosClass, resourceClaimStatuses, extendedResourceClaimStatus } = pod.status;
+  // Readiness gates stay, because their controllers may not set them a second time.
+  const kept = new Set([
+    'PodScheduled',
+    ...(pod.spec.readinessGates ?? []).map((gate) => gate.conditionType),
+  ]);
+  const conditions = pod.status.conditions?.filter(({ type }) => kept.has(type));
+  const status = {
+    phase: 'Pending',
+    conditions,
+    qosClass,
+    resourceClaimStatuses,
+    extendedResourceClaimStatus,
+  };
+  return valueOf({ ...pod, status });
+}
+
+/** The keys of the saved pods that mount one of the lab's volumes with these handles. */
+export function podsUsing(saved: Objects, handles: ReadonlySet<string>): string[] {
+  const claims = new Set(
+    under('/registry/persistentvolumes/', saved).flatMap(([, stored]) => {
+      const { csi, claimRef } = objectOf<PersistentVolume>(stored)?.spec ?? {};
+      return handles.has(csi?.volumeHandle ?? '') ? [`${claimRef?.namespace}/${claimRef?.name}`] : [];
+    }),
+  );
+  return podsWhere(saved, ({ metadata, spec }) =>
+    (spec.volumes ?? []).some(({ name, persistentVolumeClaim, ephemeral }) => {
+      const claim = ephemeral === undefined ? persistentVolumeClaim?.claimName : `${metadata.name}-${name}`;
+      return claims.has(`${metadata.namespace}/${claim}`);
+    }),
+  );
+}
+
+export function podsWhere(objects: Objects, matches: (pod: Pod) => boolean): string[] {
+  return under(PODS, objects).flatMap(([key, stored]) => {
+    const pod = podOf(stored);
+    return pod !== undefined && matches(pod) ? [key] : [];
+  });
+}
+
+/** The pods that Services lead to. `pair` names the Service and the pod, and `pod` is the pod's key. */
+export function readyEndpoints(
+  objects: Objects,
+): { readonly pair: string; readonly pod: string; readonly ip: string }[] {
+  return under(SLICES, objects).flatMap(([, stored]) => {
+    const slice = objectOf<EndpointSlice>(stored);
+    if (slice === undefined || !followsPods(slice)) return [];
+    return (slice.endpoints ?? []).flatMap(({ conditions, targetRef, addresses: [ip = ''] }) => {
+      const pod = `${PODS}${targetRef?.namespace}/${targetRef?.name}`;
+      return conditions?.ready === true
+        ? [{ pair: `${slice.metadata.ownerReferences?.[0]?.name} ${pod}`, pod, ip }]
+        : [];
+    });
+  });
+}

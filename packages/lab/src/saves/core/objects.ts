@@ -1,0 +1,94 @@
+/** The store's objects as saves and resets see them: keys with values that are seldom parsed. Pure. */
+import type { KubeObject, Node, Pod } from '@kubelab/api';
+
+export interface Stored {
+  /** In base64, as the store's JSON gateway sends it. An encrypted value stays encrypted. */
+  readonly value: string;
+  /** The revision of its last change. Absent in a save. */
+  readonly revision?: number;
+}
+
+export type Objects = ReadonlyMap<string, Stored>;
+
+export const REGISTRY = '/registry/';
+export const PODS = '/registry/pods/';
+export const NODES = '/registry/minions/';
+export const EVENTS = '/registry/events/';
+export const SLICES = '/registry/endpointslices/';
+export const LEASES = '/registry/leases/';
+export const NODE_LEASES = `${LEASES}kube-node-lease/`;
+
+/** What running members say about themselves. An older version of it would make them look dead. */
+const OF_MEMBERS = new RegExp(
+  [
+    '^/registry/masterleases/',
+    `^${NODE_LEASES}`,
+    `^${LEASES}kube-system/kube-(scheduler|controller-manager)$`,
+    '^/registry/(services/endpoints|endpointslices)/default/kubernetes$',
+  ].join('|'),
+);
+
+/** Whether the object is neither saved nor reset. Mirror pods stand for members and for files on nodes. */
+export function isLeftAlone(key: string, stored: Stored): boolean {
+  if (!key.startsWith(PODS)) return OF_MEMBERS.test(key);
+  return objectOf(stored)?.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
+}
+
+const parsed = new WeakMap<Stored, KubeObject | undefined>();
+
+/** Undefined for a value that is encrypted, in protobuf, or no object at all. */
+// oxlint-disable-next-line no-unnecessary-type-parameters
+export function objectOf<T extends KubeObject = KubeObject>(stored: Stored | undefined): T | undefined {
+  if (stored === undefined) return undefined;
+  if (!parsed.has(stored)) parsed.set(stored, parse(stored.value));
+  return parsed.get(stored) as T | undefined;
+}
+
+function parse(value: string): KubeObject | undefined {
+  try {
+    const object = JSON.parse(Buffer.from(value, 'base64').toString()) as KubeObject;
+    return typeof object.metadata.name === 'string' ? object : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined also for a value that another program has written without a spec. */
+export function podOf(stored: Stored | undefined): Pod | undefined {
+  const pod = objectOf<Pod>(stored);
+  return Array.isArray(pod?.spec?.containers) ? pod : undefined;
+}
+
+export const nodeOf = (stored: Stored | undefined) => objectOf<Node>(stored);
+
+export function valueOf(object: object): string {
+  return Buffer.from(JSON.stringify(object)).toString('base64');
+}
+
+export function under(prefix: string, objects: Objects): [string, Stored][] {
+  return [...objects].filter(([key]) => key.startsWith(prefix));
+}
+
+interface WithConditions {
+  readonly status?:
+    | { readonly conditions?: readonly { readonly type: string; readonly status: string }[] | undefined }
+    | undefined;
+}
+
+export function isReady(object: WithConditions | undefined): boolean {
+  return (
+    object?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
+  );
+}
+
+export function hasEnded({ status }: Pod): boolean {
+  return status?.phase === 'Succeeded' || status?.phase === 'Failed';
+}
+
+/** The objects that belong in a save. Throws if a reset could not read their pods and nodes. */
+export function toSave(all: Objects): Objects {
+  const objects = new Map([...all].filter(([key, stored]) => !isLeftAlone(key, stored)));
+  const [key] = [...under(NODES, objects), ...under(PODS, objects)].find(([, one]) => !objectOf(one)) ?? [];
+  if (key === undefined) return objects;
+  throw new Error(`a reset has to read pods and nodes, and the store has ${key} encrypted or in protobuf`);
+}

@@ -1,0 +1,50 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { ENDED_BY_RESET } from '@kubelab/api/reset';
+import { rfc3339 } from '@kubelab/component-base';
+import type { Change } from './core/differences.ts';
+import { podOf, PODS, valueOf } from './core/objects.ts';
+import type { StoreCopy } from './store-copy.ts';
+import type { StoreGateway } from './store-gateway.ts';
+
+/** If no pod has left for this long, the rest are deleted without their kubelets' word. */
+const SILENCE_MS = 30_000;
+export const POLL_MS = 20;
+
+/**
+ * Marks the pods as deleted, without their finalizers, and waits until their kubelets have removed containers and mounts and then the pods
+ * themselves. `nodes` are those whose kubelets are known to run.
+ */
+export async function endPods(
+  store: StoreGateway,
+  live: StoreCopy,
+  keys: readonly string[],
+  nodes: ReadonlySet<string>,
+): Promise<void> {
+  let untilMs = performance.now() + SILENCE_MS;
+  for (let left = keys; left.length > 0; ) {
+    if (performance.now() > untilMs) return store.write(left.map((key) => ({ key })));
+    await store.write(
+      left.flatMap((key): Change[] => {
+        const stored = live.objects.get(key);
+        const pod = podOf(stored);
+        if (pod?.spec.nodeName === undefined) return [{ key }];
+        if (pod.metadata.annotations?.[ENDED_BY_RESET] === pod.metadata.uid)
+          return nodes.has(pod.spec.nodeName) ? [] : [{ key }];
+        const metadata = {
+          ...pod.metadata,
+          annotations: { ...pod.metadata.annotations, [ENDED_BY_RESET]: pod.metadata.uid },
+          finalizers: undefined,
+          deletionTimestamp: rfc3339(Date.now()),
+          // With no second left, the API server would remove the pod at the kubelet's next report.
+          deletionGracePeriodSeconds: 1,
+        };
+        return [{ key, value: valueOf({ ...pod, metadata }), ifRevision: stored?.revision }];
+      }),
+    );
+    await delay(POLL_MS);
+    await live.read(PODS);
+    const still = left.filter((key) => live.objects.has(key));
+    if (still.length < left.length) untilMs = performance.now() + SILENCE_MS;
+    left = still;
+  }
+}

@@ -1,0 +1,45 @@
+/** What the command and the image server both do to a lab whose members are containers. */
+import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from '../drivers/docker/containers.ts';
+import { docker, tryDocker } from '../drivers/docker/engine.ts';
+import { CONTROLLER_SIGNALS } from '../drivers/docker/shared-container.ts';
+import type { Place } from './claim-files.ts';
+
+/** The words before a command that give it the volumes of a container, which need not run. */
+export async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
+  if (isRunning) return ['docker', 'exec', '--interactive', container];
+  const image = (await docker('inspect', '--type', 'container', '--format', '{{.Image}}', container)).trim();
+  const options = ['--rm', '--interactive', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
+  return ['docker', 'run', ...options, `--volumes-from=${container}`, '--entrypoint=env', image];
+}
+
+export async function placesInContainers(
+  nodes: readonly { readonly name: string; readonly container: string; readonly isRunning: boolean }[],
+): Promise<Place[]> {
+  const path = `${CONTAINER_PATHS.data}/kubelet/volumes`;
+  const own = await Promise.all(
+    nodes.map(async ({ name, container, isRunning }) => ({
+      name,
+      path,
+      via: await viaContainer(container, isRunning),
+    })),
+  );
+  return [...own, ...own.slice(0, 1).map(({ via }) => ({ name: 'shared', path: SHARED_VOLUMES, via }))];
+}
+
+/** Kills controller managers and schedulers, and returns the function that starts them again. */
+export async function holdContainers(
+  containers: readonly string[],
+  isShared: boolean,
+): Promise<() => Promise<void>> {
+  const [first] = containers;
+  if (first === undefined) return () => Promise.resolve();
+  // `docker kill --signal` would end the container's restarts.
+  const signal = (name: string) => docker('exec', first, 'sh', '-c', `kill -s ${name.slice('SIG'.length)} 1`);
+  // The engine refuses to kill a container that has just ended, and kills the others all the same.
+  await (isShared ? signal(CONTROLLER_SIGNALS.kill) : tryDocker('kill', ...containers));
+  return async () => {
+    await Promise.all(
+      isShared ? [signal(CONTROLLER_SIGNALS.start)] : containers.map((one) => docker('start', one)),
+    );
+  };
+}

@@ -1,0 +1,62 @@
+import { mkdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+
+const TOUCH_MS = 1000;
+/** A holder in a container has no pid here. It counts as dead when it has not touched the file for this long. */
+const SILENCE_MS = 15_000;
+const POLL_MS = 50;
+
+/**
+ * Waits until no other command or control service works with this folder of saves. `onWait` is called once if there is one.
+ * RESET-3: one save or reset at a time, and one that was killed keeps no other from its turn.
+ */
+export async function takeTurn(folder: string, onWait?: () => void): Promise<AsyncDisposable> {
+  const path = join(folder, '.lock');
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  let last: { readonly stamp: string; readonly atMs: number } | undefined;
+  while (!(await create(path))) {
+    const stamp = await stampOf(path);
+    if (await isHolderDead(path)) {
+      if (stamp === (await stampOf(path))) await rm(path, { force: true });
+      continue;
+    }
+    if (last === undefined) onWait?.();
+    if (last?.stamp !== stamp) last = { stamp, atMs: performance.now() };
+    else if (performance.now() - last.atMs > SILENCE_MS) await rm(path, { force: true });
+    await delay(POLL_MS);
+  }
+  const timer = setInterval(() => void utimes(path, new Date(), new Date()).catch(() => undefined), TOUCH_MS);
+  return {
+    [Symbol.asyncDispose]() {
+      clearInterval(timer);
+      return rm(path, { force: true });
+    },
+  };
+}
+
+async function create(path: string): Promise<boolean> {
+  try {
+    await writeFile(path, `${process.pid} ${hostname()}`, { flag: 'wx' });
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    throw error;
+  }
+}
+
+async function stampOf(path: string): Promise<string> {
+  const file = await stat(path).catch(() => undefined);
+  return `${file?.ino} ${file?.mtimeMs}`;
+}
+
+async function isHolderDead(path: string): Promise<boolean> {
+  const [pid, host] = (await readFile(path, 'utf8').catch(() => '')).split(' ');
+  try {
+    if (host === hostname()) process.kill(Number(pid), 0);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+  }
+}

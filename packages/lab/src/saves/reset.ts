@@ -1,0 +1,273 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Lease, Pod } from '@kubelab/api';
+import type { MemberKind } from '../core/plan.ts';
+import { changedVolumes, type DigestsByPlace, restoreFiles } from './claim-files.ts';
+import {
+  type Differences,
+  differences,
+  eventChanges,
+  keysOf,
+  podsUsing,
+  podsWhere,
+  readyEndpoints,
+} from './core/differences.ts';
+import {
+  EVENTS,
+  hasEnded,
+  isReady,
+  LEASES,
+  NODE_LEASES,
+  nodeOf,
+  NODES,
+  objectOf,
+  type Objects,
+  podOf,
+  PODS,
+  SLICES,
+  type Stored,
+  toSave,
+} from './core/objects.ts';
+import { endPods, POLL_MS } from './end-pods.ts';
+import { takeTurn } from './lock.ts';
+import type { Revived, Site } from './site.ts';
+import { StoreCopy } from './store-copy.ts';
+import { operationOf, StoreGateway, StoreRefusal } from './store-gateway.ts';
+
+export interface ResetOptions {
+  readonly site: Site;
+  readonly store: StoreGateway;
+  readonly saved: Objects;
+  /** Absent: the files of claims stay as they are. */
+  readonly files?: { readonly volumes: DigestsByPlace; readonly folder: string };
+  /** The members that were brought back for this reset, which began at `sinceMs`. */
+  readonly revived: readonly Revived[];
+  readonly sinceMs: number;
+  readonly restartsPods: boolean;
+  /** How long nodes and pods may each take to be Ready. */
+  readonly waitMs: number;
+}
+
+export interface ResetOutcome {
+  readonly objectCount: number;
+  readonly startedPodCount: number;
+  readonly volumeCount: number;
+  /** The keys that a client changed again each time they were put back. */
+  readonly contested: readonly string[];
+}
+
+const ROUNDS_MAX = 5;
+const EVENT_SECONDS = 3600;
+/** Events come by the thousand and no cache depends on them, so they share revisions. */
+const EVENTS_AT_ONCE = 100;
+const POLL_MS_MAX = 250;
+const ENDPOINTS_MS = 30_000;
+
+/**
+ * Brings the objects and the files of claims back, through a store that works. It only compares what is with what was, so a reset that is
+ * killed at any point is finished by the next.
+ */
+export class Reset {
+  readonly #options: ResetOptions;
+  readonly #live: StoreCopy;
+  readonly #restart = new Set<string>();
+  readonly #created = new Set<string>();
+  readonly #changed = new Set<string>();
+  #nodes: ReadonlySet<string> = new Set();
+  /** Set while the controllers are down: starts them again. */
+  #release: (() => Promise<void>) | undefined;
+
+  constructor(options: ResetOptions) {
+    this.#options = options;
+    this.#live = new StoreCopy(
+      options.store,
+      (key) => options.saved.has(key) || [PODS, NODE_LEASES, SLICES].some((prefix) => key.startsWith(prefix)),
+    );
+  }
+
+  async run(): Promise<ResetOutcome> {
+    const { site, saved, revived, restartsPods } = this.#options;
+    this.#nodes = new Set(Object.keys(await site.nodes()));
+    // The containers of a node that was down have ended, whatever the store still says.
+    const wereDown = new Set(revived.flatMap(({ name, wasDown }) => (wasDown ? [name] : [])));
+    for (const key of podsWhere(
+      saved,
+      ({ spec: { nodeName } }) => nodeName !== undefined && (restartsPods || wereDown.has(nodeName)),
+    ))
+      this.#restart.add(key);
+    try {
+      await this.#clear(() => this.#awaitNodes());
+      const volumeCount = await this.#putFilesBack();
+      const contested = await this.#converge();
+      await this.#putEventsBack();
+      return { objectCount: this.#changed.size, startedPodCount: this.#created.size, volumeCount, contested };
+    } finally {
+      await this.#release?.();
+    }
+  }
+
+  /** Waits until the pods that started again are as Ready as they were, and their Services lead to them. */
+  async settled(): Promise<void> {
+    const { saved } = this.#options;
+    const { objects } = this.#live;
+    const awaited = [...this.#created].filter((key) => {
+      const pod = podOf(saved.get(key));
+      return isReady(pod) && this.#nodes.has(pod?.spec.nodeName ?? '');
+    });
+    if (awaited.length === 0) return;
+    const isLate = (pod: Pod | undefined) => pod !== undefined && !isReady(pod) && !hasEnded(pod);
+    await this.#until('the objects are as they were saved, but these pods are not Ready', async () => {
+      await this.#live.read(PODS);
+      return awaited.filter((key) => isLate(podOf(objects.get(key)))).map((key) => key.slice(PODS.length));
+    });
+    const wanted = readyEndpoints(saved).filter(
+      ({ pod }) => this.#created.has(pod) && isReady(podOf(objects.get(pod))),
+    );
+    const hasIp = (pod: string, ip: string) =>
+      podOf(objects.get(pod))?.status?.podIPs?.some((each) => each.ip === ip);
+    // A client may have changed a Service again by now, so the end of this wait is no failure.
+    for (
+      const untilMs = performance.now() + ENDPOINTS_MS;
+      wanted.length > 0 && performance.now() < untilMs;
+      await delay(POLL_MS)
+    ) {
+      const present = readyEndpoints(await this.#live.read(SLICES)).filter(({ pod, ip }) => hasIp(pod, ip));
+      const pairs = new Set(present.map(({ pair }) => pair));
+      if (wanted.every(({ pair }) => pairs.has(pair))) return;
+    }
+  }
+
+  /** Puts back all objects but the pods that have to start, and ends the pods that have to go. Returns what differed. */
+  async #clear(beforePods?: () => Promise<void>): Promise<Differences> {
+    const { store } = this.#options;
+    let found = await this.#compare();
+    if (this.#release === undefined && keysOf(found).length > 0) {
+      await this.#holdControllers();
+      found = await this.#compare();
+    }
+    for (const key of keysOf(found)) this.#changed.add(key);
+    for (const step of found.writes) await store.write(step);
+    await beforePods?.();
+    await endPods(store, this.#live, found.ending, this.#nodes);
+    return found;
+  }
+
+  async #compare(): Promise<Differences> {
+    const sets = { nodes: this.#nodes, restart: this.#restart, created: this.#created };
+    return differences({ saved: this.#options.saved, live: await this.#live.read(), ...sets });
+  }
+
+  /**
+   * Controllers would act on a cluster that is half put back, and they remember that a uid is gone for good. So they begin anew afterwards.
+   * A scheduler only has something to spoil if the save has a pod without a node.
+   */
+  async #holdControllers(): Promise<void> {
+    const { site, store, saved } = this.#options;
+    const hasUnbound = podsWhere(saved, ({ spec }) => spec.nodeName === undefined).length > 0;
+    const elected: MemberKind[] = hasUnbound ? ['controller-manager', 'scheduler'] : ['controller-manager'];
+    this.#release = await site.hold([...elected, 'addons']);
+    // Their successors need not wait for these Leases to expire.
+    await store.write(elected.map((kind) => ({ key: `${LEASES}kube-system/kube-${kind}` })));
+  }
+
+  /** Waits for the nodes that were brought back, because their pods would be evicted if the controllers came first. */
+  async #awaitNodes(): Promise<void> {
+    const { saved, revived, sinceMs } = this.#options;
+    const nodes = revived.filter(({ name }) => saved.has(NODES + name));
+    const { revision, objects } = this.#live;
+    // The clock of an engine's virtual machine may be behind this one.
+    const hasRenewed = (lease: Stored | undefined) =>
+      (lease?.revision ?? 0) > revision ||
+      Date.parse(objectOf<Lease>(lease)?.spec?.renewTime ?? '') > sinceMs;
+    const isBack = ({ name, wasDown }: Revived) =>
+      isReady(nodeOf(objects.get(NODES + name))) && (!wasDown || hasRenewed(objects.get(NODE_LEASES + name)));
+    await this.#until('these nodes are not Ready', async () => {
+      if (nodes.length > 0) for (const prefix of [NODES, NODE_LEASES]) await this.#live.read(prefix);
+      return nodes.filter((node) => !isBack(node)).map(({ name }) => name);
+    });
+  }
+
+  /** A pod would not notice that its files were exchanged, so it ends before and starts again afterwards. */
+  async #putFilesBack(): Promise<number> {
+    const { site, saved, files } = this.#options;
+    if (files === undefined) return 0;
+    const places = await site.places();
+    for (;;) {
+      const changed = await changedVolumes(places, files.volumes);
+      const handles = new Set(changed.flatMap((each) => each.handles));
+      const users = podsUsing(saved, handles).filter((key) => !this.#restart.has(key));
+      if (users.length === 0) {
+        await Promise.all(changed.map((each) => restoreFiles(each, files.folder)));
+        return handles.size;
+      }
+      // Until they have ended, these pods may change further volumes.
+      for (const key of users) this.#restart.add(key);
+      await this.#clear();
+    }
+  }
+
+  /** Creates the pods, and compares again until nothing differs: API servers, kubelets and users' operators have gone on meanwhile. */
+  async #converge(): Promise<string[]> {
+    for (let round = 1; ; round++) {
+      const found = await this.#clear();
+      await this.#options.store.write(found.starting);
+      for (const { key } of found.starting) this.#created.add(key);
+      if (keysOf(found).length === 0 || round === ROUNDS_MAX) return keysOf(found);
+    }
+  }
+
+  async #putEventsBack(): Promise<void> {
+    const { store, saved } = this.#options;
+    const changes = eventChanges(saved, await this.#live.read(EVENTS));
+    const lease = changes.some(({ value }) => value !== undefined)
+      ? await store.ask<{ readonly ID: string }>('lease/grant', { TTL: EVENT_SECONDS })
+      : undefined;
+    while (changes.length > 0) {
+      // A hundred events of the usual size fit into one request. A large one goes alone.
+      const large = changes.slice(0, EVENTS_AT_ONCE).findIndex(({ value = '' }) => value.length > 8192);
+      const some = changes.splice(0, large < 0 ? EVENTS_AT_ONCE : Math.max(1, large));
+      await store.ask('kv/txn', { success: some.map((change) => operationOf(change, lease?.ID)) });
+    }
+  }
+
+  /** Polls until `missing` names nothing. */
+  async #until(problem: string, missing: () => Promise<readonly string[]>): Promise<void> {
+    const { waitMs } = this.#options;
+    const startMs = performance.now();
+    for (let names = await missing(); names.length > 0; names = await missing()) {
+      const waitedMs = performance.now() - startMs;
+      if (waitedMs > waitMs)
+        throw new Error(`${problem} after ${waitMs / 1000} s: ${names.slice(0, 10).join(', ')}`);
+      await delay(Math.min(POLL_MS_MAX, POLL_MS + waitedMs / 20));
+    }
+  }
+}
+
+const NODES_BACK_MS = 45_000;
+
+/** Brings back the members, and the objects of a revision that the store still has. Files of claims and the list of nodes stay. */
+export async function goBack(site: Site, revision: number): Promise<ResetOutcome> {
+  await using _turn = await takeTurn(site.saves.path);
+  const sinceMs = Date.now();
+  const revived = await site.revive();
+  using store = new StoreGateway(await site.access());
+  const past = await new StoreCopy(store).read(undefined, { revision }).catch((error: unknown) => {
+    throw error instanceof StoreRefusal
+      ? new Error(`the store does not have revision ${revision}: ${error.message}`)
+      : error;
+  });
+  const present = await new StoreCopy(store).read(NODES);
+  for (const name of Object.keys(await site.nodes())) {
+    const node = past.get(NODES + name) ?? present.get(NODES + name);
+    if (node !== undefined) past.set(NODES + name, node);
+  }
+  const options = {
+    site,
+    store,
+    saved: toSave(past),
+    revived,
+    sinceMs,
+    restartsPods: false,
+    waitMs: NODES_BACK_MS,
+  };
+  return await new Reset(options).run();
+}

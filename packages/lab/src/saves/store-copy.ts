@@ -1,0 +1,52 @@
+import { REGISTRY, type Stored } from './core/objects.ts';
+import { keyBytes, keyText, type Ranged, type StoreGateway } from './store-gateway.ts';
+
+const VALUES_AT_ONCE = 100;
+/** The size of the values in base64. A save is read as one text, and V8's texts end at twice this. */
+const VALUES_BYTES_MAX = 256 << 20;
+
+/** A copy of the store's objects. Bringing it up to date reads all keys, but only the values that have changed. */
+export class StoreCopy {
+  readonly objects = new Map<string, Stored>();
+  /** The store's revision at the last read. */
+  revision = 0;
+  readonly #store: Pick<StoreGateway, 'ask'>;
+  readonly #needsValue: (key: string) => boolean;
+
+  /** Keys whose values are not needed get an empty one. */
+  constructor(store: Pick<StoreGateway, 'ask'>, needsValue: (key: string) => boolean = () => true) {
+    this.#store = store;
+    this.#needsValue = needsValue;
+  }
+
+  /** Reads the keys below a prefix that ends with a slash: as they are now, or were at a revision. */
+  async read(prefix = REGISTRY, at: { readonly revision?: number; readonly serializable?: true } = {}) {
+    const range = { key: keyBytes(prefix), range_end: keyBytes(`${prefix.slice(0, -1)}0`), keys_only: true };
+    const { header, kvs = [] } = await this.#store.ask<Ranged>('kv/range', { ...range, ...at });
+    this.revision = at.revision ?? Number(header.revision);
+    const found = new Map(kvs.map((kv) => [keyText(kv.key), Number(kv.mod_revision)]));
+    for (const key of this.objects.keys())
+      if (key.startsWith(prefix) && !found.has(key)) this.objects.delete(key);
+    const changed: object[] = [];
+    for (const [key, revision] of found) {
+      if (this.objects.get(key)?.revision === revision) continue;
+      if (!this.#needsValue(key)) this.objects.set(key, { value: '', revision });
+      else changed.push({ request_range: { key: keyBytes(key), ...at, revision: this.revision } });
+    }
+    let bytes = 0;
+    while (changed.length > 0) {
+      const { responses } = await this.#store.ask<{ responses: { response_range: Ranged }[] }>('kv/txn', {
+        success: changed.splice(0, VALUES_AT_ONCE),
+      });
+      for (const { key, value = '', mod_revision } of responses.flatMap(
+        (one) => one.response_range.kvs ?? [],
+      )) {
+        this.objects.set(keyText(key), { value, revision: Number(mod_revision) });
+        bytes += value.length;
+      }
+      if (bytes > VALUES_BYTES_MAX)
+        throw new Error('the objects take more than 192 MiB, which a save cannot hold');
+    }
+    return this.objects;
+  }
+}

@@ -1,0 +1,118 @@
+import type { IncomingMessage } from 'node:http';
+import { Agent, request as requestSecurely } from 'node:https';
+import { json } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
+import { errorMessage } from '@kubelab/component-base';
+import type { Change } from './core/differences.ts';
+
+export interface GatewayAccess {
+  readonly urls: readonly string[];
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+}
+
+/** The gateway sends numbers as text and bytes in base64, and leaves out zeros. */
+export interface KeyValue {
+  readonly key: string;
+  readonly value?: string;
+  readonly mod_revision: string;
+}
+
+export interface Ranged {
+  readonly header: { readonly revision: string };
+  readonly kvs?: readonly KeyValue[];
+}
+
+/** The store has understood the request and refuses it, so repeating it is useless. */
+export class StoreRefusal extends Error {}
+
+const ANSWER_MS = 10_000;
+/** The time for a request with its repetitions, which is enough for the election of another leader. */
+const REQUEST_MS = 30_000;
+const RETRY_MS = 100;
+const REQUESTS_AT_ONCE = 8;
+
+/** Keys are bytes. Latin-1 gives each of them a text that leads back to it. */
+export const keyBytes = (key: string) => Buffer.from(key, 'latin1').toString('base64');
+export const keyText = (bytes: string) => Buffer.from(bytes, 'base64').toString('latin1');
+
+/** A client of etcd's JSON gateway. The gRPC client takes longer to load than a save of a new lab takes. */
+export class StoreGateway implements Disposable {
+  readonly urls: readonly string[];
+  readonly #agent: Agent;
+  #url: string | undefined;
+
+  constructor({ urls, ...identity }: GatewayAccess) {
+    this.urls = urls;
+    const secureContext = createSecureContext(identity);
+    this.#agent = new Agent({ keepAlive: true, maxSockets: REQUESTS_AT_ONCE, secureContext });
+  }
+
+  /** Chooses the first member that can answer for the whole store. Throws if there is none now. */
+  async connect(): Promise<string> {
+    try {
+      return (this.#url = await Promise.any(this.urls.map((url) => this.probe(url).then(() => url))));
+    } catch (error) {
+      const [reason] = (error as AggregateError).errors as unknown[];
+      throw new Error(`the lab's store does not answer: ${errorMessage(reason)}`, { cause: error });
+    }
+  }
+
+  /** A linearizable read, which only a member with a quorum answers. */
+  probe(url: string): Promise<Ranged> {
+    return this.askMember(url, 'kv/range', { key: keyBytes('/registry/health') });
+  }
+
+  /** Asks until a member answers. All requests of saves and resets may be repeated. */
+  async ask<T>(path: string, body: object): Promise<T> {
+    for (const untilMs = performance.now() + REQUEST_MS; ; await delay(RETRY_MS)) {
+      try {
+        return await this.askMember<T>(this.#url ?? (await this.connect()), path, body);
+      } catch (error) {
+        if (error instanceof StoreRefusal || performance.now() > untilMs) throw error;
+        this.#url = undefined;
+      }
+    }
+  }
+
+  /** Gives each change a revision of its own, so that a watch which breaks off can go on without a gap. */
+  async write(changes: readonly Change[]): Promise<void> {
+    const queue = changes.values();
+    const work = async () => {
+      for (const change of queue) {
+        const { key, ifRevision: revision } = change;
+        const compare =
+          revision === undefined ? [] : [{ key: keyBytes(key), target: 'MOD', mod_revision: revision }];
+        await this.ask('kv/txn', { compare, success: [operationOf(change)] });
+      }
+    };
+    await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
+  }
+
+  async askMember<T>(url: string, path: string, body: object): Promise<T> {
+    const isPlain = url.startsWith('http:');
+    const request = isPlain ? (await import('@kubelab/component-base/http')).http.request : requestSecurely;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const options = { method: 'POST', agent: isPlain ? undefined : this.#agent, timeout: ANSWER_MS };
+      const outgoing = request(`${url}/v3/${path}`, options, resolve);
+      outgoing.once('timeout', () => outgoing.destroy(new Error(`${url} is silent`)));
+      outgoing.on('error', reject).end(JSON.stringify(body));
+    });
+    const answer = (await json(response)) as T & { readonly message?: string };
+    const { statusCode = 0 } = response;
+    if (statusCode === 200) return answer;
+    const isRefused = statusCode < 500 && answer.message?.includes('too many requests') !== true;
+    throw new (isRefused ? StoreRefusal : Error)(answer.message ?? `status ${statusCode}`);
+  }
+
+  [Symbol.dispose](): void {
+    this.#agent.destroy();
+  }
+}
+
+export function operationOf({ key, value }: Change, lease?: string): object {
+  if (value === undefined) return { request_delete_range: { key: keyBytes(key) } };
+  return { request_put: { key: keyBytes(key), value, lease } };
+}
