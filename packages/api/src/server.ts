@@ -67,7 +67,14 @@ export { validateBinding } from './kinds/core/binding.ts';
 export { nodePortRangeError, takenNodePortError } from './kinds/core/service/ports.ts';
 export { needsClusterIP, needsHealthCheck, needsNodePort } from './kinds/core/service/strategy.ts';
 export { ageOf, humanDuration } from './kinds/shared/age.ts';
-export { because, type Errors, immutable, oneOf } from './kinds/shared/checks.ts';
+export {
+  because,
+  type Errors,
+  immutable,
+  oneOf,
+  optionalOneOf,
+  tokenSeconds,
+} from './kinds/shared/checks.ts';
 export { finalizerWarnings } from './kinds/shared/metadata.ts';
 export {
   type ColumnDefinition,
@@ -79,4 +86,9 @@ export {
 } from './kinds/shared/table.ts';
 export { scalePrinter } from './kinds/shared/workloads.ts';
 export { podQosClass } from './helpers/pod-resources.ts';
-export { validateAnnotations, validateLabelSelector, validateLabels } from './kinds/shared/labels.ts';
+export {
+  isEmptySelector,
+  validateAnnotations,
+  validateLabelSelector,
+  validateLabels,
+} from './kinds/shared/labels.ts';

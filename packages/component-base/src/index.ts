@@ -1,4 +1,5 @@
 export * from './assert.ts';
+export { attempt } from './attempt.ts';
 export { ChurnMap } from './churn-map.ts';
 export * from './clock.ts';
 export * from './component.ts';
@@ -18,6 +19,7 @@ export {
   type Surroundings,
 } from './member.ts';
 export * from './metrics-text.ts';
+export { oncePer } from './once-per.ts';
 export * from './random.ts';
 export { realClock } from './real-clock.ts';
 export { realDisk } from './real-disk.ts';

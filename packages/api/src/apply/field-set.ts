@@ -1,3 +1,5 @@
+import { ownValue } from '../helpers/own-value.ts';
+
 /**
  * A set of field paths, as a tree. Path elements are written as FieldsV1 writes them:
  *
@@ -149,7 +151,7 @@ export function fromFieldsV1(json: unknown): FieldSet {
 export function overlaps(json: unknown, set: FieldSet): boolean {
   if (typeof json !== 'object' || json === null) return false;
   for (const [element, child] of set.children) {
-    const below = ownValue(json, element);
+    const below = ownValue(json as Record<string, unknown>, element);
     if (below !== undefined && ((child.isMember && isLeaf(below)) || overlaps(below, child))) return true;
   }
   return false;
@@ -159,15 +161,11 @@ export function overlaps(json: unknown, set: FieldSet): boolean {
 export function holds(json: unknown, set: FieldSet): boolean {
   if (typeof json !== 'object' || json === null) return isEmpty(set);
   for (const [element, child] of set.children) {
-    const below = ownValue(json, element);
+    const below = ownValue(json as Record<string, unknown>, element);
     if (below === undefined ? !isEmpty(child) : (child.isMember && !isLeaf(below)) || !holds(below, child))
       return false;
   }
   return true;
-}
-
-function ownValue(json: object, element: string): unknown {
-  return Object.hasOwn(json, element) ? (json as Record<string, unknown>)[element] : undefined;
 }
 
 /** Whether the path to this value is itself owned. */

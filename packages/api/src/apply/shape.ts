@@ -1,5 +1,5 @@
 /** How server-side apply treats a value: as a whole, as separate fields, or as a list whose elements have identities. */
-import { must } from '@kubelab/component-base';
+import { must, oncePer } from '@kubelab/component-base';
 import { isAlwaysPresent } from './always-present.ts';
 import { type Definition, definitionOf, type Field, isObject } from '../schema/index.ts';
 
@@ -53,26 +53,21 @@ export interface DeclaredField {
   readonly part: Omit<Part, 'value'>;
 }
 
-const declaredBy = new WeakMap<Definition, ReadonlyMap<string, DeclaredField>>();
-
 /** The fields by name, in the order of FieldsV1. Undefined for an object that is owned as a whole. */
 export function declaredFields(place: Place): ReadonlyMap<string, DeclaredField> | undefined {
   const definition = definitionAt(place);
-  if (definition === undefined || isAtomic(place, definition)) return undefined;
-  const known = declaredBy.get(definition);
-  if (known !== undefined) return known;
-  const declared = new Map(
-    [...definition.fields.keys()].sort().map((name) => [name, declaredField(definition, name)]),
-  );
-  declaredBy.set(definition, declared);
-  return declared;
+  return definition === undefined || isAtomic(place, definition) ? undefined : declaredBy(definition);
 }
 
-function declaredField(definition: Definition, name: string): DeclaredField {
-  const place = must(definition.fields.get(name));
-  const part = { place, isDeclared: true, isAlwaysPresent: isAlwaysPresent(definition, name) };
-  return { element: `f:${name}`, part };
-}
+const declaredBy = oncePer((definition: Definition): ReadonlyMap<string, DeclaredField> => {
+  const declared = new Map<string, DeclaredField>();
+  for (const name of [...definition.fields.keys()].sort()) {
+    const place = must(definition.fields.get(name));
+    const part = { place, isDeclared: true, isAlwaysPresent: isAlwaysPresent(definition, name) };
+    declared.set(name, { element: `f:${name}`, part });
+  }
+  return declared;
+});
 
 function partsOfMap(place: Place, value: Fields): Parts | undefined {
   if (!('items' in place) || place.items === undefined || isAtomic(place, undefined)) return undefined;

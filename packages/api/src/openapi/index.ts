@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import table from '../generated/schema.json' with { type: 'json' };
+import { oncePer } from '@kubelab/component-base';
 import { hasDefinition } from '../schema/index.ts';
 import { resources, type ServedResource } from '../scheme.ts';
 import { readDescriptions } from './descriptions.ts';
@@ -44,7 +45,6 @@ export function openapiV3Index(served: Served = resources): OpenapiIndex {
 
 /** Computed once for the process, from the constant table. */
 let tableHash: string | undefined;
-const resourceHashes = new WeakMap<ServedResource, string>();
 
 /** The hash and ETag of a document, in upper-case hexadecimal like upstream's. */
 export function openapiV3Hash(path: string, served: Served = resources): string {
@@ -52,11 +52,7 @@ export function openapiV3Hash(path: string, served: Served = resources): string 
   return sha512([FORMAT, API_VERSION, tableHash, ...servedUnder(path, served).map(hashOf)].join());
 }
 
-function hashOf(resource: ServedResource): string {
-  let hash = resourceHashes.get(resource);
-  if (hash === undefined) resourceHashes.set(resource, (hash = sha512(JSON.stringify(resource))));
-  return hash;
-}
+const hashOf = oncePer((resource: ServedResource) => sha512(JSON.stringify(resource)));
 
 function sha512(text: string): string {
   return createHash('sha512').update(text).digest('hex').toUpperCase();
@@ -99,20 +95,11 @@ export function writeOpenapiV2(
   return writeDocument(`v2-${form}`, API_VERSION, all, namesOf(all), remote);
 }
 
-const documents = new WeakMap<Served, ReadonlyMap<string, Served>>();
-
 /** The resources of each document. Not every kind has a definition: the server generates some, as for metrics. */
-function documentsOf(served: Served): ReadonlyMap<string, Served> {
-  let found = documents.get(served);
-  if (found === undefined) {
-    found = Map.groupBy(
-      served.filter(({ schema }) => hasDefinition(schema)),
-      pathOf,
-    );
-    documents.set(served, found);
-  }
-  return found;
-}
+const documentsOf = oncePer((served: Served) => {
+  const defined = served.filter(({ schema }) => hasDefinition(schema));
+  return Map.groupBy(defined, pathOf);
+});
 
 function servedUnder(path: string, served: Served): Served {
   return documentsOf(served).get(path) ?? [];

@@ -1,3 +1,4 @@
+import { PATCH_TYPES } from '../patch/index.ts';
 import { hasDefinition } from '../schema/index.ts';
 import type { ServedResource, ServedSubresource } from '../scheme.ts';
 import { operationId, operationTag } from './operation-ids.ts';
@@ -117,34 +118,9 @@ const LIST_TYPES = [
   'application/json;stream=watch',
   'application/vnd.kubernetes.protobuf;stream=watch',
 ];
-const PATCH_BODY_TYPES = [
-  'application/json-patch+json',
-  'application/merge-patch+json',
-  'application/strategic-merge-patch+json',
-  'application/apply-patch+yaml',
-];
 
-/** Kinds whose objects are returned when they are deleted. For others the answer is a Status. */
-const RETURNED_WHEN_DELETED = new Set([
-  'CSIDriver',
-  'CSINode',
-  'DeviceClass',
-  'DeviceTaintRule',
-  'PersistentVolume',
-  'PersistentVolumeClaim',
-  'Pod',
-  'PodTemplate',
-  'ResourceClaim',
-  'ResourceClaimTemplate',
-  'ResourcePoolStatusRequest',
-  'ResourceQuota',
-  'ResourceSlice',
-  'Service',
-  'ServiceAccount',
-  'StorageClass',
-  'VolumeAttachment',
-  'VolumeAttributesClass',
-]);
+/** Upstream's document says that deleting these returns the object, as it does for the kinds whose rules have `answersWithObject`. */
+const RETURNED_WHEN_DELETED = new Set(['DeviceTaintRule', 'ResourcePoolStatusRequest']);
 
 /** What the operations of one path have in common. */
 interface Place {
@@ -249,7 +225,7 @@ function exchange(place: Place, { action, query, codes = {} }: Action): Json {
 function bodyOf(action: string, schema: string | undefined, resource: ServedResource): Json | undefined {
   if (action === 'patch') {
     // kubectl sends strategic patches to all endpoints that list them here.
-    const types = PATCH_BODY_TYPES.filter(
+    const types = PATCH_TYPES.filter(
       (type) => resource.rules.hasMergeKeys !== false || !type.includes('strategic'),
     );
     return { ...contentOf(types, PATCH_REF), required: true };
@@ -270,7 +246,8 @@ function replyOf(action: string, { schema, resource, subresource }: Place): Json
 }
 
 const returnsDeleted = (resource: ServedResource): boolean =>
-  !isCustom(resource) && RETURNED_WHEN_DELETED.has(resource.kind);
+  !isCustom(resource) &&
+  (resource.rules.deletion?.answersWithObject === true || RETURNED_WHEN_DELETED.has(resource.kind));
 
 function contentOf(types: readonly string[], schema: Json): Json {
   return { content: Object.fromEntries(types.map((type) => [type, { schema }])) };

@@ -70,20 +70,9 @@ export function withoutConflicts(
     names.set(id, name);
     if (other === undefined) added.push([name, schema]);
   }
-  const renamed = (part: unknown): unknown => {
-    if (Array.isArray(part)) return part.map(renamed);
-    if (typeof part !== 'object' || part === null) return part;
-    return Object.fromEntries(
-      Object.entries(part).map(([key, value]) => {
-        const id = key === '$ref' && typeof value === 'string' ? value.slice(REF.length) : undefined;
-        return [key, id === undefined ? renamed(value) : `${REF}${names.get(id) ?? id}`];
-      }),
-    );
-  };
-  return {
-    paths: renamed(paths) as RemoteDocument['paths'],
-    definitions: renamed(Object.fromEntries(added)) as Json,
-  };
+  const renamed = <T>(part: T): T =>
+    withRefs(part, (ref) => `${REF}${names.get(ref.slice(REF.length)) ?? ref.slice(REF.length)}`);
+  return { paths: renamed(paths), definitions: renamed(Object.fromEntries(added)) };
 }
 
 /** Servers register common types, such as options, for their own groups. */
@@ -97,4 +86,15 @@ function* refsIn(part: unknown): Generator<string> {
     if (key === '$ref' && typeof value === 'string') yield value.slice(REF.length);
     else yield* refsIn(value);
   }
+}
+
+/** A copy of a part of a document, in which `change` has rewritten every `$ref`. */
+export function withRefs<T>(part: T, change: (ref: string) => string): T {
+  if (Array.isArray(part)) return part.map((item: unknown) => withRefs(item, change)) as T;
+  if (typeof part !== 'object' || part === null) return part;
+  const entries = Object.entries(part).map(([key, value]) => [
+    key,
+    key === '$ref' && typeof value === 'string' ? change(value) : withRefs(value, change),
+  ]);
+  return Object.fromEntries(entries) as T;
 }

@@ -1,4 +1,5 @@
 import enums from '../generated/enums.json' with { type: 'json' };
+import { oncePer } from '@kubelab/component-base';
 import { type Definition, definitionOf, type Field } from '../schema/index.ts';
 import type { Descriptions } from './descriptions.ts';
 
@@ -88,23 +89,15 @@ interface Uses {
   /** The names of scalar types in OpenAPI documents. */
   readonly scalars: readonly string[];
 }
-const knownUses = new WeakMap<Definition, Uses>();
 
-function usesOf(definition: Definition): Uses {
-  let uses = knownUses.get(definition);
-  if (uses === undefined) {
-    const fields = [...definition.fields];
-    uses =
-      definition.openapi === undefined
-        ? {
-            definitions: fields.flatMap(([, field]) => targetsOf(field)),
-            scalars: fields.flatMap(([name, field]) => scalarOf(field, `${definition.id}.${name}`) ?? []),
-          }
-        : usesNamed(definition.openapi().uses);
-    knownUses.set(definition, uses);
-  }
-  return uses;
-}
+const usesOf = oncePer((definition: Definition): Uses => {
+  if (definition.openapi !== undefined) return usesNamed(definition.openapi().uses);
+  const fields = [...definition.fields];
+  return {
+    definitions: fields.flatMap(([, field]) => targetsOf(field)),
+    scalars: fields.flatMap(([name, field]) => scalarOf(field, `${definition.id}.${name}`) ?? []),
+  };
+});
 
 function usesNamed(names: readonly string[]): Uses {
   const isScalar = (name: string): boolean => Object.hasOwn(NAMED_SCALARS, name);

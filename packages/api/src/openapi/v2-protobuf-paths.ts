@@ -1,10 +1,9 @@
 /** `Paths` of gnostic's `openapi.v2.Document`. kubectl 1.26 and earlier look here whether the server supports `dryRun`. */
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
-import { type Bytes, flag, message, text } from './wire.ts';
+import { type Bytes, extensions, flag, message, named, text } from './wire.ts';
 
 const PATH = 2;
-const NAMED = { name: 1, value: 2 };
 const METHODS = { get: 2, put: 3, post: 4, delete: 5, patch: 8 } as const;
 const ITEM_PARAMETERS = 9;
 const OPERATION = {
@@ -23,7 +22,6 @@ const OTHER = {
   query: { kind: 3, required: 1, in: 2, name: 4, type: 6, uniqueItems: 20 },
   path: { kind: 4, required: 1, in: 2, name: 4, type: 5, uniqueItems: 19 },
 };
-const ANY_YAML = 2;
 
 /** Encodes the `paths` message; `schemaOf` encodes a schema. */
 export function encodePaths(
@@ -40,23 +38,13 @@ export function encodePaths(
     ),
     message(OPERATION.responses, ...Object.entries(operation.responses).map(responseOf)),
     ...(operation.schemes ?? []).map((scheme) => text(OPERATION.schemes, scheme)),
-    ...Object.entries(operation)
-      .filter(([key]) => key.startsWith('x-'))
-      .map(([key, value]) =>
-        message(OPERATION.extension, ...named(key, text(ANY_YAML, JSON.stringify(value)))),
-      ),
+    ...extensions(OPERATION.extension, operation),
   ];
   const responseOf = ([code, { description, schema }]: [string, OperationV2['responses'][string]]): Bytes =>
-    message(
+    named(
       1,
-      ...named(
-        code,
-        message(
-          1,
-          text(1, description),
-          schema === undefined ? '' : message(2, message(1, schemaOf(schema))),
-        ),
-      ),
+      code,
+      message(1, text(1, description), schema === undefined ? '' : message(2, message(1, schemaOf(schema)))),
     );
   return Object.entries(paths).map(([path, item]) => {
     const operations = Object.entries(METHODS).flatMap(([method, field]) => {
@@ -64,12 +52,8 @@ export function encodePaths(
       return operation === undefined ? [] : [message(field, ...operationOf(operation))];
     });
     const shared = (item.parameters ?? []).map((one) => message(ITEM_PARAMETERS, parameterOf(one, schemaOf)));
-    return message(PATH, ...named(path, ...operations, ...shared));
+    return named(PATH, path, ...operations, ...shared);
   });
-}
-
-function named(name: string, ...value: Bytes[]): Bytes[] {
-  return [text(NAMED.name, name), message(NAMED.value, ...value)];
 }
 
 /** Encodes `ParameterDefinitions`. */
@@ -78,7 +62,7 @@ export function encodeParameters(
   schemaOf: (schema: Json) => Bytes,
 ): Bytes[] {
   return Object.entries(parameters).map(([name, parameter]) =>
-    message(1, ...named(name, contentOf(parameter, schemaOf))),
+    named(1, name, contentOf(parameter, schemaOf)),
   );
 }
 

@@ -6,14 +6,12 @@ import type { Json } from './schemas.ts';
 import type { PathItemV2 } from './v2-paths.ts';
 import { SHARED_PARAMETERS } from './v2-parameters.ts';
 import { encodeParameters, encodePaths } from './v2-protobuf-paths.ts';
-import { type Bytes, message, messageStart, text, toBuffer } from './wire.ts';
+import { type Bytes, extensions, message, messageStart, named, text, toBuffer } from './wire.ts';
 
 export const V2_PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 
 const DOCUMENT = { swagger: 1, info: 2, paths: 8, definitions: 9, parameters: 10 };
 const INFO = { title: 1, version: 2 };
-const NAMED = { name: 1, value: 2 };
-const ANY_YAML = 2;
 const SCHEMA = {
   ref: 1,
   format: 2,
@@ -67,9 +65,7 @@ export function schemaPiece(id: string, schema: Json): Buffer {
 
 /** For definitions and properties: `repeated NamedSchema additional_properties = 1`. */
 function namedSchemas(schemas: Json): Bytes[] {
-  return Object.entries(schemas).map(([name, schema]) =>
-    message(1, text(NAMED.name, name), message(NAMED.value, schemaOf(schema))),
-  );
+  return Object.entries(schemas).map(([name, schema]) => named(1, name, schemaOf(schema)));
 }
 
 function schemaOf(value: unknown): Bytes {
@@ -84,7 +80,6 @@ function schemaOf(value: unknown): Bytes {
     properties?: Json;
   };
   const { $ref, format, description, required = [], additionalProperties, type, items, properties } = schema;
-  const extensions = Object.entries(schema).filter(([key]) => key.startsWith('x-'));
   return [
     ...($ref === undefined ? [] : [text(SCHEMA.ref, $ref)]),
     ...(format === undefined ? [] : [text(SCHEMA.format, format)]),
@@ -96,13 +91,6 @@ function schemaOf(value: unknown): Bytes {
     ...(type === undefined ? [] : [message(SCHEMA.type, text(1, type))]),
     ...(items === undefined ? [] : [message(SCHEMA.items, message(1, schemaOf(items)))]),
     ...(properties === undefined ? [] : [message(SCHEMA.properties, ...namedSchemas(properties))]),
-    ...extensions.map(([key, extension]) =>
-      message(
-        SCHEMA.vendorExtension,
-        text(NAMED.name, key),
-        // JSON is valid YAML.
-        message(NAMED.value, text(ANY_YAML, JSON.stringify(extension))),
-      ),
-    ),
+    ...extensions(SCHEMA.vendorExtension, schema),
   ].join('');
 }

@@ -1,5 +1,5 @@
 /** Converts the OpenAPI v2 document of an aggregated API server that has no v3 document, because kubectl reads v3. */
-import type { RemoteDocument } from './remote.ts';
+import { type RemoteDocument, withRefs } from './remote.ts';
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
 
@@ -51,13 +51,5 @@ function parameterInV3(parameter: ParameterV2): Json {
 }
 
 function withRefsInV3<T>(part: T): T {
-  if (Array.isArray(part)) return part.map(withRefsInV3) as T;
-  if (typeof part !== 'object' || part === null) return part;
-  const entries = Object.entries(part).map(([key, value]) => [
-    key,
-    key === '$ref' && typeof value === 'string'
-      ? value.replace('#/definitions/', '#/components/schemas/')
-      : withRefsInV3(value),
-  ]);
-  return Object.fromEntries(entries) as T;
+  return withRefs(part, (ref) => ref.replace('#/definitions/', '#/components/schemas/'));
 }

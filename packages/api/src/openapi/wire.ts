@@ -39,3 +39,15 @@ function varint(value: number): Bytes {
   writeVarint(bytes, 0, value);
   return String.fromCharCode(...bytes);
 }
+
+/** A member of a map, which these messages have as a list of names with values. */
+export function named(field: number, name: string, ...value: Bytes[]): Bytes {
+  return message(field, text(1, name), message(2, ...value));
+}
+
+/** The members `x-...` of an object. Their values are YAML, of which JSON is a part. */
+export function extensions(field: number, object: object): Bytes[] {
+  return Object.entries(object)
+    .filter(([key]) => key.startsWith('x-'))
+    .map(([key, value]) => named(field, key, text(2, JSON.stringify(value))));
+}

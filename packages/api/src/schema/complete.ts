@@ -6,6 +6,7 @@
  * Invariant
  *   API-5  a decoded object has its metadata, its spec, and every required field that is no pointer upstream
  */
+import { oncePer } from '@kubelab/component-base';
 import { type Definition, definitionOf, type Field } from './table.ts';
 import { isObject } from './values.ts';
 
@@ -33,11 +34,7 @@ function completeValue(field: Field, value: unknown): void {
   for (const item of Object.values(value)) completeValue(items, item);
 }
 
-const requiredBy = new WeakMap<Definition, ReadonlyMap<string, Field>>();
-
-function requiredOf(definition: Definition): ReadonlyMap<string, Field> {
-  const known = requiredBy.get(definition);
-  if (known !== undefined) return known;
+const requiredOf = oncePer((definition: Definition): ReadonlyMap<string, Field> => {
   const { fields, gvk } = definition;
   const names = [...definition.required];
   if (fields.get('metadata')?.ref === 'ObjectMeta')
@@ -47,9 +44,8 @@ function requiredOf(definition: Definition): ReadonlyMap<string, Field> {
     const field = fields.get(name);
     if (field !== undefined) required.set(name, field);
   }
-  requiredBy.set(definition, required);
   return required;
-}
+});
 
 function fill(object: Record<string, unknown>, name: string, field: Field): void {
   const empty = emptyOf(field);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import fc from 'fast-check';
-import { attempt } from './attempt.ts';
+import { attempt } from '@kubelab/component-base';
 import { certificateOfDer, namesOfCertificate } from './certificate.ts';
 import { certificateRequestOfDer, certificateRequestOfPem } from './certificate-request.ts';
 import { isEmailAddress } from './email-address.ts';

@@ -2,6 +2,7 @@ import {
   type CertificateSigningRequest,
   type ClusterTrustBundle,
   errors,
+  forbidden,
   type PodCertificateRequest,
   semanticEqual,
 } from '@kubelab/api';
@@ -97,8 +98,7 @@ export function podCertificateSigning(authorizer: Authorizer): AdmissionPlugin {
       if (await mayFor(spec.signerName, 'sign', attributes, authorizer)) return;
       const names = [user.name, spec.signerName].map((name) => JSON.stringify(name));
       const detail = `User ${names[0]} is not permitted to "sign" for signer ${names[1]}`;
-      const wrong = { type: 'FieldValueForbidden', field: 'spec.signerName', detail } as const;
-      throw errors.invalid(resource, request.metadata.name, [wrong]);
+      throw errors.invalid(resource, request.metadata.name, [forbidden('spec.signerName', detail)]);
     },
   };
 }

@@ -1,6 +1,6 @@
 import { type PersistentVolumeClaim, StorageClass } from '@kubelab/api';
 import { type DefaultClassDeps, defaultClassName } from './default-class.ts';
-import { type AdmissionPlugin, isCore } from './plugin.ts';
+import { type AdmissionPlugin, isCoreObject } from './plugin.ts';
 
 const IS_DEFAULT = [
   'storageclass.kubernetes.io/is-default-class',
@@ -13,10 +13,8 @@ export function defaultStorageClass({ lookup, upToDate }: DefaultClassDeps): Adm
   return {
     name: 'DefaultStorageClass',
     async admit(attributes) {
-      const { operation, subresource, object } = attributes;
-      if (!isCore(attributes, 'persistentvolumeclaims') || operation !== 'CREATE' || subresource !== '')
-        return;
-      const claim = object as PersistentVolumeClaim;
+      if (!isCoreObject(attributes, 'persistentvolumeclaims') || attributes.operation !== 'CREATE') return;
+      const claim = attributes.object as PersistentVolumeClaim;
       if (claim.metadata.annotations?.[CLASS_ANNOTATION] !== undefined) return;
       if (claim.spec?.storageClassName !== undefined) return;
       await upToDate();

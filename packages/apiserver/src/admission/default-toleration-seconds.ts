@@ -1,6 +1,6 @@
-import type { Pod, Toleration } from '@kubelab/api';
+import type { Toleration } from '@kubelab/api';
 import type { ApiServerFlags } from '../flags.ts';
-import { type AdmissionPlugin, isCore } from './plugin.ts';
+import { type AdmissionPlugin, writtenPod } from './plugin.ts';
 
 const NOT_READY = 'node.kubernetes.io/not-ready';
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
@@ -10,9 +10,8 @@ export function defaultTolerationSeconds(flags: ApiServerFlags): AdmissionPlugin
   return {
     name: 'DefaultTolerationSeconds',
     admit(attributes) {
-      if (!isCore(attributes, 'pods') || attributes.subresource !== '' || attributes.object === undefined)
-        return;
-      const { spec } = attributes.object as Pod;
+      const spec = writtenPod(attributes)?.spec;
+      if (spec === undefined) return;
       for (const [key, tolerationSeconds] of [
         [NOT_READY, flags['default-not-ready-toleration-seconds']],
         [UNREACHABLE, flags['default-unreachable-toleration-seconds']],

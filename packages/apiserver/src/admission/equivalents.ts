@@ -1,26 +1,22 @@
 /** `matchPolicy: Equivalent`: a write as another version, or another group, of the same resource shows it. */
 import type { KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
+import { oncePer } from '@kubelab/component-base';
 import { changeTo } from './mutation.ts';
 import type { Attributes } from './plugin.ts';
 
 /** Resources are grouped by the place where their objects are stored: those with the same place are versions of each other. */
-const known = new WeakMap<readonly ServedResource[], ReadonlyMap<string, readonly ServedResource[]>>();
+const byStoragePrefix = oncePer((kinds: readonly ServedResource[]) => {
+  const stored = kinds.filter(({ isStored }) => isStored);
+  return Map.groupBy(stored, ({ storagePrefix }) => storagePrefix);
+});
 
 /** The other versions of the resource. */
 export function equivalentsOf(
   resource: ServedResource,
   kinds: readonly ServedResource[],
 ): readonly ServedResource[] {
-  let byPlace = known.get(kinds);
-  if (byPlace === undefined) {
-    byPlace = Map.groupBy(
-      kinds.filter(({ isStored }) => isStored),
-      ({ storagePrefix }) => storagePrefix,
-    );
-    known.set(kinds, byPlace);
-  }
-  const all = byPlace.get(resource.storagePrefix) ?? [];
+  const all = byStoragePrefix(kinds).get(resource.storagePrefix) ?? [];
   return all.length < 2 ? [] : all.filter((one) => one.apiVersion !== resource.apiVersion);
 }
 

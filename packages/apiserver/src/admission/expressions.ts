@@ -1,3 +1,4 @@
+import { ownValue } from '@kubelab/api';
 import {
   AUTHORIZER_TYPE,
   type AuthorizerAnswer,
@@ -24,12 +25,12 @@ import {
   type Variables,
 } from '@kubelab/cel';
 import type { Authorizer } from '../authz/authorizer.ts';
-import { serviceAccountUserName } from '../core/user.ts';
+import { GROUP_AUTHENTICATED, serviceAccountGroups, serviceAccountUserName } from '../core/user.ts';
 import type { Attributes } from './plugin.ts';
 import { admissionRequest } from './request.ts';
 
 const struct = (name: string, fields: Readonly<Record<string, CelType>>) =>
-  structOf(`kubernetes.${name}`, (field) => (Object.hasOwn(fields, field) ? fields[field] : undefined));
+  structOf(`kubernetes.${name}`, (field) => ownValue(fields, field));
 
 const KIND = struct('GroupVersionKind', { group: STRING, version: STRING, kind: STRING });
 const RESOURCE = struct('GroupVersionResource', { group: STRING, version: STRING, resource: STRING });
@@ -99,6 +100,13 @@ const DENIED: AuthorizerAnswer = { allowed: false, reason: '' };
 export interface CompiledVariables {
   readonly name: string;
   readonly program: Program;
+}
+
+export function compileAll(
+  environment: Environment,
+  list: readonly NamedExpression[] = [],
+): CompiledVariables[] {
+  return list.map(({ name, expression }) => ({ name, program: environment.compile(expression) }));
 }
 
 /** The expression needs an answer from the authorizer that is not known yet. */
@@ -186,11 +194,7 @@ export class ExpressionInput {
         ? this.#attributes.user
         : {
             name: serviceAccountUserName(serviceAccount.namespace, serviceAccount.name),
-            groups: [
-              'system:serviceaccounts',
-              `system:serviceaccounts:${serviceAccount.namespace}`,
-              'system:authenticated',
-            ],
+            groups: [...serviceAccountGroups(serviceAccount.namespace), GROUP_AUTHENTICATED],
           };
     return this.#authorizer.authorize({
       user,

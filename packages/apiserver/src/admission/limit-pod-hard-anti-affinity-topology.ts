@@ -1,5 +1,4 @@
-import type { Pod } from '@kubelab/api';
-import { type AdmissionPlugin, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, refused, writtenPod } from './plugin.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 
@@ -7,9 +6,7 @@ const HOSTNAME = 'kubernetes.io/hostname';
 export const limitPodHardAntiAffinityTopology: AdmissionPlugin = {
   name: 'LimitPodHardAntiAffinityTopology',
   validate(attributes) {
-    const { subresource, object } = attributes;
-    if (!isCore(attributes, 'pods') || subresource !== '' || object === undefined) return;
-    const { podAntiAffinity } = (object as Pod).spec.affinity ?? {};
+    const { podAntiAffinity } = writtenPod(attributes)?.spec.affinity ?? {};
     const wide = podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.find(
       ({ topologyKey }) => topologyKey !== HOSTNAME,
     );

@@ -1,29 +1,25 @@
 import {
+  type DeepReadonly,
   errors,
   type KubeObject,
+  type LabelSelector,
   labelSelectorMatcher,
-  type LabelSelectorLike,
+  type NamedRuleWithOperations,
   Namespace,
 } from '@kubelab/api';
-import type { ServedResource } from '@kubelab/api/server';
+import { isEmptySelector, type ServedResource } from '@kubelab/api/server';
+import { hasOrAll } from '../authz/rules.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { equivalentsOf } from './equivalents.ts';
 import { type Attributes, isCore } from './plugin.ts';
 
-export interface Rule {
-  readonly apiGroups?: readonly string[] | undefined;
-  readonly apiVersions?: readonly string[] | undefined;
-  readonly operations?: readonly string[] | undefined;
-  readonly resources?: readonly string[] | undefined;
-  readonly scope?: string | undefined;
-  readonly resourceNames?: readonly string[] | undefined;
-}
+export type Rule = DeepReadonly<NamedRuleWithOperations>;
 
 /** The writes for which a webhook or a policy is called. */
 export interface Matching {
   readonly rules: readonly Rule[];
-  readonly namespaceSelector?: LabelSelectorLike | undefined;
-  readonly objectSelector?: LabelSelectorLike | undefined;
+  readonly namespaceSelector?: LabelSelector | undefined;
+  readonly objectSelector?: LabelSelector | undefined;
   /** `Exact`: the rules name the very version of the request. Else any version of the resource does. */
   readonly matchPolicy?: string | undefined;
 }
@@ -74,13 +70,11 @@ export function matchRules(
 
 function ruleMatches(rule: Rule, attributes: Attributes): boolean {
   const { resource, subresource, operation, name } = attributes;
-  const has = (list: readonly string[] | undefined, wanted: string) =>
-    list !== undefined && (list.includes('*') || list.includes(wanted));
   const names = rule.resourceNames ?? [];
   return (
-    has(rule.operations, operation) &&
-    has(rule.apiGroups, resource.group) &&
-    has(rule.apiVersions, resource.version) &&
+    hasOrAll(rule.operations, operation) &&
+    hasOrAll(rule.apiGroups, resource.group) &&
+    hasOrAll(rule.apiVersions, resource.version) &&
     (rule.resources ?? []).some((pattern) => resourceMatches(pattern, resource.resource, subresource)) &&
     scopeMatches(rule.scope, attributes) &&
     (names.length === 0 || names.includes(name))
@@ -98,8 +92,8 @@ function scopeMatches(scope: string | undefined, attributes: Attributes): boolea
   return scope === undefined || scope === '*' || (scope === 'Namespaced') === isNamespaced;
 }
 
-function objectMatches({ object, old }: Attributes, selector: LabelSelectorLike | undefined): boolean {
-  if (isEmpty(selector)) return true;
+function objectMatches({ object, old }: Attributes, selector: LabelSelector | undefined): boolean {
+  if (isEmptySelector(selector)) return true;
   const matcher = labelSelectorMatcher(selector);
   return [object, old].some(
     (one) => one?.metadata !== undefined && matcher.matches(one.metadata.labels ?? {}),
@@ -108,10 +102,10 @@ function objectMatches({ object, old }: Attributes, selector: LabelSelectorLike 
 
 async function namespaceMatches(
   attributes: Attributes,
-  selector: LabelSelectorLike | undefined,
+  selector: LabelSelector | undefined,
   lookup: Lookup,
 ): Promise<boolean> {
-  if (isEmpty(selector)) return true;
+  if (isEmptySelector(selector)) return true;
   const matcher = labelSelectorMatcher(selector);
   if (isCore(attributes, 'namespaces')) {
     const own = attributes.object ?? attributes.old;
@@ -128,11 +122,4 @@ export async function namespaceOf(attributes: Attributes, lookup: Lookup): Promi
   const { namespace } = attributes;
   if (namespace === '' || isCore(attributes, 'namespaces')) return undefined;
   return lookup.get(Namespace, namespace) ?? lookup.fresh(Namespace, namespace);
-}
-
-function isEmpty(selector: LabelSelectorLike | undefined): boolean {
-  return (
-    selector === undefined ||
-    (Object.keys(selector.matchLabels ?? {}).length === 0 && (selector.matchExpressions ?? []).length === 0)
-  );
 }

@@ -8,6 +8,7 @@ import {
   ServiceAccount,
 } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
+import { errorMessage } from '@kubelab/component-base';
 import { type Authorizer, permission } from '../authz/authorizer.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { type Attributes, refused } from './plugin.ts';
@@ -26,10 +27,7 @@ export function nodeCertificateRequest(attributes: Attributes, node: string): vo
   try {
     ({ commonName } = certificateRequestOfPem(Buffer.from(request, 'base64').toString('latin1')));
   } catch (error) {
-    throw refused(
-      attributes,
-      `unable to parse csr: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw refused(attributes, `unable to parse csr: ${errorMessage(error)}`);
   }
   if (commonName !== `system:node:${node}`)
     throw refused(attributes, `can only create a node CSR with CN=system:node:${node}`);

@@ -5,8 +5,10 @@ import {
   Node,
   type PersistentVolumeClaim,
   Pod,
+  qualifiedResource,
   type ResourceSlice,
   semanticEqual,
+  type TokenRequest,
 } from '@kubelab/api';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { Authorizer } from '../authz/authorizer.ts';
@@ -37,8 +39,7 @@ export function nodeRestriction(deps: NodeRestrictionDeps): AdmissionPlugin {
     async admit(attributes) {
       const node = nodeOf(attributes.user);
       if (node === undefined) return;
-      const { group, resource } = attributes.resource;
-      switch (group === '' ? resource : `${resource}.${group}`) {
+      switch (qualifiedResource(attributes.resource)) {
         case 'pods':
           return pods(attributes, node, lookup);
         case 'nodes':
@@ -63,12 +64,8 @@ export function nodeRestriction(deps: NodeRestrictionDeps): AdmissionPlugin {
   };
 }
 
-async function podOf({ namespace, name }: Attributes, lookup: Lookup): Promise<Pod | undefined> {
-  return lookup.fresh(Pod, `${namespace}/${name}`);
-}
-
 async function pods(attributes: Attributes, node: string, lookup: Lookup): Promise<void> {
-  const { operation, subresource } = attributes;
+  const { operation, subresource, namespace, name } = attributes;
   switch (subresource) {
     case '':
       if (operation === 'CREATE') return mirrorPod(attributes, node, lookup);
@@ -81,7 +78,7 @@ async function pods(attributes: Attributes, node: string, lookup: Lookup): Promi
     case 'status':
       return podStatus(attributes, node);
     case 'eviction':
-      return ownPod(attributes, node, await podOf(attributes, lookup), 'evict pods');
+      return ownPod(attributes, node, await lookup.fresh(Pod, `${namespace}/${name}`), 'evict pods');
     default:
       throw refused(
         attributes,
@@ -178,16 +175,9 @@ function changedLabels(object: KubeObject, old: KubeObject | undefined): string[
   );
 }
 
-interface TokenRequestLike extends KubeObject {
-  spec?: {
-    audiences?: string[];
-    boundObjectRef?: { kind?: string; apiVersion?: string; name?: string; uid?: string };
-  };
-}
-
 async function token(attributes: Attributes, node: string, deps: NodeRestrictionDeps): Promise<void> {
   const { lookup, features } = deps;
-  const request: TokenRequestLike | undefined = attributes.object;
+  const request = attributes.object as Partial<TokenRequest> | undefined;
   const ref = request?.spec?.boundObjectRef;
   if (ref?.kind !== 'Pod' || ref.apiVersion !== 'v1' || !ref.name) {
     throw refused(attributes, `node requested token not bound to a pod`);

@@ -1,9 +1,7 @@
-import type { KubeObject } from '@kubelab/api';
+import type { OwnerReference } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { type AccessRequest, type Authorizer, permission } from '../authz/authorizer.ts';
 import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
-
-type Owner = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
 
 /**
  * Deleting an owner also deletes the objects that it owns, and may have to wait for them. So users who set owner references must be allowed
@@ -20,17 +18,14 @@ export function ownerReferencesPermissionEnforcement(deps: {
     async validate(attributes) {
       const { subresource, object, old, resource, namespace, name } = attributes;
       if (subresource !== '' || object === undefined) return;
-      const [now, before] = [object, old].map((one) => one?.metadata.ownerReferences ?? []) as [
-        Owner[],
-        Owner[],
-      ];
+      const [now, before] = [object.metadata.ownerReferences ?? [], old?.metadata.ownerReferences ?? []];
       if (old !== undefined && ownersOf(now) !== ownersOf(before)) {
         const { group, version, resource: plural } = resource;
         const itself = { group, version, resource: plural, subresource: '', namespace, name };
         if (!(await may(attributes, 'delete', itself)))
           throw refused(attributes, "cannot set an ownerRef on a resource you can't delete");
       }
-      const blocks = ({ uid }: Owner) =>
+      const blocks = ({ uid }: OwnerReference) =>
         before.some((one) => one.uid === uid && one.blockOwnerDeletion === true);
       for (const owner of now.filter((one) => one.blockOwnerDeletion === true && !blocks(one))) {
         const kind = deps
@@ -55,7 +50,7 @@ export function ownerReferencesPermissionEnforcement(deps: {
 
 type Target = Pick<AccessRequest, 'group' | 'version' | 'resource' | 'subresource' | 'namespace' | 'name'>;
 
-function ownersOf(owners: readonly Owner[]): string {
+function ownersOf(owners: readonly OwnerReference[]): string {
   return owners
     .map(({ uid }) => uid)
     .toSorted()

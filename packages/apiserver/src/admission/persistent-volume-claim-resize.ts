@@ -1,15 +1,13 @@
 import { compareQuantities, type PersistentVolumeClaim, StorageClass } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, isCoreObject, refused } from './plugin.ts';
 
 /** A claim can only be enlarged if it is bound and its class allows that. */
 export function persistentVolumeClaimResize(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'PersistentVolumeClaimResize',
     async validate(attributes) {
-      const { operation, subresource } = attributes;
-      if (!isCore(attributes, 'persistentvolumeclaims') || operation !== 'UPDATE' || subresource !== '')
-        return;
+      if (!isCoreObject(attributes, 'persistentvolumeclaims') || attributes.operation !== 'UPDATE') return;
       const claim = attributes.object as PersistentVolumeClaim;
       const old = attributes.old as PersistentVolumeClaim;
       const sizeOf = ({ spec }: PersistentVolumeClaim) => spec?.resources?.requests?.['storage'] ?? '0';

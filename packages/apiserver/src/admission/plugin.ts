@@ -1,4 +1,4 @@
-import { type ApiError, errors, type KubeObject, type StatusCause } from '@kubelab/api';
+import { type ApiError, errors, type KubeObject, type Pod, type StatusCause } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../registry/objects.ts';
@@ -91,6 +91,16 @@ export class Admission {
 /** `isCore(attributes, 'pods')`: whether the resource is the core group's with this name. */
 export function isCore({ resource }: Pick<Attributes, 'resource'>, plural: string): boolean {
   return resource.group === '' && resource.resource === plural;
+}
+
+/** Whether the request is about an object of this resource of the core group, and about no subresource of it. */
+export function isCoreObject(attributes: Attributes, plural: string): boolean {
+  return isCore(attributes, plural) && attributes.subresource === '';
+}
+
+/** The pod that the request creates or updates as a whole. */
+export function writtenPod(attributes: Attributes): Pod | undefined {
+  return isCoreObject(attributes, 'pods') ? (attributes.object as Pod | undefined) : undefined;
 }
 
 /** The error for a refusal by a plugin, in upstream's form. */

@@ -1,6 +1,6 @@
 import { Namespace, ownValue, type Pod } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, isCoreObject, refused } from './plugin.ts';
 
 const ANNOTATION = 'scheduler.alpha.kubernetes.io/node-selector';
 
@@ -9,8 +9,8 @@ export function podNodeSelector(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'PodNodeSelector',
     async admit(attributes) {
-      const { operation, subresource, namespace, object } = attributes;
-      if (!isCore(attributes, 'pods') || operation !== 'CREATE' || subresource !== '') return;
+      const { operation, namespace, object } = attributes;
+      if (!isCoreObject(attributes, 'pods') || operation !== 'CREATE') return;
       const found = await lookup.fresh(Namespace, namespace);
       const wanted = (found?.metadata.annotations?.[ANNOTATION] ?? '')
         .split(',')

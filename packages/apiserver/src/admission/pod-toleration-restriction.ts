@@ -1,8 +1,8 @@
-import { Namespace, ownValue, type Pod, semanticEqual, type Toleration } from '@kubelab/api';
+import { Namespace, ownValue, semanticEqual, type Toleration } from '@kubelab/api';
 import { podQosClass } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, refused, writtenPod } from './plugin.ts';
 
 const DEFAULTS = 'scheduler.alpha.kubernetes.io/defaultTolerations';
 const ALLOWED = 'scheduler.alpha.kubernetes.io/tolerationsWhitelist';
@@ -38,13 +38,11 @@ export function podTolerationRestriction(
       throw refused(attributes, `annotation ${annotation} of its namespace: ${errorMessage(error)}`);
     }
   };
-  const concerns = (attributes: Attributes) =>
-    isCore(attributes, 'pods') && attributes.subresource === '' && attributes.object !== undefined;
   return {
     name: 'PodTolerationRestriction',
     async admit(attributes) {
-      if (!concerns(attributes)) return;
-      const pod = attributes.object as Pod;
+      const pod = writtenPod(attributes);
+      if (pod === undefined) return;
       const added =
         attributes.operation === 'CREATE'
           ? [...((await ofNamespace(attributes, DEFAULTS)) ?? cluster.default)]
@@ -53,8 +51,7 @@ export function podTolerationRestriction(
       if (added.length > 0) pod.spec.tolerations = merged([...(pod.spec.tolerations ?? []), ...added]);
     },
     async validate(attributes) {
-      if (!concerns(attributes)) return;
-      const { tolerations = [] } = (attributes.object as Pod).spec;
+      const { tolerations = [] } = writtenPod(attributes)?.spec ?? {};
       if (tolerations.length === 0) return;
       const own = await ofNamespace(attributes, ALLOWED);
       const allowed = own ?? cluster.whitelist;

@@ -1,14 +1,13 @@
 import { type Pod, PriorityClass } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, refused, writtenPod } from './plugin.ts';
 
 /** Sets a pod's priority from its priority class, and allows only one default class. */
 export function priorityAdmission(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'Priority',
     async admit(attributes) {
-      if (!isCore(attributes, 'pods') || attributes.subresource !== '' || attributes.object === undefined)
-        return;
+      if (writtenPod(attributes) === undefined) return;
       if (attributes.operation === 'UPDATE') keepPriority(attributes);
       else await setPriority(attributes, lookup);
     },

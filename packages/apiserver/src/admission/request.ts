@@ -1,4 +1,5 @@
 import { parseGroupVersion } from '@kubelab/api';
+import { userInfo } from '../core/user.ts';
 import { type Attributes, isCore } from './plugin.ts';
 
 /** A write in the form that webhooks and expressions get (upstream: `AdmissionRequest` of admission.k8s.io/v1), without the objects. */
@@ -7,7 +8,6 @@ export function admissionRequest(attributes: Attributes): Record<string, unknown
   // Upstream gives a Namespace its own name as namespace, whatever the operation.
   const namespace = attributes.namespace || (isCore(attributes, 'namespaces') ? name : '');
   const requested = attributes.requested ?? attributes;
-  const { uid, groups, extra } = user;
   return {
     kind: kindOf(attributes),
     resource: nameOf(resource),
@@ -18,12 +18,7 @@ export function admissionRequest(attributes: Attributes): Record<string, unknown
     ...(name === '' || attributes.verb === 'deletecollection' ? {} : { name }),
     ...(namespace === '' ? {} : { namespace }),
     operation,
-    userInfo: {
-      username: user.name,
-      ...(uid === undefined ? {} : { uid }),
-      groups: [...groups],
-      ...(extra === undefined || Object.keys(extra).length === 0 ? {} : { extra }),
-    },
+    userInfo: userInfo(user),
     dryRun: isDryRun,
     options: attributes.options() ?? null,
   };

@@ -1,11 +1,11 @@
 import { ownValue, type Pod, RuntimeClass, semanticEqual, type Toleration } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from './plugin.ts';
 
 /** Checks that a pod's runtime class exists, and copies its overhead and scheduling rules to the pod. */
 export function runtimeClassAdmission(lookup: Lookup): AdmissionPlugin {
   const applies = (attributes: Attributes) =>
-    isCore(attributes, 'pods') && attributes.operation === 'CREATE' && attributes.subresource === '';
+    isCoreObject(attributes, 'pods') && attributes.operation === 'CREATE';
 
   async function classOf(attributes: Attributes, { spec }: Pod): Promise<RuntimeClass | undefined> {
     if (!spec.runtimeClassName) return undefined;

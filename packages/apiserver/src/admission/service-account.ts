@@ -1,7 +1,7 @@
 import { type Container, isMirrorPod, type Pod, ServiceAccount, type Volume } from '@kubelab/api';
 import { type Clock, type Random, randomSuffix } from '@kubelab/component-base';
 import type { Lookup } from '../registry/lookup.ts';
-import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
+import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from './plugin.ts';
 
 const DEFAULT_NAME = 'default';
 export const TOKEN_MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -19,8 +19,7 @@ export function serviceAccountAdmission(deps: {
   return {
     name: 'ServiceAccount',
     async admit(attributes) {
-      if (!isCore(attributes, 'pods') || attributes.operation !== 'CREATE' || attributes.subresource !== '')
-        return;
+      if (!isCoreObject(attributes, 'pods') || attributes.operation !== 'CREATE') return;
       const pod = attributes.object as Pod;
       if (isMirrorPod(pod)) {
         refuseMirrorPod(attributes, pod);

@@ -1,5 +1,5 @@
 import type { Node } from '@kubelab/api';
-import { type AdmissionPlugin, isCore } from './plugin.ts';
+import { type AdmissionPlugin, isCoreObject } from './plugin.ts';
 
 const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' } as const;
 
@@ -7,10 +7,8 @@ const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' } 
 export const taintNodesByCondition: AdmissionPlugin = {
   name: 'TaintNodesByCondition',
   admit(attributes) {
-    const { operation, subresource, object } = attributes;
-    if (!isCore(attributes, 'nodes') || operation !== 'CREATE' || subresource !== '' || object === undefined)
-      return;
-    const node = object as Node;
+    if (!isCoreObject(attributes, 'nodes') || attributes.operation !== 'CREATE') return;
+    const node = attributes.object as Node;
     const taints = node.spec?.taints ?? [];
     if (taints.some(({ key, effect }) => key === NOT_READY.key && effect === NOT_READY.effect)) return;
     node.spec = { ...node.spec, taints: [...taints, { ...NOT_READY }] };

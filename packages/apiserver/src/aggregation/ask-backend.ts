@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { APIService } from '@kubelab/api';
+import { attempt } from '@kubelab/component-base';
 import type { User } from '../core/user.ts';
 import { type Backends, userHeaders } from './backends.ts';
 
@@ -30,9 +31,5 @@ async function jsonOf(response: IncomingMessage): Promise<unknown> {
     if (size > ANSWER_BYTES_MAX) throw new Error('the answer is too long');
     parts.push(part);
   }
-  try {
-    return JSON.parse(Buffer.concat(parts).toString('utf8'));
-  } catch {
-    return undefined;
-  }
+  return attempt<unknown>(() => JSON.parse(Buffer.concat(parts).toString('utf8')));
 }

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type { ObjectMeta } from '@kubelab/api';
 import { objectOfProtobuf } from '@kubelab/api/server';
-import { type Clock, rfc3339Micro } from '@kubelab/component-base';
+import { attempt, type Clock, rfc3339Micro } from '@kubelab/component-base';
 import type { Impersonated } from '../authn/impersonation.ts';
 import type { ApiRequest, ApiResponse } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
@@ -125,13 +125,8 @@ export class AuditRecord {
   }
 
   #json(bytes: Uint8Array): unknown {
-    let value: unknown;
-    try {
-      value = objectIn(bytes);
-    } catch {
-      // The log is JSON, so a YAML body is left out.
-      return undefined;
-    }
+    // The log is JSON, so a YAML body is left out.
+    const value = attempt(() => objectIn(bytes));
     if (this.#rule.omitManagedFields)
       for (const object of objectsIn(value)) delete object.metadata?.managedFields;
     return value;
@@ -196,12 +191,8 @@ function userAgent({ headers }: ApiRequest): string | undefined {
 function statusOf(response: AuditedResponse, verb: string): object {
   const { code } = response;
   if (response.kind !== 'body' || (code < 400 && !verb.startsWith('delete'))) return { metadata: {}, code };
-  try {
-    const found = objectIn(wholeBody(response.body)) as Record<string, unknown>;
-    if (found['kind'] !== 'Status') return { metadata: {}, code };
-    const { status, message, reason, details } = found;
-    return { metadata: {}, status, message, reason, details, code };
-  } catch {
-    return { metadata: {}, code };
-  }
+  const found = attempt(() => objectIn(wholeBody(response.body))) as Record<string, unknown> | undefined;
+  if (found?.['kind'] !== 'Status') return { metadata: {}, code };
+  const { status, message, reason, details } = found;
+  return { metadata: {}, status, message, reason, details, code };
 }

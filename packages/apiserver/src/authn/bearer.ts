@@ -2,7 +2,7 @@ import { errors } from '@kubelab/api';
 import type { ApiRequest } from '../core/messages.ts';
 
 const TOKEN_LENGTH_MAX = 16 * 1024;
-const WEBSOCKET_TOKEN = 'base64url.bearer.authorization.k8s.io.';
+export const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 
 /** The token of a request; undefined if there is none. Other types of authorization cannot be verified, and lead to a 401. */
 export function bearerToken({
@@ -23,9 +23,9 @@ function tokenOfProtocols(protocols: string | undefined): string | undefined {
   const found = protocols
     ?.split(',')
     .map((protocol) => protocol.trim())
-    .find((protocol) => protocol.startsWith(WEBSOCKET_TOKEN));
+    .find((protocol) => protocol.startsWith(BEARER_PROTOCOL));
   if (found === undefined) return undefined;
-  const token = Buffer.from(found.slice(WEBSOCKET_TOKEN.length), 'base64url').toString();
+  const token = Buffer.from(found.slice(BEARER_PROTOCOL.length), 'base64url').toString();
   if (token === '' || token.length > TOKEN_LENGTH_MAX) throw errors.unauthorized();
   return token;
 }

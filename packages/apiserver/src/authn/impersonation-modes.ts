@@ -3,7 +3,7 @@ import { type AccessRequest, permission } from '../authz/authorizer.ts';
 import {
   GROUP_MASTERS,
   GROUP_NODES,
-  GROUP_SERVICE_ACCOUNTS,
+  serviceAccountGroups,
   serviceAccountOf,
   type User,
 } from '../core/user.ts';
@@ -53,7 +53,7 @@ function constrained(name: string, appliesTo: Mode['appliesTo']): Mode {
         yield { ...needed, group: AUTHENTICATION };
       }
     },
-    groupsOf: (wanted) => (nodeNameOf(wanted) === undefined ? serviceAccountGroups(wanted) : [GROUP_NODES]),
+    groupsOf: (wanted) => (nodeNameOf(wanted) === undefined ? groupsOfAccount(wanted) : [GROUP_NODES]),
   };
 }
 
@@ -102,14 +102,12 @@ export const legacyMode: Mode = {
     for (const needed of partsOf(wanted, access.user, 'impersonate'))
       yield needed.resource === 'nodes' ? { ...needed, resource: 'users', name: wanted.name } : needed;
   },
-  groupsOf: serviceAccountGroups,
+  groupsOf: groupsOfAccount,
 };
 
-function serviceAccountGroups(wanted: User): readonly string[] {
+function groupsOfAccount(wanted: User): readonly string[] {
   const account = serviceAccountOf(wanted);
-  return account === undefined
-    ? []
-    : [GROUP_SERVICE_ACCOUNTS, `${GROUP_SERVICE_ACCOUNTS}:${account.namespace}`];
+  return account === undefined ? [] : serviceAccountGroups(account.namespace);
 }
 
 /** One permission for each part of the wanted user. */

@@ -1,7 +1,7 @@
 import { createPublicKey } from 'node:crypto';
 import { Secret, ServiceAccount } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
-import { GROUP_SERVICE_ACCOUNTS, serviceAccountUserName } from '../core/user.ts';
+import { serviceAccountGroups, serviceAccountUserName } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import type { FoundToken, TokenAuthenticator } from './authenticator.ts';
 import { type VerificationKey, verificationKey, verifyToken } from './token-keys.ts';
@@ -66,7 +66,7 @@ export class LegacyServiceAccountTokens implements TokenAuthenticator {
       ({ metadata }) => metadata.uid === uid,
     );
     if (secret === undefined || account === undefined) return undefined;
-    const groups = [GROUP_SERVICE_ACCOUNTS, `${GROUP_SERVICE_ACCOUNTS}:${namespace}`];
+    const groups = serviceAccountGroups(namespace);
     return { user: { name: user, uid, groups, extra: {} }, audiences: good };
   }
 }

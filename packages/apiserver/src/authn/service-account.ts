@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { Node, Pod, Secret, ServiceAccount, type KubeObject, type ResourceType } from '@kubelab/api';
 import type { Clock, Random } from '@kubelab/component-base';
-import { GROUP_SERVICE_ACCOUNTS, serviceAccountUserName, type User } from '../core/user.ts';
+import { serviceAccountGroups, serviceAccountUserName, type User } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import type { FoundToken, TokenAuthenticator } from './authenticator.ts';
 import { type VerificationKey, verificationKey, verifyToken } from './token-keys.ts';
@@ -178,7 +178,7 @@ function userOf({ namespace, serviceaccount, pod, node }: KubernetesClaims, id: 
   return {
     name: serviceAccountUserName(namespace, serviceaccount.name),
     uid: serviceaccount.uid,
-    groups: [GROUP_SERVICE_ACCOUNTS, `${GROUP_SERVICE_ACCOUNTS}:${namespace}`],
+    groups: serviceAccountGroups(namespace),
     extra,
   };
 }

@@ -1,3 +1,4 @@
+import { attempt } from '@kubelab/component-base';
 import type { User } from '../core/user.ts';
 import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
 import type { Rule } from './rules.ts';
@@ -25,12 +26,8 @@ export class Abac implements Authorizer {
     this.#policies = text.split('\n').flatMap((line, index) => {
       const trimmed = line.trim();
       if (trimmed === '' || trimmed.startsWith('#')) return [];
-      try {
-        const { spec, kind } = JSON.parse(trimmed) as { kind?: string; spec?: Policy };
-        if (kind === 'Policy' && spec !== undefined) return [spec];
-      } catch {
-        // Reported below.
-      }
+      const { spec, kind } = attempt(() => JSON.parse(trimmed) as { kind?: string; spec?: Policy }) ?? {};
+      if (kind === 'Policy' && spec !== undefined) return [spec];
       throw new Error(
         `authorization policy file line ${index + 1}: expected an object of kind Policy with a spec`,
       );

@@ -9,7 +9,8 @@ import {
   tooMany,
   withPaths,
 } from '@kubelab/api';
-import { CompileError, DYN, Environment } from '@kubelab/cel';
+import { DYN, Environment } from '@kubelab/cel';
+import { expressionProblems } from '../expression-problems.ts';
 import { parse } from '../parse-yaml.ts';
 import { remoteOf } from '../authn/json-client.ts';
 import { reviewVersionOf } from '../core/review-version.ts';
@@ -164,18 +165,8 @@ function* webhookProblems(webhook: WebhookFields, at: string): Iterable<FieldErr
     const field = `${at}.matchConditions[${index}].expression`;
     if (expression.trim() === '') yield required(field);
     else if (seen.has(expression)) yield duplicate(field, expression);
-    else yield* conditionProblems(expression, field);
+    else yield* expressionProblems(expression, field, REQUEST, 'bool');
     seen.add(expression);
-  }
-}
-
-function* conditionProblems(expression: string, field: string): Iterable<FieldError> {
-  try {
-    const { kind } = REQUEST.compile(expression).type;
-    if (kind !== 'bool' && kind !== 'dyn') yield invalid(field, expression, 'must evaluate to bool');
-  } catch (error) {
-    if (!(error instanceof CompileError)) throw error;
-    yield invalid(field, expression, `compilation failed: ${error.message}`);
   }
 }
 

@@ -13,7 +13,7 @@ import { GROUP_MASTERS } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { type Authorizer, permission } from './authorizer.ts';
 import { type Rbac, RBAC_GROUP } from './rbac.ts';
-import { type Rule, uncovered } from './rules.ts';
+import { EVERYTHING, type Rule, uncovered } from './rules.ts';
 
 type WithRules = KubeObject & { rules?: PolicyRule[] | null };
 
@@ -63,15 +63,10 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
 
   /** What a role will allow that somebody else makes later, nobody knows. Throws ApiError 404. */
   async function expectRole({ kind, name }: RoleRef, namespace: string): Promise<void> {
-    const found =
-      kind === 'Role'
-        ? await lookup.fresh(Role, `${namespace}/${name}`)
-        : await lookup.fresh(ClusterRole, name);
-    if (found === undefined)
-      throw errors.notFound(
-        { group: RBAC_GROUP, resource: kind === 'Role' ? 'roles' : 'clusterroles' },
-        name,
-      );
+    const found = await (kind === 'Role'
+      ? lookup.fresh(Role, `${namespace}/${name}`)
+      : lookup.fresh(ClusterRole, name));
+    if (found === undefined) throw errors.notFound(kind === 'Role' ? Role : ClusterRole, name);
   }
 
   async function may(
@@ -84,11 +79,6 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
     return (await authorizer.authorize(request)).allowed;
   }
 }
-
-const EVERYTHING: readonly Rule[] = [
-  { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
-  { verbs: ['*'], nonResourceURLs: ['*'] },
-];
 
 function missingFor(rbac: Rbac, { user, namespace }: Attributes, wanted: readonly Rule[]): readonly Rule[] {
   const held = [...rbac.rulesFor(user, namespace)].flatMap(({ rules }) => rules);

@@ -1,14 +1,10 @@
-import { type Decision, type Authorizer } from './authorizer.ts';
+import type { Decision, Authorizer } from './authorizer.ts';
+import { EVERYTHING } from './rules.ts';
 
 /** The modes `AlwaysAllow` and `AlwaysDeny` of `--authorization-mode`. */
 export const alwaysAllow: Authorizer = {
   authorize: (): Decision => ({ allowed: true, reason: '' }),
-  listRules: () => ({
-    rules: [
-      { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
-      { verbs: ['*'], nonResourceURLs: ['*'] },
-    ],
-  }),
+  listRules: () => ({ rules: EVERYTHING }),
 };
 
 export const alwaysDeny: Authorizer = {

@@ -1,4 +1,12 @@
-import { parseFieldSelector, PersistentVolumeClaim, Pod, ResourceSlice, type Volume } from '@kubelab/api';
+import {
+  parseFieldSelector,
+  PersistentVolumeClaim,
+  Pod,
+  qualifiedResource,
+  ResourceSlice,
+  type Volume,
+} from '@kubelab/api';
+import { attempt } from '@kubelab/component-base';
 import { nodeOf, type User } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { BY_NODE } from '../registry/selection.ts';
@@ -24,11 +32,11 @@ export class NodeAuthorizer implements Authorizer {
     const node = nodeOf(request.user);
     if (node === undefined) return { allowed: false, reason: '' };
     if (!request.isResource) return byRules(request);
-    const { group, resource, subresource } = request;
-    switch (group === '' ? resource : `${resource}.${group}`) {
+    const { subresource } = request;
+    switch (qualifiedResource(request)) {
       case 'secrets':
       case 'configmaps':
-        return this.#readReferenced(request, node);
+        return this.#related(request, node, ['get', 'list', 'watch']);
       case 'persistentvolumeclaims':
         return subresource === 'status'
           ? this.#related(request, node, ['update', 'patch'])
@@ -59,11 +67,6 @@ export class NodeAuthorizer implements Authorizer {
   listRules(user: User): ListedRules {
     const isNode = nodeOf(user) !== undefined;
     return { rules: [], ...(isNode && { problem: 'node authorizer does not support user rule resolution' }) };
-  }
-
-  /** Allows get, and list or watch of a single name. */
-  #readReferenced(request: AccessRequest, node: string): Decision {
-    return this.#related(request, node, ['get', 'list', 'watch']);
   }
 
   #related(request: AccessRequest, node: string, verbs: readonly string[]): Decision {
@@ -110,8 +113,7 @@ export class NodeAuthorizer implements Authorizer {
   }
 
   #volumeOf(namespace: string, claim: string): string | undefined {
-    const found = this.#lookup.get(PersistentVolumeClaim, `${namespace}/${claim}`);
-    return (found as { spec?: { volumeName?: string } } | undefined)?.spec?.volumeName;
+    return this.#lookup.get(PersistentVolumeClaim, `${namespace}/${claim}`)?.spec?.volumeName;
   }
 
   /** The devices that the drivers on the node offer. The path of a creation has no name, so NodeRestriction checks the body. */
@@ -188,12 +190,8 @@ function ownObject(
 
 function selectsNode(selector: string | undefined, node: string): boolean {
   if (selector === undefined || selector === '') return false;
-  try {
-    return parseFieldSelector(selector).exact('spec.nodeName') === node;
-  } catch {
-    // An invalid selector is refused later with a proper message.
-    return false;
-  }
+  // An invalid selector is refused later with a proper message.
+  return attempt(() => parseFieldSelector(selector).exact('spec.nodeName')) === node;
 }
 
 /** All secrets to which the pod refers in any field. */

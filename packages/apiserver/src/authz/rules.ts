@@ -38,7 +38,7 @@ function pathMatches(pattern: string, path: string): boolean {
   return pattern.endsWith('*') && path.startsWith(pattern.slice(0, -1).replace(/\*+$/, ''));
 }
 
-function hasOrAll(list: readonly string[] | undefined, wanted: string): boolean {
+export function hasOrAll(list: readonly string[] | undefined, wanted: string): boolean {
   return list !== undefined && (list.includes('*') || list.includes(wanted));
 }
 
@@ -86,3 +86,8 @@ function coversResource(held: readonly string[] | undefined, resource: string): 
       pattern === '*' || pattern === resource || (slash >= 0 && pattern === `*${resource.slice(slash)}`),
   );
 }
+
+export const EVERYTHING: readonly Rule[] = [
+  { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
+  { verbs: ['*'], nonResourceURLs: ['*'] },
+];

@@ -7,6 +7,7 @@ import {
   parseFieldSelector,
   parseLabelSelector,
 } from '@kubelab/api';
+import { attempt } from '@kubelab/component-base';
 import type { AccessRequest } from './authorizer.ts';
 
 /** Leaves out requirements that are unknown: without them, the question is about more objects. */
@@ -64,9 +65,5 @@ export function selectorAttributes({
 
 /** An invalid selector is refused when the request is carried out. */
 function requirementsOf<T>(read: () => T[]): T[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
+  return attempt(read) ?? [];
 }

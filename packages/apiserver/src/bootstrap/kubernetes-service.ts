@@ -1,14 +1,14 @@
 import {
-  type Endpoints,
-  type EndpointSlice,
+  Endpoints,
+  EndpointSlice,
   isStatus,
   type KubeObject,
+  type ResourceType,
   semanticEqual,
   Service,
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
-import { findResource } from '@kubelab/api/server';
-import { type Clock, errorMessage, type Logger, must, rfc3339, type Timer } from '@kubelab/component-base';
+import { type Clock, errorMessage, type Logger, rfc3339, type Timer } from '@kubelab/component-base';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
 import type { Objects } from '../registry/objects.ts';
 import { hasEnvelope } from '../cache/upstream-values.ts';
@@ -66,8 +66,7 @@ export class MasterService {
     if (!this.#isRunning) return;
     this.#isRunning = false;
     this.#timer?.cancel();
-    const { store } = this.#options;
-    await store.txn({
+    await this.#options.store.txn({
       compare: [],
       success: [{ type: 'delete', key: this.#leaseKey }],
       failure: [],
@@ -143,7 +142,7 @@ export class MasterService {
       metadata: meta({ 'endpointslice.kubernetes.io/skip-mirror': 'true' }),
       subsets: byPort.map(({ addresses, ports }) => ({ addresses: addresses.map((ip) => ({ ip })), ports })),
     };
-    await this.#write('', 'endpoints', endpoints);
+    await this.#write(Endpoints, endpoints);
     // A slice has a single list of ports. The ports of servers only differ if they share one address, like processes on one machine.
     const first = byPort[0];
     const slice: EndpointSlice = {
@@ -154,17 +153,16 @@ export class MasterService {
       endpoints: (first?.addresses ?? []).map((ip) => ({ addresses: [ip], conditions: { ready: true } })),
       ports: first?.ports ?? [],
     };
-    await this.#write('discovery.k8s.io', 'endpointslices', slice);
+    await this.#write(EndpointSlice, slice);
   }
 
   /** Only writes if something differs. */
-  async #write(group: string, plural: string, wanted: KubeObject): Promise<void> {
+  async #write(type: ResourceType, wanted: KubeObject): Promise<void> {
     const { objects, clock, random } = { ...this.#options, random: this.#options.objects.random };
-    const resource = must(findResource(group, 'v1', plural));
-    await objects.update(resource, `${NAMESPACE}/${NAME}`, (current) => {
+    await objects.update(served(type), `${NAMESPACE}/${NAME}`, (current) => {
       if (current === undefined) {
         const created = { ...wanted.metadata, uid: random.uuid(), creationTimestamp: rfc3339(clock.now()) };
-        const generation = plural === 'endpointslices' ? { generation: 1 } : {};
+        const generation = type === EndpointSlice ? { generation: 1 } : {};
         return { type: 'put', object: { ...wanted, metadata: { ...created, ...generation } } };
       }
       const metadata = {

@@ -1,9 +1,17 @@
 /** `x-kubernetes-validations`: compiled once for each schema, and evaluated for each object. */
-import { type FieldError, OMITTED, ownValue, semanticEqual, type ValidationRule } from '@kubelab/api';
+import {
+  type FieldError,
+  invalid,
+  OMITTED,
+  ownValue,
+  semanticEqual,
+  type ValidationRule,
+} from '@kubelab/api';
 import {
   type CelType,
   type CelValue,
   CompileError,
+  COST_PER_CALL_MAX,
   COST_PER_OBJECT_MAX,
   CostLimitError,
   Environment,
@@ -13,6 +21,7 @@ import {
   optionalOf,
   type Program,
 } from '@kubelab/cel';
+import { oncePer } from '@kubelab/component-base';
 import { celTypeOf } from './cel-types.ts';
 import {
   childPath,
@@ -41,7 +50,6 @@ export interface CompiledRule {
 }
 
 const compiled = new WeakMap<Schema, readonly CompiledRule[]>();
-const withRules = new WeakMap<Schema, boolean>();
 
 /** The rules of this schema itself, without those of nested ones. */
 export function compileRules(schema: Schema, isResource = isEmbedded(schema)): readonly CompiledRule[] {
@@ -92,17 +100,11 @@ function compileRule(rule: ValidationRule, type: CelType | undefined): CompiledR
 }
 
 /** Whether this schema or a nested one has rules. */
-function hasRules(schema: Schema): boolean {
-  const known = withRules.get(schema);
-  if (known !== undefined) return known;
-  // Schemas are trees, so the recursion ends.
+const hasRules = oncePer((schema: Schema): boolean => {
+  if ((schema['x-kubernetes-validations'] ?? []).length > 0) return true;
   const parts = [...Object.values(schema.properties ?? {}), itemsOf(schema), valuesOf(schema)];
-  const has =
-    (schema['x-kubernetes-validations'] ?? []).length > 0 ||
-    parts.some((part) => part !== undefined && hasRules(part));
-  withRules.set(schema, has);
-  return has;
-}
+  return parts.some((part) => part !== undefined && hasRules(part));
+});
 
 /** Evaluates the rules of a schema for a custom object. */
 export function checkRules(schema: Schema, object: unknown, old: unknown): FieldError[] {
@@ -174,16 +176,17 @@ class Judge {
   ): void {
     const { rule, program, error, usesOldSelf } = compiledRule;
     const told = (rule.message?.trim() || rule.rule).trim();
-    const fail = (detail: string): void => void this.errors.push(refusal(place.path, schema.type, detail));
+    const fail = (detail: string): void =>
+      void this.errors.push(invalid(shownPath(place.path), schema.type ?? '', detail));
     if (program === undefined) return fail(`rule compile error: ${error ?? ''}`);
     let isGood: CelValue;
     try {
-      const { value, cost } = program.evaluate(variables, Math.min(this.#budget, COST_PER_CALL));
+      const { value, cost } = program.evaluate(variables, Math.min(this.#budget, COST_PER_CALL_MAX));
       this.#budget -= cost;
       isGood = value;
     } catch (err) {
       if (err instanceof CostLimitError) {
-        const isOver = this.#budget <= COST_PER_CALL;
+        const isOver = this.#budget <= COST_PER_CALL_MAX;
         this.#budget = -1;
         return fail(
           isOver
@@ -207,7 +210,7 @@ class Judge {
   #message({ message }: CompiledRule, variables: Readonly<Record<string, CelValue>>): string | undefined {
     if (message === undefined) return undefined;
     try {
-      const { value, cost } = message.evaluate(variables, Math.min(this.#budget, COST_PER_CALL));
+      const { value, cost } = message.evaluate(variables, Math.min(this.#budget, COST_PER_CALL_MAX));
       this.#budget -= cost;
       const text = typeof value === 'string' ? value.trim() : '';
       return text === '' || text.includes('\n') || text.length > MESSAGE_BYTES_MAX ? undefined : text;
@@ -216,12 +219,6 @@ class Judge {
       throw err;
     }
   }
-}
-
-const COST_PER_CALL = 1_000_000;
-
-function refusal(path: string, type: string | undefined, detail: string): FieldError {
-  return { type: 'FieldValueInvalid', field: shownPath(path), badValue: type ?? '', detail };
 }
 
 function errorFor(rule: ValidationRule, schema: Schema, { path, value }: Place, detail: string): FieldError {

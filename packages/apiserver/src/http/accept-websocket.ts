@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type ApiError, apiErrorFrom, type Status } from '@kubelab/api';
 import type { WebSocket } from 'ws';
+import { BEARER_PROTOCOL } from '../authn/bearer.ts';
 import type { ApiResponse } from '../core/messages.ts';
 import { wholeBody } from '../core/large-body.ts';
 
@@ -12,7 +13,6 @@ export interface Upgraded {
   readonly head: Buffer;
 }
 
-const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 /** Clients of watches and logs have nothing to send. */
 const MESSAGE_BYTES_MAX = 64 * 1024;
 

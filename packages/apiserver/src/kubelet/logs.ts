@@ -1,4 +1,4 @@
-import { errors, type FieldError, isMemberPod } from '@kubelab/api';
+import { errors, type FieldError, invalid, isMemberPod } from '@kubelab/api';
 import type { Outcome } from '../core/messages.ts';
 import type { Call } from '../registry/call.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -26,8 +26,8 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   const { nodeName } = pod.spec;
   const source = isMemberPod(pod) ? kubelets.members : nodeName ? kubeletOf(nodeName, lookup) : undefined;
   // A pod without a node has an empty log, which is not an error.
-  if (source === undefined)
-    return { kind: 'stream', code: 200, headers: { 'content-type': 'text/plain' }, body: nothing() };
+  const stream = { kind: 'stream', code: 200, headers: { 'content-type': 'text/plain' } } as const;
+  if (source === undefined) return { ...stream, body: nothing() };
   const options = new URLSearchParams();
   for (const name of PASSED_ON) {
     const value = query.get(name);
@@ -35,13 +35,7 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   }
   const place = [info.namespace, info.name, container].map((part) => encodeURIComponent(part)).join('/');
   const path = `/containerLogs/${place}?${options.toString()}`;
-  const body = await kubelets.get(source, path, request.signal);
-  return {
-    kind: 'stream',
-    code: 200,
-    headers: { 'content-type': 'text/plain' },
-    body: body as AsyncIterable<Uint8Array>,
-  };
+  return { ...stream, body: await kubelets.get(source, path, request.signal) };
 }
 
 function checkOptions({ query, info }: Call): void {
@@ -55,14 +49,10 @@ function checkOptions({ query, info }: Call): void {
     if (text === null) continue;
     if (!/^-?\d{1,15}$/.test(text))
       throw errors.badRequest(`invalid value "${text.slice(0, 40)}" for query parameter "${name}"`);
-    if (Number(text) < least) {
-      problems.push({
-        type: 'FieldValueInvalid',
-        field: name,
-        badValue: Number(text),
-        detail: `must be greater than ${least === 0 ? 'or equal to 0' : '0'}`,
-      });
-    }
+    if (Number(text) < least)
+      problems.push(
+        invalid(name, Number(text), `must be greater than ${least === 0 ? 'or equal to 0' : '0'}`),
+      );
   }
   if (problems.length > 0) throw errors.invalid({ group: '', kind: 'PodLogOptions' }, info.name, problems);
 }

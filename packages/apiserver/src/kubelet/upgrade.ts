@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { errors, isMemberPod, isPodTerminal, queryBoolean } from '@kubelab/api';
 import { refuseUpgrade } from '@kubelab/streams';
+import { BEARER_PROTOCOL } from '../authn/bearer.ts';
 import type { Call } from '../registry/call.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import type { KubeletClient, Refusal, Upgraded } from './client.ts';
@@ -17,7 +18,6 @@ const WITHHELD = new Set([
   'transfer-encoding',
 ]);
 const WITHHELD_PREFIXES = ['impersonate-', 'x-remote-', 'x-forwarded-'];
-const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 
 /**
  * exec, attach and port-forward: after authorization, the upgraded connection is forwarded between client and kubelet. The API server does

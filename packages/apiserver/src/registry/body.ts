@@ -1,4 +1,4 @@
-import { type ApiError, errors, type KubeObject } from '@kubelab/api';
+import { type ApiError, errors, type KubeObject, notSupported } from '@kubelab/api';
 import {
   type Decoded,
   decodeAs,
@@ -63,17 +63,11 @@ export function checkUnknown(
 /** `dryRun=All` means that nothing is stored. Any other value is an error, because the request must not write by mistake. */
 export function isDryRun(values: readonly string[], optionsKind = 'CreateOptions'): boolean {
   const asked = values.filter((value) => value !== '');
-  for (const value of asked) {
-    if (value !== 'All') {
-      const field = {
-        type: 'FieldValueNotSupported',
-        field: 'dryRun',
-        badValue: value,
-        detail: 'supported values: "All"',
-      } as const;
-      throw errors.invalid({ group: 'meta.k8s.io', kind: optionsKind }, '', [field]);
-    }
-  }
+  const wrong = asked.find((value) => value !== 'All');
+  if (wrong !== undefined)
+    throw errors.invalid({ group: 'meta.k8s.io', kind: optionsKind }, '', [
+      notSupported('dryRun', wrong, ['All']),
+    ]);
   return asked.length > 0;
 }
 

@@ -1,4 +1,3 @@
-import type { ApiError } from '@kubelab/api';
 import { errors, isStatus, type KubeObject, queryBoolean, successStatus } from '@kubelab/api';
 import {
   checkDeletable,
@@ -13,9 +12,10 @@ import type { Outcome } from '../core/messages.ts';
 import { isDryRun } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { attributesOf } from './create.ts';
-import type { Changed } from './objects.ts';
+import { type Changed, nameOf } from './objects.ts';
 import { listObjects } from './read.ts';
 import type { Registry } from './registry.ts';
+import { unstored } from './replace.ts';
 
 const OPTIONS_DEFINITION = 'DeleteOptions';
 
@@ -77,7 +77,7 @@ export async function deleteByKey(
   let dry: Changed | undefined;
   let removed: { readonly object: KubeObject; readonly current: CacheEntry } | undefined;
   const changed = await objects.update(resource, key, async (current) => {
-    if (current === undefined) throw errors.notFound(resource, key.slice(key.indexOf('/') + 1));
+    if (current === undefined) throw errors.notFound(resource, nameOf(key));
     const object = prepareForDelete(resource, current);
     checkPreconditions(call, object, options);
     const attributes = {
@@ -90,7 +90,7 @@ export async function deleteByKey(
     await admission.validate(attributes);
     const plan = planDeletion(resource, object, options, objects.clock.now());
     if (dryRun) {
-      const marked = plan.action === 'mark' ? entryOf(current, plan.object) : current;
+      const marked = plan.action === 'mark' ? unstored(plan.object, current) : current;
       dry = { type: plan.action === 'remove' ? 'delete' : 'put', entry: marked };
       return { type: 'none' };
     }
@@ -117,10 +117,6 @@ function prepareForDelete({ rules }: Call['resource'], current: CacheEntry): Kub
   const object = current.copy();
   rules.prepareForDelete(object);
   return object;
-}
-
-function entryOf(current: CacheEntry, object: KubeObject): CacheEntry {
-  return CacheEntry.fromStored(current.key, current.revision, encodeForStore(object, current), 'MODIFIED');
 }
 
 export function checkPreconditions(
@@ -152,7 +148,10 @@ export async function deleteOptions(call: Call): Promise<DeleteOptions> {
   const options: DeleteOptions = {};
   const seconds = query.get('gracePeriodSeconds');
   if (seconds !== null) {
-    if (!/^-?\d{1,10}$/.test(seconds)) throw badNumber(seconds);
+    if (!/^-?\d{1,10}$/.test(seconds))
+      throw errors.badRequest(
+        `invalid value "${seconds.slice(0, 40)}" for query parameter "gracePeriodSeconds"`,
+      );
     options.gracePeriodSeconds = Number(seconds);
   }
   const policy = query.get('propagationPolicy');
@@ -160,8 +159,4 @@ export async function deleteOptions(call: Call): Promise<DeleteOptions> {
   const orphan = query.get('orphanDependents');
   if (orphan !== null) options.orphanDependents = queryBoolean(orphan);
   return options;
-}
-
-function badNumber(text: string): ApiError {
-  return errors.badRequest(`invalid value "${text.slice(0, 40)}" for query parameter "gracePeriodSeconds"`);
 }

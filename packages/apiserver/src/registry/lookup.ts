@@ -1,6 +1,6 @@
 import type { KubeObject, ResourceType } from '@kubelab/api';
 import { findResource, type ServedResource } from '@kubelab/api/server';
-import { must } from '@kubelab/component-base';
+import { must, oncePer } from '@kubelab/component-base';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Objects } from './objects.ts';
 
@@ -49,14 +49,8 @@ export class Lookup {
 
 type BuiltIn = Pick<ResourceType, 'group' | 'version' | 'resource'>;
 
-const found = new WeakMap<BuiltIn, ServedResource>();
-
 /** The served resource of a built-in type. Admission asks for it many times in each request. */
-export function served(type: BuiltIn): ServedResource {
-  let resource = found.get(type);
-  if (resource === undefined) {
-    resource = must(findResource(type.group, type.version, type.resource), type.resource);
-    found.set(type, resource);
-  }
-  return resource;
-}
+export const served = oncePer(
+  (type: BuiltIn): ServedResource =>
+    must(findResource(type.group, type.version, type.resource), type.resource),
+);

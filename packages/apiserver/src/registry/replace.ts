@@ -77,7 +77,7 @@ export async function replace(
   return { kind: 'entry', code: 200, entry: answer ?? changed.entry };
 }
 
-function unstored(object: KubeObject, current: CacheEntry): CacheEntry {
+export function unstored(object: KubeObject, current: CacheEntry): CacheEntry {
   return CacheEntry.fromStored(current.key, current.revision, encodeForStore(object, current), 'MODIFIED');
 }
 

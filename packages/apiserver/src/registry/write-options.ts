@@ -1,5 +1,5 @@
 /** Checks the query parameters of create, update and patch before anything else is done. */
-import { errors, type FieldError, required } from '@kubelab/api';
+import { errors, type FieldError, forbidden, invalid, notSupported, required, tooLong } from '@kubelab/api';
 
 const FIELD_MANAGER_BYTES_MAX = 128;
 const APPLY_TYPE = 'application/apply-patch+yaml';
@@ -32,29 +32,24 @@ function patchProblems(query: URLSearchParams, contentType: string | undefined):
   // The name has to be the same the next time, which a default could not guarantee.
   if (isApply)
     return query.get('fieldManager') ? [] : [required('fieldManager', 'is required for apply patch')];
-  if (!query.has('force')) return [];
-  const detail = 'may not be specified for non-apply patch';
-  return [{ type: 'FieldValueForbidden', field: 'force', detail }];
+  return query.has('force') ? [forbidden('force', 'may not be specified for non-apply patch')] : [];
 }
 
 function managerProblems(manager: string): FieldError[] {
   const problems: FieldError[] = [];
-  if (Buffer.byteLength(manager) > FIELD_MANAGER_BYTES_MAX) {
-    const detail = `may not be more than ${FIELD_MANAGER_BYTES_MAX} bytes`;
-    problems.push({ type: 'FieldValueTooLong', field: 'fieldManager', detail });
-  }
+  if (Buffer.byteLength(manager) > FIELD_MANAGER_BYTES_MAX)
+    problems.push(tooLong('fieldManager', FIELD_MANAGER_BYTES_MAX));
   const invalidCharacter = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u.exec(manager);
   if (invalidCharacter !== null) {
     const code = (invalidCharacter[0].codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
     const detail = `invalid character U+${code} (at position ${invalidCharacter.index})`;
-    problems.push({ type: 'FieldValueInvalid', field: 'fieldManager', badValue: manager, detail });
+    problems.push(invalid('fieldManager', manager, detail));
   }
   return problems;
 }
 
 function wordProblems(field: string, values: readonly string[], supported: readonly string[]): FieldError[] {
-  const detail = `supported values: ${supported.map((word) => JSON.stringify(word)).join(', ')}`;
   return values
     .filter((value) => value !== '' && !supported.includes(value))
-    .map((badValue) => ({ type: 'FieldValueNotSupported', field, badValue, detail }));
+    .map((badValue) => notSupported(field, badValue, supported));
 }

@@ -1,4 +1,4 @@
-import { errors, type FieldError, type KubeObject, Service, type ServiceSpec } from '@kubelab/api';
+import { errors, type FieldError, invalid, type KubeObject, Service, type ServiceSpec } from '@kubelab/api';
 import {
   needsClusterIP,
   needsHealthCheck,
@@ -24,6 +24,14 @@ const HEADLESS = 'None';
 /** Name of the index by which the Services' cache finds the owner of a claim. */
 const BY_CLAIM = 'claim';
 
+interface AllocatorDeps {
+  readonly ips: ServiceRanges;
+  readonly ports: PortRange;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly lookup: Lookup;
+}
+
 /**
  * Cluster IPs and node ports.
  * Invariants
@@ -31,25 +39,11 @@ const BY_CLAIM = 'claim';
  *          Service's own transaction
  */
 export class ServiceAllocator implements Allocator {
-  readonly #ips: ServiceRanges;
-  readonly #ports: PortRange;
-  readonly #clock: Clock;
-  readonly #random: Random;
-  readonly #lookup: Lookup;
+  readonly #deps: AllocatorDeps;
 
   /** Adds an index, so it must be created before the caches are loaded. */
-  constructor(deps: {
-    readonly ips: ServiceRanges;
-    readonly ports: PortRange;
-    readonly clock: Clock;
-    readonly random: Random;
-    readonly lookup: Lookup;
-  }) {
-    this.#ips = deps.ips;
-    this.#ports = deps.ports;
-    this.#clock = deps.clock;
-    this.#random = deps.random;
-    this.#lookup = deps.lookup;
+  constructor(deps: AllocatorDeps) {
+    this.#deps = deps;
     deps.lookup.cache(Service).addIndex(BY_CLAIM, (object) => [...claimsOf((object as Service).spec)]);
   }
 
@@ -65,11 +59,10 @@ export class ServiceAllocator implements Allocator {
     const after = claimsOf(service.spec);
     const value = claimValue(service);
     const taken = [...after].filter((key) => !before.has(key));
-    const deps = { clock: this.#clock, random: this.#random };
     return {
       claim: [
         ...taken.map((key) => ({ key, value })),
-        ...addressesIn(taken).map((address) => ipAddressOf(service, address, deps)),
+        ...addressesIn(taken).map((address) => ipAddressOf(service, address, this.#deps)),
       ],
       release: withIpAddresses([...before].filter((key) => !after.has(key))),
     };
@@ -85,12 +78,7 @@ export class ServiceAllocator implements Allocator {
     if (address !== undefined) {
       if (spec === undefined || !addressesIn([...claimsOf(spec)]).includes(address)) return undefined;
       const detail = `failed to allocate IP ${address}: provided IP is already allocated`;
-      return this.#invalid(metadata.name, {
-        type: 'FieldValueInvalid',
-        field: 'spec.clusterIPs',
-        badValue: [address],
-        detail,
-      });
+      return this.#invalid(metadata.name, invalid('spec.clusterIPs', [address], detail));
     }
     const taken = takenNodePortError(spec, Number(key.slice(PORT_KEYS.length)));
     return taken && this.#invalid(metadata.name, taken);
@@ -104,7 +92,7 @@ export class ServiceAllocator implements Allocator {
   ): void {
     const { spec, metadata } = service;
     if (!needsClusterIP(spec)) return;
-    const problems = settleFamilies(service, old, this.#ips.families);
+    const problems = settleFamilies(service, old, this.#deps.ips.families);
     if (problems.length > 0) throw errors.invalid(Service, metadata.name, problems);
     if (spec.clusterIP === HEADLESS) {
       spec.clusterIPs = [HEADLESS];
@@ -114,7 +102,7 @@ export class ServiceAllocator implements Allocator {
     const addresses = (spec.ipFamilies as IpFamily[]).map((family, index) => {
       const address = asked[index];
       if (!address) return this.#pickAddress(family, avoid);
-      if (!before.has(ipKey(address)) && !this.#ips.contains(address))
+      if (!before.has(ipKey(address)) && !this.#deps.ips.contains(address))
         throw this.#outOfRange(metadata.name, asked, address);
       return address;
     });
@@ -123,26 +111,21 @@ export class ServiceAllocator implements Allocator {
   }
 
   #pickAddress(family: IpFamily, avoid: ReadonlySet<string>): string {
-    const address = this.#ips.pick(
+    const address = this.#deps.ips.pick(
       family,
       // An IPAddress with that name may have been created manually.
       (candidate) => this.#isTaken(ipKey(candidate), avoid) || avoid.has(ipAddressKey(candidate)),
-      this.#random,
+      this.#deps.random,
     );
     if (address === undefined) throw errors.internalError(`failed to allocate a serviceIP: range is full`);
     return address;
   }
 
   #outOfRange(name: string, asked: readonly string[], address: string): Error {
-    const valid = this.#ips.describe(ipFamilyOf(address));
+    const valid = this.#deps.ips.describe(ipFamilyOf(address));
     const why = `the provided IP is not in the valid range. The range of valid IPs is ${valid}`;
     const detail = `failed to allocate IP ${address}: ${why}`;
-    return this.#invalid(name, {
-      type: 'FieldValueInvalid',
-      field: 'spec.clusterIPs',
-      badValue: asked,
-      detail,
-    });
+    return this.#invalid(name, invalid('spec.clusterIPs', asked, detail));
   }
 
   #givePorts(service: Service, before: ReadonlySet<string>, avoid: ReadonlySet<string>): void {
@@ -161,21 +144,21 @@ export class ServiceAllocator implements Allocator {
 
   #pickPort(spec: ServiceSpec, avoid: ReadonlySet<string>): number {
     const own = claimsOf(spec);
-    const port = this.#ports.pick(
+    const port = this.#deps.ports.pick(
       (candidate) => own.has(PORT_KEYS + candidate) || this.#isTaken(PORT_KEYS + candidate, avoid),
-      this.#random,
+      this.#deps.random,
     );
     if (port === undefined) throw errors.internalError('failed to allocate a nodePort: range is full');
     return port;
   }
 
   #checkPort(name: string, field: string, port: number, before: ReadonlySet<string>): void {
-    const error = nodePortRangeError(field, port, this.#ports);
+    const error = nodePortRangeError(field, port, this.#deps.ports);
     if (error !== undefined && !before.has(PORT_KEYS + port)) throw this.#invalid(name, error);
   }
 
   #isTaken(key: string, avoid: ReadonlySet<string>): boolean {
-    return avoid.has(key) || this.#lookup.cache(Service).byIndex(BY_CLAIM, key).length > 0;
+    return avoid.has(key) || this.#deps.lookup.cache(Service).byIndex(BY_CLAIM, key).length > 0;
   }
 
   #invalid(name: string, error: FieldError): Error {

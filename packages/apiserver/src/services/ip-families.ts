@@ -1,4 +1,4 @@
-import { type FieldError, semanticEqual, type Service } from '@kubelab/api';
+import { type FieldError, invalid, semanticEqual, type Service } from '@kubelab/api';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 
 const HEADLESS = 'None';
@@ -19,7 +19,7 @@ export function settleFamilies(
   spec.ipFamilyPolicy ??= old?.spec.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack');
   const problems = old === undefined ? [] : settleReduction(service, old);
   const refuse = (field: string, badValue: unknown, detail: string) =>
-    problems.push({ type: 'FieldValueInvalid', field, badValue, detail });
+    problems.push(invalid(field, badValue, detail));
   const refusePolicy = (detail: string) => refuse('spec.ipFamilyPolicy', spec.ipFamilyPolicy, detail);
 
   if (spec.ipFamilyPolicy === 'SingleStack') {
@@ -72,12 +72,12 @@ function settleReduction({ spec }: Service, { spec: old }: Service): FieldError[
   }
   const isReduced = (before: readonly string[] = [], after: readonly string[] = []) =>
     before.length === 2 && after.length === 1 && before[0] === after[0];
-  const problem = (what: string): FieldError => ({
-    type: 'FieldValueInvalid',
-    field: 'spec.ipFamilyPolicy',
-    badValue: spec.ipFamilyPolicy,
-    detail: `must be 'SingleStack' to release the secondary ${what}`,
-  });
+  const problem = (what: string): FieldError =>
+    invalid(
+      'spec.ipFamilyPolicy',
+      spec.ipFamilyPolicy,
+      `must be 'SingleStack' to release the secondary ${what}`,
+    );
   return [
     ...(isReduced(old.clusterIPs, spec.clusterIPs) ? [problem('cluster IP')] : []),
     ...(isReduced(old.ipFamilies, spec.ipFamilies) ? [problem('IP family')] : []),

@@ -9,6 +9,7 @@ import {
   parseIp,
   parseNetwork,
 } from '@kubelab/component-base/ip';
+import { firstFree } from './port-range.ts';
 
 /** Of a larger network only so many addresses are given out by chance; the others can be asked for. */
 const PICKED_MAX = 2 ** 31;
@@ -54,24 +55,8 @@ export class IpRange {
     const size = Math.min(Number(networkSize(this.#network)), PICKED_MAX);
     const usable = size - 2;
     const reserved = Math.min(Math.max(16, Math.floor(size / 16)), 256, usable - 1);
-    return (
-      this.#pickFrom(1 + reserved, usable - reserved, isTaken, random) ??
-      this.#pickFrom(1, reserved, isTaken, random)
-    );
-  }
-
-  #pickFrom(
-    offset: number,
-    count: number,
-    isTaken: (address: string) => boolean,
-    random: Random,
-  ): string | undefined {
-    if (count <= 0) return undefined;
-    const start = random.int(count);
-    for (let i = 0; i < count; i++) {
-      const address = addressAt(this.#network, offset + ((start + i) % count));
-      if (!isTaken(address)) return address;
-    }
-    return undefined;
+    const pickFrom = (offset: number, count: number) =>
+      firstFree(count, (index) => addressAt(this.#network, offset + index), isTaken, random);
+    return pickFrom(1 + reserved, usable - reserved) ?? pickFrom(1, reserved);
   }
 }

@@ -19,16 +19,26 @@ export class PortRange {
   }
 
   pick(isTaken: (port: number) => boolean, random: Random): number | undefined {
-    const count = this.to - this.from + 1;
-    const start = random.int(count);
-    for (let i = 0; i < count; i++) {
-      const port = this.from + ((start + i) % count);
-      if (!isTaken(port)) return port;
-    }
-    return undefined;
+    return firstFree(this.to - this.from + 1, (index) => this.from + index, isTaken, random);
   }
 
   get text(): string {
     return `${this.from}-${this.to}`;
   }
+}
+
+/** The first of `count` candidates that is not taken, from a random one on. */
+export function firstFree<T>(
+  count: number,
+  at: (index: number) => T,
+  isTaken: (candidate: T) => boolean,
+  random: Random,
+): T | undefined {
+  if (count <= 0) return undefined;
+  const start = random.int(count);
+  for (let i = 0; i < count; i++) {
+    const candidate = at((start + i) % count);
+    if (!isTaken(candidate)) return candidate;
+  }
+  return undefined;
 }

@@ -1,5 +1,5 @@
 import { ServiceCIDR } from '@kubelab/api';
-import type { Random } from '@kubelab/component-base';
+import { attempt, oncePer, type Random } from '@kubelab/component-base';
 import { type IpFamily, splitList } from '@kubelab/component-base/ip';
 import type { Lookup } from '../registry/lookup.ts';
 import { IpRange } from './ip-range.ts';
@@ -57,19 +57,7 @@ export class ServiceRanges {
   }
 }
 
-/** Objects of the cache never change. */
-const known = new WeakMap<ServiceCIDR, readonly IpRange[]>();
-
-function rangesOf(object: ServiceCIDR): readonly IpRange[] {
-  const last = known.get(object);
-  if (last !== undefined) return last;
-  const ranges = (object.spec?.cidrs ?? []).flatMap((cidr) => {
-    try {
-      return [new IpRange(cidr)];
-    } catch {
-      return []; // too large or too small to give addresses
-    }
-  });
-  known.set(object, ranges);
-  return ranges;
-}
+/** Objects of the cache never change. Ranges that are too large or too small to give addresses are left out. */
+const rangesOf = oncePer(({ spec }: ServiceCIDR) =>
+  (spec?.cidrs ?? []).flatMap((cidr) => attempt(() => new IpRange(cidr)) ?? []),
+);

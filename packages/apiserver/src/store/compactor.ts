@@ -15,7 +15,7 @@ export class Compactor {
   readonly #intervalMs: number;
   #timer: Timer | undefined;
   /** The key's version when this server last read it. */
-  #seen: { readonly modRevision: number } = { modRevision: 0 };
+  #seen: { modRevision: number } = { modRevision: 0 };
   /** The revision of the store one interval ago. */
   #past = 0;
 

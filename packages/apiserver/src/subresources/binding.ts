@@ -1,4 +1,13 @@
-import { type Binding, errors, type KubeObject, Pod, setCondition, successStatus } from '@kubelab/api';
+import {
+  type Binding,
+  errors,
+  type KubeObject,
+  notSupported,
+  Pod,
+  required,
+  setCondition,
+  successStatus,
+} from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import type { Outcome } from '../core/messages.ts';
 import { bodyAs, isDryRun } from '../registry/body.ts';
@@ -14,14 +23,7 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
   const name = call.resource.resource === 'pods' ? call.info.name : (binding.metadata?.name ?? '');
   const { kind, name: node } = binding.target ?? {};
   if ((kind && kind !== 'Node' && kind !== 'Minion') || !node) {
-    const field = !node
-      ? ({ type: 'FieldValueRequired', field: 'target.name' } as const)
-      : ({
-          type: 'FieldValueNotSupported',
-          field: 'target.kind',
-          badValue: kind,
-          detail: 'supported values: "Node", "<empty>"',
-        } as const);
+    const field = node ? notSupported('target.kind', kind, ['Node', '<empty>']) : required('target.name');
     throw errors.invalid({ group: '', kind: 'Binding' }, name, [field]);
   }
   const dryRun = isDryRun(call.query.getAll('dryRun'));
@@ -56,11 +58,9 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
 
 function checkBindable(pod: Pod, binding: Binding & KubeObject, node: string): void {
   const { name, uid, deletionTimestamp } = pod.metadata;
-  const target = { group: '', resource: 'pods/binding' };
+  const conflict = (why?: string) => errors.conflict({ group: '', resource: 'pods/binding' }, name, why);
   if (binding.metadata?.uid && binding.metadata.uid !== uid) {
-    throw errors.conflict(
-      target,
-      name,
+    throw conflict(
       `Precondition failed: UID in precondition: ${binding.metadata.uid}, UID in object meta: ${uid}`,
     );
   }
@@ -68,18 +68,14 @@ function checkBindable(pod: Pod, binding: Binding & KubeObject, node: string): v
     binding.metadata?.resourceVersion &&
     binding.metadata.resourceVersion !== pod.metadata.resourceVersion
   ) {
-    throw errors.conflict(target, name);
+    throw conflict();
   }
   if (deletionTimestamp !== undefined)
-    throw errors.conflict(target, name, `pod ${name} is being deleted, cannot be assigned to a host`);
+    throw conflict(`pod ${name} is being deleted, cannot be assigned to a host`);
   if (pod.spec.nodeName) {
-    throw errors.conflict(target, name, `pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
+    throw conflict(`pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
   }
   if ((pod.spec.schedulingGates ?? []).length > 0) {
-    throw errors.conflict(
-      target,
-      name,
-      `pod ${name} has non-empty .spec.schedulingGates, cannot be assigned to ${node}`,
-    );
+    throw conflict(`pod ${name} has non-empty .spec.schedulingGates, cannot be assigned to ${node}`);
   }
 }

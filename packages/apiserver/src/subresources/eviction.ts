@@ -16,6 +16,7 @@ import { checkDeletionOptions } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
 import { Admission } from '../admission/plugin.ts';
 import type { Outcome } from '../core/messages.ts';
+import { podOf } from '../kubelet/locate.ts';
 import { bodyAs, isDryRun } from '../registry/body.ts';
 import { type Call, keyOfCall } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
@@ -25,6 +26,7 @@ import type { Registry } from '../registry/registry.ts';
 
 const DISRUPTED_PODS_MAX = 2000;
 const RETRY_SECONDS = 10;
+const VIOLATION = "Cannot evict pod as it would violate the pod's disruption budget.";
 
 /** POST pods/x/eviction: a deletion that respects the pod's disruption budgets. */
 export async function evictPod(call: Call, registry: Registry, lookup: Lookup): Promise<Outcome> {
@@ -44,8 +46,7 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
   };
   await registry.admission.admit(attributes);
   await registry.admission.validate(attributes);
-  const pod = await lookup.fresh(Pod, `${namespace}/${name}`);
-  if (pod === undefined) throw errors.notFound(Pod, name);
+  const pod = await podOf(lookup, call.info);
   checkDeletionOptions(options);
   checkPreconditions(call, pod, options);
   if (!isExemptFromBudgets(pod)) {
@@ -151,14 +152,11 @@ async function spend(
     if (current === undefined) return { type: 'none' };
     const changed = current.copy() as PodDisruptionBudget;
     const { status } = changed;
-    const cause = { reason: 'DisruptionBudget' };
+    const tooMany = (message: string, retrySeconds?: number) =>
+      errors.tooManyRequests(VIOLATION, retrySeconds, [{ reason: 'DisruptionBudget', message }]);
     if (status === undefined || (status.observedGeneration ?? 0) < (changed.metadata.generation ?? 0)) {
       const message = `The disruption budget ${name} is still being processed by the server.`;
-      throw errors.tooManyRequests(
-        "Cannot evict pod as it would violate the pod's disruption budget.",
-        RETRY_SECONDS,
-        [{ ...cause, message }],
-      );
+      throw tooMany(message, RETRY_SECONDS);
     }
     const disrupted = status.disruptedPods ?? {};
     const left = status.disruptionsAllowed ?? 0;
@@ -169,11 +167,7 @@ async function spend(
         failed === undefined
           ? `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`
           : `The disruption budget ${name} allows no eviction, because its pods could not be counted: ${failed.message}`;
-      throw errors.tooManyRequests(
-        "Cannot evict pod as it would violate the pod's disruption budget.",
-        undefined,
-        [{ ...cause, message }],
-      );
+      throw tooMany(message);
     }
     if (Object.keys(disrupted).length > DISRUPTED_PODS_MAX) {
       throw errors.forbidden(

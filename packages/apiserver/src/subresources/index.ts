@@ -6,6 +6,7 @@ import { metricsHandlers } from '../metrics-api/handlers.ts';
 import { UsageReader } from '../metrics-api/usage.ts';
 import { type BackendDeps, backendOf } from '../proxy/backend.ts';
 import { forwardRequest } from '../proxy/forward.ts';
+import type { Call } from '../registry/call.ts';
 import { ANY_SCALE, type Handler, type Handlers } from '../registry/dispatch.ts';
 import type { Registry } from '../registry/registry.ts';
 import { bindPod } from './binding.ts';
@@ -26,12 +27,12 @@ const UPGRADED = ['exec', 'attach', 'portforward'];
 export function subresourceHandlers(deps: SubresourceDeps): Handlers {
   const { registry, lookup, kubelets, clock } = deps;
   const scale = {
-    get: (call: Parameters<Handler>[0]) => getScale(call, registry),
-    update: (call: Parameters<Handler>[0]) => putScale(call, registry),
-    patch: (call: Parameters<Handler>[0]) => patchScale(call, registry),
+    get: (call: Call) => getScale(call, registry),
+    update: (call: Call) => putScale(call, registry),
+    patch: (call: Call) => patchScale(call, registry),
   };
   const tokenDeps = { ...deps, admission: registry.admission };
-  const forward = async (call: Parameters<Handler>[0]) => {
+  const forward = async (call: Call) => {
     await admitConnection(call, registry.admission);
     return forwardRequest(call.request, await backendOf(call, deps));
   };

@@ -1,9 +1,15 @@
-import { errors, isStatus, type KubeObject, type Scale, semanticEqual } from '@kubelab/api';
+import {
+  Deployment,
+  errors,
+  invalid,
+  isStatus,
+  type KubeObject,
+  type Scale,
+  semanticEqual,
+} from '@kubelab/api';
 import {
   applyPatch,
   applyServerSide,
-  decodeAs,
-  findResource,
   invalidPatch,
   scalePrinter,
   type ScaleRules,
@@ -12,10 +18,11 @@ import {
 import type { CacheEntry } from '../cache/entry.ts';
 import type { Outcome } from '../core/messages.ts';
 import { applyOptions } from '../registry/apply.ts';
-import { checkUnknown, withMetadata, patchOfBody } from '../registry/body.ts';
+import { bodyAs, checkUnknown, withMetadata, patchOfBody } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
 import { checkPlace } from '../registry/create.ts';
 import { checkName } from '../registry/identity.ts';
+import { served } from '../registry/lookup.ts';
 import { getObject } from '../registry/read.ts';
 import type { Registry } from '../registry/registry.ts';
 import { replace } from '../registry/replace.ts';
@@ -35,13 +42,8 @@ export async function getScale(call: Call, { objects }: Registry): Promise<Outco
 }
 
 export async function putScale(call: Call, registry: Registry): Promise<Outcome> {
-  const decoded = decodeAs<Scale & KubeObject>(
-    'Scale',
-    await call.request.body(),
-    call.request.headers['content-type'],
-  );
-  checkUnknown(call, decoded);
-  return rescale(call, registry, () => decoded.object);
+  const scale = await bodyAs<Scale & KubeObject>(call, 'Scale');
+  return rescale(call, registry, () => scale);
 }
 
 export async function patchScale(call: Call, registry: Registry): Promise<Outcome> {
@@ -92,10 +94,8 @@ function withScaleAdmission(registry: Registry, resource: ServedResource): Regis
 
 function checkReplicas({ info }: Call, replicas: number): void {
   if (Number.isInteger(replicas) && replicas >= 0 && replicas <= REPLICAS_MAX) return;
-  const detail = 'must be greater than or equal to 0';
-  throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, info.name, [
-    { type: 'FieldValueInvalid', field: 'spec.replicas', badValue: replicas, detail },
-  ]);
+  const problem = invalid('spec.replicas', replicas, 'must be greater than or equal to 0');
+  throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, info.name, [problem]);
 }
 
 /** Writes the replicas of the new Scale to the object, as an update of its spec. */
@@ -148,10 +148,8 @@ function scaleOf(object: KubeObject, resource: ServedResource): Scale {
 
 /** Patches need the schema of their target, but Scale is not a resource itself. */
 function scaleResource(): ServedResource {
-  const deployments = findResource('apps', 'v1', 'deployments');
-  if (deployments === undefined) throw errors.internalError('no deployments are served');
   return {
-    ...deployments,
+    ...served(Deployment),
     group: 'autoscaling',
     version: 'v1',
     apiVersion: 'autoscaling/v1',

@@ -10,8 +10,9 @@ import {
   ServiceAccount,
   type TokenRequest,
 } from '@kubelab/api';
+import { tokenSeconds } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
-import { type Admission, type Attributes } from '../admission/plugin.ts';
+import type { Admission, Attributes } from '../admission/plugin.ts';
 import type { KubernetesClaims, Named, ServiceAccountTokens } from '../authn/service-account.ts';
 import type { Outcome } from '../core/messages.ts';
 import type { ApiServerFlags } from '../flags.ts';
@@ -21,8 +22,6 @@ import { attributesOf } from '../registry/create.ts';
 import type { Lookup } from '../registry/lookup.ts';
 
 const SECONDS_DEFAULT = 3600;
-const SECONDS_MIN = 600;
-const SECONDS_MAX = 2 ** 32;
 /** The value that kubelets request. It is unusual, so that other clients do not use it by chance. */
 const KUBELET_SECONDS = 3607;
 const EXTENDED_SECONDS = 365 * 24 * 3600;
@@ -46,7 +45,8 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   const audiences = asked.length === 0 ? [...deps.audiences] : asked;
   const spec = { ...request.spec, audiences };
   spec.expirationSeconds ??= SECONDS_DEFAULT;
-  checkSeconds(name, spec.expirationSeconds);
+  const problems = [...tokenSeconds('spec.expirationSeconds', spec.expirationSeconds)];
+  if (problems.length > 0) throw errors.invalid(KIND, name, problems);
   const attributes: Attributes = {
     ...attributesOf(call, 'CREATE', request, undefined),
     subresource: 'token',
@@ -103,18 +103,6 @@ function checkIdentity({ info }: Call, metadata: Partial<ObjectMeta> | undefined
     if (!value || value === info[field]) continue;
     const why = `must match the service account ${field} if specified`;
     throw errors.invalid(KIND, info.name, [invalid(`metadata.${field}`, value, why)]);
-  }
-}
-
-function checkSeconds(name: string, seconds: number): void {
-  const field = 'spec.expirationSeconds';
-  if (seconds < SECONDS_MIN) {
-    const why = 'may not specify a duration less than 10 minutes';
-    throw errors.invalid(KIND, name, [invalid(field, seconds, why)]);
-  }
-  if (seconds > SECONDS_MAX) {
-    const why = 'may not specify a duration larger than 2^32 seconds';
-    throw errors.invalid(KIND, name, [invalid(field, seconds, why)]);
   }
 }
 

@@ -2,6 +2,7 @@
 import {
   type FieldError,
   type FieldSelectorAttributes,
+  forbidden,
   invalid,
   type LabelSelectorAttributes,
   type ObjectMeta,
@@ -62,9 +63,7 @@ function* selectorProblems(
     if ((operator === 'In' || operator === 'NotIn') && values.length === 0)
       yield required(`${each}.values`, "must be specified when `operator` is 'In' or 'NotIn'");
     const takesNone = operator === 'Exists' || operator === 'DoesNotExist';
-    if (takesNone && values.length > 0) {
-      const detail = "may not be specified when `operator` is 'Exists' or 'DoesNotExist'";
-      yield { type: 'FieldValueForbidden', field: `${each}.values`, detail };
-    }
+    if (takesNone && values.length > 0)
+      yield forbidden(`${each}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
   }
 }

@@ -9,7 +9,7 @@ import {
 import type { Authenticator } from '../authn/authenticator.ts';
 import type { AccessRequest, UnionAuthorizer } from '../authz/authorizer.ts';
 import { fieldSelectorText, labelSelectorText } from '../authz/selectors.ts';
-import type { User } from '../core/user.ts';
+import { type User, userInfo } from '../core/user.ts';
 import type { Outcome } from '../core/messages.ts';
 import { objectOfBody } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
@@ -123,15 +123,6 @@ function requestOf(spec: SubjectAccessReviewSpec, user: User): AccessRequest {
     name: resource.name ?? '',
     selector: fieldSelectorText(resource.fieldSelector),
     labelSelector: labelSelectorText(resource.labelSelector),
-  };
-}
-
-function userInfo({ name, uid, groups, extra }: User): object {
-  return {
-    username: name,
-    ...(uid === undefined ? {} : { uid }),
-    groups: [...groups],
-    ...(extra === undefined || Object.keys(extra).length === 0 ? {} : { extra }),
   };
 }
 

@@ -4,9 +4,7 @@ import { defaultWebhook, webhookRules } from './webhooks.ts';
 
 export const validatingWebhookRules: KindRules<ValidatingWebhookConfiguration> = {
   ...webhookRules,
-  applyDefaults: defaultValidatingWebhooks,
+  applyDefaults: ({ webhooks = [] }) => {
+    for (const webhook of webhooks) defaultWebhook(webhook);
+  },
 };
-
-function defaultValidatingWebhooks(configuration: ValidatingWebhookConfiguration): void {
-  for (const webhook of configuration.webhooks ?? []) defaultWebhook(webhook);
-}

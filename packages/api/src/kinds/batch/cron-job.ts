@@ -1,4 +1,5 @@
-import { invalid, required } from '../../field-errors.ts';
+import { attempt } from '@kubelab/component-base';
+import { invalid, notSupported, required } from '../../field-errors.ts';
 import type { CronJob } from '../../generated/types.ts';
 import { CronError, parseCron } from '../../helpers/cron-schedule.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -8,6 +9,7 @@ import { ageOf } from '../shared/age.ts';
 import { type Errors, nonNegative, oneOf } from '../shared/checks.ts';
 import { boolText, containerCells, NONE, withNameAndAge } from '../shared/table.ts';
 import { hostnameWarnings, onNewSpec } from '../shared/warnings.ts';
+import { WIDE } from '../shared/workloads.ts';
 import { defaultJobSpec, jobWarnings } from './job/index.ts';
 import { validateJobSpec } from './job/validation.ts';
 
@@ -29,18 +31,7 @@ export const cronJobRules: KindRules<CronJob> = {
     ...jobWarnings(job.spec?.jobTemplate.spec, 'spec.jobTemplate.spec'),
   ]),
   printer: withNameAndAge(
-    [
-      'Name',
-      'Schedule',
-      'Timezone',
-      'Suspend:boolean',
-      'Active:integer',
-      'Last Schedule',
-      'Age',
-      '|Containers',
-      '|Images',
-      '|Selector',
-    ],
+    ['Name', 'Schedule', 'Timezone', 'Suspend:boolean', 'Active:integer', 'Last Schedule', 'Age', ...WIDE],
     ({ spec, status }, nowMs) => [
       spec.schedule,
       spec.timeZone ?? NONE,
@@ -78,14 +69,8 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
   yield* validateJobSpec(template, 'spec.jobTemplate.spec');
   if (template.selector !== undefined)
     yield invalid('spec.jobTemplate.spec.selector', template.selector, '`selector` will be auto-generated');
-  if (template.manualSelector === true) {
-    yield {
-      type: 'FieldValueNotSupported',
-      field: 'spec.jobTemplate.spec.manualSelector',
-      badValue: true,
-      detail: 'supported values: "nil", "false"',
-    };
-  }
+  if (template.manualSelector === true)
+    yield notSupported('spec.jobTemplate.spec.manualSelector', true, ['nil', 'false']);
 }
 
 /** Older versions accepted a time zone in the schedule, so one may stay where it is. */
@@ -130,13 +115,10 @@ const WORDS = /^(US|[A-Z][a-z]{3,})(\/[A-Z][a-z][\w-]*)*$/;
  */
 function isTimeZone(name: string): boolean {
   if (!/^[A-Z]/.test(name) || name.startsWith('SystemV/')) return false;
-  try {
-    const main = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;
-    if (main.toLowerCase() === name.toLowerCase()) return main === name;
-    return [WORDS, ...ABBREVIATED].some((form) => form.test(name));
-  } catch {
-    return false;
-  }
+  const main = attempt(() => new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone);
+  if (main === undefined) return false;
+  if (main.toLowerCase() === name.toLowerCase()) return main === name;
+  return [WORDS, ...ABBREVIATED].some((form) => form.test(name));
 }
 
 /** The reason why the schedule is invalid; undefined if it is valid. */

@@ -1,8 +1,8 @@
+import { attempt } from '@kubelab/component-base';
 import { invalid, tooLong } from '../../field-errors.ts';
 import type { ClusterTrustBundle } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
-import { attempt } from '../../x509/attempt.ts';
 import { certificateOfDer } from '../../x509/certificate.ts';
 import { type PemBlock, pemBlocks } from '../../x509/pem.ts';
 import { because, type Errors, immutable } from '../shared/checks.ts';

@@ -1,17 +1,10 @@
-import { required } from '../../field-errors.ts';
+import { notSupported, required } from '../../field-errors.ts';
 import type { Binding } from '../../generated/types.ts';
 import type { Errors } from '../shared/checks.ts';
 
 /** The body of POST `pods/{name}/binding`. */
 export function* validateBinding(binding: Binding): Errors {
   const { kind, name } = binding.target ?? {};
-  if (kind && kind !== 'Node') {
-    yield {
-      type: 'FieldValueNotSupported',
-      field: 'target.kind',
-      badValue: kind,
-      detail: 'supported values: "Node", "<empty>"',
-    };
-  }
+  if (kind && kind !== 'Node') yield notSupported('target.kind', kind, ['Node', '<empty>']);
   if (!name) yield required('target.name');
 }

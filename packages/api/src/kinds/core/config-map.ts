@@ -1,4 +1,5 @@
 import { forbidden, invalid, tooLong } from '../../field-errors.ts';
+import type { Secret } from '../../generated/kinds.ts';
 import type { ConfigMap } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -22,15 +23,9 @@ function defaultConfigMap(map: ConfigMap): void {
 }
 
 export const BYTES_MAX = 1024 * 1024;
-export const FROZEN = 'field is immutable when `immutable` is set';
 
 function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
-  if (old?.immutable === true) {
-    if (map.immutable !== true) yield forbidden('immutable', FROZEN);
-    for (const field of ['data', 'binaryData'] as const) {
-      if (!semanticEqual(map[field] ?? {}, old[field] ?? {})) yield forbidden(field, FROZEN);
-    }
-  }
+  yield* validateFrozen(map, old, ['data', 'binaryData']);
   let bytes = 0;
   for (const [key, value] of Object.entries(map.data ?? {})) {
     yield* because(`data[${key}]`, key, configMapKeyErrors(key));
@@ -43,4 +38,17 @@ function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
     bytes += Buffer.byteLength(value, 'base64');
   }
   if (bytes > BYTES_MAX) yield tooLong('', BYTES_MAX);
+}
+
+/** An object that is marked as immutable stays so, and keeps these fields. */
+export function* validateFrozen<T extends ConfigMap | Secret>(
+  object: T,
+  old: T | undefined,
+  fields: (keyof T & string)[],
+): Errors {
+  if (old?.immutable !== true) return;
+  const why = 'field is immutable when `immutable` is set';
+  if (object.immutable !== true) yield forbidden('immutable', why);
+  for (const field of fields)
+    if (!semanticEqual(object[field] ?? {}, old[field] ?? {})) yield forbidden(field, why);
 }

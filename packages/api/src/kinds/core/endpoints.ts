@@ -3,7 +3,6 @@ import type { EndpointAddress, Endpoints } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
 import { ipAddress, ipWarnings, reachableIp } from '../shared/addresses.ts';
-import { ageOf } from '../shared/age.ts';
 import {
   because,
   dnsLabel,
@@ -14,23 +13,20 @@ import {
   PROTOCOLS,
   qualifiedName,
 } from '../shared/checks.ts';
-import { columns, NONE, shortened } from '../shared/table.ts';
+import { NONE, shortened, withNameAndAge } from '../shared/table.ts';
 
 export const endpointsRules: KindRules<Endpoints> = {
   allowsCreateOnUpdate: true,
   applyDefaults: defaultEndpoints,
   validate: validateEndpoints,
   warnings: endpointsWarnings,
-  printer: {
-    columns: columns('Name', 'Endpoints', 'Age'),
-    cells: ({ metadata, subsets }, nowMs) => {
-      const all = (subsets ?? []).flatMap(({ addresses = [], ports = [] }) => {
-        if (ports.length === 0) return addresses.map(({ ip }) => ip);
-        return ports.flatMap(({ port }) => addresses.map(({ ip }) => `${bracketed(ip)}:${port}`));
-      });
-      return [metadata.name, shortened(all, NONE), ageOf(metadata.creationTimestamp, nowMs)];
-    },
-  },
+  printer: withNameAndAge(['Name', 'Endpoints', 'Age'], ({ subsets }) => {
+    const all = (subsets ?? []).flatMap(({ addresses = [], ports = [] }) => {
+      if (ports.length === 0) return addresses.map(({ ip }) => ip);
+      return ports.flatMap(({ port }) => addresses.map(({ ip }) => `${bracketed(ip)}:${port}`));
+    });
+    return [shortened(all, NONE)];
+  }),
 };
 
 function defaultEndpoints(endpoints: Endpoints): void {

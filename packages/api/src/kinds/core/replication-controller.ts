@@ -8,9 +8,8 @@ import { byPlainName } from '../shared/quota.ts';
 import { labelsText } from '../shared/table.ts';
 import { onNewSpec } from '../shared/warnings.ts';
 import {
-  COUNTS,
   namedWorkloadWarnings,
-  replicaCells,
+  replicaPrinter,
   scaleOfReplicas,
   validateLongRunningTemplate,
   validateReplicaSetStatus,
@@ -28,10 +27,7 @@ export const replicationControllerRules: KindRules<ReplicationController> = {
   scale: scaleOfReplicas(({ spec }) => ({ matchLabels: spec.selector ?? {} }), 'autoscaling'),
   fields: replicaFields,
   quota: byPlainName,
-  printer: {
-    columns: COUNTS,
-    cells: (controller, nowMs) => replicaCells(controller, labelsText(controller.spec.selector), nowMs),
-  },
+  printer: replicaPrinter(({ spec }) => labelsText(spec.selector)),
 };
 
 /** The oldest kind of workload. Its selector and labels default to those of the template. */

@@ -6,6 +6,7 @@ import {
   required,
   tooMany,
   unique,
+  validateEach,
   withPaths,
 } from '../../field-errors.ts';
 import type { Endpoint, EndpointHints, EndpointSlice } from '../../generated/types.ts';
@@ -13,7 +14,7 @@ import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors } from '../../names.ts';
-import { ipAddress, listedIpWarnings, reachableIp } from '../shared/addresses.ts';
+import { ipAddress, ipWarnings, reachableIp } from '../shared/addresses.ts';
 import {
   atMostItems,
   because,
@@ -182,5 +183,5 @@ function* sliceWarnings(
   if (addressType === 'FQDN' && old === undefined) yield 'spec.addressType: FQDN endpoints are deprecated';
   if (addressType !== 'IPv6') return;
   for (const [index, { addresses }] of (endpoints ?? []).entries())
-    yield* listedIpWarnings(addresses, `endpoints[${index}].addresses`);
+    yield* validateEach(addresses, `endpoints[${index}].addresses`, ipWarnings);
 }

@@ -17,9 +17,8 @@ import { ownValue } from '../../helpers/own-value.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
-import { ageOf } from '../shared/age.ts';
 import { dnsLabel, dnsSubdomain, type Errors, oneOf } from '../shared/checks.ts';
-import { columns, NONE } from '../shared/table.ts';
+import { NONE, withNameAndAge } from '../shared/table.ts';
 import { validateConditionTypes } from './conditions.ts';
 
 /** A flow schema says which requests belong to a priority level. */
@@ -31,25 +30,18 @@ export const flowSchemaRules: KindRules<FlowSchema> = {
   printer: {
     // As in upstream, the schema that is tried first comes first.
     order: (a, b) => (a.spec?.matchingPrecedence ?? 0) - (b.spec?.matchingPrecedence ?? 0),
-    columns: columns(
-      'Name',
-      'PriorityLevel',
-      'MatchingPrecedence',
-      'DistinguisherMethod',
-      'Age',
-      'MissingPL',
+    ...withNameAndAge<FlowSchema>(
+      ['Name', 'PriorityLevel', 'MatchingPrecedence', 'DistinguisherMethod', 'Age', 'MissingPL'],
+      ({ spec, status }) => {
+        const dangling = status?.conditions?.find(({ type }) => type === 'Dangling');
+        return [
+          spec?.priorityLevelConfiguration?.name ?? '',
+          spec?.matchingPrecedence ?? 0,
+          spec?.distinguisherMethod?.type ?? NONE,
+          dangling === undefined ? '?' : (dangling.status ?? ''),
+        ];
+      },
     ),
-    cells: ({ metadata, spec, status }, nowMs) => {
-      const dangling = status?.conditions?.find(({ type }) => type === 'Dangling');
-      return [
-        metadata.name,
-        spec?.priorityLevelConfiguration?.name ?? '',
-        spec?.matchingPrecedence ?? 0,
-        spec?.distinguisherMethod?.type ?? NONE,
-        ageOf(metadata.creationTimestamp, nowMs),
-        dangling === undefined ? '?' : (dangling.status ?? ''),
-      ];
-    },
   },
 };
 

@@ -140,9 +140,7 @@ function* validateIngressStatus({ status }: Ingress, old: Ingress): Errors {
   }
 }
 
-const INGRESS_CLASS = 'kubernetes.io/ingress.class';
-
 function* ingressWarnings({ metadata, spec }: Ingress): Iterable<string> {
-  if (metadata.annotations?.[INGRESS_CLASS] !== undefined && spec?.ingressClassName === undefined)
-    yield `annotation "${INGRESS_CLASS}" is deprecated, please use 'spec.ingressClassName' instead`;
+  if (metadata.annotations?.[OLD_CLASS] !== undefined && spec?.ingressClassName === undefined)
+    yield `annotation "${OLD_CLASS}" is deprecated, please use 'spec.ingressClassName' instead`;
 }

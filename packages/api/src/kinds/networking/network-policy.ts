@@ -1,4 +1,4 @@
-import { type IpNetwork, parseNetwork } from '@kubelab/component-base/ip';
+import { type IpNetwork, isInNetwork, parseNetwork } from '@kubelab/component-base/ip';
 import { forbidden, invalid, required, validateEach, withPaths } from '../../field-errors.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -32,12 +32,10 @@ function defaultNetworkPolicy(policy: NetworkPolicy): void {
 function* validateNetworkPolicy({ spec }: NetworkPolicy): Errors {
   if (spec === undefined) return;
   yield* validateLabelSelector(spec.podSelector, 'spec.podSelector');
-  for (const [index, { ports, from }] of (spec.ingress ?? []).entries()) {
-    yield* validatePolicyRule(ports ?? [], from ?? [], 'from', `spec.ingress[${index}]`);
-  }
-  for (const [index, { ports, to }] of (spec.egress ?? []).entries()) {
-    yield* validatePolicyRule(ports ?? [], to ?? [], 'to', `spec.egress[${index}]`);
-  }
+  for (const [{ ports, from }, at] of withPaths(spec.ingress, 'spec.ingress'))
+    yield* validatePolicyRule(ports ?? [], from ?? [], 'from', at);
+  for (const [{ ports, to }, at] of withPaths(spec.egress, 'spec.egress'))
+    yield* validatePolicyRule(ports ?? [], to ?? [], 'to', at);
   const types = spec.policyTypes ?? [];
   if (types.length > 2) yield invalid('spec.policyTypes', types, 'may not specify more than two policyTypes');
   else
@@ -68,9 +66,8 @@ function* validatePolicyRule(
 
 function* validatePeer(peer: NetworkPolicyPeer, path: string): Errors {
   const { podSelector, namespaceSelector, ipBlock } = peer;
-  if (podSelector !== undefined) yield* validateLabelSelector(podSelector, `${path}.podSelector`);
-  if (namespaceSelector !== undefined)
-    yield* validateLabelSelector(namespaceSelector, `${path}.namespaceSelector`);
+  yield* validateLabelSelector(podSelector, `${path}.podSelector`);
+  yield* validateLabelSelector(namespaceSelector, `${path}.namespaceSelector`);
   if (ipBlock !== undefined) {
     yield* validateBlock(ipBlock, `${path}.ipBlock`);
     if (podSelector !== undefined || namespaceSelector !== undefined)
@@ -96,9 +93,7 @@ function* validateBlock({ cidr: range, except = [] }: IPBlock, path: string): Er
 }
 
 function isInside(part: IpNetwork, whole: IpNetwork): boolean {
-  const hostBits = BigInt((whole.family === 'IPv4' ? 32 : 128) - whole.prefixBits);
-  const isSmaller = part.family === whole.family && part.prefixBits > whole.prefixBits;
-  return isSmaller && part.first >> hostBits === whole.first >> hostBits;
+  return part.prefixBits > whole.prefixBits && isInNetwork(whole, { family: part.family, value: part.first });
 }
 
 function* policyWarnings({ spec }: NetworkPolicy): Iterable<string> {

@@ -1,4 +1,4 @@
-import { invalid, required } from '../../field-errors.ts';
+import { invalid, required, validateEach } from '../../field-errors.ts';
 import type { PolicyRule, Role } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
@@ -7,13 +7,8 @@ import type { Errors } from '../shared/checks.ts';
 export const roleRules: KindRules<Role> = {
   allowsCreateOnUpdate: true,
   nameErrors: pathSegmentErrors,
-  validate: validateRole,
+  validate: ({ rules }) => validateEach(rules, 'rules', (rule, at) => validateRule(rule, true, at)),
 };
-
-function* validateRole(role: Role): Errors {
-  for (const [index, rule] of (role.rules ?? []).entries())
-    yield* validateRule(rule, true, `rules[${index}]`);
-}
 
 /** A rule refers either to resources or to paths, never to both. */
 export function* validateRule(rule: PolicyRule, isNamespaced: boolean, path: string): Errors {

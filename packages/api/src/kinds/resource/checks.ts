@@ -12,12 +12,10 @@ import {
   atMostBytes,
   because,
   dnsLabel,
-  dnsSubdomain,
   type Errors,
   oneOf,
   optionalOneOf,
   qualifiedName,
-  requiredAs,
 } from '../shared/checks.ts';
 import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
@@ -41,10 +39,6 @@ export function* poolName(name: string | undefined, path: string): Errors {
   }
   if (name.length > SUBDOMAIN_CHARACTERS_MAX) yield tooLong(path, SUBDOMAIN_CHARACTERS_MAX);
   for (const part of name.split('/')) yield* because(path, part, dns1123SubdomainErrors(part));
-}
-
-export function* deviceClassName(name: string | undefined, path: string): Errors {
-  yield* requiredAs(dnsSubdomain, path, name);
 }
 
 /** `model` or `gpu.example.com/model`. */

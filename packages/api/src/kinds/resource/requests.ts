@@ -9,7 +9,7 @@ import type {
   ExactDeviceRequest,
 } from '../../generated/types.ts';
 import type { ValidationOptions } from '../../kind-rules.ts';
-import { aboveZero, dnsLabel, type Errors, oneOf } from '../shared/checks.ts';
+import { aboveZero, dnsLabel, dnsSubdomain, type Errors, oneOf, requiredAs } from '../shared/checks.ts';
 import * as check from './checks.ts';
 
 export function defaultDeviceClaim(claim: DeviceClaim | undefined): void {
@@ -76,7 +76,7 @@ function* validateExactRequest(
   options: ValidationOptions,
 ): Errors {
   const { allocationMode: mode, count = 0 } = request;
-  yield* check.deviceClassName(request.deviceClassName, `${path}.deviceClassName`);
+  yield* requiredAs(dnsSubdomain, `${path}.deviceClassName`, request.deviceClassName);
   yield* validateSelectors(request.selectors, `${path}.selectors`, options);
   if (mode === 'All') {
     if (count !== 0)

@@ -3,8 +3,15 @@
  * `010.0.0.1` and `::ffff:10.0.0.1` are refused. Other forms than the canonical one are accepted, with a warning.
  */
 import { isIP } from 'node:net';
-import { formatIp, formatNetwork, type IpNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
-import { invalid, validateEach } from '../../field-errors.ts';
+import {
+  formatIp,
+  formatNetwork,
+  type IpNetwork,
+  isInNetwork,
+  parseIp,
+  parseNetwork,
+} from '@kubelab/component-base/ip';
+import { invalid } from '../../field-errors.ts';
 import { type Errors, NONE } from './checks.ts';
 
 const IP_EXAMPLE = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
@@ -60,13 +67,8 @@ export function* reachableIp(field: string, text: string): Errors {
     return;
   }
   if (ip.value === 0n) yield invalid(field, text, `may not be unspecified (${text})`);
-  for (const { ranges, why } of SPECIAL_RANGES) {
-    const isIn = ranges.some(({ family, first, prefixBits }) => {
-      const hostBits = BigInt((family === 'IPv4' ? 32 : 128) - prefixBits);
-      return family === ip.family && ip.value >> hostBits === first >> hostBits;
-    });
-    if (isIn) yield invalid(field, text, why);
-  }
+  for (const { ranges, why } of SPECIAL_RANGES)
+    if (ranges.some((range) => isInNetwork(range, ip))) yield invalid(field, text, why);
 }
 
 /** `known` as for `ipAddress`. */
@@ -120,8 +122,4 @@ export function* cidrWarnings(text: string, path: string): Iterable<string> {
 function* notCanonical(what: string, text: string, canonical: string, path: string): Iterable<string> {
   if (text !== canonical)
     yield `${path}: ${what} "${text}" should be in RFC 5952 canonical format ("${canonical}")`;
-}
-
-export function* listedIpWarnings(list: readonly string[] | undefined, path: string): Iterable<string> {
-  yield* validateEach(list, path, ipWarnings);
 }

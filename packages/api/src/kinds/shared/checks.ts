@@ -89,9 +89,7 @@ export function qualifiedName(field: string, value: string | undefined): Errors 
 
 /** A port as a number or a name. */
 export function portNumberOrName(field: string, port: number | string | undefined): Errors {
-  return typeof port === 'string'
-    ? because(field, port, portNameErrors(port))
-    : because(field, port ?? 0, portNumberErrors(port ?? 0));
+  return typeof port === 'string' ? because(field, port, portNameErrors(port)) : portNumber(field, port);
 }
 
 export function portNumber(field: string, port: number | undefined): Errors {

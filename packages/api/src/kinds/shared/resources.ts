@@ -225,8 +225,6 @@ function roundedToMillis(text: string | number): string {
   return formatQuantity({ nanos: nanos - rest + (rest > 0n ? NANOS_PER_MILLI : 0n), format });
 }
 
-const NANOS = 1_000_000_000n;
-
 export function* fractionWarnings(
   amounts: Readonly<Record<string, unknown>> | undefined,
   names: readonly string[],
@@ -234,7 +232,7 @@ export function* fractionWarnings(
 ): Iterable<string> {
   for (const name of names) {
     const value = amounts?.[name];
-    if (!isQuantity(value) || parseQuantity(value).nanos % NANOS === 0n) continue;
+    if (!isQuantity(value) || parseQuantity(value).nanos % NANOS_PER_UNIT === 0n) continue;
     yield `${path}[${name}]: fractional byte value ${JSON.stringify(String(value))} is invalid, must be an integer`;
   }
 }

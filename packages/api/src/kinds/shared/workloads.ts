@@ -12,12 +12,11 @@ import type {
 import type { ScaleRules } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 import { formatLabelSelector, labelSelectorMatcher } from '../../selectors/labels.ts';
-import { ageOf } from './age.ts';
 import { type Errors, nonNegative } from './checks.ts';
 import { isEmptySelector, validateLabelSelector } from './labels.ts';
 import { validatePodTemplateSpec } from './pod-template/spec.ts';
 import { podWarnings } from './pod-template/warnings.ts';
-import { columns, containerCells, type TablePrinter, withNameAndAge } from './table.ts';
+import { containerCells, type TablePrinter, withNameAndAge } from './table.ts';
 import { hostnameWarnings } from './warnings.ts';
 
 export interface TemplateOwner {
@@ -177,22 +176,17 @@ export function* namedWorkloadWarnings(workload: Workload, isNew: boolean): Iter
 
 export const WIDE = ['|Containers', '|Images', '|Selector'];
 
-export const COUNTS = columns('Name', 'Desired:integer', 'Current:integer', 'Ready:integer', 'Age', ...WIDE);
-
-export function replicaCells(
-  { metadata, spec, status }: ReplicaSet | ReplicationController,
-  selector: string,
-  nowMs: number,
-) {
-  return [
-    metadata.name,
-    spec.replicas ?? 0,
-    status?.replicas ?? 0,
-    status?.readyReplicas ?? 0,
-    ageOf(metadata.creationTimestamp, nowMs),
-    ...containerCells(spec.template?.spec),
-    selector,
-  ];
+export function replicaPrinter<T extends ReplicaSet | ReplicationController>(
+  selectorText: (object: T) => string,
+): TablePrinter<T> {
+  return withNameAndAge(
+    ['Name', 'Desired:integer', 'Current:integer', 'Ready:integer', 'Age', ...WIDE],
+    (object) => {
+      const { spec, status } = object;
+      const counts = [spec.replicas ?? 0, status?.replicas ?? 0, status?.readyReplicas ?? 0];
+      return [...counts, ...containerCells(spec.template?.spec), selectorText(object)];
+    },
+  );
 }
 
 /** `kubectl get deployment web --subresource=scale`. */

@@ -1,4 +1,4 @@
-import type { FieldError } from '@kubelab/api';
+import { type FieldError, invalid } from '@kubelab/api';
 
 /** From the least to the most strict. */
 const LEVELS = ['privileged', 'baseline', 'restricted'] as const;
@@ -60,26 +60,21 @@ export function policyOf(
     const levelText = labels?.[LABEL_PREFIX + mode] ?? defaults[LABEL_PREFIX + mode];
     if (levelText !== undefined) {
       const known = LEVELS.find((candidate) => candidate === levelText);
-      if (known === undefined) invalid(mode, levelText, `must be one of ${LEVELS.join(', ')}`);
+      if (known === undefined) refuse(mode, levelText, `must be one of ${LEVELS.join(', ')}`);
       level = known ?? levelWhenWrong;
     }
     const versionLabel = `${LABEL_PREFIX}${mode}-version`;
     const versionText = labels?.[versionLabel] ?? defaults[versionLabel];
     if (versionText !== undefined && versionText !== 'latest') {
       const match = /^v1\.(0|[1-9]\d{0,4})$/.exec(versionText);
-      if (match === null) invalid(`${mode}-version`, versionText, 'must be "latest" or "v1.x"');
+      if (match === null) refuse(`${mode}-version`, versionText, 'must be "latest" or "v1.x"');
       else minor = Number(match[1]);
     }
     return { level, minor };
   }
 
-  function invalid(label: string, badValue: string, detail: string): void {
-    errors.push({
-      type: 'FieldValueInvalid',
-      field: `metadata.labels[${LABEL_PREFIX}${label}]`,
-      badValue,
-      detail,
-    });
+  function refuse(label: string, badValue: string, detail: string): void {
+    errors.push(invalid(`metadata.labels[${LABEL_PREFIX}${label}]`, badValue, detail));
   }
 }
 

@@ -1,6 +1,7 @@
 import type { MutatingAdmissionPolicy, ValidatingAdmissionPolicy } from '@kubelab/api';
 import { type CelType, DYN, type Environment, type Program, STRING, structOf } from '@kubelab/cel';
-import { type CompiledVariables, environmentOf } from '../expressions.ts';
+import { oncePer } from '@kubelab/component-base';
+import { compileAll, type CompiledVariables, environmentOf } from '../expressions.ts';
 
 /** A compiled policy. */
 export interface CompiledValidation {
@@ -16,55 +17,42 @@ export interface CompiledMutation {
   readonly mutations: readonly { readonly patchType: string; readonly program: Program }[];
 }
 
-const validations = new WeakMap<ValidatingAdmissionPolicy, CompiledValidation>();
-const mutations = new WeakMap<MutatingAdmissionPolicy, CompiledMutation>();
-
 /** Called once for each version of a policy. Throws CompileError. */
-export function compiledValidation(policy: ValidatingAdmissionPolicy): CompiledValidation {
-  let compiled = validations.get(policy);
-  if (compiled === undefined) {
-    const { spec } = policy;
-    const scope = { hasParams: spec?.paramKind !== undefined, variables: spec?.variables ?? [] };
-    const environment = environmentOf(scope);
-    // Expressions for messages and annotations cannot ask the authorizer.
-    const quiet = environmentOf({ ...scope, hasAuthorizer: true });
-    compiled = {
-      ...common(environment, scope.hasParams, policy),
-      validations: (spec?.validations ?? []).map(({ expression, messageExpression }) => ({
-        program: environment.compile(expression),
-        message: messageExpression ? quiet.compile(messageExpression) : undefined,
-      })),
-      annotations: (spec?.auditAnnotations ?? []).map(({ key, valueExpression }) => ({
-        key,
-        program: quiet.compile(valueExpression),
-      })),
-    };
-    validations.set(policy, compiled);
-  }
-  return compiled;
-}
+export const compiledValidation = oncePer((policy: ValidatingAdmissionPolicy): CompiledValidation => {
+  const { spec } = policy;
+  const scope = { hasParams: spec?.paramKind !== undefined, variables: spec?.variables ?? [] };
+  const environment = environmentOf(scope);
+  // Expressions for messages and annotations cannot ask the authorizer.
+  const quiet = environmentOf({ ...scope, hasAuthorizer: true });
+  return {
+    ...common(environment, scope.hasParams, policy),
+    validations: (spec?.validations ?? []).map(({ expression, messageExpression }) => ({
+      program: environment.compile(expression),
+      message: messageExpression ? quiet.compile(messageExpression) : undefined,
+    })),
+    annotations: (spec?.auditAnnotations ?? []).map(({ key, valueExpression }) => ({
+      key,
+      program: quiet.compile(valueExpression),
+    })),
+  };
+});
 
-export function compiledMutation(policy: MutatingAdmissionPolicy): CompiledMutation {
-  let compiled = mutations.get(policy);
-  if (compiled === undefined) {
-    const { spec } = policy;
-    const hasParams = spec?.paramKind !== undefined;
-    const environment = environmentOf({
-      hasParams,
-      variables: spec?.variables ?? [],
-      structType: mutationType,
-    });
-    compiled = {
-      ...common(environment, hasParams, policy),
-      mutations: (spec?.mutations ?? []).map(({ patchType, applyConfiguration, jsonPatch }) => ({
-        patchType,
-        program: environment.compile((applyConfiguration ?? jsonPatch)?.expression ?? ''),
-      })),
-    };
-    mutations.set(policy, compiled);
-  }
-  return compiled;
-}
+export const compiledMutation = oncePer((policy: MutatingAdmissionPolicy): CompiledMutation => {
+  const { spec } = policy;
+  const hasParams = spec?.paramKind !== undefined;
+  const environment = environmentOf({
+    hasParams,
+    variables: spec?.variables ?? [],
+    structType: mutationType,
+  });
+  return {
+    ...common(environment, hasParams, policy),
+    mutations: (spec?.mutations ?? []).map(({ patchType, applyConfiguration, jsonPatch }) => ({
+      patchType,
+      program: environment.compile((applyConfiguration ?? jsonPatch)?.expression ?? ''),
+    })),
+  };
+});
 
 function common(
   environment: Environment,
@@ -73,14 +61,8 @@ function common(
 ): Pick<CompiledValidation, 'conditions' | 'variables'> {
   const matching = environmentOf({ hasParams });
   return {
-    conditions: (spec?.matchConditions ?? []).map(({ name, expression }) => ({
-      name,
-      program: matching.compile(expression),
-    })),
-    variables: (spec?.variables ?? []).map(({ name, expression }) => ({
-      name,
-      program: environment.compile(expression),
-    })),
+    conditions: compileAll(matching, spec?.matchConditions),
+    variables: compileAll(environment, spec?.variables),
   };
 }
 

@@ -4,7 +4,6 @@ import {
   type MutatingAdmissionPolicy,
   type MutatingAdmissionPolicyBinding,
   type MutatingWebhookConfiguration,
-  qualifiedResource,
   semanticEqual,
   type ValidatingAdmissionPolicy,
   type ValidatingAdmissionPolicyBinding,
@@ -30,9 +29,9 @@ export const admissionConfiguration: AdmissionPlugin = {
     if (resource.group !== 'admissionregistration.k8s.io' || object === undefined || subresource !== '')
       return;
     if (operation !== 'CREATE' && operation !== 'UPDATE') return;
-    const found = problemsOf(qualifiedResource(resource), object);
+    const found = problemsOf(resource.resource, object);
     // Stored objects with errors stay valid, so that other parts of them can still be changed.
-    const isKept = old !== undefined && semanticEqual(problemsOf(qualifiedResource(resource), old), found);
+    const isKept = old !== undefined && semanticEqual(problemsOf(resource.resource, old), found);
     if (found.length > 0 && !isKept) throw errors.invalid(resource, shownName(attributes), found);
     if (resource.resource !== 'validatingadmissionpolicies') return;
     const policy = object as ValidatingAdmissionPolicy;
@@ -47,16 +46,16 @@ export const admissionConfiguration: AdmissionPlugin = {
 
 function problemsOf(resource: string, object: object): FieldError[] {
   switch (resource) {
-    case 'mutatingwebhookconfigurations.admissionregistration.k8s.io':
-    case 'validatingwebhookconfigurations.admissionregistration.k8s.io':
+    case 'mutatingwebhookconfigurations':
+    case 'validatingwebhookconfigurations':
       return [...webhookErrors((object as MutatingWebhookConfiguration).webhooks ?? [])];
-    case 'validatingadmissionpolicies.admissionregistration.k8s.io':
+    case 'validatingadmissionpolicies':
       return [...validatingPolicyErrors(object as ValidatingAdmissionPolicy)];
-    case 'mutatingadmissionpolicies.admissionregistration.k8s.io':
+    case 'mutatingadmissionpolicies':
       return [...mutatingPolicyErrors(object as MutatingAdmissionPolicy)];
-    case 'validatingadmissionpolicybindings.admissionregistration.k8s.io':
+    case 'validatingadmissionpolicybindings':
       return [...validatingBindingErrors(object as ValidatingAdmissionPolicyBinding)];
-    case 'mutatingadmissionpolicybindings.admissionregistration.k8s.io':
+    case 'mutatingadmissionpolicybindings':
       return [...mutatingBindingErrors(object as MutatingAdmissionPolicyBinding)];
     default:
       return [];

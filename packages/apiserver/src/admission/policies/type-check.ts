@@ -1,4 +1,9 @@
-import { type ExpressionWarning, qualifiedResource, type ValidatingAdmissionPolicy } from '@kubelab/api';
+import {
+  type ExpressionWarning,
+  qualifiedResource,
+  type RuleWithOperations,
+  type ValidatingAdmissionPolicy,
+} from '@kubelab/api';
 import { definitionOf, type Field, resources, type ServedResource } from '@kubelab/api/server';
 import {
   BOOL,
@@ -55,13 +60,7 @@ function problemOf(scope: ExpressionScope, source: string): string | undefined {
   }
 }
 
-interface Rule {
-  readonly apiGroups?: readonly string[] | undefined;
-  readonly apiVersions?: readonly string[] | undefined;
-  readonly resources?: readonly string[] | undefined;
-}
-
-function kindsOf(rules: readonly Rule[]): ServedResource[] {
+function kindsOf(rules: readonly RuleWithOperations[]): ServedResource[] {
   const found = rules.flatMap(({ apiGroups = [], apiVersions = [], resources: names = [] }) =>
     [apiGroups, apiVersions, names].some((list) => list.some((word) => word.includes('*')))
       ? []

@@ -6,7 +6,6 @@ import {
   type MatchCondition,
   type MatchResources,
   type NamedRuleWithOperations,
-  notSupported,
   pathSegmentErrors,
   qualifiedNameErrors,
   required,
@@ -14,7 +13,7 @@ import {
   tooMany,
   validateEach,
 } from '@kubelab/api';
-import { validateLabelSelector } from '@kubelab/api/server';
+import { optionalOneOf, validateLabelSelector } from '@kubelab/api/server';
 import type { CelType, Environment } from '@kubelab/cel';
 import { compileProblem } from '../expressions.ts';
 
@@ -22,15 +21,6 @@ const CONDITIONS_MAX = 64;
 const OPERATIONS = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 const SCOPES = ['*', 'Cluster', 'Namespaced'];
 const MATCH_POLICIES = ['Equivalent', 'Exact'];
-
-/** A value of a fixed list. Nothing is reported for a missing one, which has a default. */
-export function* choiceErrors(
-  value: string | undefined,
-  field: string,
-  choices: readonly string[],
-): Generator<FieldError> {
-  if (value !== undefined && !choices.includes(value)) yield notSupported(field, value, choices);
-}
 
 export function* ruleErrors(
   { operations = [], apiGroups = [], apiVersions = [], resources = [], scope }: RuleWithOperations,
@@ -43,13 +33,13 @@ export function* ruleErrors(
   };
   yield* several('operations', operations, 'operations');
   for (const [i, operation] of operations.entries())
-    yield* choiceErrors(operation, `${at}.operations[${i}]`, OPERATIONS);
+    yield* optionalOneOf(`${at}.operations[${i}]`, operation, OPERATIONS);
   yield* several('apiGroups', apiGroups, 'API groups');
   yield* several('apiVersions', apiVersions, 'API versions');
   for (const [i, version] of apiVersions.entries())
     if (version === '') yield required(`${at}.apiVersions[${i}]`);
   yield* resourceErrors(resources, `${at}.resources`);
-  yield* choiceErrors(scope, `${at}.scope`, SCOPES);
+  yield* optionalOneOf(`${at}.scope`, scope, SCOPES);
 }
 
 function* resourceErrors(resources: readonly string[], at: string): Generator<FieldError> {
@@ -76,7 +66,7 @@ function* resourceErrors(resources: readonly string[], at: string): Generator<Fi
 
 export function* matchErrors(match: MatchResources | undefined, at: string): Generator<FieldError> {
   if (match === undefined) return;
-  yield* choiceErrors(match.matchPolicy, `${at}.matchPolicy`, MATCH_POLICIES);
+  yield* optionalOneOf(`${at}.matchPolicy`, match.matchPolicy, MATCH_POLICIES);
   yield* selectorErrors(match, at);
   for (const field of ['resourceRules', 'excludeResourceRules'] as const)
     yield* validateEach(match[field], `${at}.${field}`, namedRuleErrors);

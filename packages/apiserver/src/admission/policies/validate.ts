@@ -17,11 +17,11 @@ import {
   type ValidatingAdmissionPolicyBinding,
   withPaths,
 } from '@kubelab/api';
-import { because, type Errors, oneOf, validateLabelSelector } from '@kubelab/api/server';
+import { because, type Errors, oneOf, optionalOneOf, validateLabelSelector } from '@kubelab/api/server';
 import type { CelType, Environment } from '@kubelab/cel';
 import { environmentOf, type NamedExpression } from '../expressions.ts';
 import { mutationType } from './compile.ts';
-import { choiceErrors, conditionErrors, expressionErrors, matchErrors } from './validate-matching.ts';
+import { conditionErrors, expressionErrors, matchErrors } from './validate-matching.ts';
 
 const AUDIT_ANNOTATIONS_MAX = 20;
 const VALUE_EXPRESSION_BYTES_MAX = 5 * 1024;
@@ -38,7 +38,7 @@ type Spec = NonNullable<ValidatingAdmissionPolicy['spec'] | MutatingAdmissionPol
 /** What both kinds of policies have. */
 function* commonErrors(spec: Spec): Errors {
   const { failurePolicy, paramKind, matchConstraints, matchConditions } = spec;
-  yield* choiceErrors(failurePolicy, 'spec.failurePolicy', ['Fail', 'Ignore']);
+  yield* optionalOneOf('spec.failurePolicy', failurePolicy, ['Fail', 'Ignore']);
   if (paramKind !== undefined) yield* paramKindErrors(paramKind, 'spec.paramKind');
   if (matchConstraints === undefined) yield required('spec.matchConstraints');
   else {
@@ -95,7 +95,7 @@ export function* validatingPolicyErrors({ metadata, spec }: ValidatingAdmissionP
       yield invalid(`${at}.message`, message, 'message must be non-empty if specified');
     else if (/[\n\r]/.test(message.trim()))
       yield invalid(`${at}.message`, message, 'message must not contain line breaks');
-    yield* choiceErrors(reason, `${at}.reason`, REASONS);
+    yield* optionalOneOf(`${at}.reason`, reason, REASONS);
   }
   if (auditAnnotations.length > AUDIT_ANNOTATIONS_MAX) {
     const detail = `must not have more than ${AUDIT_ANNOTATIONS_MAX} auditAnnotations`;
@@ -147,7 +147,7 @@ export function* mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): Errors
 function* operationErrors(match: Spec['matchConstraints'], at: string): Errors {
   for (const { operations = [] } of match?.resourceRules ?? [])
     for (const operation of operations)
-      yield* choiceErrors(operation, `${at}.resourceRules.operations`, MUTATING_OPERATIONS);
+      yield* optionalOneOf(`${at}.resourceRules.operations`, operation, MUTATING_OPERATIONS);
 }
 
 /** Variables with errors are left out of the environment, so that one mistake is reported once. */
@@ -180,7 +180,7 @@ export function* validatingBindingErrors(binding: ValidatingAdmissionPolicyBindi
   const actions = binding.spec.validationActions ?? [];
   const field = 'spec.validationActions';
   for (const [i, action] of actions.entries()) {
-    yield* choiceErrors(action, `${field}[${i}]`, ['Audit', 'Deny', 'Warn']);
+    yield* optionalOneOf(`${field}[${i}]`, action, ['Audit', 'Deny', 'Warn']);
     if (actions.indexOf(action) < i) yield duplicate(`${field}[${i}]`, action);
   }
   if (actions.includes('Deny') && actions.includes('Warn'))

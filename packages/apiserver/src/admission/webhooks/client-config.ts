@@ -11,7 +11,7 @@ import {
 import { errorMessage } from '@kubelab/component-base';
 
 const FORM = '; desired format: https://host[/path]';
-const SERVICE_PORT_DEFAULT = 443;
+export const SERVICE_PORT_DEFAULT = 443;
 
 export function* clientConfigErrors(
   { url, service }: WebhookClientConfig,

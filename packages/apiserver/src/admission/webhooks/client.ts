@@ -2,12 +2,12 @@ import { type Agent, request as httpsRequest } from 'node:https';
 import type { WebhookClientConfig } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
+import { SERVICE_PORT_DEFAULT } from './client-config.ts';
 import { responseError } from './response-error.ts';
 import { type DialService, ServiceAgent, TrustingAgent } from '../../services/service-agent.ts';
 
 const ANSWER_BYTES_MAX = 3 * 1024 * 1024;
 const AGENTS_MAX = 200;
-const SERVICE_PORT_DEFAULT = 443;
 
 interface Answer {
   readonly code: number;

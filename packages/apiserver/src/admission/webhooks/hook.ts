@@ -1,12 +1,11 @@
 import type { MutatingWebhook, ValidatingWebhook } from '@kubelab/api';
-import type { Program } from '@kubelab/cel';
-import { environmentOf, conditionsHold, ExpressionInput } from '../expressions.ts';
+import { compileAll, environmentOf, conditionsHold, ExpressionInput } from '../expressions.ts';
 import { viewAs } from '../equivalents.ts';
 import { matchedAs, type MatchingDeps, namespaceOf } from '../matching.ts';
 import { type Attributes, refused } from '../plugin.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
 import type { Authorizer } from '../../authz/authorizer.ts';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, oncePer } from '@kubelab/component-base';
 
 export type AnyWebhook = (MutatingWebhook | ValidatingWebhook) &
   Partial<Pick<MutatingWebhook, 'reinvocationPolicy'>>;
@@ -31,7 +30,7 @@ export function hooksOf(configurations: readonly Configuration[]): Hook[] {
     );
 }
 
-const compiled = new WeakMap<AnyWebhook, { name: string; program: Program }[]>();
+const conditionsOf = oncePer((webhook: AnyWebhook) => compileAll(environmentOf({}), webhook.matchConditions));
 
 /**
  * The write in the version that this webhook's rules name; undefined if the webhook is not called for it.
@@ -53,16 +52,7 @@ export async function wantsToSee(
   if (matchConditions.length === 0) return view;
   const input = new ExpressionInput(view, deps.authorizer, await namespaceOf(attributes, deps.lookup));
   try {
-    let conditions = compiled.get(webhook);
-    if (conditions === undefined) {
-      const environment = environmentOf({});
-      conditions = matchConditions.map(({ name, expression }) => ({
-        name,
-        program: environment.compile(expression),
-      }));
-      compiled.set(webhook, conditions);
-    }
-    if (await conditionsHold(conditions, input, input.variables())) return view;
+    if (await conditionsHold(conditionsOf(webhook), input, input.variables())) return view;
     deps.admissionMetrics.conditions('exclusions', webhook.name, deps.type, attributes);
     return undefined;
   } catch (error) {

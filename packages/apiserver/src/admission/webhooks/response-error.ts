@@ -1,3 +1,5 @@
+import { attempt } from '@kubelab/component-base';
+
 /** A webhook's answer with a code that is not a success. `code` is the webhook's, for the metrics. */
 export class ResponseError extends Error {
   readonly code: number;
@@ -39,10 +41,6 @@ function messageFor(code: number, said: string): string {
 
 function messageOfStatus(body: string): string | undefined {
   if (!body.startsWith('{')) return undefined;
-  try {
-    const { kind, status, message } = JSON.parse(body) as Record<string, unknown>;
-    return kind === 'Status' && status === 'Failure' && typeof message === 'string' ? message : undefined;
-  } catch {
-    return undefined;
-  }
+  const { kind, status, message } = attempt(() => JSON.parse(body) as Record<string, unknown>) ?? {};
+  return kind === 'Status' && status === 'Failure' && typeof message === 'string' ? message : undefined;
 }

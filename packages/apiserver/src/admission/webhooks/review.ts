@@ -4,7 +4,7 @@ import type { Attributes } from '../plugin.ts';
 import { admissionRequest } from '../request.ts';
 
 const GROUP = 'admission.k8s.io';
-const VERSIONS = ['v1', 'v1beta1'];
+export const REVIEW_VERSIONS = ['v1', 'v1beta1'];
 
 export interface ReviewResponse {
   readonly uid?: string;
@@ -18,7 +18,7 @@ export interface ReviewResponse {
 
 /** The first version of those that the webhook accepts which is known here. */
 export function reviewVersion(accepted: readonly string[]): string | undefined {
-  return accepted.find((version) => VERSIONS.includes(version));
+  return accepted.find((version) => REVIEW_VERSIONS.includes(version));
 }
 
 export function reviewOf(attributes: Attributes, version: string, uid: string): string {

@@ -8,13 +8,14 @@ import {
   required,
   validateEach,
 } from '@kubelab/api';
+import { optionalOneOf } from '@kubelab/api/server';
 import { environmentOf } from '../expressions.ts';
-import { choiceErrors, conditionErrors, ruleErrors, selectorErrors } from '../policies/validate-matching.ts';
+import { conditionErrors, ruleErrors, selectorErrors } from '../policies/validate-matching.ts';
 import { clientConfigErrors } from './client-config.ts';
 import type { AnyWebhook } from './hook.ts';
+import { REVIEW_VERSIONS } from './review.ts';
 
 const SIDE_EFFECTS = ['None', 'NoneOnDryRun'];
-const REVIEW_VERSIONS = ['v1', 'v1beta1'];
 const TIMEOUT_DEFAULT_SECONDS = 10;
 const TIMEOUT_MAX_SECONDS = 30;
 const NAME_SEGMENTS_MIN = 3;
@@ -27,16 +28,16 @@ export function* webhookErrors(webhooks: readonly AnyWebhook[]): Generator<Field
     const { name = '', rules = [], sideEffects, timeoutSeconds = TIMEOUT_DEFAULT_SECONDS } = given;
     yield* nameErrors(name, `${at}.name`);
     yield* validateEach(rules, `${at}.rules`, ruleErrors);
-    yield* choiceErrors(given.failurePolicy, `${at}.failurePolicy`, ['Fail', 'Ignore']);
-    yield* choiceErrors(given.matchPolicy, `${at}.matchPolicy`, ['Equivalent', 'Exact']);
+    yield* optionalOneOf(`${at}.failurePolicy`, given.failurePolicy, ['Fail', 'Ignore']);
+    yield* optionalOneOf(`${at}.matchPolicy`, given.matchPolicy, ['Equivalent', 'Exact']);
     if (!sideEffects) yield required(`${at}.sideEffects`, `must specify one of ${SIDE_EFFECTS.join(', ')}`);
-    else yield* choiceErrors(sideEffects, `${at}.sideEffects`, SIDE_EFFECTS);
+    else yield* optionalOneOf(`${at}.sideEffects`, sideEffects, SIDE_EFFECTS);
     if (timeoutSeconds < 1 || timeoutSeconds > TIMEOUT_MAX_SECONDS) {
       const detail = `the timeout value must be between 1 and ${TIMEOUT_MAX_SECONDS} seconds`;
       yield invalid(`${at}.timeoutSeconds`, timeoutSeconds, detail);
     }
     yield* selectorErrors(webhook, at);
-    yield* choiceErrors(given.reinvocationPolicy, `${at}.reinvocationPolicy`, ['IfNeeded', 'Never']);
+    yield* optionalOneOf(`${at}.reinvocationPolicy`, given.reinvocationPolicy, ['IfNeeded', 'Never']);
     yield* clientConfigErrors(given.clientConfig ?? {}, `${at}.clientConfig`);
     yield* conditionErrors(given.matchConditions, `${at}.matchConditions`, environmentOf({}));
     yield* versionErrors(given.admissionReviewVersions ?? [], `${at}.admissionReviewVersions`);

@@ -1,5 +1,6 @@
 import type { NamedResource } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
+import { attempt } from '@kubelab/component-base';
 import { type Cipher, CIPHERS } from './ciphers.ts';
 import type { EncryptionRule, Provider } from './config.ts';
 import type { KmsProvider } from './kms.ts';
@@ -114,14 +115,6 @@ function hasPrefix(value: Uint8Array, prefix: string): boolean {
   return (
     Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1', 0, prefix.length) === prefix
   );
-}
-
-function attempt<T>(decrypt: () => T | undefined): T | undefined {
-  try {
-    return decrypt();
-  } catch {
-    return undefined;
-  }
 }
 
 function keysOf(provider: Provider, providers: KmsProviders): Key[] {

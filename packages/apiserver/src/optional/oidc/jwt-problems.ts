@@ -1,7 +1,9 @@
 /** Validates issuers of ID tokens in an AuthenticationConfiguration (upstream: `apiserver/pkg/apis/apiserver/validation`). */
 import { duplicate, type FieldError, invalid, required, tooMany, unique, withPaths } from '@kubelab/api';
 import { certificateOfDer, pemBlocks } from '@kubelab/api/x509';
-import { CompileError, DYN, Environment, mapOf, type Program, STRING } from '@kubelab/cel';
+import { DYN, Environment, mapOf, STRING } from '@kubelab/cel';
+import { attempt } from '@kubelab/component-base';
+import { expressionProblems } from '../../expression-problems.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 
 const ISSUERS_MAX = 64;
@@ -74,12 +76,8 @@ function* endpointProblems(
 }
 
 function hasCertificates(pem: string): boolean {
-  try {
-    const found = [...pemBlocks(pem)].filter(({ type }) => type === 'CERTIFICATE');
-    return found.map(({ bytes }) => certificateOfDer(bytes)).length > 0;
-  } catch {
-    return false;
-  }
+  const found = [...pemBlocks(pem)].filter(({ type }) => type === 'CERTIFICATE');
+  return found.length > 0 && found.every(({ bytes }) => attempt(() => certificateOfDer(bytes)) !== undefined);
 }
 
 function* urlProblems(text: string, at: string): Iterable<FieldError> {
@@ -185,22 +183,4 @@ function* claimOrExpressionProblems(
     const why = 'prefix is required when claim is set. It can be set to an empty string to disable prefixing';
     if (prefix === undefined) yield required(`${at}.prefix`, why);
   } else if (isRequired) yield required(at, 'claim or expression is required');
-}
-
-function* expressionProblems(
-  source: string,
-  at: string,
-  environment: Environment,
-  wanted?: 'bool',
-): Iterable<FieldError> {
-  let program: Program;
-  try {
-    program = environment.compile(source);
-  } catch (error) {
-    if (!(error instanceof CompileError)) throw error;
-    yield invalid(at, source, `compilation failed: ${error.message}`);
-    return;
-  }
-  if (wanted !== undefined && program.type.kind !== wanted && program.type.kind !== 'dyn')
-    yield invalid(at, source, `must evaluate to ${wanted}`);
 }

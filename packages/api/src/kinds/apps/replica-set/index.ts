@@ -5,9 +5,8 @@ import { type Errors, immutable, nonNegative } from '../../shared/checks.ts';
 import { defaultPodTemplate } from '../../shared/pod-template/defaults.ts';
 import { onNewSpec } from '../../shared/warnings.ts';
 import {
-  COUNTS,
   namedWorkloadWarnings,
-  replicaCells,
+  replicaPrinter,
   scaleOfReplicas,
   validateReplicaSetStatus,
   validateReplicaTemplate,
@@ -26,10 +25,7 @@ export const replicaSetRules: KindRules<ReplicaSet> = {
   warnings: onNewSpec(namedWorkloadWarnings),
   scale: scaleOfReplicas(({ spec }) => spec.selector, 'apps'),
   fields: replicaFields,
-  printer: {
-    columns: COUNTS,
-    cells: (set, nowMs) => replicaCells(set, formatLabelSelector(set.spec.selector), nowMs),
-  },
+  printer: replicaPrinter(({ spec }) => formatLabelSelector(spec.selector)),
 };
 
 function defaultReplicaSet(set: ReplicaSet): void {

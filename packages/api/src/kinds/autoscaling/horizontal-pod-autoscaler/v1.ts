@@ -2,6 +2,7 @@
  * Converts between autoscalers of `autoscaling/v2` and `autoscaling/v1`, which only knows one metric, the CPU's utilization. All other
  * fields are stored in annotations, so that a client of the old version can read and write the object without losing them.
  */
+import { attempt } from '@kubelab/component-base';
 import type {
   HorizontalPodAutoscaler,
   HorizontalPodAutoscalerSpec,
@@ -115,13 +116,8 @@ function withAnnotations(
 
 /** Any client can write annotations, so an invalid one counts as absent. */
 function parsed(text: string | undefined): object | undefined {
-  if (text === undefined) return undefined;
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = text && attempt<unknown>(() => JSON.parse(text));
+  return typeof value === 'object' && value !== null ? value : undefined;
 }
 
 function listIn(text: string | undefined): object[] {

@@ -1,4 +1,5 @@
 /** Validates requests for certificates, decisions about them, and what signers answer (`pkg/apis/certificates/validation`). */
+import { attempt } from '@kubelab/component-base';
 import {
   duplicate,
   forbidden,
@@ -13,7 +14,6 @@ import type {
   CertificateSigningRequestCondition,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import { attempt } from '../../../x509/attempt.ts';
 import { certificateRequestOfPem } from '../../../x509/certificate-request.ts';
 import { certificateOfDer } from '../../../x509/certificate.ts';
 import { pemBlocks } from '../../../x509/pem.ts';

@@ -1,19 +1,19 @@
 /** Validates what a signer answers to a request for a pod's certificate. */
 import type { KeyObject, X509Certificate } from 'node:crypto';
-import { type FieldError, invalid, notSupported, OMITTED, required, tooLong } from '../../../field-errors.ts';
+import { attempt } from '@kubelab/component-base';
+import { type FieldError, invalid, notSupported, OMITTED, tooLong } from '../../../field-errors.ts';
 import type {
   PodCertificateRequest,
   PodCertificateRequestSpec,
   PodCertificateRequestStatus,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import { attempt } from '../../../x509/attempt.ts';
 import { certificateRequestOfDer } from '../../../x509/certificate-request.ts';
 import { certificateOfDer, namesOfCertificate } from '../../../x509/certificate.ts';
 import { isEmailAddress } from '../../../x509/email-address.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
 import { publicKeyOf } from '../../../x509/public-key.ts';
-import type { Errors } from '../../shared/checks.ts';
+import { type Errors, present } from '../../shared/checks.ts';
 import { validateMetaConditions } from '../../shared/conditions.ts';
 
 const CHAIN_BYTES_MAX = 100 * 1024;
@@ -129,16 +129,13 @@ function timeProblems(
 ): readonly FieldError[] {
   const agree = 'must be present and consistent with the issued certificate';
   const missing = [
-    ...(notBefore ? [] : [required('status.notBefore', agree)]),
-    ...(notAfter ? [] : [required('status.notAfter', agree)]),
-    ...(beginRefreshAt
-      ? []
-      : [
-          required(
-            'status.beginRefreshAt',
-            'must be present and in the range [notbefore+10min, notafter-10min]',
-          ),
-        ]),
+    ...present('status.notBefore', notBefore, agree),
+    ...present('status.notAfter', notAfter, agree),
+    ...present(
+      'status.beginRefreshAt',
+      beginRefreshAt,
+      'must be present and in the range [notbefore+10min, notafter-10min]',
+    ),
   ];
   if (!notBefore || !notAfter || !beginRefreshAt) return missing;
   const [beginMs, endMs, refreshMs] = [notBefore, notAfter, beginRefreshAt].map((time) =>

@@ -1,9 +1,9 @@
 /** Validates requests of kubelets for certificates of pods. */
 import { constants, type KeyObject, verify } from 'node:crypto';
+import { attempt } from '@kubelab/component-base';
 import { invalid, OMITTED, required, tooLong } from '../../../field-errors.ts';
 import type { PodCertificateRequest, PodCertificateRequestSpec } from '../../../generated/types.ts';
 import type { ValidationOptions } from '../../../kind-rules.ts';
-import { attempt } from '../../../x509/attempt.ts';
 import { certificateRequestOfDer } from '../../../x509/certificate-request.ts';
 import { publicKeyOf, weaknessOf } from '../../../x509/public-key.ts';
 import { dnsSubdomain, type Errors, immutable } from '../../shared/checks.ts';

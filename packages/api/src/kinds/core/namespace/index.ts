@@ -32,9 +32,8 @@ export const namespaceRules: KindRules<Namespace> = {
 
 function defaultNamespace(namespace: Namespace): void {
   namespace.spec ??= {};
-  const { name } = namespace.metadata;
   // A generated name is not known yet; in that case the strategy sets the label.
-  if (name) namespace.metadata.labels = { ...namespace.metadata.labels, 'kubernetes.io/metadata.name': name };
+  if (namespace.metadata.name) labelWithName(namespace);
   namespace.status ??= {};
   namespace.status.phase ||= 'Active';
 }

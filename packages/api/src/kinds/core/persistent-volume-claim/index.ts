@@ -5,7 +5,7 @@ import { defaultClaimSpec, storageWarnings } from '../../shared/claim-spec.ts';
 import { UNSET, withNameAndAge } from '../../shared/table.ts';
 import { accessModes, classOf, phaseOf } from '../persistent-volume/index.ts';
 import { persistentVolumeClaimQuota } from './quota.ts';
-import { validateClaimStatus, validatePersistentVolumeClaim } from './validation.ts';
+import { OLD_CLASS, validateClaimStatus, validatePersistentVolumeClaim } from './validation.ts';
 
 export const persistentVolumeClaimRules: KindRules<PersistentVolumeClaim> = {
   applyDefaults: defaultStandaloneClaim,
@@ -62,8 +62,6 @@ function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
     delete claim.spec.dataSource;
   defaultPersistentVolumeClaim(claim);
 }
-
-const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
 
 function* claimWarnings({ metadata, spec }: PersistentVolumeClaim): Iterable<string> {
   if (metadata.annotations?.[OLD_CLASS] !== undefined)

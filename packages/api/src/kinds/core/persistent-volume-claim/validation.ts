@@ -7,7 +7,7 @@ import { because, type Errors, immutable } from '../../shared/checks.ts';
 import { validateClaimSpec } from '../../shared/claim-spec.ts';
 import { notBelowZero } from '../../shared/resources.ts';
 
-const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
+export const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
 
 export function* validatePersistentVolumeClaim(
   claim: PersistentVolumeClaim,

@@ -1,5 +1,6 @@
 /** What the server itself changes in a pod, and what its subresources may change. */
 import type { Container, LabelSelector, Pod } from '../../../generated/types.ts';
+import { ownValue } from '../../../helpers/own-value.ts';
 import { podQosClass } from '../../../helpers/pod-resources.ts';
 import { replaceAll } from '../../shared/subresources.ts';
 
@@ -43,7 +44,7 @@ function mergeInto(term: Keyed | undefined, labels: Readonly<Record<string, stri
     ...matchLabelKeys.map((key) => ({ key, operator: 'In' })),
     ...mismatchLabelKeys.map((key) => ({ key, operator: 'NotIn' })),
   ].flatMap(({ key, operator }) => {
-    const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
+    const value = ownValue(labels, key);
     return value === undefined ? [] : [{ key, operator, values: [value] }];
   });
   if (added.length === 0) return;

@@ -5,37 +5,27 @@
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '../../../generated/types.ts';
 import { isConditionTrue } from '../../../helpers/conditions.ts';
 import { isPodReady, isPodTerminal, isSidecar } from '../../../helpers/pods.ts';
-import { ageOf, humanDuration, timestampMs } from '../../shared/age.ts';
-import { type Cell, columns, NONE, type RowCondition, type TablePrinter } from '../../shared/table.ts';
+import { humanDuration, timestampMs } from '../../shared/age.ts';
+import { type Cell, NONE, type RowCondition, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
 
 const NODE_UNREACHABLE = 'NodeLost';
 
 export const podPrinter: TablePrinter<Pod> = {
-  columns: columns(
-    'Name',
-    'Ready',
-    'Status',
-    'Restarts',
-    'Age',
-    '|IP',
-    '|Node',
-    '|Nominated Node',
-    '|Readiness Gates',
+  ...withNameAndAge<Pod>(
+    ['Name', 'Ready', 'Status', 'Restarts', 'Age', '|IP', '|Node', '|Nominated Node', '|Readiness Gates'],
+    (pod, nowMs) => {
+      const summary = summarize(pod);
+      return [
+        `${summary.readyCount}/${summary.containerCount}`,
+        statusOf(pod, summary.reason),
+        restartsText(summary, nowMs),
+        pod.status?.podIPs?.[0]?.ip || pod.status?.podIP || NONE,
+        pod.spec.nodeName || NONE,
+        pod.status?.nominatedNodeName || NONE,
+        readinessGates(pod),
+      ];
+    },
   ),
-  cells: (pod, nowMs) => {
-    const summary = summarize(pod);
-    return [
-      pod.metadata.name,
-      `${summary.readyCount}/${summary.containerCount}`,
-      statusOf(pod, summary.reason),
-      restartsText(summary, nowMs),
-      ageOf(pod.metadata.creationTimestamp, nowMs),
-      pod.status?.podIPs?.[0]?.ip || pod.status?.podIP || NONE,
-      pod.spec.nodeName || NONE,
-      pod.status?.nominatedNodeName || NONE,
-      readinessGates(pod),
-    ];
-  },
   conditions: completion,
 };
 

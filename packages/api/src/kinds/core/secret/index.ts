@@ -1,14 +1,13 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { forbidden, invalid, required, tooLong } from '../../../field-errors.ts';
+import { attempt } from '@kubelab/component-base';
+import { invalid, required, tooLong } from '../../../field-errors.ts';
 import type { Secret } from '../../../generated/types.ts';
-import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors } from '../../../names.ts';
-import { attempt } from '../../../x509/attempt.ts';
 import { because, type Errors, immutable } from '../../shared/checks.ts';
 import { byPlainName } from '../../shared/quota.ts';
 import { withNameAndAge } from '../../shared/table.ts';
-import { BYTES_MAX, FROZEN } from '../config-map.ts';
+import { BYTES_MAX, validateFrozen } from '../config-map.ts';
 import { secretFields } from './fields.ts';
 
 export const secretRules: KindRules<Secret> = {
@@ -34,13 +33,8 @@ function defaultSecret(secret: Secret): void {
 }
 
 function* validateSecret(secret: Secret, old?: Secret): Errors {
-  if (old !== undefined) {
-    yield* immutable('type', secret.type, old.type);
-    if (old.immutable === true) {
-      if (secret.immutable !== true) yield forbidden('immutable', FROZEN);
-      if (!semanticEqual(secret.data ?? {}, old.data ?? {})) yield forbidden('data', FROZEN);
-    }
-  }
+  if (old !== undefined) yield* immutable('type', secret.type, old.type);
+  yield* validateFrozen(secret, old, ['data']);
   let bytes = 0;
   for (const [key, value] of Object.entries(secret.data ?? {})) {
     yield* because(`data[${key}]`, key, configMapKeyErrors(key));
@@ -77,12 +71,7 @@ function* validateSecretType({ type = '', data = {}, metadata }: Secret): Errors
 }
 
 function isJson(base64: string): boolean {
-  try {
-    JSON.parse(Buffer.from(base64, 'base64').toString('utf8'));
-    return true;
-  } catch {
-    return false;
-  }
+  return attempt<unknown>(() => JSON.parse(Buffer.from(base64, 'base64').toString('utf8'))) !== undefined;
 }
 
 /** A TLS Secret is stored whatever it contains, but a server could not use it. */

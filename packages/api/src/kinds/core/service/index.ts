@@ -2,12 +2,12 @@ import { validateEach } from '../../../field-errors.ts';
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { dns1035LabelErrors, dns1123LabelErrors } from '../../../names.ts';
-import { cidrWarnings, ipWarnings, listedIpWarnings } from '../../shared/addresses.ts';
+import { cidrWarnings, ipWarnings } from '../../shared/addresses.ts';
 import { serviceFields } from './fields.ts';
 import { serviceQuota } from './quota.ts';
 import { isExternallyAccessible, prepareService, prepareServiceUpdate } from './strategy.ts';
 import { servicePrinter } from './table.ts';
-import { validateService, validateServiceStatus } from './validation.ts';
+import { TOPOLOGY_HINTS, validateService, validateServiceStatus } from './validation.ts';
 
 const CLIENT_IP_SECONDS = 10_800;
 
@@ -62,14 +62,12 @@ function defaultAffinity(spec: ServiceSpec): void {
   spec.sessionAffinityConfig = { clientIP: { timeoutSeconds: CLIENT_IP_SECONDS } };
 }
 
-const TOPOLOGY_HINTS = 'service.kubernetes.io/topology-aware-hints';
-
 function* serviceWarnings({ metadata, spec }: Service): Iterable<string> {
   if (metadata.annotations?.[TOPOLOGY_HINTS] !== undefined)
     yield `annotation ${TOPOLOGY_HINTS} is deprecated, please use service.kubernetes.io/topology-mode instead`;
   if (spec === undefined) return;
-  yield* listedIpWarnings(spec.clusterIPs, 'spec.clusterIPs');
-  yield* listedIpWarnings(spec.externalIPs, 'spec.externalIPs');
+  yield* validateEach(spec.clusterIPs, 'spec.clusterIPs', ipWarnings);
+  yield* validateEach(spec.externalIPs, 'spec.externalIPs', ipWarnings);
   yield* ipWarnings(spec.loadBalancerIP, 'spec.loadBalancerIP');
   yield* validateEach(spec.loadBalancerSourceRanges, 'spec.loadBalancerSourceRanges', cidrWarnings);
   const hasExternalIps = (spec.externalIPs ?? []).length > 0;

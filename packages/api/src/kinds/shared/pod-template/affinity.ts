@@ -29,8 +29,8 @@ import { validateLabelSelector, validateOperator } from '../labels.ts';
 
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 const UNSATISFIABLE_ACTIONS = ['DoNotSchedule', 'ScheduleAnyway'];
-const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
-const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
+export const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+export const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
 
 export function* validateAffinity(affinity: Affinity | undefined, path: string): Errors {
   const [node, ofNode] = [affinity?.nodeAffinity, `${path}.nodeAffinity`];

@@ -1,8 +1,8 @@
 /** Defaults of every pod spec, in pods and in templates, with its containers and volumes. */
+import type { EnvVarSource } from '../../../generated/kinds.ts';
 import type {
   Container,
   DownwardAPIVolumeFile,
-  EnvVar,
   EphemeralContainer,
   HTTPGetAction,
   PodSpec,
@@ -63,7 +63,7 @@ function defaultContainer(container: Container | EphemeralContainer): void {
   container.resources ??= {};
   canonicalizeRequirements(container.resources);
   for (const port of container.ports ?? []) port.protocol ||= 'TCP';
-  for (const variable of container.env ?? []) defaultEnvVar(variable);
+  for (const { valueFrom } of container.env ?? []) defaultDownwardRef(valueFrom ?? {});
   for (const probe of [container.livenessProbe, container.readinessProbe, container.startupProbe])
     defaultProbe(probe);
   defaultHttpGet(container.lifecycle?.postStart?.httpGet);
@@ -78,13 +78,6 @@ export function pullPolicyOf(image: string): 'Always' | 'IfNotPresent' {
   const tag = colon === -1 ? undefined : name.slice(colon + 1);
   if (tag === undefined) return digest === undefined ? 'Always' : 'IfNotPresent';
   return tag === 'latest' ? 'Always' : 'IfNotPresent';
-}
-
-function defaultEnvVar(variable: EnvVar): void {
-  const { fieldRef, resourceFieldRef } = variable.valueFrom ?? {};
-  if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1';
-  // Zero means one of the resource's own units.
-  if (resourceFieldRef !== undefined) resourceFieldRef.divisor ??= '0';
 }
 
 function defaultProbe(probe: Probe | undefined): void {
@@ -119,19 +112,18 @@ function defaultVolume(volume: Volume): void {
   defaultDriverSources(volume);
   const claim = volume.ephemeral?.volumeClaimTemplate;
   if (claim !== undefined) defaultClaimSpec((claim.spec ??= {}));
-  defaultDownwardItems(volume.downwardAPI?.items);
+  for (const item of volume.downwardAPI?.items ?? []) defaultDownwardRef(item);
   for (const source of volume.projected?.sources ?? []) defaultProjection(source);
 }
 
 function defaultProjection(source: VolumeProjection): void {
   if (source.serviceAccountToken !== undefined)
     source.serviceAccountToken.expirationSeconds ??= TOKEN_SECONDS;
-  defaultDownwardItems(source.downwardAPI?.items);
+  for (const item of source.downwardAPI?.items ?? []) defaultDownwardRef(item);
 }
 
-function defaultDownwardItems(items: DownwardAPIVolumeFile[] | undefined): void {
-  for (const { fieldRef, resourceFieldRef } of items ?? []) {
-    if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1';
-    if (resourceFieldRef !== undefined) resourceFieldRef.divisor ??= '0';
-  }
+function defaultDownwardRef({ fieldRef, resourceFieldRef }: EnvVarSource | DownwardAPIVolumeFile): void {
+  if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1';
+  // Zero means one of the resource's own units.
+  if (resourceFieldRef !== undefined) resourceFieldRef.divisor ??= '0';
 }

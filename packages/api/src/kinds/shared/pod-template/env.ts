@@ -26,7 +26,7 @@ const ENV_FIELDS = [
   'status.podIPs',
 ];
 /** The fields that downward API volumes support. */
-const FILE_FIELDS = [
+export const FILE_FIELDS = [
   'metadata.name',
   'metadata.namespace',
   'metadata.labels',
@@ -67,10 +67,6 @@ function* validateValueFrom(source: EnvVarSource, value: string | undefined, pat
   else if (count > 1) yield invalid(path, '', 'may not have more than one field specified at a time');
 }
 
-export function* validateFileFieldRef(ref: ObjectFieldSelector, path: string): Errors {
-  yield* validateFieldRef(ref, FILE_FIELDS, path);
-}
-
 /** All fields that are known. Only some of them can be used in a variable or a file. */
 const KNOWN_FIELDS = new Set([
   ...ENV_FIELDS,
@@ -80,7 +76,11 @@ const KNOWN_FIELDS = new Set([
   'status.phase',
 ]);
 
-function* validateFieldRef(ref: ObjectFieldSelector, supported: readonly string[], path: string): Errors {
+export function* validateFieldRef(
+  ref: ObjectFieldSelector,
+  supported: readonly string[],
+  path: string,
+): Errors {
   const { apiVersion, fieldPath } = ref;
   if (!apiVersion || !fieldPath) {
     yield required(`${path}.${apiVersion ? 'fieldPath' : 'apiVersion'}`);

@@ -2,6 +2,7 @@
 import { forbidden, notSupported, required } from '../../../field-errors.ts';
 import type { PodSpec } from '../../../generated/types.ts';
 import type { Errors } from '../checks.ts';
+import { containersOf } from './annotations.ts';
 
 const SYSTEMS = ['linux', 'windows'];
 
@@ -46,9 +47,9 @@ function* validateLinux(spec: PodSpec, path: string): Errors {
   const why = 'windows options cannot be set for a linux pod';
   if (spec.securityContext?.windowsOptions !== undefined)
     yield forbidden(`${path}.securityContext.windowsOptions`, why);
-  for (const [at, { securityContext }] of containersWithPath(spec, path)) {
+  for (const [at, { securityContext }] of containersOf(spec)) {
     if (securityContext?.windowsOptions !== undefined)
-      yield forbidden(`${at}.securityContext.windowsOptions`, why);
+      yield forbidden(`${path}.${at}.securityContext.windowsOptions`, why);
   }
 }
 
@@ -58,19 +59,13 @@ function* validateWindows(spec: PodSpec, path: string): Errors {
   for (const field of LINUX_POD_FIELDS) {
     if (isGiven(spec.securityContext?.[field])) yield forbidden(`${path}.securityContext.${field}`, why);
   }
-  for (const [at, { securityContext }] of containersWithPath(spec, path)) {
+  for (const [at, { securityContext }] of containersOf(spec)) {
     for (const field of LINUX_CONTAINER_FIELDS) {
-      if (isGiven(securityContext?.[field])) yield forbidden(`${at}.securityContext.${field}`, why);
+      if (isGiven(securityContext?.[field])) yield forbidden(`${path}.${at}.securityContext.${field}`, why);
     }
   }
 }
 
 function isGiven(value: unknown): boolean {
   return value !== undefined && !(Array.isArray(value) && value.length === 0);
-}
-
-function containersWithPath(spec: PodSpec, path: string) {
-  return (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((kind) =>
-    (spec[kind] ?? []).map((container, index) => [`${path}.${kind}[${index}]`, container] as const),
-  );
 }

@@ -20,7 +20,7 @@ import { dnsLabel, type Errors, NONE, oneOf, requiredAs, tokenSeconds } from '..
 import { validateClaimSpec } from '../claim-spec.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
 import { COMMON_SOURCES, type SourceRules, validateSourceOf } from '../volume-sources.ts';
-import { validateFileFieldRef, validateResourceRef } from './env.ts';
+import { FILE_FIELDS, validateFieldRef, validateResourceRef } from './env.ts';
 import { descendingPath, unreservedPath } from './file-paths.ts';
 import { validatePodCertificateSource, validateTrustBundleSource } from './projected-certificates.ts';
 
@@ -202,7 +202,7 @@ function* validateDownwardFile(item: DownwardAPIVolumeFile, path: string): Error
   if (file === '') yield required(`${path}.path`);
   else yield* unreservedPath(file, `${path}.path`);
   if (fieldRef !== undefined) {
-    yield* validateFileFieldRef(fieldRef, `${path}.fieldRef`);
+    yield* validateFieldRef(fieldRef, FILE_FIELDS, `${path}.fieldRef`);
     if (resourceFieldRef !== undefined)
       yield invalid(path, 'resource', 'fieldRef and resourceFieldRef can not be specified simultaneously');
   } else if (resourceFieldRef !== undefined)

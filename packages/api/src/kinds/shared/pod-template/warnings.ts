@@ -9,10 +9,12 @@ import type {
   Volume,
 } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
-import { ipWarnings, listedIpWarnings } from '../addresses.ts';
+import { ipWarnings } from '../addresses.ts';
 import { storageWarnings } from '../claim-spec.ts';
 import { nodeTermWarnings, oldLabel } from '../node-labels.ts';
 import { fractionWarnings } from '../resources.ts';
+import { PREFERRED, REQUIRED } from './affinity.ts';
+import { APPARMOR, SECCOMP, SECCOMP_CONTAINER } from './annotations.ts';
 import { overlapWarnings } from './volume-paths.ts';
 
 const OLD_ANNOTATIONS: Readonly<Record<string, string>> = {
@@ -35,9 +37,6 @@ const OLD_VOLUMES: Readonly<Record<string, string>> = {
 };
 
 const BYTES = ['memory', 'ephemeral-storage'];
-const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
-const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
-const APPARMOR_CONTAINER = 'container.apparmor.security.beta.kubernetes.io/';
 const USE_SECCOMP_FIELD = 'non-functional in v1.27+; use the "seccompProfile" field instead';
 const USE_APPARMOR_FIELD = 'deprecated since v1.30; use the "appArmorProfile" field instead';
 
@@ -57,7 +56,7 @@ export function* podWarnings(template: PodTemplateSpec | undefined, path: string
   for (const volume of spec.volumes ?? []) yield* overlapWarnings(volume);
   for (const [index, { ip }] of (spec.hostAliases ?? []).entries())
     yield* ipWarnings(ip, `${path}spec.hostAliases[${index}].ip`);
-  yield* listedIpWarnings(spec.dnsConfig?.nameservers, `${path}spec.dnsConfig.nameservers`);
+  yield* validateEach(spec.dnsConfig?.nameservers, `${path}spec.dnsConfig.nameservers`, ipWarnings);
   yield* repeated(spec.hostAliases, (alias) => alias.ip, 'ip', `${path}spec.hostAliases`);
   yield* repeated(spec.imagePullSecrets, (secret) => secret.name, 'name', `${path}spec.imagePullSecrets`);
   yield* fractionWarnings(spec.overhead, BYTES, `${path}spec.overhead`);
@@ -83,18 +82,16 @@ function* placementWarnings(spec: PodSpec, path: string): Iterable<string> {
     if (each.labelSelector === undefined) yield matchesNothing(at);
   }
   const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {};
-  const required = 'requiredDuringSchedulingIgnoredDuringExecution';
-  const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
   const ofNode = `${path}.affinity.nodeAffinity`;
-  const terms = nodeAffinity?.[required]?.nodeSelectorTerms;
-  yield* validateEach(terms, `${ofNode}.${required}.nodeSelectorTerms`, nodeTermWarnings);
-  for (const [term, at] of withPaths(nodeAffinity?.[preferred], `${ofNode}.${preferred}`))
+  const terms = nodeAffinity?.[REQUIRED]?.nodeSelectorTerms;
+  yield* validateEach(terms, `${ofNode}.${REQUIRED}.nodeSelectorTerms`, nodeTermWarnings);
+  for (const [term, at] of withPaths(nodeAffinity?.[PREFERRED], `${ofNode}.${PREFERRED}`))
     yield* nodeTermWarnings(term.preference, `${at}.preference`);
   for (const [name, affinity] of Object.entries({ podAffinity, podAntiAffinity })) {
     const at = `${path}.affinity.${name}`;
-    yield* validateEach(affinity?.[required], `${at}.${required}`, podTermWarnings);
-    for (const [index, term] of (affinity?.[preferred] ?? []).entries())
-      yield* podTermWarnings(term.podAffinityTerm, `${at}.${preferred}[${index}].podAffinityTerm`);
+    yield* validateEach(affinity?.[REQUIRED], `${at}.${REQUIRED}`, podTermWarnings);
+    for (const [index, term] of (affinity?.[PREFERRED] ?? []).entries())
+      yield* podTermWarnings(term.podAffinityTerm, `${at}.${PREFERRED}[${index}].podAffinityTerm`);
   }
 }
 
@@ -114,14 +111,14 @@ function* annotationWarnings(
 ): Iterable<string> {
   for (const [key, why] of Object.entries(OLD_ANNOTATIONS))
     if (key in annotations) yield `${path}[${key}]: ${why}`;
-  if (SECCOMP_POD in annotations && spec.securityContext?.seccompProfile === undefined)
-    yield `${path}[${SECCOMP_POD}]: ${USE_SECCOMP_FIELD}`;
+  if (SECCOMP in annotations && spec.securityContext?.seccompProfile === undefined)
+    yield `${path}[${SECCOMP}]: ${USE_SECCOMP_FIELD}`;
   for (const [{ securityContext: own, name }] of containers) {
     if (SECCOMP_CONTAINER + name in annotations && own?.seccompProfile === undefined)
       yield `${path}[${SECCOMP_CONTAINER}${name}]: ${USE_SECCOMP_FIELD}`;
     const hasAppArmor = (own?.appArmorProfile ?? spec.securityContext?.appArmorProfile) !== undefined;
-    if (APPARMOR_CONTAINER + name in annotations && !hasAppArmor)
-      yield `${path}[${APPARMOR_CONTAINER}${name}]: ${USE_APPARMOR_FIELD}`;
+    if (APPARMOR + name in annotations && !hasAppArmor)
+      yield `${path}[${APPARMOR}${name}]: ${USE_APPARMOR_FIELD}`;
   }
 }
 
