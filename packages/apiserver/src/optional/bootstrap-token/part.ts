@@ -1,3 +1,4 @@
+/** Tokens with which new nodes join, kept as Secrets in kube-system. `bootstrap-token.ts` verifies them. */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';
 

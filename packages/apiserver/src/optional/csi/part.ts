@@ -1,8 +1,11 @@
+/**
+ * CSI volumes. A driver names the audiences of the service account tokens that kubelets pass to it when they mount its volumes.
+ * Its other parts are `optional/csi/` in `scheduler`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/storage/`.
+ */
 import { CSIDriver, PersistentVolume, PersistentVolumeClaim, type Pod, type Volume } from '@kubelab/api';
 import type { Lookup } from '../../registry/lookup.ts';
 import type { OptionalPart } from '../part.ts';
 
-/** A CSI driver names the audiences of the service account tokens that kubelets pass to it when they mount its volumes. */
 export const csi: OptionalPart = {
   async needsToken(volume, pod, audience, lookup) {
     const driver = volume.csi?.driver ?? (await driverOfClaim(volume, pod, lookup));

@@ -1,3 +1,7 @@
+/**
+ * Devices (dynamic resource allocation). `access-guard.ts` decides who may write which fields of ResourceClaims.
+ * Its other parts are `optional/devices/` in `scheduler`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
+ */
 import type { OptionalPart } from '../part.ts';
 
 const GROUP = 'resource.k8s.io';

@@ -1,3 +1,7 @@
+/**
+ * Encryption at rest. `with-encryption.ts` puts `encrypted-store.ts` around the store and follows the file that `config.ts` reads;
+ * `transformer.ts` chooses the key of a value, from `ciphers.ts` or from a plugin (`kms.ts`). The feature has no other part.
+ */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';
 

@@ -1,3 +1,7 @@
+/**
+ * ID tokens of OpenID Connect issuers. `add-issuers.ts` takes the issuers from the flags or from the file that `jwt-config.ts` reads and
+ * `jwt-problems.ts` validates; `oidc.ts` verifies tokens and makes users of their claims. The feature has no other part.
+ */
 import type { OptionalPart } from '../part.ts';
 import { FLAGS, type OidcFlags } from './flags.ts';
 

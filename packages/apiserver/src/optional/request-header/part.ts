@@ -1,8 +1,8 @@
+/** A trusted proxy has authenticated the user, and names it in headers, which `request-header.ts` reads. */
 import { readFileSync } from 'node:fs';
 import type { OptionalPart } from '../part.ts';
 import { FLAGS, type RequestHeaderFlags } from './flags.ts';
 
-/** A trusted proxy has authenticated the user, and names it in headers. */
 export const requestHeader: OptionalPart<RequestHeaderFlags> = {
   flags: FLAGS,
   async joinAuthenticator(authenticator, { flags }) {

@@ -1,3 +1,4 @@
+/** Static tokens from a file, which `token-file.ts` reads and compares. The feature has no other part. */
 import { readFileSync } from 'node:fs';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';

@@ -1,3 +1,4 @@
+/** Another service verifies tokens: `token-webhook.ts` asks it and keeps its answers. The feature has no other part. */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import { reviewVersionFlag, reviewVersionOf } from '../../core/review-version.ts';
 import type { OptionalPart } from '../part.ts';

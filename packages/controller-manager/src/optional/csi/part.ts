@@ -1,7 +1,10 @@
+/**
+ * CSI volumes. `attach-detach/` attaches them to the nodes whose pods use them.
+ * Its other parts are `optional/csi/` in `apiserver`, `scheduler` and `kubelet`; its kinds are in `api/src/kinds/storage/`.
+ */
 import type { Registration } from '../../registration.ts';
 import { attachDetachController } from './attach-detach/controller.ts';
 
-/** Attaches the volumes of CSI drivers to the nodes whose pods use them. */
 export const csi: readonly Registration[] = [
   { name: 'attachdetach-controller', make: attachDetachController },
 ];

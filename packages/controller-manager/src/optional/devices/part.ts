@@ -1,9 +1,13 @@
+/**
+ * Devices (dynamic resource allocation). `resource-claim/` makes ResourceClaims from pods' templates and frees those that nobody uses;
+ * `taint-eviction/` evicts pods from tainted devices.
+ * Its other parts are `optional/devices/` in `apiserver`, `scheduler` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
+ */
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { Registration } from '../../registration.ts';
 import { resourceClaimController } from './resource-claim/controller.ts';
 import { deviceTaintEvictionController } from './taint-eviction/controller.ts';
 
-/** Makes ResourceClaims from pods' templates, and evicts pods from tainted devices. */
 export const devices: readonly Registration[] = [
   {
     name: 'resourceclaim-controller',

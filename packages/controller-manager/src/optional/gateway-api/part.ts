@@ -1,7 +1,10 @@
+/**
+ * The Gateway API. `controller.ts` installs its kinds as the custom resources of `definitions.ts`; the other files are their schemas.
+ * Its other part, `optional/gateway-api/` in `ingress`, serves them.
+ */
 import type { Registration } from '../../registration.ts';
 import { gatewayApiInstaller } from './controller.ts';
 
-/** Installs the kinds of the Gateway API. The ingress controller serves them. */
 export const gatewayApi: readonly Registration[] = [
   {
     name: 'gateway-api-installer',

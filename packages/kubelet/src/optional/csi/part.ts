@@ -1,4 +1,8 @@
-/** Volumes of CSI drivers, and the CSINode that lists the drivers of this node. */
+/**
+ * CSI volumes. `driver.ts` talks to a driver, `csi-volumes.ts` stages and publishes pods' volumes with it, `grow-volume.ts` expands them,
+ * and `csi-node.ts` lists this node's drivers in its CSINode.
+ * Its other parts are `optional/csi/` in `apiserver`, `scheduler` and `controller-manager`; its kinds are in `api/src/kinds/storage/`.
+ */
 import { bytesOf, storageCapacity } from '@kubelab/api';
 import type { NodeObject, PodObject, VolumeSpec } from '../../core/types.ts';
 import { PluginSet } from '../../plugins/plugin-set.ts';

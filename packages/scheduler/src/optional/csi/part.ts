@@ -1,9 +1,13 @@
+/**
+ * CSI volumes. `node-volume-limits.ts` knows how many a node can attach; the free space that drivers report is passed on to
+ * `filters/volume-binding.ts`.
+ * Its other parts are `optional/csi/` in `apiserver`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/storage/`.
+ */
 import { CSIDriver, CSINode, CSIStorageCapacity } from '@kubelab/api';
 import { anyChange } from '../../shell/events.ts';
 import type { OptionalPart } from '../part.ts';
 import { nodeVolumeLimits } from './node-volume-limits.ts';
 
-/** What storage drivers report: how many volumes a node can attach, and the free space that `filters/volume-binding.ts` asks for. */
 export const csi: OptionalPart = {
   filter: { plugin: nodeVolumeLimits, before: 'VolumeBinding' },
   start({ informers }, happened) {

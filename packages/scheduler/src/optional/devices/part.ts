@@ -1,3 +1,8 @@
+/**
+ * Devices (dynamic resource allocation). `ledger.ts` knows which are free, `pod-plan.ts` has `core/allocate.ts` choose among them on a
+ * node, `filter.ts` and `score.ts` judge nodes by that, and `claim-writer.ts` writes the choice into the claims.
+ * Its other parts are `optional/devices/` in `apiserver`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
+ */
 import { DeviceClass, ResourceClaim, ResourceSlice } from '@kubelab/api';
 import { anyChange } from '../../shell/events.ts';
 import type { OptionalPart } from '../part.ts';
@@ -5,7 +10,6 @@ import { dynamicResources } from './filter.ts';
 import { DeviceLedger } from './ledger.ts';
 import { dynamicResourcesScore } from './score.ts';
 
-/** Dynamic resource allocation. `ledger.ts` knows which devices are free, and `core/allocate.ts` chooses among them. */
 export const devices: OptionalPart = {
   filter: { plugin: dynamicResources, before: 'PodTopologySpread' },
   score: { plugin: dynamicResourcesScore, weight: 2 },
