@@ -37,3 +37,8 @@ export function percentDecoded(text: string): string {
     return text;
   }
 }
+
+/** For sorting: by code units, whatever the locale. */
+export function compareText(a = '', b = ''): number {
+  return a < b ? -1 : Number(a > b);
+}

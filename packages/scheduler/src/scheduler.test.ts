@@ -9,6 +9,7 @@ import {
   Node,
   PersistentVolumeClaim,
   Pod,
+  PodGroup,
   Service,
   StorageClass,
 } from '@kubelab/api';
@@ -16,7 +17,6 @@ import { createEventRecorder, createInformerFactory, TransportError } from '@kub
 import { failing, FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
-import { PodGroup } from './core/gang.ts';
 import { buildProfile } from './profile.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import { newNode, newPod } from './testing/fixtures.ts';

@@ -8,22 +8,22 @@
  *   SCHED-3  a place is held until the binding is seen or known to have failed
  *   SCHED-4  only pods whose schedulerName is one of ours are touched
  */
-import { isTerminating, type Pod } from '@kubelab/api';
-import type { EventRecorder, Informer, InformerFactory, KubeClient, Lister } from '@kubelab/client';
-import {
-  assert,
-  type Clock,
-  errorMessage,
-  type Logger,
-  type Random,
-  type Timer,
-} from '@kubelab/component-base';
+import { isTerminating, type Pod, PodGroup } from '@kubelab/api';
+import type { ControllerDeps, Informer, Lister } from '@kubelab/client';
+import { assert, errorMessage, type Timer } from '@kubelab/component-base';
 import { rememberingResults } from './core/alike-pods.ts';
 import { SchedulerCache } from './core/cache.ts';
 import { fitMessage } from './core/fit-message.ts';
-import type { BindPlugin, ClusterEvent, ClusterObjects, PreBindPlugin, Profile } from './core/framework.ts';
+import type {
+  BindPlugin,
+  ClusterEvent,
+  ClusterObjects,
+  ClusterView,
+  PreBindPlugin,
+  Profile,
+} from './core/framework.ts';
 import { Nominator } from './core/nominations.ts';
-import { GANG, gangStateOf, groupKeyOf, PodGroup } from './core/gang.ts';
+import { GANG, gangStateOf, groupKeyOf } from './core/gang.ts';
 import type { NodeInfo } from './core/node-info.ts';
 import type { AnyPod, PodInfo } from './core/pod-info.ts';
 import { placeGang } from './core/place-gang.ts';
@@ -54,14 +54,7 @@ import { type AttemptResult, noMetrics, type SchedulerMetrics } from './shell/me
 import { evictVictims } from './shell/preempt.ts';
 import { reportFailure } from './shell/report-failure.ts';
 
-export interface SchedulerDeps {
-  readonly client: KubeClient;
-  readonly informers: InformerFactory;
-  readonly events: EventRecorder;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-}
+export type SchedulerDeps = ControllerDeps;
 
 export interface SchedulerOptions {
   readonly profiles: readonly Profile[];
@@ -169,7 +162,7 @@ export class Scheduler {
     if (decision === undefined || profile === undefined) return undefined;
     // The decision may be about an earlier pod with this name.
     if (pod !== undefined && pod.metadata.uid !== decision.info.pod.metadata.uid) return undefined;
-    const table = explainDecision(decision, profile, { nodes: this.#cache.nodes(), objects: this.#objects });
+    const table = explainDecision(decision, profile, this.#cluster());
     if (waiting === undefined || table.node === undefined || !this.#preparing.has(key)) return table;
     const advice = `${table.node} is chosen. The pod waits until its volumes and devices are ready there.`;
     return { ...table, node: undefined, advice: [advice] };
@@ -177,6 +170,10 @@ export class Scheduler {
 
   #profileOf({ spec }: AnyPod): Profile | undefined {
     return this.#profiles.get(spec.schedulerName || DEFAULT_SCHEDULER_NAME);
+  }
+
+  #cluster(): ClusterView {
+    return { nodes: this.#cache.nodes(), objects: this.#objects };
   }
 
   /** Schedules until `signal` is aborted. The caches must be synced. */
@@ -203,7 +200,7 @@ export class Scheduler {
     const startMs = this.#deps.clock.monotonic();
     const tell = (result: AttemptResult) =>
       this.#metrics.attempted(result, profile.schedulerName, this.#deps.clock.monotonic() - startMs);
-    const cluster = { nodes: this.#cache.nodes(), objects: this.#objects };
+    const cluster = this.#cluster();
     const search = { cluster, nominations: this.#nominator.all(), firstIndex: this.#nextNode };
     const found = findFeasible(info, profile, search);
     if (cluster.nodes.length > 0) this.#nextNode = (this.#nextNode + found.examined) % cluster.nodes.length;
@@ -306,7 +303,7 @@ export class Scheduler {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { info } = queued;
-    const cluster = { nodes: this.#cache.nodes(), objects: this.#objects };
+    const cluster = this.#cluster();
     const changesBefore = this.#changeCount;
     const answer = await askExtenders(info.pod, feasible, extenders);
     const { nodes, verdicts } = answer;
@@ -320,7 +317,7 @@ export class Scheduler {
       (score, index) => score + (answer.scores[index] ?? 0),
     );
     const node = pickBest(nodes, scores, this.#deps.random);
-    const filters = prepareFilters(info, profile, { nodes: this.#cache.nodes(), objects: this.#objects });
+    const filters = prepareFilters(info, profile, this.#cluster());
     if (!node.isKnown || !Array.isArray(filters) || runFilters(node, filters) !== undefined)
       throw new Error(`node ${node.name} changed while the extenders were asked`);
     this.#remember(info, node, {
@@ -409,7 +406,7 @@ export class Scheduler {
     diagnosis: Diagnosis,
   ): { readonly nodeName?: string | undefined; readonly message?: string } {
     const { log } = this.#deps;
-    const cluster = { nodes: this.#cache.nodes(), objects: this.#objects };
+    const cluster = this.#cluster();
     const plan = planPreemption(info, { profile, cluster, nominations: this.#nominator.all(), diagnosis });
     if (plan.nodeName === undefined) return plan;
     const { nodeName, victims } = plan;

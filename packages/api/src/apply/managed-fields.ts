@@ -1,4 +1,5 @@
 /** Converts `metadata.managedFields` between its stored form and field sets. */
+import { compareText } from '@kubelab/component-base/text';
 import type { ManagedFieldsEntry } from '../generated/types.ts';
 import {
   difference,
@@ -87,10 +88,6 @@ function inOrder(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
       compareText(a.apiVersion, b.apiVersion) ||
       compareText(a.subresource, b.subresource),
   );
-}
-
-function compareText(a = '', b = ''): number {
-  return a < b ? -1 : Number(a > b);
 }
 
 /** Whether the entries that a client sent are valid; invalid ones are not stored. */

@@ -1,7 +1,8 @@
 import type { ConfigMap, Endpoint, EndpointSubset, NewObject, Node, Service } from '@kubelab/api';
 import { isConditionTrue } from '@kubelab/api';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
-import { compareText, type Cached } from '../shared/objects.ts';
+import { compareText } from '@kubelab/component-base/text';
+import type { Cached } from '../shared/objects.ts';
 
 export const NAMESPACE = 'kube-system';
 export const NAME = 'kube-dns';

@@ -11,7 +11,8 @@ import {
   semanticEqual,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { compareText, type Cached } from '../shared/objects.ts';
+import { compareText } from '@kubelab/component-base/text';
+import type { Cached } from '../shared/objects.ts';
 import { onAny } from '../shared/watching.ts';
 
 type CachedRole = Cached<ClusterRole>;

@@ -9,7 +9,8 @@
 import { CronJob, type CronJobStatus, isStatus, Job, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
-import { compareText, type Cached, timeMs } from '../shared/objects.ts';
+import { compareText } from '@kubelab/component-base/text';
+import { type Cached, timeMs } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, onOwned } from '../shared/watching.ts';
 import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';

@@ -1,5 +1,6 @@
 /** Scaling a Deployment during a rollout or a pause: every set keeps its share. */
-import { byCreation, compareText } from '../shared/objects.ts';
+import { compareText } from '@kubelab/component-base/text';
+import { byCreation } from '../shared/objects.ts';
 import {
   availableReplicas,
   DESIRED_REPLICAS,

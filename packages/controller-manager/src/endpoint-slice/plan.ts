@@ -10,6 +10,7 @@ import {
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
+import { compareText } from '@kubelab/component-base/text';
 import {
   familiesOf,
   hostnameOf,
@@ -21,7 +22,7 @@ import {
   type CachedService,
   servingOf,
 } from '../shared/endpoint-address.ts';
-import { compareText, type Cached } from '../shared/objects.ts';
+import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { allocateZones } from './topology.ts';
 

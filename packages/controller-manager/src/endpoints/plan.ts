@@ -1,4 +1,5 @@
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '@kubelab/api';
+import { compareText } from '@kubelab/component-base/text';
 import {
   familiesOf,
   hostnameOf,
@@ -11,7 +12,7 @@ import {
   type CachedService,
   servingOf,
 } from '../shared/endpoint-address.ts';
-import { compareText, sum } from '../shared/objects.ts';
+import { sum } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 
 /** Endpoints have at most this many addresses; EndpointSlices have them all. */

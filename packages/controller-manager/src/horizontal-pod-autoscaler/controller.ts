@@ -20,8 +20,9 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
+import { compareText } from '@kubelab/component-base/text';
 import type { ControllerManagerFlags } from '../flags.ts';
-import { compareText, copyOf } from '../shared/objects.ts';
+import { copyOf } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { ScaleClient } from '../shared/scale-client.ts';
 import { type Bounds, limitReplicas, newHistory, type ScalingHistory } from './behavior.ts';

@@ -1,7 +1,7 @@
 import { isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import { compareText } from '../shared/objects.ts';
+import { compareText } from '@kubelab/component-base/text';
 import type { Discovery, ServedType } from '../shared/discovery.ts';
 import type { ContentReport, Remaining } from './plan.ts';
 

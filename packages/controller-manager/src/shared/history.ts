@@ -17,8 +17,9 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import type { ControllerDeps, Informer, KubeClient } from '@kubelab/client';
+import { compareText } from '@kubelab/component-base/text';
 import { carryOutClaim, planClaim } from './claim.ts';
-import { compareText, copyOf, type Cached } from './objects.ts';
+import { copyOf, type Cached } from './objects.ts';
 import { allOrThrow } from './slow-start.ts';
 import { type Enqueue, indexOrphans, onOwned, orphansOf } from './watching.ts';
 import { deleteSeen, ifFree, isNamespaceTerminating } from './writes.ts';

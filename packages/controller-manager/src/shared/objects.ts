@@ -1,5 +1,6 @@
 import type { DeepReadonly, ObjectRef } from '@kubelab/client';
 import type { ObjectMeta } from '@kubelab/api';
+import { compareText } from '@kubelab/component-base/text';
 
 /** An object from a cache. All users share it, so it is completely read-only. */
 export type Cached<T> = DeepReadonly<T>;
@@ -30,10 +31,6 @@ export function byCreation(
     timeMs(a.metadata.creationTimestamp) - timeMs(b.metadata.creationTimestamp) ||
     compareText(a.metadata.name, b.metadata.name)
   );
-}
-
-export function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 export function sum<T>(items: readonly T[], of: (item: T) => number): number {

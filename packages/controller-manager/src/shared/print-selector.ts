@@ -1,5 +1,6 @@
 import type { LabelSelector } from '@kubelab/api';
-import { type Cached, compareText } from './objects.ts';
+import { compareText } from '@kubelab/component-base/text';
+import type { Cached } from './objects.ts';
 
 /** The selector as messages show it: the form in which a Go program prints it. */
 export function printSelector(selector: Cached<LabelSelector> | undefined): string {

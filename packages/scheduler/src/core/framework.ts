@@ -27,6 +27,11 @@ export interface Rejection {
   readonly isUnresolvable?: boolean;
 }
 
+/** A rejection that evicting other pods would not change. */
+export function unresolvable(reason: string): Rejection {
+  return { reasons: [reason], isUnresolvable: true };
+}
+
 export type NodeFilter = (node: NodeInfo) => Rejection | undefined;
 
 export interface Rule {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Node, Pod } from '@kubelab/api';
+import { Node, Pod, PodGroup } from '@kubelab/api';
 import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
@@ -8,7 +8,6 @@ import { FakeClock } from '@kubelab/component-base/testing';
 import { buildProfile } from '../profile.ts';
 import { Scheduler } from '../scheduler.ts';
 import { newNode, newPod } from '../testing/fixtures.ts';
-import { PodGroup } from './gang.ts';
 
 async function start() {
   const clock = new FakeClock();

@@ -2,26 +2,11 @@
  * Gang scheduling: the pods of a group are either all placed together, or none is (`scheduling.k8s.io` PodGroup with
  * `schedulingPolicy.gang`).
  */
-import { type KubeObject, resourceType } from '@kubelab/api';
+import type { PodGroup } from '@kubelab/api';
 import type { Lister } from '@kubelab/client';
 import type { FilterPlugin } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { AnyPod } from './pod-info.ts';
-
-/** The fields that the scheduler uses. The API is alpha, so the kind is not among the generated ones. */
-export interface PodGroup extends KubeObject {
-  readonly spec?: {
-    readonly schedulingPolicy?: { readonly gang?: { readonly minCount?: number } };
-    readonly schedulingConstraints?: { readonly topology?: readonly { readonly key: string }[] };
-  };
-}
-export const PodGroup = resourceType<PodGroup>(
-  'scheduling.k8s.io',
-  'v1alpha2',
-  'podgroups',
-  'PodGroup',
-  true,
-);
 
 export const GANG = 'GangScheduling';
 

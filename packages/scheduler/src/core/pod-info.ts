@@ -7,6 +7,7 @@ import {
   podRequests,
   type PodAffinityTerm,
   type ResourceAmounts,
+  type WeightedPodAffinityTerm,
 } from '@kubelab/api';
 import { type AffinityTerm, affinityTermOf } from './pod-affinity.ts';
 
@@ -40,9 +41,7 @@ export function podInfoOf(pod: AnyPod): PodInfo {
   const { affinity } = pod.spec;
   const terms = (list: readonly DeepReadonly<PodAffinityTerm>[] | undefined) =>
     (list ?? []).map((term) => affinityTermOf(pod, term));
-  const weighted = (
-    list: readonly { weight: number; podAffinityTerm: DeepReadonly<PodAffinityTerm> }[] | undefined,
-  ) =>
+  const weighted = (list: readonly DeepReadonly<WeightedPodAffinityTerm>[] | undefined) =>
     (list ?? []).map(({ weight, podAffinityTerm }) => ({
       weight,
       term: affinityTermOf(pod, podAffinityTerm),

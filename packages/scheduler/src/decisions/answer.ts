@@ -1,6 +1,6 @@
 import { ConfigMap, isStatus } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import type { ControllerDeps } from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
 import type { PlacementTable } from './explain.ts';
 
 /**
@@ -15,10 +15,7 @@ const ANSWER = 'answer-';
 const ANSWERS_MAX = 20;
 const RETRY_MS = 2000;
 
-interface Deps {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
+interface Deps extends Pick<ControllerDeps, 'client' | 'clock' | 'log'> {
   /** Returns the table for the pod `namespace/name`. */
   readonly explain: (key: string) => PlacementTable | undefined;
 }

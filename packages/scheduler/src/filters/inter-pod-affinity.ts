@@ -1,4 +1,4 @@
-import type { ClusterView, FilterPlugin } from '../core/framework.ts';
+import { type ClusterView, type FilterPlugin, unresolvable } from '../core/framework.ts';
 import { termMatches, TopologyCounts } from '../core/pod-affinity.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 
@@ -20,7 +20,7 @@ export const interPodAffinity: FilterPlugin = {
       const lacksKey = affinity.some(({ topologyKey }) => node.labels[topologyKey] === undefined);
       const isAlone = affinity.some(({ topologyKey }) => near.at(node, topologyKey) === 0);
       if (lacksKey || (isAlone && !isFirst)) {
-        return { reasons: ["node(s) didn't match pod affinity rules"], isUnresolvable: true };
+        return unresolvable("node(s) didn't match pod affinity rules");
       }
       if (antiAffinity.some(({ topologyKey }) => far.at(node, topologyKey) > 0)) {
         return { reasons: ["node(s) didn't match pod anti-affinity rules"] };

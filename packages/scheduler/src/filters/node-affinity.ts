@@ -4,7 +4,7 @@ import {
   nodeSelectorMatcher,
   requiredNodeAffinity,
 } from '@kubelab/api';
-import type { FilterPlugin } from '../core/framework.ts';
+import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
 /** spec.nodeSelector and required node affinity, and that which the scheduler's configuration adds to every pod. */
@@ -22,12 +22,9 @@ export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): Filter
       if (matches === undefined && isAllowed === undefined) return undefined;
       return ({ node }) => {
         if (isAllowed?.(node) === false)
-          return {
-            reasons: ["node(s) didn't match scheduler-enforced node affinity"],
-            isUnresolvable: true,
-          };
+          return unresolvable("node(s) didn't match scheduler-enforced node affinity");
         return matches?.(node) === false
-          ? { reasons: ["node(s) didn't match Pod's node affinity/selector"], isUnresolvable: true }
+          ? unresolvable("node(s) didn't match Pod's node affinity/selector")
           : undefined;
       };
     },

@@ -1,4 +1,4 @@
-import type { FilterPlugin } from '../core/framework.ts';
+import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
 /** Checks spec.nodeName of pods that are scheduled although they have one. */
 export const nodeName: FilterPlugin = {
@@ -9,8 +9,6 @@ export const nodeName: FilterPlugin = {
     const wanted = pod.spec.nodeName ?? '';
     if (wanted === '') return undefined;
     return ({ name }) =>
-      name === wanted
-        ? undefined
-        : { reasons: ["node(s) didn't match the requested node name"], isUnresolvable: true };
+      name === wanted ? undefined : unresolvable("node(s) didn't match the requested node name");
   },
 };

@@ -1,5 +1,5 @@
 import { tolerates } from '@kubelab/api';
-import type { FilterPlugin } from '../core/framework.ts';
+import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
 const TAINT = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 
@@ -13,9 +13,7 @@ export const nodeUnschedulable: FilterPlugin = {
     const isTolerated = (pod.spec.tolerations ?? []).some((toleration) => tolerates(toleration, TAINT));
     if (isTolerated) return undefined;
     return ({ node }) =>
-      node.spec?.unschedulable === true
-        ? { reasons: ['node(s) were unschedulable'], isUnresolvable: true }
-        : undefined;
+      node.spec?.unschedulable === true ? unresolvable('node(s) were unschedulable') : undefined;
   },
 };
 // #endregion

@@ -1,5 +1,5 @@
 import { countByDomain } from '../core/domain-counts.ts';
-import type { ClusterView, FilterPlugin, NodeFilter } from '../core/framework.ts';
+import { type ClusterView, type FilterPlugin, type NodeFilter, unresolvable } from '../core/framework.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import {
   type DefaultConstraint,
@@ -52,7 +52,7 @@ function checkOf(
   return (node) => {
     const domain = node.labels[topologyKey];
     if (domain === undefined) {
-      return { reasons: [`${REASON} (missing required label)`], isUnresolvable: true };
+      return unresolvable(`${REASON} (missing required label)`);
     }
     const skew = (counts.get(domain) ?? 0) + self - least;
     return skew > maxSkew ? { reasons: [REASON] } : undefined;

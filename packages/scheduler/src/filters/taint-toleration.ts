@@ -1,5 +1,5 @@
 import { untolerated } from '@kubelab/api';
-import type { FilterPlugin } from '../core/framework.ts';
+import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
 const EFFECTS = ['NoSchedule', 'NoExecute'];
 
@@ -14,7 +14,7 @@ export const taintToleration: FilterPlugin = {
       const taint = untolerated(node.spec?.taints, pod.spec.tolerations, EFFECTS);
       if (taint === undefined) return undefined;
       // The message does not name the taints, because all users of a pod can read its status.
-      return { reasons: ['node(s) had untolerated taint(s)'], isUnresolvable: true };
+      return unresolvable('node(s) had untolerated taint(s)');
     };
   },
 };

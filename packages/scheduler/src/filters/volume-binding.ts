@@ -11,8 +11,8 @@ import {
   storageRequest,
   type TopologySelectorTerm,
 } from '@kubelab/api';
-import type { ClusterObjects, FilterPlugin, Rejection } from '../core/framework.ts';
-import { type AnyNode } from '../core/node-info.ts';
+import { type ClusterObjects, type FilterPlugin, unresolvable } from '../core/framework.ts';
+import type { AnyNode } from '../core/node-info.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
@@ -130,8 +130,4 @@ export function claimNames(pod: AnyPod): string[] {
 export function waitsForConsumer(claim: AnyClaim, objects: ClusterObjects): boolean {
   const className = claim.spec?.storageClassName ?? '';
   return className !== '' && objects.storageClass(className)?.volumeBindingMode === 'WaitForFirstConsumer';
-}
-
-function unresolvable(reason: string): Rejection {
-  return { reasons: [reason], isUnresolvable: true };
 }

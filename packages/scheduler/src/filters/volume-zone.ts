@@ -1,4 +1,4 @@
-import type { FilterPlugin } from '../core/framework.ts';
+import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 import { claimNames } from './volume-binding.ts';
 
 const TOPOLOGY = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
@@ -29,7 +29,7 @@ export const volumeZone: FilterPlugin = {
       const hasTopology = TOPOLOGY.some((key) => labels[key] !== undefined);
       return !hasTopology || wanted.every(({ key, values }) => values.includes(labels[key] ?? ''))
         ? undefined
-        : { reasons: ['node(s) had no available volume zone'], isUnresolvable: true };
+        : unresolvable('node(s) had no available volume zone');
     };
   },
 };

@@ -70,11 +70,7 @@ export class Extender {
     const { prioritizeVerb, weight = 1 } = this.#config;
     if (prioritizeVerb === undefined) return new Map();
     try {
-      const answer = (await this.#post(
-        this.#url(prioritizeVerb),
-        this.#args(pod, nodes),
-        this.#timeoutMs,
-      )) as object[];
+      const answer = (await this.#send(prioritizeVerb, this.#args(pod, nodes))) as object[];
       return new Map(
         answer.map((one) => [
           String(field(one, 'Host')),
@@ -91,7 +87,7 @@ export class Extender {
   async bind(pod: AnyPod, nodeName: string): Promise<void> {
     const { name, namespace, uid } = pod.metadata;
     const body = { PodName: name, PodNamespace: namespace, PodUID: uid, Node: nodeName };
-    const answer = await this.#post(this.#url(this.#config.bindVerb ?? ''), body, this.#timeoutMs);
+    const answer = await this.#send(this.#config.bindVerb ?? '', body);
     const error = field(answer, 'Error');
     if (typeof error === 'string' && error !== '') throw new Error(error);
   }
@@ -99,7 +95,7 @@ export class Extender {
   /** Returns undefined if an extender with `ignorable` does not answer. */
   async #ask(verb: string, body: unknown): Promise<unknown> {
     try {
-      return await this.#post(this.#url(verb), body, this.#timeoutMs);
+      return await this.#send(verb, body);
     } catch (error) {
       if (this.#config.ignorable !== true) throw error;
       this.#log.warn('extender left out', { extender: this.name, err: errorMessage(error) });
@@ -107,8 +103,8 @@ export class Extender {
     }
   }
 
-  #url(verb: string): string {
-    return `${this.#config.urlPrefix.replace(/\/$/, '')}/${verb}`;
+  #send(verb: string, body: unknown): Promise<unknown> {
+    return this.#post(`${this.#config.urlPrefix.replace(/\/$/, '')}/${verb}`, body, this.#timeoutMs);
   }
 
   #args(pod: AnyPod, nodes: readonly NodeInfo[]): unknown {

@@ -1,14 +1,7 @@
 import { getCondition, Pod, setCondition } from '@kubelab/api';
-import type { EventRecorder, KubeClient } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger, rfc3339 } from '@kubelab/component-base';
+import type { ControllerDeps } from '@kubelab/client';
+import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { AnyPod } from '../core/pod-info.ts';
-
-interface Deps {
-  readonly client: KubeClient;
-  readonly events: EventRecorder;
-  readonly clock: Clock;
-  readonly log: Logger;
-}
 
 export interface Failure {
   readonly reason: 'Unschedulable' | 'SchedulerError';
@@ -20,7 +13,11 @@ export interface Failure {
  * Writes why a pod has no node: as an event, and as its condition `PodScheduled`. The condition is only written if it changes, so that
  * the scheduler's own write wakes no pod.
  */
-export function reportFailure(pod: AnyPod, failure: Failure, deps: Deps): void {
+export function reportFailure(
+  pod: AnyPod,
+  failure: Failure,
+  deps: Pick<ControllerDeps, 'client' | 'events' | 'clock' | 'log'>,
+): void {
   const { client, events, clock, log } = deps;
   const { reason, message, nominatedNodeName } = failure;
   events.event(pod, 'Warning', 'FailedScheduling', message);

@@ -1,7 +1,6 @@
-import { type DeepReadonly, objectKey, ResourceClaim } from '@kubelab/api';
+import { objectKey, ResourceClaim } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
-
-type AnyClaim = DeepReadonly<ResourceClaim>;
+import type { AnyClaim } from './core/types.ts';
 
 /**
  * The claims as the informer has them, or as the scheduler has written them since. Without the latter a device that was just given away

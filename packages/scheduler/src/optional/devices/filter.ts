@@ -1,4 +1,4 @@
-import type { FilterPlugin } from '../../core/framework.ts';
+import { type FilterPlugin, unresolvable } from '../../core/framework.ts';
 
 /** A pod with resource claims needs a node where their devices are, or can still be allocated. */
 export const dynamicResources: FilterPlugin = {
@@ -7,10 +7,10 @@ export const dynamicResources: FilterPlugin = {
   filter({ pod }, { objects: { devices } }) {
     const plan = devices?.planFor(pod);
     if (plan === undefined) return undefined;
-    if (typeof plan === 'string') return { reasons: [plan], isUnresolvable: true };
+    if (typeof plan === 'string') return unresolvable(plan);
     return ({ node }) => {
       const why = plan.refusal(node);
-      return why === undefined ? undefined : { reasons: [why], isUnresolvable: true };
+      return why === undefined ? undefined : unresolvable(why);
     };
   },
 };

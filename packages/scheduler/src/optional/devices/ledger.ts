@@ -12,11 +12,12 @@ import {
   DeviceTaintRule,
   ResourceSlice,
 } from '@kubelab/api';
-import type { EventRecorder, InformerFactory, KubeClient } from '@kubelab/client';
-import { assert, type Clock, type Random } from '@kubelab/component-base';
+import type { ControllerDeps } from '@kubelab/client';
+import { assert } from '@kubelab/component-base';
 import type { DevicePlans, PreBindPlugin } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
+import { anyChange } from '../../shell/events.ts';
 import { readinessOf } from './core/binding-conditions.ts';
 import { classForResource } from './core/extended-resources.ts';
 import { devicesInUse } from './core/in-use.ts';
@@ -39,13 +40,8 @@ const PODS_PER_CLAIM_MAX = 256;
 const PLAN_LIFE_MS = 1_000;
 const READINESS_POLL_MS = 5_000;
 
-export interface LedgerDeps {
-  readonly client: KubeClient;
-  readonly informers: InformerFactory;
-  readonly events: EventRecorder;
-  readonly clock: Clock;
-  readonly random: Random;
-  /** Whether the cluster has DeviceTaintRules. */
+export interface LedgerDeps extends Omit<ControllerDeps, 'log'> {
+  /** Whether the cluster serves DeviceTaintRules. */
   readonly hasTaintRules: boolean;
 }
 
@@ -82,7 +78,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     this.#taintRules = deps.hasTaintRules ? informers.of(DeviceTaintRule) : undefined;
     this.#classes = informers.of(DeviceClass);
     const classChanged = () => void (this.#plan = undefined);
-    this.#classes.addHandler({ onAdd: classChanged, onUpdate: classChanged, onDelete: classChanged });
+    this.#classes.addHandler(anyChange(classChanged));
     let isLoading = false;
     const slicesChanged = () => {
       this.#newest = undefined;
@@ -96,12 +92,12 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
         onReady();
       });
     };
-    this.#slices.addHandler({ onAdd: slicesChanged, onUpdate: slicesChanged, onDelete: slicesChanged });
+    this.#slices.addHandler(anyChange(slicesChanged));
     const rulesChanged = () => {
       slicesChanged();
       onReady();
     };
-    this.#taintRules?.addHandler({ onAdd: rulesChanged, onUpdate: rulesChanged, onDelete: rulesChanged });
+    this.#taintRules?.addHandler(anyChange(rulesChanged));
   }
 
   planFor(pod: AnyPod): PodPlan | string | undefined {

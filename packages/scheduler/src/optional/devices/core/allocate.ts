@@ -9,6 +9,7 @@ import {
   type DeviceSubRequest,
   type DeviceTaint,
   type ExactDeviceRequest,
+  objectKey,
   untolerated,
 } from '@kubelab/api';
 import { errorMessage, must } from '@kubelab/component-base';
@@ -106,7 +107,7 @@ class Search {
     const least = options.reduce((sum, all) => sum + Math.min(...all.map(({ count }) => count)), 0);
     if (least > DEVICES_PER_CLAIM_MAX)
       throw new AllocationError(
-        `claim ${keyOf(claim)}: number of requested devices ${least} exceeds the claim limit of ${DEVICES_PER_CLAIM_MAX}`,
+        `claim ${objectKey(claim)}: number of requested devices ${least} exceeds the claim limit of ${DEVICES_PER_CLAIM_MAX}`,
       );
     return {
       claim,
@@ -117,7 +118,7 @@ class Search {
   }
 
   #option(claim: AnyClaim, name: string, wanted: AnyRequest): Option {
-    const where = `claim ${keyOf(claim)}, request ${name}`;
+    const where = `claim ${objectKey(claim)}, request ${name}`;
     const deviceClass = this.#world.deviceClass(wanted.deviceClassName);
     if (deviceClass === undefined)
       throw new AllocationError(`${where}: could not retrieve device class ${wanted.deviceClassName}`);
@@ -202,7 +203,7 @@ class Search {
   #isSelected(claim: AnyClaim, { wanted, deviceClass }: Option, { device, slice }: Candidate): boolean {
     const lists = [
       [`class ${deviceClass.metadata.name}`, deviceClass.spec.selectors ?? []],
-      [`claim ${keyOf(claim)}`, wanted.selectors ?? []],
+      [`claim ${objectKey(claim)}`, wanted.selectors ?? []],
     ] as const;
     return lists.every(([owner, selectors]) =>
       selectors.every(({ cel }, index) => {
@@ -241,7 +242,7 @@ class Search {
       if (needsCounters) this.#counters.giveBack(pool, device);
       if (option.all === undefined) return false;
       throw new AllocationError(
-        `claim ${keyOf(open.claim)}, request ${name}: cannot add device ${id} because a claim constraint would not be satisfied`,
+        `claim ${objectKey(open.claim)}, request ${name}: cannot add device ${id} because a claim constraint would not be satisfied`,
       );
     }
     if (isShared) this.#shares.set(id, [...(this.#shares.get(id) ?? []), capacity]);
@@ -267,5 +268,3 @@ class Search {
 }
 
 const isAdmin = (wanted: AnyRequest): boolean => 'adminAccess' in wanted && wanted.adminAccess === true;
-
-const keyOf = ({ metadata }: AnyClaim): string => `${metadata.namespace}/${metadata.name}`;

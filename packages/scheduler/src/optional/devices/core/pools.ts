@@ -1,20 +1,17 @@
 /** Collects the devices that a node can use from the ResourceSlices of all drivers: pure. */
 import {
   type DeepReadonly,
+  type Device,
   type DeviceTaintRule,
-  type NodeSelector,
   nodeSelectorMatcher,
   parseQuantity,
   taintsByRules,
 } from '@kubelab/api';
+import { compareText } from '@kubelab/component-base/text';
 import type { AnyNode } from '../../../core/node-info.ts';
 import { type AnyDevice, type AnySlice, type Candidate, deviceId, type Pool } from './types.ts';
 
-interface Place {
-  readonly nodeName?: string | undefined;
-  readonly allNodes?: boolean | undefined;
-  readonly nodeSelector?: DeepReadonly<NodeSelector> | undefined;
-}
+type Place = DeepReadonly<Pick<Device, 'nodeName' | 'allNodes' | 'nodeSelector'>>;
 
 function isFor(node: AnyNode, { nodeName, allNodes, nodeSelector }: Place): boolean {
   if (nodeName) return node.metadata.name === nodeName;
@@ -110,8 +107,6 @@ function countersOf(slices: readonly AnySlice[]): ReadonlyMap<string, bigint> | 
     ),
   );
 }
-
-const compareText = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
 
 function compareLists(a: readonly (string | number)[], b: readonly (string | number)[]): number {
   for (const [index, part] of a.entries()) {
