@@ -54,7 +54,10 @@ for (const { overlay, policy, addresses, mtu } of CASES) {
       await run('docker', ['load', '--input', join(folder, 'web.tar')]);
     });
     after(async () => {
-      await writeFile(join(folderForLogs(PROJECT), 'compose.log'), await compose('logs').catch(String));
+      const kept = folderForLogs(PROJECT);
+      await writeFile(join(kept, 'compose.log'), await compose('logs').catch(String));
+      const there = [`--chdir=${folder}`, `KUBELAB_HOME=${join(folder, 'home')}`];
+      await execute('env', [...there, join(ROOT, 'kubelab'), 'record', join(kept, 'run.html')]);
       await compose('down', '-v').catch(() => undefined);
       await execute('docker', ['rmi', TEST_IMAGE]);
       await stopEngine();

@@ -127,6 +127,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   save: () => typed('lab save demo', /^saved \d+ objects/),
   saves: () => typed('lab saves', /^first-ready .*\ndemo /m),
   reset: () => typed('lab kubectl create configmap later && lab reset demo', /is as it was at "demo"/),
+  record: () => typed('lab record "my run.html" && test -s "my run.html"', /is recorded in my run\.html/),
   async backup() {
     const image = `127.0.0.1:${seen.registry}/pushed:1`;
     await typed(

@@ -1,13 +1,54 @@
-import { mkdtempSync, rmSync, writeSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
-/** A new folder for the logs of a lab that is about to be removed. It stays, and is named, only if a test of this file fails. */
+interface EndingLab {
+  readonly name: string;
+  readonly folder: string;
+  kubelab(words: readonly string[], options: { readonly timeoutMs: number }): Promise<unknown>;
+}
+
+const KUBELAB = resolve(import.meta.dirname, '../../kubelab');
+const TIMEOUT_MS = 180_000;
+
+/** A new folder for what is kept of a lab that is about to be removed. It stays, and is named, only if a test of this file fails. */
 export function folderForLogs(lab: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kubelab-logs-${lab}-`));
   process.once('exit', (code) => {
     if (code === 0) rmSync(folder, { recursive: true, force: true });
-    else writeSync(2, `the logs of lab "${lab}" are kept in ${folder}\n`);
+    else writeSync(2, `lab "${lab}" is kept in ${folder}: ${readdirSync(folder).join(', ') || 'nothing could be read'}\n`);
   });
   return folder;
+}
+
+/**
+ * Keeps the logs and a recording of a lab in such a folder.
+ *
+ * A test that removes its own lab has not failed yet, and recording every lab would slow all runs down. So the files of a lab of processes
+ * get second names, which costs nothing, and are recorded at the end if need be. Containers have to be asked while they exist.
+ */
+export async function keepForFailure(lab: EndingLab): Promise<void> {
+  if (!existsSync(lab.folder)) return;
+  const kept = folderForLogs(lab.name);
+  const [recording, home] = [join(kept, 'run.html'), join(kept, 'home')];
+  const link = (names: readonly string[], target: string) => {
+    mkdirSync(target, { recursive: true });
+    spawnSync('cp', ['-al', ...names, target], { cwd: lab.folder });
+  };
+  const namesIn = (part: string) => (existsSync(join(lab.folder, part)) ? readdirSync(join(lab.folder, part)) : []);
+  const hasProcesses = namesIn('logs').length > 0;
+  if (hasProcesses) link(['logs'], kept);
+  if (!hasProcesses || process.exitCode) {
+    await lab.kubelab(['record', recording], { timeoutMs: TIMEOUT_MS });
+    return;
+  }
+  link(['lab.json', 'logs', 'images', 'pki'], join(home, lab.name));
+  const stores = namesIn('data').filter((name) => name.startsWith('etcd-'));
+  link(stores.map((name) => join('data', name)), join(home, lab.name, 'data'));
+  process.prependOnceListener('exit', (code) => {
+    const env = { ...process.env, KUBELAB_HOME: home };
+    if (code !== 0) spawnSync(KUBELAB, ['record', recording, '--name', lab.name], { env, timeout: TIMEOUT_MS });
+    rmSync(home, { recursive: true, force: true });
+  });
 }

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync } from 'node:fs';
-import { cp, readdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { folderForLogs } from './kept-logs.ts';
+import { keepForFailure } from './kept-logs.ts';
 
 export const ROOT = resolve(import.meta.dirname, '../..');
 
@@ -67,7 +67,7 @@ export class TestLab {
 
   /** Runs `kubelab <words> --name <this lab>`. */
   async kubelab(words: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-    if (words[0] === 'down') await this.#saveLogs();
+    if (words[0] === 'down') await keepForFailure(this);
     const separator = words.indexOf('--');
     const own =
       separator < 0
@@ -111,16 +111,6 @@ export class TestLab {
   async remove(): Promise<void> {
     await this.kubelab(['down']);
     await rm(this.home, { recursive: true, force: true });
-  }
-
-  /** Processes log into the lab's folder. The logs of containers have to be asked for. */
-  async #saveLogs(): Promise<void> {
-    if (!existsSync(this.folder)) return;
-    const [logs, target] = [join(this.folder, 'logs'), folderForLogs(this.name)];
-    const files = await readdir(logs).catch(() => []);
-    if (files.length === 0) await this.kubelab(['export-logs', target], { timeoutMs: 30_000 });
-    // A log may be rotated during the copy, and that must not keep the lab from being removed.
-    else await cp(logs, target, { recursive: true }).catch(() => undefined);
   }
 }
 

@@ -1,8 +1,10 @@
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
-import { build } from 'vite';
+import { build, type InlineConfig } from 'vite';
 import { sourcesHash, STAMP_FILE } from '../src/server/page-build.ts';
+import { TEMPLATE_FILE } from '../src/server/recording-file.ts';
+import { buildTemplate } from './build-template.ts';
 
 /**
  * Builds the page into `dist`. The new page is built in a folder beside it and then renamed, so that a running dashboard never serves half
@@ -16,12 +18,15 @@ const fresh = `${TARGET}.${process.pid}`;
 setPriority(constants.priority.PRIORITY_LOW);
 const stamp = sourcesHash();
 await mkdir(fresh, { recursive: true });
-await build({
+const config: InlineConfig = {
   root: PAGE,
   configFile: false,
   base: './',
   logLevel: 'warn',
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+};
+await build({
+  ...config,
   build: {
     outDir: fresh,
     emptyOutDir: true,
@@ -30,6 +35,7 @@ await build({
     chunkSizeWarningLimit: 900,
   },
 });
+await writeFile(join(fresh, TEMPLATE_FILE), await buildTemplate(config));
 await writeFile(join(fresh, STAMP_FILE), stamp);
 await rm(TARGET, { recursive: true, force: true });
 try {

@@ -1,5 +1,11 @@
 export { makeKey, visitSecret } from './core/visitor.ts';
-export { askPlacement, QUESTIONS_PATH, type QuestionBoard, renderPlacement } from './core/placement.ts';
+export {
+  askPlacement,
+  askPlacements,
+  QUESTIONS_PATH,
+  type QuestionBoard,
+  renderPlacement,
+} from './core/placement.ts';
 export { explain, renderExplanation } from './core/why/explain.ts';
 export type { Explanation, Subject } from './core/why/facts.ts';
 export { findKind, gather, PODS, type Read } from './core/why/gather.ts';

@@ -1,11 +1,10 @@
 import type { MemberPlan } from './core/plan.ts';
 import { requireOwnContainers } from './drivers/docker/shared-container.ts';
+import { logFault, type Operation, OPERATIONS } from './fault-log.ts';
 import { noteFault } from './last-fault.ts';
 import { type OpenLab, setDown } from './open.ts';
 
-/** The operations on members that the command line and the dashboard offer. */
-export const OPERATIONS = ['kill', 'pause', 'resume', 'start', 'stop', 'cut', 'reconnect'] as const;
-export type Operation = (typeof OPERATIONS)[number];
+export { type Operation, OPERATIONS };
 
 /** The number of members in shared processes that are operated on at a time. */
 const TOGETHER_MAX = 50;
@@ -25,10 +24,12 @@ export async function operate(
   if (['kill', 'pause', 'cut'].includes(operation)) await noteFault(lab.folder.images, names[0] ?? '');
   if (operation === 'start') {
     await setDown(lab, (down) => down.filter((each) => !names.includes(each)));
-    return lab.driver.start(lab, members);
+    return logFault(lab.folder.images, operation, members, () => lab.driver.start(lab, members));
   }
   if (operation === 'kill' || operation === 'stop') await setDown(lab, (down) => [...down, ...names]);
-  await inTurns(members, (member) => lab.driver[operation](lab, member));
+  await logFault(lab.folder.images, operation, members, () =>
+    inTurns(members, (member) => lab.driver[operation](lab, member)),
+  );
 }
 
 /** Does the work for one member after another, and for many at a time if they are in shared processes. */

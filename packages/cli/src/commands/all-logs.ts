@@ -20,7 +20,7 @@ interface PodLine extends LogLine {
   readonly from: string;
 }
 
-interface RemovedLog {
+export interface RemovedLog {
   readonly pod: { namespace: string; name: string; uid: string; labels: Record<string, string> };
   readonly container: string;
   readonly path: string;

@@ -83,6 +83,10 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./load.ts')).load,
   },
   logs: { summary: "show a member's log", load: async () => (await import('./logs.ts')).logs },
+  record: {
+    summary: 'write what has happened in a lab into one file for a browser',
+    load: async () => (await import('./record.ts')).record,
+  },
   'export-logs': {
     summary: 'write all logs, nodes, pods and events into a folder',
     load: async () => (await import('./export-logs.ts')).exportLogs,

@@ -1,5 +1,7 @@
 import { listNames } from '@kubelab/lab/core/member-ranges';
+import type { MemberPlan } from '@kubelab/lab/core/plan';
 import { requireOwnContainers } from '@kubelab/lab/drivers/docker/shared-container';
+import { logFault } from '@kubelab/lab/fault-log';
 import { ensurePki } from '@kubelab/lab/folder/pki';
 import { openLab, requireMembers, setDown } from '@kubelab/lab/open';
 import { inTurns, operate } from '@kubelab/lab/operate';
@@ -17,7 +19,8 @@ export const start = defineCommand({
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (words.length === 0) {
-      await setDown(lab, () => []);
+      const down = lab.plan.members.filter(({ name }) => lab.state.down.includes(name));
+      await logFault(lab.folder.images, 'start', down, () => setDown(lab, () => []));
       return bringUp(lab, { quiet: false });
     }
     const members = requireMembers(lab.plan, words);
@@ -40,7 +43,7 @@ export const stop = defineCommand({
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (words.length === 0) {
-      await lab.driver.stopAll(lab);
+      await logFault(lab.folder.images, 'stop', lab.plan.members, () => lab.driver.stopAll(lab));
       await setDown(lab, () => lab.plan.members.map((member) => member.name));
       process.stdout.write(
         asCalled(`lab "${lab.plan.name}" stopped; "kubelab start${nameFlag(lab.plan)}" brings it back\n`),
@@ -51,11 +54,12 @@ export const stop = defineCommand({
     requireOwnContainers(lab.plan, members);
     const names = members.map(({ name }) => name);
     await setDown(lab, (down) => [...down, ...names]);
-    await inTurns(members, async (member) => {
+    const stopOne = async (member: MemberPlan) => {
       // The node's pods end first, as on a machine that is shut down.
       if (member.kind === 'node') await endPodsOf(lab, member);
       await lab.driver.stop(lab, member);
-    });
+    };
+    await logFault(lab.folder.images, 'stop', members, () => inTurns(members, stopOne));
     process.stdout.write(`${listNames(names)} stopped\n`);
     return 0;
   },

@@ -5,6 +5,7 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { apiAddress, type DriverName, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
 import { extendPlan, type LabRequest, planLab } from '@kubelab/lab/core/planning';
 import { driverOf } from '@kubelab/lab/drivers/index';
+import { logFault } from '@kubelab/lab/fault-log';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
 import { LabFolder } from '@kubelab/lab/folder/folder';
 import { type OpenLab, openCompose } from '@kubelab/lab/open';
@@ -140,7 +141,8 @@ export const up = defineCommand({
         : extendPlan(state.plan, request, allocate),
     );
     const next = { version: 1, plan, down: [] } as const;
-    await folder.create(next);
+    const down = plan.members.filter((member) => state?.down.includes(member.name));
+    await logFault(folder.images, 'start', down, () => folder.create(next));
     if (isNew) await new SaveFolder(folder.images).setFirstDue(true);
     const lab = { folder, state: next, plan, driver: await driverOf(plan.driver) };
     if (state !== undefined) {

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
-import { ConfigMap, isStatus } from '@kubelab/api';
+import { isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import {
@@ -9,8 +8,6 @@ import {
   findKind,
   gather,
   PODS,
-  QUESTIONS_PATH,
-  type QuestionBoard,
   type Read,
   renderExplanation,
   renderPlacement,
@@ -20,6 +17,7 @@ import { requireOwnPart } from '@kubelab/lab/core/upstream';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { openLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';
+import { boardOf } from '../cluster/question-board.ts';
 import { defineCommand } from './command.ts';
 
 export const why = defineCommand({
@@ -91,25 +89,4 @@ async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {
   throw new Error(
     `the scheduler remembers no decision about ${key}: it keeps the last 1,000, since it began to lead`,
   );
-}
-
-function boardOf(client: KubeClient): QuestionBoard {
-  return {
-    async read() {
-      return (await client.get(ConfigMap, QUESTIONS_PATH)).data ?? {};
-    },
-    async patch(data) {
-      try {
-        await client.patch(ConfigMap, QUESTIONS_PATH, { data }, { type: 'merge' });
-        return true;
-      } catch (error) {
-        if (isStatus(error, 'NotFound')) return false;
-        throw error;
-      }
-    },
-    async create(data) {
-      await client.create(ConfigMap, { metadata: QUESTIONS_PATH, data });
-    },
-    sleep: (ms) => delay(ms),
-  };
 }

@@ -44,7 +44,9 @@ export function parseLine(line: string): LogLine {
 }
 
 /** Parses `<time> <stream> <F|P> <text>`, the format of log files on nodes, and joins the parts of long lines. */
-export async function* joinCriLines(lines: AsyncIterable<string>): AsyncGenerator<LogLine> {
+export async function* joinCriLines(
+  lines: AsyncIterable<string> | Iterable<string>,
+): AsyncGenerator<LogLine> {
   let before = '';
   for await (const line of lines) {
     const [, time = '', tag, text = ''] = /^(\S+) \S+ (\S+) ?(.*)$/.exec(line) ?? [];

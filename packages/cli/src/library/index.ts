@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Lab, LabOptions, LabStatus } from './types.ts';
@@ -18,7 +18,8 @@ const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 const UNNAMED_SAVE = 'unnamed';
 
 /** Running labs, which are removed when the process ends. */
-const running = new Map<string, Readonly<Record<string, string>>>();
+const running = new Map<string, { readonly env: Readonly<Record<string, string>>; readonly record: string | undefined }>();
+const RECORD_MS = 300_000;
 /** The process needs only one listener for all its labs. */
 let watchesExit = false;
 
@@ -32,13 +33,19 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
     const own = separator < 0 ? words.length : separator;
     return run([...words.slice(0, own), '--name', name, ...words.slice(own)], env);
   };
+  const entry = { env, record: options.record && resolvePath(options.record) };
+  let isEnding = false;
   const down = async (): Promise<void> => {
-    if (!running.delete(name)) return;
+    if (isEnding) return;
+    isEnding = true;
+    // A recording that fails must neither keep the lab nor hide why a test has failed.
+    if (entry.record !== undefined) await kubelab('record', entry.record).catch((error: Error) => process.emitWarning(error.message));
+    running.delete(name);
     await kubelab('down');
     if (options.home === undefined) await rm(home, { recursive: true, force: true });
   };
   endWithProcess();
-  running.set(name, env);
+  running.set(name, entry);
   try {
     await run(['up', '--name', name, ...flagsOf(options)], env, options.onOutput);
     if (options.images !== undefined && options.images.length > 0) await kubelab('load', ...options.images);
@@ -135,7 +142,10 @@ function endWithProcess(): void {
   if (watchesExit) return;
   watchesExit = true;
   process.on('exit', () => {
-    for (const [name, env] of running) {
+    for (const [name, { env, record }] of running) {
+      // The process waits for the file, because whatever collects the results of a test run comes right after it.
+      if (record !== undefined)
+        spawnSync(COMMAND, ['record', record, '--name', name], { env: { ...process.env, ...env }, stdio: ['ignore', 2, 2], timeout: RECORD_MS });
       const child = spawn(COMMAND, ['down', '--name', name], {
         env: { ...process.env, ...env },
         detached: true,

@@ -22,6 +22,8 @@ export interface LabOptions {
   readonly images?: readonly string[];
   /** The folder that holds the lab. The default is a new one, which is removed with the lab. */
   readonly home?: string;
+  /** A file, such as `run.html`, into which the lab is recorded when it ends, also when it ends with the process. */
+  readonly record?: string;
   /** Called with each line that kubelab prints while the lab starts. */
   readonly onOutput?: (line: string) => void;
 }

@@ -39,18 +39,31 @@ export async function askPlacement(
   pod: string,
   id: string,
 ): Promise<PlacementTable | undefined> {
-  const question = { [`ask-${id}`]: pod };
-  if (!(await board.patch(question))) await board.create(question);
-  const answer = `answer-${id}`;
+  return (await askPlacements(board, [pod], id))[0];
+}
+
+/** The tables that the scheduler has for these pods. They have to fit into the ConfigMap together. */
+export async function askPlacements(
+  board: QuestionBoard,
+  pods: readonly string[],
+  id: string,
+): Promise<PlacementTable[]> {
+  const entries = <T>(word: string, value: (pod: string) => T) =>
+    Object.fromEntries(pods.map((pod, index) => [`${word}-${id}${index || ''}`, value(pod)]));
+  const questions = entries('ask', (pod) => pod);
+  if (!(await board.patch(questions))) await board.create(questions);
+  const answers = entries('answer', () => null);
   for (let polls = 0; polls < POLLS_MAX; polls++) {
-    const text = (await board.read())?.[answer];
-    if (text !== undefined) {
-      await board.patch({ [answer]: null });
-      return (JSON.parse(text) as PlacementTable | null) ?? undefined;
+    const data = await board.read();
+    // The scheduler answers all questions with one write.
+    const texts = Object.keys(answers).flatMap((key) => data?.[key] ?? []);
+    if (texts.length > 0) {
+      await board.patch(answers);
+      return texts.flatMap((text) => (JSON.parse(text) as PlacementTable | null) ?? []);
     }
     await board.sleep(POLL_MS);
   }
-  await board.patch({ [`ask-${id}`]: null });
+  await board.patch(entries('ask', () => null));
   throw new Error(
     'no scheduler answers: there may be none that leads just now, or it is upstream’s, which keeps no table',
   );

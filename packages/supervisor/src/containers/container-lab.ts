@@ -5,6 +5,7 @@ import { docker } from '@kubelab/lab/drivers/docker/engine';
 import { hostedProcesses, moveManifest, signalHosted } from '@kubelab/lab/drivers/docker/hosted-processes';
 import { refuseAlone } from '@kubelab/lab/drivers/docker/shared-container';
 import type { MemberState } from '@kubelab/lab/drivers/driver';
+import { logFault } from '@kubelab/lab/fault-log';
 import { lastFault } from '@kubelab/lab/last-fault';
 import type { Operation } from '@kubelab/lab/operate';
 import { memberOfPod } from '../core/member-pods.ts';
@@ -63,13 +64,14 @@ export function containerLab(images: string): LabControl {
     async operate(member, operation) {
       const containers = await list(await ownLab());
       const host = containers.find(({ hosted }) => hosted.includes(member));
-      if (host !== undefined) return actOnHosted(host, member, operation);
+      const logged = (work: () => Promise<void>) => logFault(images, operation, [{ name: member }], work);
+      if (host !== undefined) return logged(() => actOnHosted(host, member, operation));
       const container = containers.find((each) => each.member === member);
       if (container === undefined) throw new Error(`no member "${member}" in this lab`);
       if (container.isShared === true) refuseAlone(member);
       // A member that was taken off the network returns to the network of the others.
       const network = [container, ...containers].flatMap(({ networks }) => networks)[0] ?? '';
-      await act(container, operation, network);
+      await logged(() => act(container, operation, network));
       if (operation === 'cut' || operation === 'reconnect') await marks.set(member, operation === 'cut');
       // The rules that cut a node off are lost when it restarts.
       const isNode = kindOf(member) === 'node';

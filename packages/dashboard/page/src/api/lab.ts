@@ -1,29 +1,10 @@
+import type { Member, Operation } from '../../../src/core/members.ts';
 import { askJson, sentenceOf } from './http.ts';
+import type { Moment } from './moment.ts';
+import { source } from './source.ts';
 import { Store } from './store.ts';
 
-/** A member as the control service describes it. */
-export interface Member {
-  readonly name: string;
-  readonly kind: string;
-  readonly state: 'running' | 'paused' | 'restarting' | 'down';
-  readonly isCut: boolean;
-  readonly store?: StoreStatus;
-  /** The path of upstream's program, if the member is not kubelab's own. */
-  readonly program?: string;
-  /** Only said of upstream's programs, because their Leases do not name them. */
-  readonly isLeader?: boolean;
-}
-
-export interface StoreStatus {
-  readonly id: string;
-  readonly leader: string;
-  readonly isLearner: boolean;
-  readonly term: number;
-  readonly index: number;
-  readonly appliedIndex: number;
-  readonly revision: number;
-  readonly dbSizeBytes: number;
-}
+export type { Member, Operation };
 
 export interface Lab {
   readonly name: string;
@@ -34,9 +15,13 @@ export interface Lab {
   readonly error?: string;
 }
 
-export type Operation = 'kill' | 'pause' | 'resume' | 'start' | 'stop' | 'cut' | 'reconnect';
-
 export const lab = new Store<Lab | undefined>(undefined);
+
+/** Only a recording knows the members' past. */
+export function labAt(present: Lab | undefined, at: Moment | undefined): Lab | undefined {
+  if (at === undefined || present === undefined) return present;
+  return source.replay && { ...present, members: source.replay.membersAt(at.timeMs) };
+}
 
 const CALM_MS = 1000;
 /** Polling interval while a stopwatch runs. */
@@ -53,7 +38,7 @@ export function watchClosely(isClose: boolean): void {
 /** Polls the members as long as the page is visible. */
 export async function followLab(): Promise<never> {
   for (;;) {
-    if (!document.hidden) await readLab();
+    if (!document.hidden || lab.value === undefined) await readLab();
     await new Promise((resolve) => setTimeout(resolve, intervalMs));
   }
 }

@@ -1,3 +1,6 @@
+import { parseApiPath } from '../../../src/core/api-path.ts';
+import { ApiError, kube } from './http.ts';
+import type { Ask } from './source.ts';
 import { Store } from './store.ts';
 
 /** The point in time that the page shows: now, or one of the store's earlier revisions. */
@@ -7,3 +10,20 @@ export interface Moment {
 }
 
 export const moment = new Store<Moment | undefined>(undefined);
+
+/** Reads a list or an object as it was at that moment. A get cannot ask for an exact revision, but a list with a field selector can. */
+export async function kubeAt<T>(url: string, at: Moment | undefined, ask?: Ask): Promise<T> {
+  const [path = '', search] = url.split('?');
+  const [place, query] = [parseApiPath(path), new URLSearchParams(search)];
+  if (at === undefined || place === undefined || query.has('resourceVersion')) return kube<T>(url, ask);
+  query.set('resourceVersion', String(at.revision));
+  query.set('resourceVersionMatch', 'Exact');
+  if (place.name === undefined) return kube<T>(`${path}?${query.toString()}`, ask);
+  query.set('fieldSelector', `metadata.name=${place.name}`);
+  const { items } = await kube<{ items: readonly T[] | null }>(
+    `${path.slice(0, path.lastIndexOf('/'))}?${query.toString()}`,
+    ask,
+  );
+  if (items?.[0] === undefined) throw new ApiError(404, undefined, 'It was not there at that moment.');
+  return items[0];
+}

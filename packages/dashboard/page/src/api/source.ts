@@ -1,7 +1,11 @@
+import type { Replay } from '../../../src/core/recording/replay.ts';
+
 /** Everything that the page reads or changes goes through one source: a live lab, or the file that `kubelab record` has written. */
 export interface Source {
   /** True for a recording. Views then leave out whatever would change the lab, or needs one that runs. */
   readonly isReadOnly: boolean;
+  /** The recording itself, for the views that a live lab does not have. */
+  readonly replay?: Replay;
   /** Answers a path of the dashboard's server. Rejects only if there is no answer at all. */
   ask(path: string, ask: Ask): Promise<Answer>;
   /** Opens a watch, a log or a shell. */

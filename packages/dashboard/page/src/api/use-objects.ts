@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, kube, sentenceOf } from './http.ts';
+import { ApiError, sentenceOf } from './http.ts';
 import { type KubeObject, liveList } from './live-list.ts';
-import { type Moment, moment } from './moment.ts';
+import { kubeAt, type Moment, moment } from './moment.ts';
 import { useStore } from './store.ts';
 
 export interface Objects<T> {
@@ -34,11 +34,7 @@ export function useObjects<T extends KubeObject>(path: string | undefined): Obje
 
 function readPast<T>(path: string, at: Moment, show: (objects: Objects<T>) => void): () => void {
   const stop = new AbortController();
-  const separator = path.includes('?') ? '&' : '?';
-  kube<{ items: readonly T[] | null }>(
-    `${path}${separator}resourceVersion=${at.revision}&resourceVersionMatch=Exact`,
-    { signal: stop.signal },
-  ).then(
+  kubeAt<{ items: readonly T[] | null }>(path, at, { signal: stop.signal }).then(
     ({ items }) => show({ items: items ?? [], isLoaded: true }),
     (error: unknown) => {
       if (stop.signal.aborted) return;

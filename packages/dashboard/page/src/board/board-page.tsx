@@ -4,10 +4,12 @@ import { isMemberPod } from '../../../src/core/objects.ts';
 import { obstacle } from '../../../src/core/obstacle.ts';
 import { summarize } from '../../../src/core/summary.ts';
 import { countWorkloads, selects, workloadOf } from '../../../src/core/workloads.ts';
-import { lab as labStore } from '../api/lab.ts';
+import { labAt, lab as labStore } from '../api/lab.ts';
 import { moment } from '../api/moment.ts';
+import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { useObjects } from '../api/use-objects.ts';
+import { RecordedStopwatch } from '../recording/recorded-stopwatch.tsx';
 import { attempt } from '../shell/notices.tsx';
 import { Cells } from './cells.tsx';
 import { DemoCard } from './demo.tsx';
@@ -37,9 +39,11 @@ export function BoardPage() {
   const services = useObjects<ServiceObject>(PATHS.services);
   const slices = useObjects<SliceObject>(PATHS.slices);
   const leases = useObjects<LeaseObject>(PATHS.leases);
-  const lab = useStore(labStore);
+  const at = useStore(moment);
+  const present = useStore(labStore);
+  const lab = useMemo(() => labAt(present, at), [present, at]);
   const leaders = useMemo(() => leadersOf(lab, leases.items), [lab, leases.items]);
-  const faults = useFaults({ nodes: nodes.items, pods: podItems, slices: slices.items }, lab, leaders);
+  const faults = useFaults({ nodes: nodes.items, pods: podItems, slices: slices.items }, present, leaders);
 
   const [choice, setChoice] = useState<Lit | undefined>();
   const [picked, setPicked] = useState<{ kind: 'pod' | 'node'; uid: string } | undefined>();
@@ -57,8 +61,8 @@ export function BoardPage() {
     podCounts: sorted.map(({ metadata }) => byNode.get(metadata.name)?.length ?? 0),
   });
   // The past can be viewed but not changed.
-  const isLive = useStore(moment) === undefined;
-  const members = new Map(isLive ? lab?.members.map((member) => [member.name, member]) : []);
+  const isLive = at === undefined && !source.isReadOnly;
+  const members = new Map(lab?.members.map((member) => [member.name, member]));
   const hasNames = layout.density === 'names';
   const unplaced = byNode.get('') ?? NO_PODS;
 
@@ -162,11 +166,12 @@ export function BoardPage() {
           )}
         </div>
         <aside class="aside">
+          {source.replay !== undefined && <RecordedStopwatch replay={source.replay} />}
           {faults.watch !== undefined && (
             <StopwatchCard
               watch={faults.watch}
               nowMs={faults.nowMs}
-              hindrance={obstacle(lab?.members ?? [], faults.watch.member)}
+              hindrance={obstacle(present?.members ?? [], faults.watch.member)}
               onDismiss={faults.dismiss}
             />
           )}
@@ -182,7 +187,7 @@ export function BoardPage() {
               onClose={onClose}
             />
           )}
-          {lab !== undefined && isLive && <Members lab={lab} leaders={leaders} onAct={onAct} />}
+          {lab !== undefined && <Members lab={lab} leaders={leaders} onAct={onAct} />}
         </aside>
       </div>
     </>

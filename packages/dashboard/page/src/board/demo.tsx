@@ -10,13 +10,14 @@ import type { WorkloadCount } from '../../../src/core/workloads.ts';
 import { askJson, kube } from '../api/http.ts';
 import { lab } from '../api/lab.ts';
 import { moment } from '../api/moment.ts';
+import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { attempt } from '../shell/notices.tsx';
 
 /** What the empty board shows: the button that starts the demo. */
 export function FirstSteps() {
   const [isStarting, setStarting] = useState(false);
-  const isLive = useStore(moment) === undefined;
+  const isLive = useStore(moment) === undefined && !source.isReadOnly;
   const start = () => {
     setStarting(true);
     attempt(() => applyDemo().finally(() => setStarting(false)));
@@ -40,7 +41,7 @@ export function FirstSteps() {
 export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadCount[] }) {
   const own = workloads.filter(({ namespace }) => namespace === DEMO_NAMESPACE);
   const isHollow = useStore(lab)?.driver === 'hollow';
-  const isShown = useStore(moment) === undefined && own.length > 0;
+  const isShown = useStore(moment) === undefined && !source.isReadOnly && own.length > 0;
   const [url, setUrl] = useState<string | undefined>();
   useEffect(() => {
     if (isShown) attempt(async () => setUrl((await askJson<DemoOffer>('/demo')).url));

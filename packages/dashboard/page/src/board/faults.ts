@@ -1,4 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { FAULTS } from '../../../src/core/members.ts';
 import {
   advance,
   type ClusterState,
@@ -14,14 +15,6 @@ import { Store } from '../api/store.ts';
 import { attempt } from '../shell/notices.tsx';
 import type { Leaders } from './leaders.ts';
 import { type LeaseObject, nodeLeasePath } from './types.ts';
-
-/** The description of each fault for the stopwatch. Operations without an entry are not faults. */
-const FAULTS: Partial<Record<Operation, string>> = {
-  kill: 'killed',
-  stop: 'stopped',
-  pause: 'paused',
-  cut: 'cut off',
-};
 
 /** The stopwatch is kept outside of the component, so that it goes on while another part of the page is shown. */
 const running = new Store<Stopwatch | undefined>(undefined);

@@ -1,4 +1,5 @@
 import type { Member, Operation } from '../api/lab.ts';
+import { source } from '../api/source.ts';
 import type { MenuItem } from '../shell/menu.tsx';
 
 /** The actions that are possible in a member's present state. */
@@ -6,7 +7,7 @@ export function memberActions(
   member: Member | undefined,
   onAct: (member: Member, operation: Operation) => void,
 ): MenuItem[] {
-  if (member === undefined) return [];
+  if (member === undefined || source.isReadOnly) return [];
   const isRunning = member.state === 'running';
   const item = (label: string, operation: Operation, isShown: boolean, isDanger = false) => ({
     label,

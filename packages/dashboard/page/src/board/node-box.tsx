@@ -57,12 +57,12 @@ export const NodeBox = memo((props: Props) => {
         </button>
         {isRoomy && <span class="node-word">{word}</span>}
         <span class="acts">
-          {isRoomy && member?.state === 'running' && (
+          {isLive && isRoomy && member?.state === 'running' && (
             <button type="button" class="button is-quiet is-danger" onClick={() => onAct(member, 'kill')}>
               Kill
             </button>
           )}
-          {isRoomy && member?.state === 'down' && (
+          {isLive && isRoomy && member?.state === 'down' && (
             <button type="button" class="button" onClick={() => onAct(member, 'start')}>
               Start
             </button>

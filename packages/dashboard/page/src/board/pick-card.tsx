@@ -1,6 +1,7 @@
 import { isReady } from '../../../src/core/objects.ts';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
+import { source } from '../api/source.ts';
 import { link } from '../shell/route.ts';
 import { Cells } from './cells.tsx';
 import { memberActions } from './member-actions.ts';
@@ -29,9 +30,11 @@ export function PodCard({ pod, onClose }: PodProps) {
         <a class="button" href={to('logs')}>
           Logs
         </a>
-        <a class="button" href={to('terminal')}>
-          Terminal
-        </a>
+        {!source.isReadOnly && (
+          <a class="button" href={to('terminal')}>
+            Terminal
+          </a>
+        )}
         <a class="button" href={to('why')}>
           Why here?
         </a>

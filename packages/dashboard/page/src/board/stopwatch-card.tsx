@@ -5,7 +5,7 @@ interface Props {
   readonly nowMs: number;
   /** The reason why the cluster cannot recover by itself. */
   readonly hindrance: string | undefined;
-  readonly onDismiss: () => void;
+  readonly onDismiss?: () => void;
 }
 
 /** The stopwatch: the stages of the recovery from a fault, each with its time on a common scale. */
@@ -24,9 +24,16 @@ export function StopwatchCard({ watch, nowMs, hindrance, onDismiss }: Props) {
         <h2 class="watch-title">
           {watch.member} {watch.what}
         </h2>
-        <button type="button" class="button is-quiet" onClick={onDismiss} aria-label="Put the stopwatch away">
-          ✕
-        </button>
+        {onDismiss !== undefined && (
+          <button
+            type="button"
+            class="button is-quiet"
+            onClick={onDismiss}
+            aria-label="Put the stopwatch away"
+          >
+            ✕
+          </button>
+        )}
       </header>
       {isAllSkipped ? (
         <p class="label">It did not lead, so nothing had to happen.</p>

@@ -2,17 +2,24 @@ import { useEffect, useState } from 'preact/hooks';
 import { explain } from '../../../src/core/why/explain.ts';
 import type { Explanation, Subject } from '../../../src/core/why/facts.ts';
 import { gather } from '../../../src/core/why/gather.ts';
-import { ApiError, kube } from '../api/http.ts';
+import { ApiError } from '../api/http.ts';
+import { kubeAt, moment } from '../api/moment.ts';
+import { source } from '../api/source.ts';
+import { useStore } from '../api/store.ts';
 
 const REFRESH_MS = 5000;
 
 /** What holds up an object, as `kubelab why` says it. Shows nothing while all is well, or to a user who may not read the facts. */
 export function Explained({ subject }: { subject: Subject }) {
   const [explanation, setExplanation] = useState<Explanation | undefined>();
+  const at = useStore(moment);
   useEffect(() => {
     let isShown = true;
     const ask = async () => {
-      const found = await gather(read, subject, Date.now()).then(explain, () => undefined);
+      const found = await gather(read, subject, at?.timeMs ?? source.replay?.endMs ?? Date.now()).then(
+        explain,
+        () => undefined,
+      );
       if (isShown) setExplanation(found);
     };
     void ask();
@@ -21,7 +28,7 @@ export function Explained({ subject }: { subject: Subject }) {
       isShown = false;
       clearInterval(timer);
     };
-  }, [JSON.stringify(subject)]);
+  }, [JSON.stringify(subject), at]);
   if (explanation === undefined) return null;
   const { answer, evidence, next } = explanation;
   return (
@@ -41,7 +48,7 @@ export function Explained({ subject }: { subject: Subject }) {
 }
 
 function read<T>(path: string): Promise<T | undefined> {
-  return kube<T>(path).catch((error: unknown) => {
+  return kubeAt<T>(path, moment.value).catch((error: unknown) => {
     if (error instanceof ApiError && (error.code === 404 || error.code === 410)) return undefined;
     throw error;
   });

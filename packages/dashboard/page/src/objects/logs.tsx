@@ -4,6 +4,7 @@ import { plainText, withoutColours } from '../../../src/core/plain-text.ts';
 import { selects } from '../../../src/core/workloads.ts';
 import { channel } from '../api/channel.ts';
 import type { KubeObject } from '../api/live-list.ts';
+import { source as pageSource } from '../api/source.ts';
 import { useObjects } from '../api/use-objects.ts';
 import type { AnyObject, Kind } from './kinds.ts';
 
@@ -78,6 +79,7 @@ export function Logs({ kind, object }: { kind: Kind; object: AnyObject }) {
           />{' '}
           Stay at the end
         </label>
+{pageSource.isReadOnly && <span class="quiet">The whole log, as it was written: it is not cleaned.</span>}
       </div>
       <div class="log-box card" ref={box} role="log" tabIndex={0}>
         {lines.map(({ id, source, text }) => (
@@ -88,7 +90,13 @@ export function Logs({ kind, object }: { kind: Kind; object: AnyObject }) {
             {text}
           </p>
         ))}
-        {lines.length === 0 && <p class="quiet">Nothing was logged yet.</p>}
+        {lines.length === 0 && (
+          <p class="quiet">
+            {pageSource.isReadOnly
+              ? 'The recording has no lines of it. Those of the lab’s members are under Logs.'
+              : 'Nothing was logged yet.'}
+          </p>
+        )}
       </div>
     </div>
   );

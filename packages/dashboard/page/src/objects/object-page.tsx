@@ -1,8 +1,10 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
 import { plainText } from '../../../src/core/plain-text.ts';
-import { kube, sentenceOf } from '../api/http.ts';
-import { moment } from '../api/moment.ts';
+import { sentenceOf } from '../api/http.ts';
+import { kubeAt, moment } from '../api/moment.ts';
+import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
+import { Writes } from '../recording/writes.tsx';
 import { link, route } from '../shell/route.ts';
 import { ObjectActions } from './actions.tsx';
 import { Events } from './events.tsx';
@@ -14,6 +16,7 @@ import { Terminal } from './terminal.tsx';
 import { Usage } from './usage.tsx';
 import { Why } from './why.tsx';
 import { YamlEditor } from './yaml-editor.tsx';
+import { YamlView } from './yaml-view.tsx';
 
 interface Props {
   readonly kind: Kind;
@@ -34,14 +37,18 @@ export function ObjectPage({ kind, namespace, name }: Props) {
   const path = objectPath(kind, namespace, name);
   const read = useCallback(
     () =>
-      readObject(path, name, at?.revision).then(
+      kubeAt<AnyObject>(path, at).then(
         (found) => {
           setError(undefined);
           setObject((before) =>
             before?.metadata.resourceVersion === found.metadata.resourceVersion ? before : found,
           );
         },
-        (why: unknown) => setError(sentenceOf(why)),
+        (why: unknown) => {
+          setError(sentenceOf(why));
+          // A live page keeps what it has while the API is away.
+          if (at !== undefined || source.isReadOnly) setObject(undefined);
+        },
       ),
     [path, at],
   );
@@ -53,17 +60,16 @@ export function ObjectPage({ kind, namespace, name }: Props) {
   }, [read]);
   const refresh = () => void read();
   const isPod = kind.group === '' && kind.resource === 'pods';
+  const { isReadOnly, replay } = source;
+  const isLive = at === undefined && !isReadOnly;
   const tabs = [
     ['overview', 'Overview'],
     ['yaml', 'YAML'],
+    ...(replay === undefined ? [] : [['changes', 'Changes']]),
     ...(isPod || HAS_PODS.has(kind.resource) ? [['logs', 'Logs']] : []),
-    ...(isPod
-      ? [
-          ['terminal', 'Terminal'],
-          ['why', 'Why here?'],
-        ]
-      : []),
-    ...(isPod || kind.resource === 'nodes' ? [['usage', 'Usage']] : []),
+    ...(isPod && !isReadOnly ? [['terminal', 'Terminal']] : []),
+    ...(isPod ? [['why', 'Why here?']] : []),
+    ...((isPod || kind.resource === 'nodes') && !isReadOnly ? [['usage', 'Usage']] : []),
   ] as const;
   return (
     <section class="object">
@@ -78,9 +84,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
       </p>
       <header class="object-head">
         <h1>{name}</h1>
-        {object !== undefined && at === undefined && (
-          <ObjectActions kind={kind} object={object} onDone={refresh} />
-        )}
+        {object !== undefined && isLive && <ObjectActions kind={kind} object={object} onDone={refresh} />}
       </header>
       <nav class="object-tabs" aria-label="Views of the object">
         {tabs.map(([id = '', title]) => (
@@ -95,28 +99,24 @@ export function ObjectPage({ kind, namespace, name }: Props) {
       </nav>
       {error !== undefined && <p class="notice is-bad">{error}</p>}
       {object === undefined && error === undefined && <p class="quiet">Reading …</p>}
-      {at === undefined && (tab === 'overview' || tab === 'why') && (
-        <Explained subject={{ ...kind, namespace, name }} />
-      )}
+      {(tab === 'overview' || tab === 'why') && <Explained subject={{ ...kind, namespace, name }} />}
       {object !== undefined && tab === 'overview' && <Overview kind={kind} object={object} />}
-      {object !== undefined && tab === 'yaml' && <YamlEditor path={path} object={object} onSaved={refresh} />}
+      {object !== undefined &&
+        tab === 'yaml' &&
+        (isLive ? (
+          <YamlEditor path={path} object={object} onSaved={refresh} />
+        ) : (
+          <YamlView object={object} />
+        ))}
+      {replay !== undefined && tab === 'changes' && (
+        <Writes replay={replay} only={{ kind, namespace, name }} />
+      )}
       {object !== undefined && tab === 'logs' && <Logs kind={kind} object={object} />}
-      {object !== undefined && tab === 'terminal' && <Terminal pod={object} />}
+      {object !== undefined && tab === 'terminal' && !isReadOnly && <Terminal pod={object} />}
       {object !== undefined && tab === 'why' && <Why pod={object} />}
-      {object !== undefined && tab === 'usage' && <Usage kind={kind} object={object} />}
+      {object !== undefined && tab === 'usage' && !isReadOnly && <Usage kind={kind} object={object} />}
     </section>
   );
-}
-
-/** A single get cannot ask for an exact revision, but a list with a field selector can. */
-async function readObject(path: string, name: string, revision: number | undefined): Promise<AnyObject> {
-  if (revision === undefined) return kube<AnyObject>(path);
-  const collection = path.slice(0, path.lastIndexOf('/'));
-  const query = `fieldSelector=metadata.name%3D${encodeURIComponent(name)}&resourceVersion=${revision}&resourceVersionMatch=Exact`;
-  const { items } = await kube<{ items: readonly AnyObject[] | null }>(`${collection}?${query}`);
-  const found = items?.[0];
-  if (found === undefined) throw new Error('It was not there at that moment.');
-  return found;
 }
 
 function Overview({ kind, object }: { kind: Kind; object: AnyObject }) {

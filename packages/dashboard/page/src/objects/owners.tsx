@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { Meta } from '../../../src/core/objects.ts';
-import { kube } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
+import { kubeAt, moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { link } from '../shell/route.ts';
 import { collectionPath, findKind, type Kind, kinds, objectParts, objectPath } from './kinds.ts';
@@ -31,6 +31,7 @@ const CHILDREN: Readonly<Record<string, readonly string[]>> = {
 /** The owners of an object on the left and the objects that it created on the right, as a row of columns. */
 export function Owners({ kind, object }: { kind: Kind; object: KubeObject }) {
   const list = useStore(kinds);
+  const at = useStore(moment);
   const [columns, setColumns] = useState<readonly (readonly Place[])[]>([]);
   useEffect(() => {
     let isOver = false;
@@ -46,7 +47,7 @@ export function Owners({ kind, object }: { kind: Kind; object: KubeObject }) {
       isOver = true;
       clearInterval(timer);
     };
-  }, [object.metadata.uid, list]);
+  }, [object.metadata.uid, list, at]);
   if (columns.length < 2) return null;
   return (
     <section class="card block">
@@ -98,8 +99,9 @@ async function ownersOf(object: KubeObject, list: readonly Kind[]): Promise<Plac
     const found =
       kind === undefined
         ? undefined
-        : await kube<KubeObject>(
+        : await kubeAt<KubeObject>(
             objectPath(kind, kind.isNamespaced ? namespace : undefined, owner.name),
+            moment.value,
           ).catch(() => undefined);
     columns.unshift([{ kind: found && kind, label: owner.kind, object: found ?? { metadata: owner } }]);
     if (found === undefined) break;
@@ -115,7 +117,10 @@ async function childrenOf({ kind, object }: Place, list: readonly Kind[]): Promi
   );
   const lists = await Promise.all(
     found.map(async (child) => {
-      const { items } = await kube<{ items: readonly KubeObject[] | null }>(collectionPath(child, namespace));
+      const { items } = await kubeAt<{ items: readonly KubeObject[] | null }>(
+        collectionPath(child, namespace),
+        moment.value,
+      );
       const own = (items ?? []).filter(({ metadata }) =>
         metadata.ownerReferences?.some((each) => each.uid === uid),
       );

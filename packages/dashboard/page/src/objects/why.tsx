@@ -8,6 +8,7 @@ import {
   rulesOf,
 } from '../../../src/core/placement.ts';
 import { ApiError, kube, sentenceOf } from '../api/http.ts';
+import { source } from '../api/source.ts';
 import type { AnyObject } from './kinds.ts';
 
 /** The scheduler's table for a pod: for each node, the filter that rejected it or the scores that it got. */
@@ -20,7 +21,14 @@ export function Why({ pod }: { pod: AnyObject }) {
     const id = [...crypto.getRandomValues(new Uint8Array(6))]
       .map((byte) => byte.toString(16).padStart(2, '0'))
       .join('');
-    askPlacement(board, `${namespace}/${name}`, id).then(
+    const key = `${namespace}/${name}`;
+    const recorded = source.replay?.recording.placements;
+    if (recorded !== undefined) {
+      setTable(recorded.find((each) => each.pod === key));
+      setNote('The recording has no table of the scheduler for this pod.');
+      return;
+    }
+    askPlacement(board, key, id).then(
       (found) => {
         setTable(found);
         setNote(

@@ -1,10 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, askJson, sentenceOf, whenVisitEnds } from '../api/http.ts';
 import { followLab, lab } from '../api/lab.ts';
+import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { BoardPage } from '../board/board-page.tsx';
 import icon from '../icon.svg';
 import { ObjectsPage } from '../objects/objects-page.tsx';
+import { Contents, RECORDING_TABS, RecordingPage } from '../recording/recording-page.tsx';
+import { RecordedTimeBar } from '../recording/recorded-time-bar.tsx';
 import { StorePage } from '../store-page/store-page.tsx';
 import { TimeBar } from '../time/time-bar.tsx';
 import { Gate } from './gate.tsx';
@@ -57,6 +60,7 @@ export function App() {
 function Shell({ session, onSession }: { session: Session; onSession: (next: Session) => void }) {
   const { parts } = useStore(route);
   const here = parts[0] ?? 'board';
+  const { replay } = source;
   return (
     <div class="shell">
       <header class="top">
@@ -67,7 +71,7 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
           </span>
         </a>
         <nav class="tabs" aria-label="Parts of the page">
-          {TABS.map(([id, title]) => (
+          {[...TABS, ...(replay === undefined ? [] : RECORDING_TABS)].map(([id, title]) => (
             <a key={id} href={link([id])} aria-current={here === id ? 'page' : undefined}>
               {title}
             </a>
@@ -77,15 +81,27 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
           <button type="button" class="button is-quiet" onClick={turnTheme} aria-label="Dark or light">
             ◐
           </button>
-          <Identity session={session} onSession={onSession} />
+          {replay === undefined ? (
+            <Identity session={session} onSession={onSession} />
+          ) : (
+            <Contents replay={replay} />
+          )}
         </div>
       </header>
       <main class="main">
         <Notices />
         <ServerNotice />
-        {here === 'objects' ? <ObjectsPage /> : here === 'store' ? <StorePage /> : <BoardPage />}
+        {here === 'objects' ? (
+          <ObjectsPage />
+        ) : here === 'store' ? (
+          <StorePage />
+        ) : replay !== undefined && here !== 'board' ? (
+          <RecordingPage replay={replay} />
+        ) : (
+          <BoardPage />
+        )}
       </main>
-      {here !== 'store' && <TimeBar />}
+      {here !== 'store' && (replay === undefined ? <TimeBar /> : <RecordedTimeBar replay={replay} />)}
     </div>
   );
 }

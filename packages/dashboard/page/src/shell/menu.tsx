@@ -40,6 +40,7 @@ export function Menu({ label, children, items, className = 'button is-quiet' }: 
       buttons[(at + step + buttons.length) % buttons.length]?.focus();
     }
   };
+  if (items.length === 0) return null;
   return (
     <div class="menu" ref={box} onKeyDown={onKeyDown}>
       <button

@@ -4,8 +4,17 @@ import { Store } from '../api/store.ts';
 export type Theme = 'auto' | 'light' | 'dark';
 const KEY = 'kubelab-theme';
 
+/** A page that was opened from a file or in a sandbox may have no storage. */
+function storage(): Storage | undefined {
+  try {
+    return localStorage;
+  } catch {
+    return undefined;
+  }
+}
+
 function read(): Theme {
-  const text = localStorage.getItem(KEY);
+  const text = storage()?.getItem(KEY);
   return text === 'light' || text === 'dark' ? text : 'auto';
 }
 
@@ -25,7 +34,7 @@ export function turnTheme(): void {
   const isDark = theme.value === 'dark' || (theme.value === 'auto' && systemIsDark);
   const next = isDark ? 'light' : 'dark';
   const value = (next === 'dark') === systemIsDark ? 'auto' : next;
-  if (value === 'auto') localStorage.removeItem(KEY);
-  else localStorage.setItem(KEY, value);
+  if (value === 'auto') storage()?.removeItem(KEY);
+  else storage()?.setItem(KEY, value);
   theme.set(value);
 }

@@ -3,6 +3,7 @@ import { entryWords, type LogEntry } from '../../../src/core/log-words.ts';
 import { plainText } from '../../../src/core/plain-text.ts';
 import { askJson } from '../api/http.ts';
 import { type Lab, lab as labStore, type Member, operate } from '../api/lab.ts';
+import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { memberActions } from '../board/member-actions.ts';
 import { Menu } from '../shell/menu.tsx';
@@ -117,12 +118,12 @@ function StoreMember({ member, view, end, names }: MemberProps) {
           <span class={`lamp tone-${tone}`} /> {member.name}
         </h2>
         <span class="acts">
-          {member.state === 'running' && (
+          {!source.isReadOnly && member.state === 'running' && (
             <button type="button" class="button is-quiet is-danger" onClick={() => act(member, 'kill')}>
               Kill
             </button>
           )}
-          {member.state === 'down' && (
+          {!source.isReadOnly && member.state === 'down' && (
             <button type="button" class="button" onClick={() => act(member, 'start')}>
               Start
             </button>

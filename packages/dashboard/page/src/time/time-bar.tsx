@@ -126,14 +126,14 @@ export function TimeBar() {
   );
 }
 
-function clock(timeMs: number): string {
+export function clock(timeMs: number): string {
   return new Date(timeMs).toLocaleTimeString(undefined, { hour12: false });
 }
 
 const MARKS_MAX = 300;
 
 /** A mark for each of the cluster's important events. */
-function Marks({ startMs, spanMs }: { startMs: number; spanMs: number }) {
+export function Marks({ startMs, spanMs }: { startMs: number; spanMs: number }) {
   const { items } = useObjects<EventObject>('/api/v1/events');
   const seen = useRef<readonly EventObject[]>([]);
   // The marks are always those of the live cluster, whatever moment the page shows.

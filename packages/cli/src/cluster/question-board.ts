@@ -1,0 +1,26 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { ConfigMap, isStatus } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import { QUESTIONS_PATH, type QuestionBoard } from '@kubelab/dashboard';
+
+/** The ConfigMap through which the scheduler is asked for its tables. */
+export function boardOf(client: KubeClient): QuestionBoard {
+  return {
+    async read() {
+      return (await client.get(ConfigMap, QUESTIONS_PATH)).data ?? {};
+    },
+    async patch(data) {
+      try {
+        await client.patch(ConfigMap, QUESTIONS_PATH, { data }, { type: 'merge' });
+        return true;
+      } catch (error) {
+        if (isStatus(error, 'NotFound')) return false;
+        throw error;
+      }
+    },
+    async create(data) {
+      await client.create(ConfigMap, { metadata: QUESTIONS_PATH, data });
+    },
+    sleep: (ms) => delay(ms),
+  };
+}

@@ -1,0 +1,178 @@
+/** Collects a recording. A lab may be half dead, so each part that cannot be read is named, and the others are kept. */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isMemberPod, type Pod } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base';
+import { askPlacements } from '@kubelab/dashboard';
+import { Cleaner, type History, idOf, type Recording } from '@kubelab/dashboard/recording';
+import { readApiText } from '@kubelab/lab/api';
+import { leadsUnelected } from '@kubelab/lab/core/light';
+import { type MemberKind, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { isUpstream, upstreamProgram } from '@kubelab/lab/core/upstream';
+import type { MemberStatus } from '@kubelab/lab/drivers/driver';
+import { loggedFaults } from '@kubelab/lab/fault-log';
+import type { OpenLab } from '@kubelab/lab/open';
+import { storeOfFolder, StoreReader } from '@kubelab/supervisor/control/store-status';
+import { adminClient } from '../cluster/clients.ts';
+import { boardOf } from '../cluster/question-board.ts';
+import { finishHistory, readHistory } from './read-history.ts';
+import { memberLogs, podLogs } from './read-logs.ts';
+import { openStore } from './store-source.ts';
+
+const NO_HISTORY: History = { first: 1, last: 1, kinds: [], versions: [] };
+/** The scheduler keeps no more tables than this. */
+const TABLES_MAX = 1000;
+/** This many tables of 100 nodes fit into the ConfigMap through which they come. */
+const TABLES_AT_ONCE = 25;
+const TABLES_MS = 30_000;
+
+export async function gatherRecording(
+  lab: OpenLab,
+  { hasLogs }: { readonly hasLogs: boolean },
+): Promise<Recording> {
+  const { plan } = lab;
+  const madeAtMs = Date.now();
+  const missing: string[] = [];
+  const tell = (sentence: string) => void missing.push(sentence);
+  const attempt = <T>(what: string, otherwise: T, task: () => Promise<T>) =>
+    task().catch((error: unknown) => {
+      tell(`${what} are missing, because ${errorMessage(error).replace(/\.$/, '')}.`);
+      return otherwise;
+    });
+
+  // 1. The members. Those that do not run are not asked, so that nothing waits for them.
+  const states = await attempt<ReadonlyMap<string, MemberStatus>>("The members' states", new Map(), () =>
+    lab.driver.status(lab),
+  );
+  const isUp = ({ name }: MemberPlan) =>
+    states.get(name)?.state === 'running' && states.get(name)?.isCut !== true;
+  const countUp = (kind: MemberKind) => membersOf(plan, kind).filter(isUp).length;
+  const faults = await loggedFaults(lab.folder.images);
+  const raft = await raftViews(lab, membersOf(plan, 'etcd').filter(isUp));
+  const noApi = await whyNoApi(lab, countUp);
+  const withApi = <T>(task: () => Promise<T>) =>
+    noApi === undefined ? task() : Promise.reject(new Error(noApi));
+  const options = { tell, read: (path: string) => withApi(() => readApiText(lab, path)) };
+
+  // 2. The objects, before the questions to the scheduler add writes of their own.
+  const history = await attempt('All objects', NO_HISTORY, async () => {
+    using store = await openStore(lab, isUp);
+    if (store.caveat !== undefined) tell(store.caveat);
+    return await readHistory(store, options);
+  });
+  const lastOf = (resource: string) => {
+    const own = history.versions.filter(
+      ({ kind }) => history.kinds[kind]?.group === '' && history.kinds[kind].resource === resource,
+    );
+    return [...new Map(own.map((version) => [idOf(version), version])).values()];
+  };
+
+  // 3. What only running members know.
+  const pods = lastOf('pods').filter(({ object }) => object === undefined || !isMemberPod(object as Pod));
+  const newest = pods.toSorted((a, b) => b.revision - a.revision).map(({ key }) => key);
+  const placements = await attempt("The scheduler's tables", [], () =>
+    withApi(() => tablesOf(lab, newest, countUp('scheduler') > 0)),
+  );
+  const nodes = lastOf('nodes').flatMap(({ key: name, object }) => {
+    const member = plan.members.find((each) => each.name === name);
+    return object === undefined
+      ? []
+      : [{ name, isUp: member === undefined || isUp(member), keepsLogs: plan.driver !== 'hollow' }];
+  });
+  const present = pods.flatMap(({ object }) => (object === undefined ? [] : [object as Pod]));
+  const logs = hasLogs
+    ? [
+        ...(await attempt('The logs of members', [], () => memberLogs(lab, options))),
+        ...(await attempt('The logs of pods', [], () => withApi(() => podLogs(present, nodes, options)))),
+      ]
+    : [];
+  if (!hasLogs) tell('All logs were left out on request.');
+
+  // 4. Everything but the logs is cleaned.
+  const cleaner = new Cleaner(history.versions.flatMap(({ object }) => object ?? []));
+  return {
+    lab: plan.name,
+    driver: plan.driver,
+    madeAtMs,
+    members: plan.members.map((member) => {
+      const { name, kind } = member;
+      const { state = 'down', isCut = false } = states.get(name) ?? {};
+      const [program, view] = [upstreamProgram(plan, kind), raft[name]];
+      const store = view && {
+        id: view.id,
+        leader: view.leader ?? '',
+        isLearner: view.role === 'learner',
+        term: view.term,
+        index: view.commit,
+      };
+      return {
+        name,
+        kind,
+        state,
+        isCut,
+        ...(store && { store }),
+        ...(program && { program }),
+        isLeader: leadsUnelected(plan, member),
+      };
+    }),
+    raft,
+    history: finishHistory(history, cleaner, new Map()),
+    faults,
+    placements: cleaner.clean(placements),
+    logs,
+    missing: cleaner.clean(missing),
+  };
+}
+
+/** Undefined if the API answers. It is only asked if the members' states let it. */
+async function whyNoApi(lab: OpenLab, countUp: (kind: MemberKind) => number): Promise<string | undefined> {
+  if (countUp('apiserver') === 0) return 'no API server can be reached';
+  if (countUp('lb') === 0) return "the API's balancer cannot be reached";
+  if (lab.plan.store === undefined && countUp('etcd') <= membersOf(lab.plan, 'etcd').length / 2)
+    return 'the store has no majority';
+  return readApiText(lab, '/api/v1/namespaces?limit=1').then(
+    () => undefined,
+    (error: unknown) => `the API fails (${errorMessage(error).slice(0, 200)})`,
+  );
+}
+
+interface RaftView {
+  readonly id: string;
+  readonly role: string;
+  readonly leader?: string;
+  readonly term: number;
+  readonly commit: number;
+}
+
+async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<Record<string, RaftView>> {
+  const reader = new StoreReader(() => storeOfFolder(lab));
+  const ask = (name: string) => reader.get(name, '/debug/raft') as Promise<RaftView>;
+  // The reader is made for a page that asks again, and gives up soon.
+  const asked = members.map(async ({ name }) => [name, await ask(name).catch(() => ask(name))] as const);
+  return Object.fromEntries(
+    (await Promise.allSettled(asked)).flatMap((answer) =>
+      answer.status === 'fulfilled' ? [answer.value] : [],
+    ),
+  );
+}
+
+async function tablesOf(lab: OpenLab, pods: readonly string[], hasScheduler: boolean) {
+  if (isUpstream(lab.plan, 'scheduler')) throw new Error("upstream's scheduler keeps none");
+  if (!hasScheduler) throw new Error('no scheduler runs');
+  using client = await adminClient(lab);
+  const ask = async () => {
+    const tables = [];
+    for (let at = 0; at < Math.min(pods.length, TABLES_MAX); at += TABLES_AT_ONCE)
+      tables.push(
+        ...(await askPlacements(
+          boardOf(client),
+          pods.slice(at, at + TABLES_AT_ONCE),
+          `${randomBytes(6).toString('hex')}-`,
+        )),
+      );
+    return tables;
+  };
+  const tables = await Promise.race([ask(), delay(TABLES_MS, undefined, { ref: false })]);
+  if (tables === undefined) throw new Error('the scheduler takes too long');
+  return tables;
+}

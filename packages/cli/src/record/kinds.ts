@@ -1,0 +1,86 @@
+/** The kinds in a recording, and their tables, which no server is there to make. Pure. */
+import type { CustomResourceDefinition, KubeObject } from '@kubelab/api';
+import {
+  ageOf,
+  compareVersions,
+  everyResource,
+  findResource,
+  humanDuration,
+  type TablePrinter,
+  tableOf,
+} from '@kubelab/api/server';
+import { printerOf } from '@kubelab/apiserver/columns';
+import type { Cell, RecordedKind } from '@kubelab/dashboard/recording';
+
+export type Printer = Pick<TablePrinter<KubeObject>, 'columns' | 'cells'>;
+
+/** The built-in kinds in the version in which they are stored. The group `events.k8s.io` only shows the core group's events. */
+const STORED = everyResource
+  .filter(({ isStored, group }) => isStored && group !== 'events.k8s.io')
+  .sort((a, b) => compareVersions(a.version, b.version));
+
+/** The resource and the object that a key of the store names. Undefined for keys that the API servers keep for themselves. */
+export function placeOf(
+  storeKey: string,
+): { readonly group: string; readonly resource: string; readonly key: string } | undefined {
+  const builtIn = STORED.find(
+    ({ storagePrefix }) => storeKey.startsWith(storagePrefix) && storeKey[storagePrefix.length] === '/',
+  );
+  if (builtIn !== undefined)
+    return {
+      group: builtIn.group,
+      resource: builtIn.resource,
+      key: storeKey.slice(builtIn.storagePrefix.length + 1),
+    };
+  const [, group, resource = '', key = ''] =
+    /^\/registry\/([^/]+\.[^/]+)\/([^/]+)\/(.+)$/.exec(storeKey) ?? [];
+  return group === undefined ? undefined : { group, resource, key };
+}
+
+/** A kind's names and table. `definition` is that of a custom resource, if it is known. */
+export function describeKind(
+  group: string,
+  resource: string,
+  definition: CustomResourceDefinition | undefined,
+): { readonly kind: RecordedKind; readonly printer: Printer } {
+  const builtIn = STORED.find((each) => each.group === group && each.resource === resource);
+  const stored = definition?.spec.versions.find(({ storage }) => storage);
+  const version = builtIn?.version ?? stored?.name ?? 'v1';
+  const served = findResource(group, version, resource);
+  const printer: Printer =
+    served === undefined
+      ? printerOf(stored?.additionalPrinterColumns)
+      : {
+          columns: tableOf(served, [], { nowMs: 0 }).columnDefinitions,
+          cells: (object, nowMs) =>
+            tableOf(served, [object], { nowMs, includeObject: 'None' }).rows[0]?.cells ?? [],
+        };
+  const kind = builtIn?.kind ?? definition?.spec.names.kind ?? resource;
+  const isNamespaced = builtIn?.namespaced ?? definition?.spec.scope !== 'Cluster';
+  return { kind: { group, version, resource, kind, isNamespaced, columns: printer.columns }, printer };
+}
+
+/** What a printer writes in the place of an age when the present time is not a number. */
+const SOME_AGE = humanDuration(Number.NaN);
+
+/** The object's row at the time of its write. Each age in it is replaced by the object's time that gives that age. */
+export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Cell[] {
+  try {
+    const timeless = printer.cells(object, Number.NaN);
+    return printer.cells(object, nowMs).map((cell, index): Cell => {
+      const [before = '', after] = String(timeless[index]).split(SOME_AGE);
+      if (after === undefined) return cell;
+      const fits = (time: string) => `${before}${ageOf(time, nowMs)}${after}` === cell;
+      const since = timesIn(object).find(fits);
+      return since === undefined ? cell : [before, since, after];
+    });
+  } catch {
+    // Anything can be written into the store with etcdctl.
+    return [object.metadata.name];
+  }
+}
+
+function* timesIn({ metadata, ...rest }: KubeObject): Generator<string> {
+  if (metadata.creationTimestamp) yield metadata.creationTimestamp;
+  yield* JSON.stringify(rest).match(/\d{4}-\d\d-\d\dT[\d:.]+Z/g) ?? [];
+}

@@ -1,0 +1,180 @@
+/** Turns the store's keys and values into the history of a recording. */
+import type { CustomResourceDefinition, KubeObject, Lease } from '@kubelab/api';
+import { inOwnForm } from '@kubelab/apiserver/upstream-values';
+import { errorMessage } from '@kubelab/component-base';
+import {
+  type Cleaner,
+  deltaOf,
+  type History,
+  newestHistory,
+  UNPACKED_CHARACTERS_MAX,
+  type Version,
+  withDelta,
+} from '@kubelab/dashboard/recording';
+import { type KeyValue, textOf } from '@kubelab/rpc/etcd';
+import { cellsOf, describeKind, placeOf } from './kinds.ts';
+import type { StoreSource } from './store-source.ts';
+
+/** Reading more would take minutes. */
+const REVISIONS_MAX = 200_000;
+/** Encrypted values are read from the API one by one, for this long. */
+const DECRYPTING_MS = 60_000;
+
+export interface HistoryOptions {
+  /** Reads a path of the API; rejects at once if there is no API. */
+  readonly read: (path: string) => Promise<string>;
+  readonly tell: (missing: string) => void;
+}
+
+/** The versions have neither their times nor their cells yet, and are not cleaned. */
+export async function readHistory(store: StoreSource, { read, tell }: HistoryOptions): Promise<History> {
+  const { last } = store;
+  const first = Math.max(store.first, last - REVISIONS_MAX);
+  const kinds = [describeKind('', 'pods', undefined).kind, describeKind('', 'events', undefined).kind];
+  let versions: Version[] = [];
+  let history = { first, last: first };
+  const present = new Map<string, KubeObject>();
+  const unread = new Map<string, number>();
+  const untilMs = performance.now() + DECRYPTING_MS;
+  let characters = 0;
+
+  for (const kv of (await store.keysAt(first)).toSorted((a, b) => a.modRevision - b.modRevision))
+    await add(kv, first);
+  try {
+    for await (const kv of store.writesAfter(first)) {
+      if (kv.modRevision > last) break;
+      // The revision before this one is whole.
+      history.last = kv.modRevision - 1;
+      if (characters > UNPACKED_CHARACTERS_MAX) dropOlderHalf();
+      await add(kv, kv.modRevision);
+    }
+    history.last = last;
+  } catch (error) {
+    tell(`The revisions after ${history.last} are missing: ${errorMessage(error)}.`);
+  }
+  for (const [why, count] of unread) tell(`${count} versions of ${why}.`);
+  if (history.first > store.first)
+    tell(`The revisions before ${history.first} were dropped, because the history is too long.`);
+  else if (first > 1)
+    tell(`The revisions before ${first} are missing, because the store has compacted them.`);
+  return { ...history, kinds, versions: versions.filter(({ revision }) => revision <= history.last) };
+
+  function dropOlderHalf(): void {
+    const shorter = newestHistory({ ...history, kinds, versions }, 0.5);
+    [history, versions] = [{ ...history, first: shorter.first }, [...shorter.versions]];
+    characters /= 2;
+  }
+
+  async function add(kv: KeyValue, at: number): Promise<void> {
+    const storeKey = textOf(kv.key);
+    const place = placeOf(storeKey);
+    if (place === undefined) return;
+    const { group, resource, key } = place;
+    let kind = kinds.findIndex((each) => each.group === group && each.resource === resource);
+    if (kind < 0) kind = kinds.push(describeKind(group, resource, definitionOf(present, place)).kind) - 1;
+    const version = { revision: kv.modRevision, timeMs: 0, kind, key };
+    if (kv.version === 0) {
+      if (present.delete(storeKey)) versions.push(version);
+      return;
+    }
+    try {
+      const text = plainTextOf(kv) ?? (await decrypted(group, kinds[kind]?.version, resource, key, at));
+      const parsed = JSON.parse(text) as KubeObject;
+      if (typeof parsed.metadata.name !== 'string') throw new TypeError();
+      const { resourceVersion: _, ...metadata } = parsed.metadata;
+      const delta = deltaOf(present.get(storeKey), { ...parsed, metadata });
+      const object = withDelta(present.get(storeKey), delta) as KubeObject;
+      characters += JSON.stringify(delta ?? {}).length;
+      present.set(storeKey, object);
+      versions.push({ ...version, object });
+    } catch (error) {
+      // The message of a parser quotes the value.
+      const reason =
+        error instanceof SyntaxError || error instanceof TypeError
+          ? 'they are no objects'
+          : errorMessage(error);
+      const why = `${resource} are missing, because ${reason}`;
+      unread.set(why, (unread.get(why) ?? 0) + 1);
+    }
+  }
+
+  /** Only the API servers have the keys, which may be with a KMS. */
+  async function decrypted(
+    group: string,
+    version = 'v1',
+    resource: string,
+    key: string,
+    at: number,
+  ): Promise<string> {
+    if (performance.now() > untilMs) throw new Error('they are encrypted, and too many to ask the API for');
+    const [name = '', namespace] = key.split('/').reverse();
+    const base = `${group === '' ? '/api' : `/apis/${group}`}/${version}${namespace === undefined ? '' : `/namespaces/${namespace}`}`;
+    const query = `fieldSelector=metadata.name%3D${encodeURIComponent(name)}&resourceVersion=${at}&resourceVersionMatch=Exact`;
+    const text = await read(`${base}/${resource}?${query}`).catch((cause: unknown) => {
+      throw new Error('they are encrypted, and the API does not give them', { cause });
+    });
+    const { kind, apiVersion, items } = JSON.parse(text) as {
+      kind: string;
+      apiVersion: string;
+      items: object[];
+    };
+    return JSON.stringify({ kind: kind.replace(/List$/, ''), apiVersion, ...items[0] });
+  }
+}
+
+/** JSON, also of upstream's protobuf. Undefined for an encrypted value. */
+function plainTextOf({ value, modRevision }: KeyValue): string | undefined {
+  if (textOf(value.subarray(0, 8)) === 'k8s:enc:') return undefined;
+  return textOf(inOwnForm({ key: '', value, modRevision }).value);
+}
+
+function definitionOf(
+  objects: ReadonlyMap<string, KubeObject>,
+  { group, resource }: { group: string; resource: string },
+) {
+  return objects.get(`/registry/apiextensions.k8s.io/customresourcedefinitions/${resource}.${group}`) as
+    | CustomResourceDefinition
+    | undefined;
+}
+
+/** Cleans the objects, and adds the time and the cells of each version. `knownMs` has the exact times of some revisions. */
+export function finishHistory(
+  history: History,
+  cleaner: Cleaner,
+  knownMs: ReadonlyMap<number, number>,
+): History {
+  const definitions = new Map(
+    history.versions.flatMap(({ key, object }) =>
+      object?.kind === 'CustomResourceDefinition' ? [[key, object as CustomResourceDefinition] as const] : [],
+    ),
+  );
+  const described = history.kinds.map(({ group, resource }) =>
+    describeKind(group, resource, definitions.get(`${resource}.${group}`)),
+  );
+  const latestMs = Date.now() + CLOCKS_DIFFER_MS;
+  const times = history.versions.map(
+    ({ revision, object }) =>
+      knownMs.get(revision) ??
+      Math.max(0, ...timesOfWrite(object as KubeObject | undefined).filter((ms) => ms < latestMs)),
+  );
+  let timeMs = times.find((ms) => ms > 0) ?? 0;
+  const versions = history.versions.map((version, index): Version => {
+    timeMs = Math.max(timeMs, times[index] ?? 0);
+    const object = cleaner.clean(version.object) as KubeObject | undefined;
+    const printer = described[version.kind]?.printer;
+    return { ...version, timeMs, object, cells: object && printer && cellsOf(printer, object, timeMs) };
+  });
+  return { ...history, kinds: described.map(({ kind }) => kind), versions };
+}
+
+/** A time that is further ahead is taken for a user's invention. */
+const CLOCKS_DIFFER_MS = 60_000;
+
+/** The store keeps no times. No write is earlier than the times that the API server and the kubelets put into its object. */
+function timesOfWrite(object: KubeObject | undefined): number[] {
+  const { creationTimestamp, managedFields = [], namespace } = object?.metadata ?? {};
+  const renewed = namespace === 'kube-node-lease' ? (object as Lease).spec?.renewTime : undefined;
+  return [creationTimestamp, renewed, ...managedFields.map(({ time }) => time)].map((time) =>
+    Date.parse(time ?? ''),
+  );
+}

@@ -1,0 +1,161 @@
+/** The logs of a recording. They are kept as they were written. */
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { isMemberPod, type Pod } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base';
+import { lastLines, type RecordedLog } from '@kubelab/dashboard/recording';
+import type { OpenLab } from '@kubelab/lab/open';
+import type { RemovedLog } from '../commands/all-logs.ts';
+import { joinCriLines } from '../core/merge-lines.ts';
+
+export interface LogOptions {
+  readonly read: (path: string) => Promise<string>;
+  readonly tell: (missing: string) => void;
+}
+
+/** Each log has the smaller of these: this size, and its share of the size of all logs of members, or of pods. */
+const LOG_CHARACTERS_MAX = 1_000_000;
+const ALL_CHARACTERS_MAX = 50_000_000;
+const LINES_MAX = 10_000;
+const AT_ONCE = 8;
+const COMMAND_MS = 20_000;
+/** Logs of pods that are not read by then are left out. */
+const PODS_MS = 120_000;
+
+export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<RecordedLog[]> {
+  const commands = await Promise.all(
+    lab.plan.members.map(async (member) => ({
+      name: member.name,
+      words: await lab.driver.logCommand(lab, member, false),
+    })),
+  );
+  const supervisor = lab.folder.log('supervisor');
+  if (existsSync(supervisor)) commands.push({ name: 'supervisor', words: ['cat', supervisor] });
+  const lengthMax = shareOf(commands.length);
+  const logs = new Map<string, string>();
+  await eachOf(commands, async ({ name, words }) => {
+    const { text, isOk } = await outputOf(words, lengthMax);
+    if (isOk) logs.set(name, text);
+    else tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'it was not given in time'}`);
+  });
+  const found = commands.flatMap(({ name }) =>
+    logs.has(name) ? [{ name, text: logs.get(name) ?? '' }] : [],
+  );
+  return cut(found, lengthMax, tell);
+}
+
+/** Keeps little more than the end of the output, because a log may have any size. */
+function outputOf(
+  [command = '', ...args]: readonly string[],
+  lengthMax: number,
+): Promise<{ text: string; isOk: boolean }> {
+  return new Promise((resolve) => {
+    const signal = AbortSignal.timeout(COMMAND_MS);
+    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
+    let text = '';
+    const take = (part: string) =>
+      (text = (text.length > 3 * lengthMax ? text.slice(-2 * lengthMax) : text) + part);
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', take);
+    child.once('error', (error) => resolve({ text: signal.aborted ? '' : error.message, isOk: false }));
+    child.once('close', (code) => resolve({ text, isOk: code === 0 }));
+  });
+}
+
+/** The logs of these pods and of those that their nodes have removed. All runs of a container are one log. */
+export async function podLogs(
+  pods: readonly Pod[],
+  nodes: readonly { readonly name: string; readonly isUp: boolean; readonly keepsLogs: boolean }[],
+  { read, tell }: LogOptions,
+): Promise<RecordedLog[]> {
+  const byNode = Map.groupBy(
+    pods.filter((pod) => !isMemberPod(pod)),
+    ({ spec }) => spec.nodeName,
+  );
+  const lengthMax = shareOf(pods.length);
+  const runs = new Map<string, string[]>();
+  const keep = (name: string, text: string) =>
+    runs.set(name, [...(runs.get(name) ?? []), lastLines(text, 2 * lengthMax)]);
+  const untilMs = performance.now() + PODS_MS;
+  const unread = new Map<string, string[]>();
+  const miss = (why: string, name: string) => unread.set(why, [...(unread.get(why) ?? []), name]);
+
+  await eachOf(nodes, async ({ name: node, isUp, keepsLogs }) => {
+    let silence = isUp ? undefined : 'their nodes do not run or are cut off';
+    /** A node that has not answered once is not waited for again. */
+    const ask = async (path: string) => {
+      if (performance.now() > untilMs) silence ??= 'reading them takes too long';
+      if (silence !== undefined) throw new Error(silence);
+      return read(path).catch((error: unknown) => {
+        if (errorMessage(error).includes('no answer')) silence = 'their nodes do not answer';
+        throw new Error(silence ?? 'their nodes do not give them', { cause: error });
+      });
+    };
+    for (const { metadata, status = {} } of byNode.get(node) ?? []) {
+      for (const { name, containerID, restartCount } of [
+        ...(status.initContainerStatuses ?? []),
+        ...(status.containerStatuses ?? []),
+      ]) {
+        if (!containerID) continue;
+        const whole = `${metadata.namespace}/${metadata.name}/${name}`;
+        const query = `container=${name}&timestamps=true&tailLines=${LINES_MAX}`;
+        const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/log?${query}`;
+        // The previous run may be removed already, and is then among the logs that the node has kept.
+        if (restartCount > 0) keep(whole, await ask(`${path}&previous=true`).catch(() => ''));
+        await ask(path).then(
+          (text) => keep(whole, text),
+          (error: unknown) => miss(errorMessage(error), whole),
+        );
+      }
+    }
+    if (!keepsLogs) return;
+    try {
+      const folder = `/api/v1/nodes/${node}/proxy/logs/removed-pods`;
+      for (const { pod, container, path } of JSON.parse(await ask(`${folder}.json`)) as RemovedLog[]) {
+        const lines = (await ask(`${folder}/${encodeURI(path)}`)).split('\n').filter(Boolean);
+        let log = '';
+        for await (const { time, text } of joinCriLines(lines)) log += `${time} ${text}\n`;
+        keep(`${pod.namespace}/${pod.name}/${container}`, log);
+      }
+    } catch (error) {
+      miss(errorMessage(error), `the removed pods of ${node}`);
+    }
+  });
+  for (const [why, names] of unread) tell(`The logs of ${someOf(names)} are missing, because ${why}.`);
+  // Each run begins with its time. A container that waits for its restart gives its last run twice.
+  const logs = [...runs].map(([name, texts]) => ({ name, text: [...new Set(texts)].sort().join('') }));
+  const long = logs.filter(({ name }) => runs.get(name)?.some((text) => text.split('\n').length > LINES_MAX));
+  if (long.length > 0)
+    tell(`The logs of ${someOf(long.map(({ name }) => name))} have their last ${LINES_MAX} lines only.`);
+  return cut(
+    logs.sort((a, b) => a.name.localeCompare(b.name)),
+    lengthMax,
+    tell,
+  );
+}
+
+function shareOf(count: number): number {
+  return Math.min(LOG_CHARACTERS_MAX, Math.floor(ALL_CHARACTERS_MAX / count));
+}
+
+function cut(logs: readonly RecordedLog[], lengthMax: number, tell: LogOptions['tell']): RecordedLog[] {
+  const long = logs.filter(({ text }) => text.length > lengthMax).map(({ name }) => name);
+  if (long.length > 0) tell(`The logs of ${someOf(long)} have their last ${lengthMax / 1000} kB only.`);
+  return logs.map(({ name, text }) => ({ name, text: lastLines(text, lengthMax) }));
+}
+
+const NAMES_MAX = 5;
+
+function someOf(names: readonly string[]): string {
+  return (
+    names.slice(0, NAMES_MAX).join(', ') +
+    (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '')
+  );
+}
+
+async function eachOf<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
+  const left = items.values();
+  const worker = async () => {
+    for (const item of left) await work(item);
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, worker));
+}

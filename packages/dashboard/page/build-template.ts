@@ -1,0 +1,44 @@
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { build, type InlineConfig, type Rolldown } from 'vite';
+import { DATA_START, RECORDING_HEAD } from '../src/server/recording-file.ts';
+
+/** The page as one file, with its script, styles and fonts in it, and an empty place for a recording. */
+export async function buildTemplate(config: InlineConfig): Promise<string> {
+  const handler = (html: string) => html.replace('src/main.tsx', 'src/recording/main.tsx');
+  const { output } = (await build({
+    ...config,
+    plugins: [{ name: 'recording-entry', transformIndexHtml: { order: 'pre', handler } }],
+    build: {
+      write: false,
+      assetsInlineLimit: () => true,
+      cssCodeSplit: false,
+      modulePreload: false,
+      chunkSizeWarningLimit: 900,
+      // Terminals and curves need a lab that runs, and their libraries are larger than all the rest.
+      rolldownOptions: { external: /^(@xterm\/|uplot)/, output: { codeSplitting: false } },
+    },
+  })) as Rolldown.RolldownOutput;
+  const textOf = (ending: string) =>
+    output
+      .filter(({ fileName }) => fileName.endsWith(ending))
+      .map((file) => (file.type === 'chunk' ? file.code : Buffer.from(file.source).toString()))
+      .join('');
+  // Inside a script these can only be parts of strings and regular expressions, where the escape means the same.
+  const script = textOf('.js').replace(/<(?=\/script|!--)/gi, '\\x3c');
+  const style = textOf('.css');
+  const hash = (text: string) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+  const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; font-src data:; img-src data:`;
+  const icon = await readFile(new URL('src/icon.svg', import.meta.url), 'base64');
+  return [
+    RECORDING_HEAD,
+    '<html lang="en"><head><meta charset="utf-8">',
+    `<meta http-equiv="Content-Security-Policy" content="${policy}; base-uri 'none'; form-action 'none'">`,
+    '<meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">',
+    `<title>kubelab</title><link rel="icon" href="data:image/svg+xml;base64,${icon}">`,
+    `<style>${style}</style></head>`,
+    '<body><div id="page"></div><noscript>This recording of a lab needs JavaScript.</noscript>',
+    `<script type="module">${script}</script>`,
+    `${DATA_START}</script></body></html>\n`,
+  ].join('\n');
+}

@@ -1,0 +1,34 @@
+import { parseApiPath } from '../../../src/core/api-path.ts';
+import { answerFrom, refusal } from '../../../src/core/recording/answer.ts';
+import { decodeRecording } from '../../../src/core/recording/format.ts';
+import { Replay } from '../../../src/core/recording/replay.ts';
+import type { Source } from './source.ts';
+
+/** The recording in this file. `packed` is its compressed text in base64. */
+export async function fileSource(packed: string): Promise<Source> {
+  const binary = atob(packed);
+  const bytes = new Uint8Array(binary.length).map((_, index) => binary.charCodeAt(index));
+  const text = await new Response(
+    new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip')),
+  ).text();
+  const replay = new Replay(decodeRecording(text));
+  return {
+    isReadOnly: true,
+    replay,
+    async ask(path, { method = 'GET', accept }) {
+      const { code, body } =
+        method === 'GET' ? answerFrom(replay, path, accept) : refusal(405, 'A recording cannot be changed.');
+      return { code, text: JSON.stringify(body) };
+    },
+    // No stream ends, because its reader would open it again. A log has all its lines at once, and a watch has no events.
+    open(_, url, { onData }) {
+      const [path = '', search] = url.split('?');
+      const { namespace, name, subresource } = parseApiPath(path) ?? {};
+      const wanted = `${namespace}/${name}/${new URLSearchParams(search).get('container')}`;
+      const log =
+        subresource === 'log' ? replay.recording.logs.find((each) => each.name === wanted) : undefined;
+      const timer = log && setTimeout(() => onData(log.text));
+      return { input: () => undefined, size: () => undefined, end: () => clearTimeout(timer) };
+    },
+  };
+}

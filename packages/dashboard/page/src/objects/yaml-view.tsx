@@ -1,0 +1,31 @@
+import { useEffect, useState } from 'preact/hooks';
+import type { AnyObject } from './kinds.ts';
+
+/** The YAML of an object that cannot be changed: one of the past, or of a recording. */
+export function YamlView({ object }: { object: AnyObject }) {
+  const [text, setText] = useState('');
+  const [hasManagers, setManagers] = useState(false);
+  useEffect(() => {
+    const shown = hasManagers
+      ? object
+      : { ...object, metadata: { ...object.metadata, managedFields: undefined } };
+    void import('yaml').then(({ stringify }) =>
+      setText(stringify(shown, { sortMapEntries: true, indentSeq: false, lineWidth: 0 })),
+    );
+  }, [object, hasManagers]);
+  return (
+    <div>
+      <label class="editor-bar">
+        <input
+          type="checkbox"
+          checked={hasManagers}
+          onChange={(event) => setManagers(event.currentTarget.checked)}
+        />{' '}
+        Show who manages which field
+      </label>
+      <pre class="log-box card" role="region" aria-label="YAML" tabIndex={0}>
+        {text}
+      </pre>
+    </div>
+  );
+}

@@ -1,0 +1,62 @@
+import { FAULTS } from '../../../src/core/members.ts';
+import { plainText } from '../../../src/core/plain-text.ts';
+import type { RecordedFault } from '../../../src/core/recording/format.ts';
+import type { Replay } from '../../../src/core/recording/replay.ts';
+import { clock } from '../time/time-bar.tsx';
+import { goToTime } from './go-to.ts';
+
+const DONE = { ...FAULTS, start: 'started', resume: 'resumed', reconnect: 'reconnected' };
+const NAMES_MAX = 3;
+
+export function faultText({ members, operation }: RecordedFault): string {
+  const more = members.length > NAMES_MAX ? ` and ${members.length - NAMES_MAX} more` : '';
+  return `${members.slice(0, NAMES_MAX).join(', ')}${more} ${DONE[operation]}`;
+}
+
+/** What the recording holds, what it lacks, and the faults that were caused. */
+export function About({ replay }: { replay: Replay }) {
+  const { lab, driver, madeAtMs, missing, faults, history } = replay.recording;
+  return (
+    <section>
+      <header class="board-head">
+        <h1 class="headline">
+          A recording of the lab “{lab}”.
+          <small>
+            Revisions {history.first} to {history.last}, from {clock(replay.startMs)} to {clock(replay.endMs)}
+            . It was made on {new Date(madeAtMs).toLocaleString()}, of a lab with the driver {driver}.
+          </small>
+        </h1>
+      </header>
+      <div class="overview about">
+        <section class="card block" aria-label="What is missing">
+          <h2>What is missing</h2>
+          {missing.map((sentence) => (
+            <p key={sentence} class="notice">
+              {plainText(sentence)}
+            </p>
+          ))}
+          {missing.length === 0 && <p>Everything could be read.</p>}
+          <p class="quiet">
+            Values of Secrets, tokens and keys are left out of the objects. Logs are not cleaned.
+          </p>
+        </section>
+        <section class="card block" aria-label="Faults">
+          <h2>Faults</h2>
+          {faults.length === 0 && (
+            <p class="quiet">No member was killed, stopped, paused or cut off on request.</p>
+          )}
+          <ul class="events">
+            {faults.map((fault) => (
+              <li key={fault.atMs}>
+                <time>{clock(fault.atMs)}</time>
+                <a href="#/board" onClick={() => goToTime(replay, fault.atMs)}>
+                  {faultText(fault)}
+                </a>
+              </li>
+            ))}
+          </ul>
+        </section>
+      </div>
+    </section>
+  );
+}

@@ -1,0 +1,23 @@
+import { render } from 'preact';
+import { fileSource } from '../api/file-source.ts';
+import { kube, sentenceOf } from '../api/http.ts';
+import { readFrom } from '../api/source.ts';
+import { App } from '../shell/app.tsx';
+
+const root = document.getElementById('page') ?? document.body;
+fileSource(document.getElementById('recording')?.textContent ?? '').then(
+  (source) => {
+    readFrom(source);
+    // For the browser's console and for scripts: `await kube('/api/v1/pods')`.
+    Object.assign(globalThis, { kube });
+    render(<App />, root);
+  },
+  (error: unknown) =>
+    render(
+      <div class="gate">
+        <h1>This recording cannot be read.</h1>
+        <p>The file may be cut off or changed. The browser says: {sentenceOf(error)}</p>
+      </div>,
+      root,
+    ),
+);

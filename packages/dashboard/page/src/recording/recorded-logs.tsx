@@ -1,0 +1,71 @@
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { plainText, withoutColours } from '../../../src/core/plain-text.ts';
+import type { Replay } from '../../../src/core/recording/replay.ts';
+import { useStore } from '../api/store.ts';
+import { link, route } from '../shell/route.ts';
+
+const LINES_AT_ONCE = 2000;
+
+/** All logs of a recording: those of members, and those of containers, also of pods that are gone. */
+export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
+  const wanted = useStore(route).query.get('of');
+  const log = recording.logs.find(({ name }) => name === wanted) ?? recording.logs[0];
+  const [filter, setFilter] = useState('');
+  const [count, setCount] = useState(LINES_AT_ONCE);
+  const lines = useMemo(
+    () =>
+      (log?.text ?? '')
+        .split('\n')
+        .filter((line) => line !== '' && line.toLowerCase().includes(filter.toLowerCase())),
+    [log, filter],
+  );
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => box.current?.scrollTo(0, box.current.scrollHeight), [lines]);
+  const groups = Map.groupBy(recording.logs, ({ name }) => (name.includes('/') ? 'Containers' : 'Members'));
+  return (
+    <section>
+      <header class="objects-head">
+        <h1>Logs</h1>
+        <span class="quiet">They are not cleaned, and may hold passwords and tokens.</span>
+        <div class="filters">
+          <select
+            class="field"
+            aria-label="Log"
+            onChange={(event) => (location.hash = link(['logs'], { of: event.currentTarget.value }))}
+          >
+            {[...groups].map(([title, logs]) => (
+              <optgroup key={title} label={title}>
+                {logs.map(({ name }) => (
+                  <option key={name} value={name} selected={name === log?.name}>
+                    {name}
+                  </option>
+                ))}
+              </optgroup>
+            ))}
+          </select>
+          <input
+            class="field"
+            type="search"
+            placeholder="Filter by text"
+            aria-label="Filter by text"
+            value={filter}
+            onInput={(event) => setFilter(event.currentTarget.value)}
+          />
+        </div>
+      </header>
+      <div class="log-box card" ref={box} role="log" tabIndex={0}>
+        {lines.length > count && (
+          <button type="button" class="button" onClick={() => setCount(count + LINES_AT_ONCE)}>
+            Earlier lines
+          </button>
+        )}
+        {lines.slice(-count).map((line, index) => (
+          <p key={index}>{plainText(withoutColours(line))}</p>
+        ))}
+        {lines.length === 0 && (
+          <p class="quiet">{log === undefined ? 'The recording has no logs.' : 'There are no such lines.'}</p>
+        )}
+      </div>
+    </section>
+  );
+}

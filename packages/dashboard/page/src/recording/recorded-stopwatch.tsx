@@ -1,0 +1,19 @@
+import { useMemo } from 'preact/hooks';
+import { obstacle } from '../../../src/core/obstacle.ts';
+import type { Replay } from '../../../src/core/recording/replay.ts';
+import { lastNodeFault, stopwatchAfter } from '../../../src/core/recording/replay-stopwatch.ts';
+import { moment } from '../api/moment.ts';
+import { useStore } from '../api/store.ts';
+import { StopwatchCard } from '../board/stopwatch-card.tsx';
+
+/** The stopwatch of the last fault of a node, as it stood at the moment shown. */
+export function RecordedStopwatch({ replay }: { replay: Replay }) {
+  const nowMs = useStore(moment)?.timeMs ?? replay.endMs;
+  const fault = lastNodeFault(replay, nowMs);
+  const states = useMemo(() => fault && stopwatchAfter(replay, fault), [fault]);
+  const watch = states?.findLast(({ fromMs }) => fromMs <= nowMs)?.watch;
+  if (watch === undefined) return null;
+  return (
+    <StopwatchCard watch={watch} nowMs={nowMs} hindrance={obstacle(replay.membersAt(nowMs), watch.member)} />
+  );
+}

@@ -1,0 +1,123 @@
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import type { Version } from '../../../src/core/recording/format.ts';
+import type { Replay } from '../../../src/core/recording/replay.ts';
+import { moment } from '../api/moment.ts';
+import { useStore } from '../api/store.ts';
+import { Changes } from '../time/changes.tsx';
+import { clock, Marks } from '../time/time-bar.tsx';
+import { faultText } from './about.tsx';
+import { goToRevision, goToTime } from './go-to.ts';
+
+const TICK_MS = 100;
+
+/** The time bar of a recording. It spans the whole run, plays it, and steps from write to write. */
+export function RecordedTimeBar({ replay }: { replay: Replay }) {
+  const at = useStore(moment);
+  const [isPlaying, setPlaying] = useState(false);
+  const [isComparing, setComparing] = useState(false);
+  const { startMs, endMs, history, recording } = replay;
+  const { revision, timeMs } = at ?? { revision: history.last, timeMs: endMs };
+  const spanMs = Math.max(1, endMs - startMs);
+  useEffect(() => {
+    if (!isPlaying) return undefined;
+    if (moment.value === undefined) goToTime(replay, startMs);
+    const timer = setInterval(() => {
+      goToTime(replay, (moment.value?.timeMs ?? endMs) + TICK_MS);
+      if (moment.value === undefined) setPlaying(false);
+    }, TICK_MS);
+    return () => clearInterval(timer);
+  }, [isPlaying]);
+  const writes = useMemo(() => replay.writes.filter((write) => !replay.isHeartbeat(write)), []);
+  const step = (label: string, sign: string, to: Version | undefined) => (
+    <button
+      type="button"
+      class="button"
+      aria-label={label}
+      title={label}
+      disabled={to === undefined}
+      onClick={() => {
+        setPlaying(false);
+        goToRevision(replay, to?.revision ?? revision);
+      }}
+    >
+      {sign}
+    </button>
+  );
+  return (
+    <footer class="time is-past" aria-label="Time">
+      {isComparing && at !== undefined && <Changes at={at} onClose={() => setComparing(false)} />}
+      <div class="time-row">
+        <button type="button" class="button is-main time-play" onClick={() => setPlaying(!isPlaying)}>
+          {isPlaying ? 'Pause' : 'Play'}
+        </button>
+        <div class="time-track">
+          <Marks startMs={startMs} spanMs={spanMs} />
+          <div class="time-faults">
+            {recording.faults
+              .filter(({ atMs }) => atMs >= startMs)
+              .map((fault) => (
+                <button
+                  key={fault.atMs}
+                  type="button"
+                  title={faultText(fault)}
+                  aria-label={faultText(fault)}
+                  style={{ left: `${((fault.atMs - startMs) / spanMs) * 100}%` }}
+                  onClick={() => goToTime(replay, fault.atMs)}
+                />
+              ))}
+          </div>
+          <input
+            type="range"
+            aria-label="Moment to look at"
+            aria-valuetext={clock(timeMs)}
+            min={0}
+            max={Math.ceil(spanMs / TICK_MS)}
+            value={Math.ceil((timeMs - startMs) / TICK_MS)}
+            onInput={(event) => goToTime(replay, startMs + Number(event.currentTarget.value) * TICK_MS)}
+          />
+        </div>
+        <output class="time-shown">{clock(timeMs)}</output>
+        <span class="time-steps">
+          {step(
+            'The write before',
+            '‹',
+            writes.findLast((write) => write.revision < revision),
+          )}
+          <input
+            class="field"
+            type="number"
+            aria-label="Revision"
+            title="Revision"
+            min={history.first}
+            max={history.last}
+            value={revision}
+            onFocus={() => setPlaying(false)}
+            onChange={(event) => goToRevision(replay, Math.round(Number(event.currentTarget.value)))}
+          />
+          {step(
+            'The next write',
+            '›',
+            writes.find((write) => write.revision > revision),
+          )}
+        </span>
+        <button
+          type="button"
+          class="button"
+          disabled={at === undefined}
+          aria-expanded={isComparing}
+          onClick={() => setComparing(!isComparing)}
+        >
+          What changed since
+        </button>
+        <button
+          type="button"
+          class="button"
+          disabled={at === undefined}
+          onClick={() => goToTime(replay, endMs)}
+        >
+          End
+        </button>
+      </div>
+    </footer>
+  );
+}

@@ -1,0 +1,146 @@
+import { useMemo, useState } from 'preact/hooks';
+import { plainText } from '../../../src/core/plain-text.ts';
+import { differences, pathText } from '../../../src/core/recording/differences.ts';
+import type { Version } from '../../../src/core/recording/format.ts';
+import type { Replay } from '../../../src/core/recording/replay.ts';
+import type { KubeObject } from '../api/live-list.ts';
+import { moment } from '../api/moment.ts';
+import { useStore } from '../api/store.ts';
+import type { EventObject } from '../objects/events.tsx';
+import { type Kind, objectParts } from '../objects/kinds.ts';
+import { link } from '../shell/route.ts';
+import { clock } from '../time/time-bar.tsx';
+import { goToRevision } from './go-to.ts';
+
+const WRITES_AT_ONCE = 100;
+const DIFFERENCES_MAX = 100;
+const VALUE_CHARACTERS_MAX = 2000;
+
+interface Props {
+  readonly replay: Replay;
+  /** Without it, the writes of all objects up to the moment shown are listed. */
+  readonly only?: { readonly kind: Kind; readonly namespace: string | undefined; readonly name: string };
+}
+
+/** Writes, the newest first: who made each, and what it has changed. */
+export function Writes({ replay, only }: Props) {
+  const revision = useStore(moment)?.revision ?? replay.history.last;
+  const [filter, setFilter] = useState('');
+  const [count, setCount] = useState(WRITES_AT_ONCE);
+  const found = useMemo(() => {
+    if (only === undefined) return matching(replay, filter);
+    const [kind, key] = [
+      replay.kindOf(only.kind.group, only.kind.resource),
+      [only.namespace ?? [], only.name].flat().join('/'),
+    ];
+    return replay.writes.filter((write) => write.kind === kind && write.key === key);
+  }, [filter]);
+  const shown = only === undefined ? found.filter((write) => write.revision <= revision) : found;
+  return (
+    <section>
+      {only === undefined && (
+        <header class="objects-head">
+          <h1>Changes</h1>
+          <span class="count">{shown.length}</span>
+          <div class="filters">
+            <input
+              class="field"
+              type="search"
+              placeholder="Kind, name or writer"
+              aria-label="Filter by text"
+              value={filter}
+              onInput={(event) => setFilter(event.currentTarget.value)}
+            />
+          </div>
+        </header>
+      )}
+      <ol class="writes card">
+        {shown
+          .slice(-count)
+          .reverse()
+          .map((write) => (
+            <Write
+              key={`${write.revision} ${write.kind} ${write.key}`}
+              replay={replay}
+              write={write}
+              isShown={write.revision === revision}
+            />
+          ))}
+        {shown.length === 0 && <li class="quiet">The recording has no such writes.</li>}
+      </ol>
+      {shown.length > count && (
+        <button type="button" class="button" onClick={() => setCount(count + WRITES_AT_ONCE)}>
+          Earlier writes
+        </button>
+      )}
+    </section>
+  );
+}
+
+function matching(replay: Replay, filter: string): Version[] {
+  const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
+  return replay.writes.filter((write) => {
+    const kind = replay.history.kinds[write.kind]?.kind;
+    if (!words.includes('lease') && replay.isHeartbeat(write)) return false;
+    return words.every((word) =>
+      `${kind} ${write.key} ${replay.writerOf(write) ?? ''}`.toLowerCase().includes(word),
+    );
+  });
+}
+
+function Write({ replay, write, isShown }: { replay: Replay; write: Version; isShown: boolean }) {
+  const { revision, timeMs, key, object } = write;
+  const kind = replay.history.kinds[write.kind];
+  const before = replay.before(write)?.object;
+  const metadata = (object ?? before)?.metadata;
+  if (kind === undefined || metadata === undefined) return null;
+  const verb = object === undefined ? 'deleted' : before === undefined ? 'created' : 'changed';
+  const event: EventObject | undefined = kind.kind === 'Event' ? (object as KubeObject | undefined) : undefined;
+  const changed = verb === 'changed' && event === undefined ? differences(before, object) : undefined;
+  const writer = replay.writerOf(write);
+  const address = link(
+    objectParts({ ...kind, verbs: [], subresources: [] }, metadata.namespace, metadata.name),
+    { tab: 'yaml' },
+  );
+  return (
+    <li class={`is-${verb}${isShown ? ' is-shown' : ''}`} data-revision={revision}>
+      <button
+        type="button"
+        class="plain"
+        title="Show the lab at this revision"
+        onClick={() => goToRevision(replay, revision)}
+      >
+        {clock(timeMs)} <b>{revision}</b>
+      </button>
+      <div>
+        <p>
+          {kind.kind}{' '}
+          <a
+            href={address}
+            onClick={() => goToRevision(replay, object === undefined ? revision - 1 : revision)}
+          >
+            {key}
+          </a>{' '}
+          <span class="verb">{verb}</span>
+          {writer !== undefined && <span class="quiet"> by {plainText(writer, 200)}</span>}
+        </p>
+        {event !== undefined && <p class="quiet">{plainText(`${event.reason}: ${event.message}`, 1000)}</p>}
+        {changed?.slice(0, DIFFERENCES_MAX).map((difference, index) => (
+          <p key={index} class="difference">
+            {plainText(pathText(difference.path), 300)}{' '}
+            {difference.before !== undefined && <del>{valueText(difference.before)}</del>}{' '}
+            {difference.after !== undefined && <ins>{valueText(difference.after)}</ins>}
+          </p>
+        ))}
+        {changed !== undefined && changed.length > DIFFERENCES_MAX && (
+          <p class="quiet">and {changed.length - DIFFERENCES_MAX} more fields</p>
+        )}
+        {changed?.length === 0 && <p class="quiet">Only its managed fields, or values that are left out.</p>}
+      </div>
+    </li>
+  );
+}
+
+function valueText(value: unknown): string {
+  return plainText(JSON.stringify(value), VALUE_CHARACTERS_MAX);
+}

@@ -1,0 +1,19 @@
+/** The parts of a path of the Kubernetes API. Pure. */
+export interface ApiPath {
+  /** Empty for the core group. */
+  readonly group: string;
+  readonly resource: string;
+  readonly namespace: string | undefined;
+  readonly name: string | undefined;
+  readonly subresource: string | undefined;
+}
+
+const PATH =
+  /^\/(?:api|apis\/([^/]+))\/[^/]+(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)(?:\/([^/]+))?(?:\/(.+))?$/;
+
+/** Undefined for the paths of discovery. */
+export function parseApiPath(path: string): ApiPath | undefined {
+  const [, group = '', namespace, resource, name, subresource] = PATH.exec(path) ?? [];
+  if (resource === undefined) return undefined;
+  return { group, resource, namespace, name: name && decodeURIComponent(name), subresource };
+}

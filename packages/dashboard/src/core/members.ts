@@ -1,0 +1,30 @@
+/** A member as the control service describes it. */
+export interface Member {
+  readonly name: string;
+  readonly kind: string;
+  readonly state: 'running' | 'paused' | 'restarting' | 'down';
+  readonly isCut: boolean;
+  readonly store?: StoreStatus;
+  /** The path of upstream's program, if the member is not kubelab's own. */
+  readonly program?: string;
+  /** Only said of upstream's programs, because their Leases do not name them. */
+  readonly isLeader?: boolean;
+}
+
+export interface StoreStatus {
+  readonly id: string;
+  readonly leader: string;
+  readonly isLearner: boolean;
+  readonly term: number;
+  readonly index: number;
+}
+
+export type Operation = 'kill' | 'pause' | 'resume' | 'start' | 'stop' | 'cut' | 'reconnect';
+
+/** The description of each fault for the stopwatch. Operations without an entry are not faults. */
+export const FAULTS: Partial<Record<Operation, string>> = {
+  kill: 'killed',
+  stop: 'stopped',
+  pause: 'paused',
+  cut: 'cut off',
+};

@@ -1,0 +1,67 @@
+/** What one write has changed in an object, and who made it. Pure. */
+import { fieldOf, type Fields, isFields, keysOfBoth } from './delta.ts';
+import type { RecordedObject } from './format.ts';
+
+export interface Difference {
+  /** The names of fields, and in brackets those of the elements of lists: `status`, `conditions`, `[Ready]`. */
+  readonly path: readonly string[];
+  /** Undefined for a field that was added, or removed. */
+  readonly before: unknown;
+  readonly after: unknown;
+}
+
+export function differences(before: unknown, after: unknown, path: readonly string[] = []): Difference[] {
+  if (before === after || path.join('.') === 'metadata.managedFields') return [];
+  if (Array.isArray(before) && Array.isArray(after)) return differences(byName(before), byName(after), path);
+  const keys = keysOfBoth(before, after);
+  if (keys === undefined) return [{ path, before, after }];
+  return keys.flatMap((key) => differences(fieldOf(before, key), fieldOf(after, key), [...path, key]));
+}
+
+/** Conditions, containers and endpoints change their places, so they are compared by what they are called. */
+function byName(list: readonly unknown[]): Fields {
+  const names = list.map((item) => fieldOf(item, 'name') ?? fieldOf(item, 'type') ?? fieldOf(fieldOf(item, 'targetRef'), 'name'));
+  const isNamed = names.every((name) => typeof name === 'string') && new Set(names).size === names.length;
+  return Object.fromEntries(list.map((item, index) => [`[${isNamed ? names[index] : index}]`, item]));
+}
+
+/** `status.conditions[Ready].status` */
+export function pathText(path: readonly string[]): string {
+  return path.join('.').replaceAll('.[', '[');
+}
+
+interface Manager {
+  readonly manager?: string;
+  readonly subresource?: string;
+  readonly time?: string;
+  readonly fieldsV1?: unknown;
+}
+
+/**
+ * The field manager that made the write, as the managed fields tell. Their times have whole seconds, so a manager that writes twice in a
+ * second is known by owning a changed field. Deletions and bindings leave no entry, and give undefined.
+ */
+export function managerOf(
+  before: RecordedObject | undefined,
+  after: RecordedObject | undefined,
+): string | undefined {
+  const managersOf = (object?: RecordedObject) =>
+    (fieldOf(object?.metadata, 'managedFields') ?? []) as readonly Manager[];
+  const isKnown = ({ manager, subresource, time }: Manager) =>
+    managersOf(before).some(
+      (old) => old.manager === manager && old.subresource === subresource && old.time === time,
+    );
+  const renewed = managersOf(after).filter((entry) => !isKnown(entry));
+  const changed = differences(before, after).filter((difference) => difference.after !== undefined);
+  const owners = managersOf(after).filter(({ fieldsV1 }) => changed.some(({ path }) => owns(fieldsV1, path)));
+  const found = renewed.length > 0 ? renewed : owners;
+  return found.toSorted((a, b) => (a.time ?? '').localeCompare(b.time ?? '')).at(-1)?.manager;
+}
+
+/** The keys of a list's elements are not known here, so any element counts. */
+function owns(fields: unknown, [step, ...rest]: Difference['path']): boolean {
+  if (!isFields(fields)) return false;
+  if (step === undefined || Object.keys(fields).length === 0) return true;
+  if (!step.startsWith('[')) return owns(fieldOf(fields, `f:${step}`), rest);
+  return Object.entries(fields).some(([key, inner]) => key !== '.' && owns(inner, rest));
+}

@@ -1,0 +1,59 @@
+/** Runs the page's stopwatch over a recording. Pure. */
+import { FAULTS } from '../members.ts';
+import { advance, type ClusterState, startStopwatch, type Stopwatch } from '../stopwatch.ts';
+import type { RecordedFault } from './format.ts';
+import type { Replay } from './replay.ts';
+
+const STEP_MS = 100;
+/** Kubernetes' own timings leave pods on a dead node for six minutes. */
+const GIVE_UP_MS = 10 * 60_000;
+
+/** The last fault of a single node up to that time. Other members' faults have no stages in the objects. */
+export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): RecordedFault | undefined {
+  const isNode = (name?: string) =>
+    recording.members.some((member) => member.name === name && member.kind === 'node');
+  return recording.faults.findLast(
+    ({ atMs, operation, members }) =>
+      atMs >= startMs &&
+      atMs <= timeMs &&
+      FAULTS[operation] !== undefined &&
+      members.length === 1 &&
+      isNode(members[0]),
+  );
+}
+
+/** Each state of the stopwatch after the fault, with the time from which it holds. */
+export function stopwatchAfter(replay: Replay, { atMs, operation, members: [member = ''] }: RecordedFault) {
+  let state = { revision: 0, cluster: stateAt(replay, 0, member) };
+  const clusterAt = (timeMs: number) => {
+    const revision = replay.revisionAt(timeMs);
+    if (revision !== state.revision) state = { revision, cluster: stateAt(replay, revision, member) };
+    return state.cluster;
+  };
+  let watch = startStopwatch({ member, what: FAULTS[operation] ?? '', isNode: true }, clusterAt(atMs), atMs);
+  const states: { fromMs: number; watch: Stopwatch }[] = [{ fromMs: atMs, watch }];
+  const endMs = Math.min(replay.endMs, atMs + GIVE_UP_MS);
+  for (let nowMs = atMs; nowMs < endMs && !watch.isOver; ) {
+    nowMs = Math.min(nowMs + STEP_MS, endMs);
+    const next = advance(watch, clusterAt(nowMs), nowMs);
+    if (next !== watch) states.push({ fromMs: nowMs, watch: next });
+    watch = next;
+  }
+  return [...states, { fromMs: endMs, watch: { ...watch, isOver: true } }];
+}
+
+function stateAt(replay: Replay, revision: number, node: string): ClusterState {
+  const list = (group: string, resource: string) => replay.list(replay.kindOf(group, resource), revision);
+  const objects = (group: string, resource: string) => list(group, resource).map(({ object }) => object);
+  const lease = list('coordination.k8s.io', 'leases').find(({ key }) => key === `kube-node-lease/${node}`)
+    ?.object as
+    | { readonly spec?: { readonly renewTime?: string; readonly leaseDurationSeconds?: number } }
+    | undefined;
+  const { renewTime, leaseDurationSeconds: leaseSeconds = 4 } = lease?.spec ?? {};
+  return {
+    nodes: objects('', 'nodes'),
+    pods: objects('', 'pods'),
+    slices: objects('discovery.k8s.io', 'endpointslices'),
+    heartbeat: renewTime === undefined ? undefined : { renewTime, leaseSeconds },
+  };
+}

@@ -1,0 +1,123 @@
+/**
+ * Reads a recording at any of its revisions. Pure.
+ * Invariants
+ *   REC-2  at each revision a recording lists the objects that the API listed at exactly that revision
+ */
+import type { Member, Operation } from '../members.ts';
+import { differences, managerOf } from './differences.ts';
+import { type History, idOf, type RecordedObject, type Recording, type Version } from './format.ts';
+
+/** A version that is no deletion. */
+export type Present = Version & { readonly object: RecordedObject };
+
+const EFFECTS: Readonly<Record<Operation, Partial<Member>>> = {
+  kill: { state: 'down' },
+  stop: { state: 'down' },
+  pause: { state: 'paused' },
+  start: { state: 'running' },
+  resume: { state: 'running' },
+  cut: { isCut: true },
+  reconnect: { isCut: false },
+};
+
+export class Replay {
+  readonly recording: Recording;
+  readonly history: History;
+  /** The versions after the first revision. */
+  readonly writes: readonly Version[];
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly #byObject: ReadonlyMap<string, readonly Version[]>;
+  /** For each kind, the versions of each of its objects, in the order of their keys. */
+  readonly #byKind: ReadonlyMap<number | undefined, readonly (readonly Version[])[]>;
+  readonly #objects = new WeakMap<Version, RecordedObject>();
+  readonly #writers = new WeakMap<Version, string | undefined>();
+
+  constructor(recording: Recording) {
+    const { history, faults, madeAtMs } = recording;
+    this.recording = recording;
+    this.history = history;
+    this.writes = history.versions.filter(({ revision }) => revision > history.first);
+    this.#byObject = Map.groupBy(history.versions, idOf);
+    const sorted = [...this.#byObject].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, versions]) => versions);
+    this.#byKind = Map.groupBy(sorted, (versions) => versions[0]?.kind);
+    this.startMs =
+      (lastUpTo(history.versions, 'revision', history.first) ?? this.writes[0])?.timeMs ?? madeAtMs;
+    this.endMs = Math.max(history.versions.at(-1)?.timeMs ?? madeAtMs, faults.at(-1)?.atMs ?? 0);
+  }
+
+  /** The index of a kind, or -1 if it never had objects. */
+  kindOf(group: string, resource: string): number {
+    return this.history.kinds.findIndex((kind) => kind.group === group && kind.resource === resource);
+  }
+
+  list(kind: number, revision: number): Present[] {
+    return (this.#byKind.get(kind) ?? [])
+      .map((versions) => lastUpTo(versions, 'revision', revision))
+      .filter((version): version is Present => version?.object !== undefined);
+  }
+
+  /** The object as the API gives it. It is the same for each call, so that views see which objects have not changed. */
+  objectOf(version: Present): RecordedObject {
+    const { object, revision } = version;
+    const whole = this.#objects.get(version) ?? {
+      ...object,
+      metadata: { ...object.metadata, resourceVersion: String(revision) },
+    };
+    this.#objects.set(version, whole);
+    return whole;
+  }
+
+  /** The version of the same object that this one has replaced. */
+  before(version: Version): Version | undefined {
+    return lastUpTo(this.#byObject.get(idOf(version)) ?? [], 'revision', version.revision - 1);
+  }
+
+  /** Most writes only say that a member is alive: renewed Leases, and heartbeats in the conditions of nodes. */
+  isHeartbeat(write: Version): boolean {
+    const kind = this.history.kinds[write.kind]?.kind;
+    if (kind !== 'Lease' && kind !== 'Node') return false;
+    const changed = differences(this.before(write)?.object, write.object);
+    return changed.every(({ path }) => /^(renewTime|lastHeartbeatTime)$/.test(path.at(-1) ?? ''));
+  }
+
+  writerOf(write: Version): string | undefined {
+    if (!this.#writers.has(write))
+      this.#writers.set(write, managerOf(this.before(write)?.object, write.object));
+    return this.#writers.get(write);
+  }
+
+  timeOf(revision: number): number {
+    return lastUpTo(this.writes, 'revision', revision)?.timeMs ?? this.startMs;
+  }
+
+  revisionAt(timeMs: number): number {
+    return lastUpTo(this.writes, 'timeMs', timeMs)?.revision ?? this.history.first;
+  }
+
+  /** The members as the faults had left them at that time. Their roles in the store are known for the end only. */
+  membersAt(timeMs: number): Member[] {
+    const faults = this.recording.faults.filter(({ atMs }) => atMs <= timeMs);
+    return this.recording.members.map(({ name, kind }) => {
+      const member: Member = { name, kind, state: 'running', isCut: false };
+      for (const { members, operation } of faults)
+        if (members.includes(name)) Object.assign(member, EFFECTS[operation]);
+      return member;
+    });
+  }
+}
+
+/** A binary search, because revisions and times never go back. */
+function lastUpTo(
+  versions: readonly Version[],
+  field: 'revision' | 'timeMs',
+  most: number,
+): Version | undefined {
+  let [low, high] = [0, versions.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((versions[middle]?.[field] ?? 0) <= most) low = middle + 1;
+    else high = middle;
+  }
+  return versions[low - 1];
+}

@@ -1,0 +1,84 @@
+/** The file of a recording: the page with its script and styles, and the recording as compressed text in it. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { decodeRecording, encodeRecording, type Recording } from '../core/recording/format.ts';
+import { newestHistory, newestLogs } from '../core/recording/shorten.ts';
+import { PageBuild } from './page-build.ts';
+
+/** The page without a recording, beside the built page. */
+export const TEMPLATE_FILE = 'recording.html';
+/** Every recording begins so. */
+export const RECORDING_HEAD = '<!doctype html><!-- kubelab recording -->';
+/** The recording is base64, so nothing that users have written can end this element. */
+export const DATA_START = '<script type="application/octet-stream" id="recording">';
+
+/** A browser has to hold the unpacked text as one string, and the objects beside it. */
+export const UNPACKED_CHARACTERS_MAX = 200_000_000;
+
+/** In a checkout this builds the page if its sources have changed. */
+export async function recordingTemplate(): Promise<string> {
+  const build = new PageBuild();
+  const state = await build.finished();
+  if (typeof state === 'object') throw new Error(`the page could not be built: ${state.error}`);
+  return readFile(join(build.folder, TEMPLATE_FILE), 'utf8');
+}
+
+/** The text of the file, and what it holds. The oldest writes and log lines go until it has at most `bytesMax`. */
+export function packRecording(
+  template: string,
+  whole: Recording,
+  bytesMax: number,
+): { html: string; recording: Recording } {
+  const room = bytesMax - Buffer.byteLength(template);
+  const at = template.lastIndexOf(DATA_START) + DATA_START.length;
+  for (let recording = whole; ; ) {
+    const text = encodeRecording(recording);
+    const data = gzipSync(text).toString('base64');
+    const isTooLong = text.length > UNPACKED_CHARACTERS_MAX;
+    if (data.length <= room && !isTooLong)
+      return { html: template.slice(0, at) + data + template.slice(at), recording };
+    const logs = JSON.stringify(recording.logs);
+    const logShare = isTooLong ? logs.length / text.length : (gzipSync(logs).length * 4) / 3 / data.length;
+    const share = Math.max(0, Math.min(room / data.length, UNPACKED_CHARACTERS_MAX / text.length)) * 0.9;
+    const shorter = shortened(recording, share, logShare);
+    if (shorter === undefined) {
+      const needed = Math.ceil((bytesMax - room + data.length) / 1000);
+      throw new Error(
+        `the page and the present objects alone need ${needed} kB, which is more than the recording may have`,
+      );
+    }
+    recording = { ...shorter, missing: [...whole.missing, ...whatWent(whole, shorter, bytesMax)] };
+  }
+}
+
+/** Shortens the larger of history and logs, by half at most, so that neither goes wholly for the other. Undefined if nothing can go. */
+function shortened(recording: Recording, share: number, logShare: number): Recording | undefined {
+  const { history, logs } = recording;
+  const hasWrites = history.versions.some(({ revision }) => revision > history.first);
+  const hasLogs = logs.some(({ text }) => text !== '');
+  const kept = Math.max(0.5, share);
+  if (hasLogs && (logShare > 0.5 || !hasWrites)) return { ...recording, logs: newestLogs(logs, kept) };
+  return hasWrites ? { ...recording, history: newestHistory(history, kept) } : undefined;
+}
+
+function whatWent(whole: Recording, { history, logs }: Recording, bytesMax: number): string[] {
+  const why = `to keep the file within ${bytesMax / 1_000_000} MB`;
+  const cutCount = logs.filter(({ text }, index) => text !== whole.logs[index]?.text).length;
+  return [
+    ...(history.first > whole.history.first
+      ? [`The revisions before ${history.first} were dropped ${why}.`]
+      : []),
+    ...(cutCount > 0 ? [`The oldest lines of ${cutCount} of the logs were dropped ${why}.`] : []),
+  ];
+}
+
+/** The JSON text in a recording's file. */
+export function unpackedText(html: string): string {
+  const start = html.lastIndexOf(DATA_START) + DATA_START.length;
+  return gunzipSync(Buffer.from(html.slice(start, html.indexOf('<', start)), 'base64')).toString();
+}
+
+export function unpackRecording(html: string): Recording {
+  return decodeRecording(unpackedText(html));
+}

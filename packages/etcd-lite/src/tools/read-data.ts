@@ -1,0 +1,34 @@
+import { join } from 'node:path';
+import { realDisk, silentLogger } from '@kubelab/component-base';
+import type { MvccStore } from '../core/mvcc/mvcc-store.ts';
+import { StateMachine } from '../core/state-machine.ts';
+import { firstState, readFounding } from '../shell/membership/founding.ts';
+import { Checkpointer } from '../shell/replication/checkpointer.ts';
+import { initialState } from '../shell/start-up.ts';
+import { readWal } from '../wal/recovery.ts';
+import { internalRequestCodec } from '../wire.ts';
+
+/**
+ * The keys and their history in the folder `member` of a data directory, without starting a member: the checkpoint, and the entries of the
+ * log that are known to be committed. Unfinished checkpoints are deleted, so a member that may go on needs to be read from a copy.
+ */
+export async function readData(folder: string): Promise<MvccStore> {
+  const founding = await readFounding(realDisk, folder);
+  if (founding === undefined) throw new Error("these are not the files of kubelab's store");
+  const restored = await new Checkpointer(
+    realDisk,
+    join(folder, 'snap'),
+    founding.clusterId,
+    silentLogger,
+  ).load();
+  const log = await readWal(realDisk, join(folder, 'wal'), 0, restored?.metadata.index);
+  const { initial } = initialState(log?.contents, restored, firstState(founding).metadata);
+  const machine = new StateMachine();
+  machine.state = restored?.state ?? machine.state;
+  // The commit index on disk lags behind, but the only voter commits whatever it has written.
+  const last = initial.conf.voters.length === 1 ? Infinity : initial.hardState.commit;
+  for (const { type, data, term, index } of initial.log.entries)
+    if (type === 'normal' && data.length > 0 && index <= last)
+      machine.apply(internalRequestCodec.decode(data), term, index);
+  return machine.store;
+}

@@ -1,0 +1,49 @@
+/** What was done to a lab's members on request, and when. A recording shows it. */
+import { open, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+/** The operations on members that the command line and the dashboard offer. */
+export const OPERATIONS = ['kill', 'pause', 'resume', 'start', 'stop', 'cut', 'reconnect'] as const;
+export type Operation = (typeof OPERATIONS)[number];
+
+export interface LoggedFault {
+  /** Milliseconds since 1970. */
+  readonly atMs: number;
+  readonly operation: Operation;
+  readonly members: readonly string[];
+}
+
+/** One line of JSON for each operation, in the lab's folder of images, which the control service of every driver reaches. */
+const FILE = 'faults.jsonl';
+/** Past this size the older half goes. */
+const BYTES_MAX = 1024 * 1024;
+
+/** Does the work, and logs it with the time of its start if it succeeds. A log that cannot be written does not make the work fail. */
+export async function logFault(
+  images: string,
+  operation: Operation,
+  members: readonly { readonly name: string }[],
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const fault: LoggedFault = { atMs: Date.now(), operation, members: members.map(({ name }) => name) };
+  await work();
+  if (members.length > 0)
+    await append(join(images, FILE), `${JSON.stringify(fault)}\n`).catch(() => undefined);
+}
+
+async function append(path: string, line: string): Promise<void> {
+  await using file = await open(path, 'a+');
+  const { size } = await file.stat();
+  // The user and a container's root both write it. The folder around it is the user's alone.
+  if (size === 0) await file.chmod(0o666);
+  const kept = size > BYTES_MAX ? (await file.readFile('utf8')).slice(-BYTES_MAX / 2) : '';
+  if (kept !== '') await file.truncate();
+  await file.appendFile(kept + line);
+}
+
+/** The oldest first. Lines that are not whole are passed over. */
+export async function loggedFaults(images: string): Promise<LoggedFault[]> {
+  const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
+  const lines = text.match(/^\{"atMs":\d+,"operation":"\w+","members":\["[\w.-]+"(,"[\w.-]+")*\]\}$/gm) ?? [];
+  return lines.map((line) => JSON.parse(line) as LoggedFault).sort((a, b) => a.atMs - b.atMs);
+}
