@@ -106,6 +106,27 @@ suite('why a pod does not run', () => {
     }
   });
 
+  test('a pod that is gone tells what was wrong with it', () => {
+    assert.match(
+      textOf({ ...factsOf('image'), isGone: true }),
+      /^deleted: .*\n {2}before that: .* cannot get its image/,
+    );
+  });
+
+  test('an answer has two sentences at most, however many objects lie between', () => {
+    const about = (kind: string, group: string, object: object | undefined, awaited?: Facts): Facts => ({
+      ...factsOf('none'),
+      subject: { ...PODS, group, kind, namespace: 'default', name: 'x' },
+      object: object && { metadata: { name: 'x', uid: 'x', resourceVersion: '1', creationTimestamp: '' }, ...object },
+      awaited,
+    });
+    const pod = about('Pod', '', { spec: {} }, about('PersistentVolumeClaim', '', undefined));
+    assert.match(
+      textOf(about('Deployment', 'apps', { spec: { replicas: 1 } }, pod)),
+      /^claim: Deployment x waits for a pod\. PersistentVolumeClaim x does not exist\.\n.*\n {2}Pod x waits for a volume\.\n/,
+    );
+  });
+
   test('a pod that is being deleted waits for its node, its containers or a finalizer', async () => {
     const pod = await run('leaving');
     const facts = factsOf('leaving');

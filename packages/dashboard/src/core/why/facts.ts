@@ -39,6 +39,8 @@ export interface Explanation {
   readonly answer: string;
   /** What the cluster's components have written, in their words. */
   readonly evidence: readonly string[];
+  /** If the answer leads through another object: its sentence about the object asked for, and that about the cause. */
+  readonly sentences?: readonly [waits: string, cause: string];
   readonly next: string;
 }
 
@@ -52,9 +54,11 @@ export function because(
   return { cause, answer, evidence: evidence.filter((line) => line !== undefined), next };
 }
 
-/** The explanation of the object that is waited for, behind a sentence about the one that waits. */
+/** The explanation of the object that is waited for, behind a sentence about the one that waits. Objects in between become evidence. */
 export function through(sentence: string, inner: Explanation, ...evidence: string[]): Explanation {
-  return { ...inner, answer: `${sentence} ${inner.answer}`, evidence: [...evidence, ...inner.evidence] };
+  const [between, cause = inner.answer] = inner.sentences ?? [];
+  const all = [...evidence, between, ...inner.evidence];
+  return { ...because(inner.cause, `${sentence} ${cause}`, all, inner.next), sentences: [sentence, cause] };
 }
 
 /** The newest event with one of these reasons, and with such a message. */

@@ -101,7 +101,16 @@ export function whyClaim(facts: Facts<PersistentVolumeClaim>): Explanation | und
 function whyGone(facts: Facts<Pod>): Explanation | undefined {
   const { object: pod, events } = facts;
   if (events.length === 0) return undefined;
-  const evidence = events.slice(0, 2).map(eventText);
+  // A pod is often deleted because it does not run. Containers that the deletion itself has ended tell nothing.
+  const statuses = [...(pod?.status?.initContainerStatuses ?? []), ...(pod?.status?.containerStatuses ?? [])];
+  const trouble = statuses
+    .filter(
+      ({ ready, state }) =>
+        !ready && (state?.terminated === undefined || state.terminated.reason === 'OOMKilled'),
+    )
+    .map((status) => whyContainer(facts, status))
+    .find(({ cause }) => cause !== 'starting' && cause !== 'completed');
+  const evidence = [trouble && `before that: ${trouble.answer}`, ...events.slice(0, 2).map(eventText)];
   const owner = pod && controllerOf(pod);
   const next =
     owner === undefined
@@ -110,7 +119,7 @@ function whyGone(facts: Facts<Pod>): Explanation | undefined {
   // Only a state in which the pod was being deleted shows that this was no eviction.
   const answer =
     pod?.metadata.deletionTimestamp === undefined
-      ? `${title(facts)} is gone. No event tells of an eviction, and its last state is not known.`
+      ? `${title(facts)} is gone; no event tells of an eviction, and how it ended is not known.`
       : `${title(facts)} was deleted by a user or a controller, and not evicted.`;
   return because('deleted', answer, evidence, next);
 }
