@@ -324,7 +324,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     const kept = folderForLogs(PROJECT);
     await writeFile(join(kept, 'compose.log'), await composed('logs').catch(String));
     const recorded = await tryKubelab('record', join(kept, 'run.html'));
-    t.after(() => assert.match(recorded.stdout, /is recorded in .* \(revisions \d+ to \d{3,}/, recorded.stderr));
+    t.after(() =>
+      assert.match(recorded.stdout, /is recorded in .* \(revisions \d+ to \d{3,}/, recorded.stderr),
+    );
     const startMs = performance.now();
     try {
       await composed('down', '-v');

@@ -8,6 +8,7 @@ import { engineMiscounted, reserveEngine, startEngine } from './support/engine.t
 import { checkKubectlOfImage } from './support/kubectl-command.ts';
 import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
+import { namesIn, recordLab } from './support/recording.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** A small lab of the `docker` driver: members are containers, and nodes have engines of their own inside. */
@@ -132,6 +133,17 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
     await checkControl(address, 'controller-manager-1');
   });
 
+  test("a recording has the pods, their logs and the members', and the faults that the page has caused", async () => {
+    const recording = await recordLab(lab);
+    const [pod] = namesIn(recording, '/api/v1/namespaces/default/pods');
+    for (const name of [`default/${pod}/`, 'etcd-1'])
+      assert.ok(
+        recording.logs.some((log) => log.name.startsWith(name)),
+        name,
+      );
+    assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
+  });
+
   test('a paused member stands still until it is resumed', async () => {
     await lab.ok(['pause', 'scheduler-1']);
     assert.equal(await stateOf('scheduler-1'), 'paused');
@@ -204,6 +216,10 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
       const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
       const before = await addresses();
       await lab.ok(['stop'], { timeoutMs: 120_000 });
+      assert.ok(
+        namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
+        'a stopped lab is recorded',
+      );
       // Two containers that take the first addresses while the lab is down.
       const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
       const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];

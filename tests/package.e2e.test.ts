@@ -8,6 +8,7 @@ import { waitForTurn } from '@kubelab/component-base/testing';
 import { MACHINE_PATH } from './support/clone.ts';
 import { startEnvtest } from './support/envtest.ts';
 import { execute, must, ROOT } from './support/lab.ts';
+import { readRecording } from './support/recording.ts';
 
 /** Installs the published package into an empty folder, without access to the checkout. */
 const INSTALL_MS = 400_000;
@@ -40,17 +41,19 @@ suite('the installed package', { timeout: 600_000 }, () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  test('createLab brings up a lab, drives it and ends it', async () => {
+  test('createLab brings up a lab, drives it, records it and ends it', async () => {
     await writeFile(
       join(folder, 'lab.js'),
       `import { createLab } from 'kubelab';
-       const lab = await createLab({ driver: 'hollow' });
+       const lab = await createLab({ driver: 'hollow', record: 'run.html' });
        await lab.kill('node-1');
        const { members } = await lab.status();
        console.log(members.find(({ name }) => name === 'node-1').state, lab.kubeconfig !== '');
        await lab.down();`,
     );
     assert.equal((await run('node', ['lab.js'])).trim(), 'down true');
+    const { faults, history } = await readRecording(join(folder, 'run.html'));
+    assert.deepEqual([faults.map(({ members }) => members), history.last > 1], [[['node-1']], true]);
   });
 
   test('its programs for envtest run a cluster', async (t) => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, TestLab } from './support/lab.ts';
+import { namesIn, recordLab } from './support/recording.ts';
 import { UPSTREAM_DIR, withoutUpstream } from './support/upstream.ts';
 
 const WAIT_MS = 120_000;
@@ -78,6 +79,12 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
       leaders.map(({ name }) => name),
       ['etcd-1', 'controller-manager-1', 'scheduler-1'],
     );
+  });
+
+  test("a recording reads upstream's protobuf from etcd", async () => {
+    const recording = await recordLab(lab);
+    assert.deepEqual(namesIn(recording, '/apis/apps/v1/namespaces/default/deployments'), ['web']);
+    assert.doesNotMatch(recording.missing.join(), /versions of|All objects/);
   });
 
   test("a claim of the lab's class gets a volume, which goes with it", async () => {

@@ -17,7 +17,11 @@ export function folderForLogs(lab: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kubelab-logs-${lab}-`));
   process.once('exit', (code) => {
     if (code === 0) rmSync(folder, { recursive: true, force: true });
-    else writeSync(2, `lab "${lab}" is kept in ${folder}: ${readdirSync(folder).join(', ') || 'nothing could be read'}\n`);
+    else
+      writeSync(
+        2,
+        `lab "${lab}" is kept in ${folder}: ${readdirSync(folder).join(', ') || 'nothing could be read'}\n`,
+      );
   });
   return folder;
 }
@@ -36,7 +40,8 @@ export async function keepForFailure(lab: EndingLab): Promise<void> {
     mkdirSync(target, { recursive: true });
     spawnSync('cp', ['-al', ...names, target], { cwd: lab.folder });
   };
-  const namesIn = (part: string) => (existsSync(join(lab.folder, part)) ? readdirSync(join(lab.folder, part)) : []);
+  const namesIn = (part: string) =>
+    existsSync(join(lab.folder, part)) ? readdirSync(join(lab.folder, part)) : [];
   const hasProcesses = namesIn('logs').length > 0;
   if (hasProcesses) link(['logs'], kept);
   if (!hasProcesses || process.exitCode) {
@@ -45,10 +50,14 @@ export async function keepForFailure(lab: EndingLab): Promise<void> {
   }
   link(['lab.json', 'logs', 'images', 'pki'], join(home, lab.name));
   const stores = namesIn('data').filter((name) => name.startsWith('etcd-'));
-  link(stores.map((name) => join('data', name)), join(home, lab.name, 'data'));
+  link(
+    stores.map((name) => join('data', name)),
+    join(home, lab.name, 'data'),
+  );
   process.prependOnceListener('exit', (code) => {
     const env = { ...process.env, KUBELAB_HOME: home };
-    if (code !== 0) spawnSync(KUBELAB, ['record', recording, '--name', lab.name], { env, timeout: TIMEOUT_MS });
+    if (code !== 0)
+      spawnSync(KUBELAB, ['record', recording, '--name', lab.name], { env, timeout: TIMEOUT_MS });
     rmSync(home, { recursive: true, force: true });
   });
 }

@@ -34,8 +34,6 @@ export async function logFault(
 async function append(path: string, line: string): Promise<void> {
   await using file = await open(path, 'a+');
   const { size } = await file.stat();
-  // The user and a container's root both write it. The folder around it is the user's alone.
-  if (size === 0) await file.chmod(0o666);
   const kept = size > BYTES_MAX ? (await file.readFile('utf8')).slice(-BYTES_MAX / 2) : '';
   if (kept !== '') await file.truncate();
   await file.appendFile(kept + line);

@@ -18,7 +18,10 @@ const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 const UNNAMED_SAVE = 'unnamed';
 
 /** Running labs, which are removed when the process ends. */
-const running = new Map<string, { readonly env: Readonly<Record<string, string>>; readonly record: string | undefined }>();
+const running = new Map<
+  string,
+  { readonly env: Readonly<Record<string, string>>; readonly record: string | undefined }
+>();
 const RECORD_MS = 300_000;
 /** The process needs only one listener for all its labs. */
 let watchesExit = false;
@@ -39,7 +42,8 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
     if (isEnding) return;
     isEnding = true;
     // A recording that fails must neither keep the lab nor hide why a test has failed.
-    if (entry.record !== undefined) await kubelab('record', entry.record).catch((error: Error) => process.emitWarning(error.message));
+    if (entry.record !== undefined)
+      await kubelab('record', entry.record).catch((error: Error) => process.emitWarning(error.message));
     running.delete(name);
     await kubelab('down');
     if (options.home === undefined) await rm(home, { recursive: true, force: true });
@@ -145,7 +149,11 @@ function endWithProcess(): void {
     for (const [name, { env, record }] of running) {
       // The process waits for the file, because whatever collects the results of a test run comes right after it.
       if (record !== undefined)
-        spawnSync(COMMAND, ['record', record, '--name', name], { env: { ...process.env, ...env }, stdio: ['ignore', 2, 2], timeout: RECORD_MS });
+        spawnSync(COMMAND, ['record', record, '--name', name], {
+          env: { ...process.env, ...env },
+          stdio: ['ignore', 2, 2],
+          timeout: RECORD_MS,
+        });
       const child = spawn(COMMAND, ['down', '--name', name], {
         env: { ...process.env, ...env },
         detached: true,

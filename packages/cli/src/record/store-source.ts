@@ -85,9 +85,9 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
   );
   const [best] = answers.sort((a, b) => b.last - a.last);
   if (best === undefined) {
- close();
- return undefined;
-}
+    close();
+    return undefined;
+  }
   const { channel, first, last } = best;
   const hasMajority = lab.plan.store !== undefined || answers.length > membersOf(lab.plan, 'etcd').length / 2;
   return {

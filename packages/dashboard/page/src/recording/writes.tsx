@@ -95,7 +95,8 @@ function Write({ replay, write, isShown }: { replay: Replay; write: Version; isS
   const metadata = (object ?? before)?.metadata;
   if (kind === undefined || metadata === undefined) return null;
   const verb = object === undefined ? 'deleted' : before === undefined ? 'created' : 'changed';
-  const event: EventObject | undefined = kind.kind === 'Event' ? (object as KubeObject | undefined) : undefined;
+  const event: EventObject | undefined =
+    kind.kind === 'Event' ? (object as KubeObject | undefined) : undefined;
   const changed = verb === 'changed' && event === undefined ? differences(before, object) : undefined;
   const writer = replay.writerOf(write);
   const address = link(

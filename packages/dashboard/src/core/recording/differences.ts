@@ -20,7 +20,9 @@ export function differences(before: unknown, after: unknown, path: readonly stri
 
 /** Conditions, containers and endpoints change their places, so they are compared by what they are called. */
 function byName(list: readonly unknown[]): Fields {
-  const names = list.map((item) => fieldOf(item, 'name') ?? fieldOf(item, 'type') ?? fieldOf(fieldOf(item, 'targetRef'), 'name'));
+  const names = list.map(
+    (item) => fieldOf(item, 'name') ?? fieldOf(item, 'type') ?? fieldOf(fieldOf(item, 'targetRef'), 'name'),
+  );
   const isNamed = names.every((name) => typeof name === 'string') && new Set(names).size === names.length;
   return Object.fromEntries(list.map((item, index) => [`[${isNamed ? names[index] : index}]`, item]));
 }

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { appendFile, mkdtemp, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { logFault, loggedFaults } from './fault-log.ts';
+
+test('faults that succeed are logged, also side by side, and the oldest go when the log is full', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-faults-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const kill = (name: string) => logFault(folder, 'kill', [{ name }], () => Promise.resolve());
+  const names = async () => (await loggedFaults(folder)).flatMap(({ members }) => members).sort();
+  await Promise.all([kill('a'), kill('b')]);
+  await assert.rejects(logFault(folder, 'cut', [{ name: 'c' }], () => Promise.reject(new Error('refused'))));
+  assert.deepEqual(await names(), ['a', 'b']);
+
+  const file = join(folder, 'faults.jsonl');
+  await appendFile(file, '{"atMs":1,"oper\n'.repeat(70_000));
+  await kill('d');
+  assert.deepEqual(await names(), ['d']);
+  assert.ok((await stat(file)).size < 600_000);
+});
