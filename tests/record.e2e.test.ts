@@ -86,8 +86,19 @@ suite('a recording', { timeout: 900_000 }, () => {
     );
     const widget = { apiVersion: 'example.com/v1', kind: 'Widget', text: 'plain' };
     await eventually('widgets are served', () => create(WIDGETS, { name: 'one' }, widget), WAIT_MS);
-    const type = { ...Secret, group: 'example.com', apiVersion: widget.apiVersion, resource: 'widgets', kind: 'Widget' };
-    await client.patch(type, { namespace: 'default', name: 'one' }, { text: HOSTILE }, { type: 'merge', fieldManager: 'my-operator' });
+    const type = {
+      ...Secret,
+      group: 'example.com',
+      apiVersion: widget.apiVersion,
+      resource: 'widgets',
+      kind: 'Widget',
+    };
+    await client.patch(
+      type,
+      { namespace: 'default', name: 'one' },
+      { text: HOSTILE },
+      { type: 'merge', fieldManager: 'my-operator' },
+    );
   }
 
   before(async () => {

@@ -7,6 +7,7 @@ import { fromHost, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
 import { isUpstream } from '@kubelab/lab/core/upstream';
 import { CONTAINER_PATHS, containerName, HOSTED_PATHS } from '@kubelab/lab/drivers/docker/containers';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { storeAccess } from '@kubelab/lab/folder/store-access';
 import { run } from '@kubelab/lab/run';
 import { Channel } from '@kubelab/rpc/client';
 import {
@@ -17,7 +18,6 @@ import {
   type StatusResponse,
   type WatchResponse,
 } from '@kubelab/rpc/etcd';
-import { storeAccess } from '../cluster/clients.ts';
 
 export interface StoreSource extends Disposable {
   /** The oldest revision that is not compacted, and the newest. */

@@ -117,7 +117,10 @@ suite('why a pod does not run', () => {
     const about = (kind: string, group: string, object: object | undefined, awaited?: Facts): Facts => ({
       ...factsOf('none'),
       subject: { ...PODS, group, kind, namespace: 'default', name: 'x' },
-      object: object && { metadata: { name: 'x', uid: 'x', resourceVersion: '1', creationTimestamp: '' }, ...object },
+      object: object && {
+        metadata: { name: 'x', uid: 'x', resourceVersion: '1', creationTimestamp: '' },
+        ...object,
+      },
       awaited,
     });
     const pod = about('Pod', '', { spec: {} }, about('PersistentVolumeClaim', '', undefined));
