@@ -72,6 +72,21 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await lab.remove();
   });
 
+  test('the trace of the Deployment is a waterfall whose steps name their files', async () => {
+    await go('#/objects/apps/v1/deployments/default/web?tab=trace');
+    const sandboxes = page.locator('.waterfall li', { hasText: 'makes the sandbox' });
+    await soon('six sandboxes are shown', async () => (await sandboxes.count()) === 6);
+    assert.match(await sandboxes.first().innerText(), /packages\/kubelet\/src\/pods\/run-sandbox\.ts/);
+    const [first, later] = [
+      await page.locator('.waterfall .bar').first().boundingBox(),
+      await sandboxes.first().locator('.bar').boundingBox(),
+    ];
+    assert.ok((later?.x ?? 0) > (first?.x ?? Infinity));
+    await page.locator('.waterfall li', { hasText: 'binds pod' }).first().locator('a').click();
+    await soon('only that pod is followed', async () => (await sandboxes.count()) === 1);
+    await go('#/board');
+  });
+
   test('six pods are seen; their node is killed by a click, and they come back with their times', async (t) => {
     await soon(
       'six pods are on the board',

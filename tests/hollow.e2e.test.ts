@@ -154,7 +154,26 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     t.after(() => operator.stop());
     await operator.start();
     await operator.survivesEachApiServer();
+    await operator.reconciles('traced');
+    // A write may go through another API server than the watch.
+    const tree = await eventually(
+      'the trace has the status',
+      async () => {
+        const text = await lab.ok(['trace', 'site/one']);
+        return text.includes('writes the status of site/one') ? text : undefined;
+      },
+      60_000,
+      500,
+    );
+    assert.match(
+      tree,
+      /\(kubernetes-admin\) updates configmap\/site-one .*attached to what its writer was sent last/,
+    );
     await operator.cleansUp();
+    assert.match(
+      await lab.ok(['trace', 'site/one']),
+      /kubectl .* begins to delete site\/one[\s\S]* deletes site\/one/,
+    );
   });
 
   test('a node of another folder joins with a token, and leaves', async () => {

@@ -83,6 +83,37 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
     assert.match(ways, new RegExp(`^http://${address} +LoadBalancer address$`, 'm'));
   });
 
+  test('trace follows a change from its request to the container, its readiness and the packet rules', async () => {
+    const probe = { name: 'web', readinessProbe: { periodSeconds: 1, httpGet: { path: '/', port: 8080 } } };
+    const patch = { spec: { template: { spec: { containers: [probe] } } } };
+    await lab.kubectlOk(['patch', 'deployment/web', '-p', JSON.stringify(patch)]);
+    await lab.kubectlOk(['rollout', 'status', 'deployment/web', '--timeout=90s']);
+    const steps = [
+      /kubectl \(kubernetes-admin\) updates deployment\/web/,
+      /apiserver-1 takes the request through authorization, admission/,
+      /store commits Raft index \d+ of term \d+/,
+      /deployment controller gets it by its watch/,
+      /deployment controller creates replicaset/,
+      /replicaset controller creates pod/,
+      /scheduler chooses node-\d/,
+      /kubelet on node-\d makes the sandbox/,
+      /gets the image kubelab-test/,
+      /starts the container web/,
+      /probes the readiness of web/,
+      /endpointslice controller updates endpointslice/,
+      /kube-proxy on node-1 writes the packet rules of service\/web/,
+      /kube-proxy on node-2 writes the packet rules of service\/web/,
+      /stops the container web/,
+      /kubelet on node-\d deletes pod/,
+    ];
+    const check = async () => {
+      const tree = await lab.ok(['trace', 'deployment/web']);
+      for (const step of steps) assert.match(tree, step);
+      return true;
+    };
+    await eventually('the trace has every step', () => check().catch(() => false), 90_000, 1000).catch(check);
+  });
+
   test('an Ingress is served on loopback under its host name', async () => {
     await lab.kubectlOk(['create', 'ingress', 'web', '--rule=shop.kubelab.localhost/*=web:80']);
     const state = JSON.parse(await readFile(join(lab.folder, 'lab.json'), 'utf8')) as {

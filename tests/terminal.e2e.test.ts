@@ -105,6 +105,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
       `lab why -n ${DEMO_NAMESPACE} $(lab kubectl get pods -n ${DEMO_NAMESPACE} -o name | head -n 1)`,
       /node-1/,
     ),
+  trace: () => typed(`lab trace namespace/${DEMO_NAMESPACE}`, /creates namespace/),
   pause: () => typed('lab pause scheduler-1', /paused/),
   resume: () => typed('lab resume scheduler-1', /resumed/),
   kill: () => typed('lab kill scheduler-1', /killed/),

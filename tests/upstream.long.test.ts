@@ -96,6 +96,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
 
   test("what needs kubelab's own part says so, and a wrong flag changes nothing", async () => {
     await refuses(lab, ['why', 'pod/web'], /only kubelab's own scheduler keeps a table/);
+    await refuses(lab, ['trace', 'deployment/web'], /only kubelab's own API server keeps traces/);
     await refuses(lab, ['backup', join(lab.home, 'lab.tar')], /kubelab's own parts/);
     await refuses(lab, ['cut', 'etcd-1'], /only kubelab's own programs can be cut off/);
     await refuses(lab, ['up', '--scheduler-arg=no-such=1'], /unknown flag: --no-such/);

@@ -12,6 +12,7 @@ import { ready } from './ready.ts';
 import { services } from './services.ts';
 import { store } from './store.ts';
 import { thousand } from './thousand.ts';
+import { trace } from './trace.ts';
 
 /** In the order of execution. */
 export const measures: readonly Measure[] = [
@@ -25,6 +26,7 @@ export const measures: readonly Measure[] = [
   heal,
   services,
   api,
+  trace,
   beside,
   store,
   thousand,

@@ -43,6 +43,7 @@ export const PLAYS: readonly Play[] = [
   { page: 'docs/troubleshooting.md', lab: 'usual' },
   { page: 'docs/demo.md', lab: 'usual', after: './kubelab demo --remove' },
   { page: 'docs/dashboard.md', lab: 'usual' },
+  { page: 'docs/trace.md', lab: 'usual', after: 'kubectl delete deployment,service shop' },
   {
     page: 'docs/kubectl.md',
     lab: 'usual',

@@ -170,6 +170,12 @@ const OWN_FLAGS = {
     description: 'how long a pod stays on an unreachable node, unless it has its own toleration',
   },
 
+  tracing: {
+    type: 'boolean',
+    default: true,
+    description: 'keep the newest writes and their causes in memory, for kubelab trace',
+  },
+
   // Audit
   'audit-policy-file': {
     type: 'string',

@@ -25,6 +25,8 @@ import { respond } from './respond/outcome.ts';
 import { asProtobuf } from './respond/protobuf.ts';
 import { prettyWhereWanted } from './respond/pretty.ts';
 import { StoreError } from './store/store.ts';
+import type { TraceRing } from './trace/ring.ts';
+import { isTraced, Witness } from './trace/witness.ts';
 
 export interface PipelineDeps {
   readonly authenticator: Authenticator;
@@ -35,6 +37,8 @@ export interface PipelineDeps {
   readonly limiter: FlowController;
   /** Without it, no requests are logged. */
   readonly audit?: Audit | undefined;
+  /** Without it, no writes are traced. */
+  readonly ring?: TraceRing | undefined;
   /** Runs admission for exec, attach and port-forward. */
   readonly admitConnection: (call: Call) => Promise<void>;
   readonly served: Served;
@@ -51,10 +55,12 @@ export interface Admitted {
   readonly user: User;
 }
 
-/** Information that is collected while a request is processed, for the audit log and the response headers. */
+/** Information that is collected while a request is processed, for the audit log, the ring and the response headers. */
 interface Trace {
   readonly auditId: string;
   readonly receivedMs: number;
+  /** The same moment in monotonic ms. */
+  readonly startMs: number;
   record?: AuditRecord | undefined;
   headers?: Readonly<Record<string, string>>;
 }
@@ -76,7 +82,7 @@ export class Pipeline {
     let info: RequestInfo | undefined;
     let response: ApiResponse;
     const warnings = new Set<string>();
-    const trace: Trace = { auditId: this.#auditId(request), receivedMs: clock.now() };
+    const trace: Trace = { auditId: this.#auditId(request), receivedMs: clock.now(), startMs };
     try {
       info = infoOf(request);
       response = await this.#handle(request, info, warnings, trace);
@@ -119,7 +125,12 @@ export class Pipeline {
 
   /** Completes the audit record of an upgrade: when it is refused, or when the connection ends. */
   async #recorded<T>(request: ApiRequest, run: (trace: Trace) => Promise<T>): Promise<T> {
-    const trace: Trace = { auditId: this.#auditId(request), receivedMs: this.#deps.clock.now() };
+    const { clock } = this.#deps;
+    const trace: Trace = {
+      auditId: this.#auditId(request),
+      receivedMs: clock.now(),
+      startMs: clock.monotonic(),
+    };
     try {
       const result = await run(trace);
       finishRecord(trace.record, request, { kind: 'upgraded', code: 101 });
@@ -159,15 +170,23 @@ export class Pipeline {
     request: ApiRequest,
     { info, user }: Admitted,
     warnings: Set<string>,
-    { record }: Trace,
+    { record, receivedMs, startMs }: Trace,
   ): Promise<ApiResponse> {
-    const { aggregator, nonResource, dispatcher, clock } = this.#deps;
+    const { aggregator, nonResource, dispatcher, clock, ring } = this.#deps;
     const relayed = await aggregator.relay(request, info.path, user);
     if (relayed !== undefined) return relayed;
     if (!info.isResource) return await nonResource.handle(request, info, user);
     const call = await this.#call(record?.observed ?? request, info, user, warnings, record?.annotations);
     const output = outputFor(call);
-    const outcome: Outcome = await outcomeAs(call.resource, await dispatcher.dispatch(call));
+    if (ring !== undefined && isTraced(info, call.resource, request))
+      call.witness = new Witness(ring, clock, { request, info, user, receivedMs, startMs });
+    let outcome: Outcome;
+    try {
+      outcome = await outcomeAs(call.resource, await dispatcher.dispatch(call));
+    } catch (error) {
+      if (error instanceof ApiError) call.witness?.refused(call.resource, error);
+      throw error;
+    }
     const projection = {
       output,
       resource: call.resource,
@@ -237,6 +256,7 @@ export class Pipeline {
       warnings,
       annotations,
       mayAlso,
+      witness: undefined,
     };
   }
 

@@ -40,6 +40,8 @@ import { ServiceRanges } from './services/service-ranges.ts';
 import { Compactor } from './store/compactor.ts';
 import type { Store } from './store/store.ts';
 import { subresourceHandlers } from './subresources/index.ts';
+import { TraceRing } from './trace/ring.ts';
+import { traceRoute } from './trace/route.ts';
 import { componentStatusHandlers } from './virtual/component-statuses.ts';
 import { reviewHandlers } from './virtual/reviews.ts';
 
@@ -108,11 +110,13 @@ async function createParts(flags: ApiServerFlags, deps: ApiServerDeps) {
   const backends = new Backends((service, tls) => new ServiceAgent(service, tls, { dial, clock }), flags);
   const aggregator = new Aggregator({ ...base, backends });
 
-  // 6. What the server tells about itself: health, discovery, metrics and the audit log.
+  // 6. What the server tells about itself: health, discovery, metrics, the audit log and traces.
   const address = advertiseAddress(flags);
   const metrics = createMetrics({ ...base, limiter, admissionMetrics });
   const routes = nonResourceRoutes({ ...base, address, state, metrics, limiter, tokens, aggregator });
   const audit = createAudit(base);
+  const ring = flags.tracing ? new TraceRing(clock.now().toString(36)) : undefined;
+  if (ring !== undefined) routes.push(traceRoute(ring, authorizer, clock));
 
   // 7. The pipeline, which leads each request through all of the above.
   const pipeline = new Pipeline({
@@ -127,6 +131,7 @@ async function createParts(flags: ApiServerFlags, deps: ApiServerDeps) {
     nonResource: new NonResourceHandler(routes),
     metrics,
     audit,
+    ring,
   });
 
   // 8. The work in the background, which `bootstrap` starts in this order.

@@ -14,5 +14,6 @@ export { DelegatedAuth, type AccessAttributes, type RequestUser } from './servin
 export { delegationFlags, reviewClients } from './serving/review-clients.ts';
 export { leadership, serveSecurely, servingFlags, type ServingOptions } from './serving/secure-serving.ts';
 export { resourcePath } from './requests.ts';
+export { currentCauses, joinCauses, Origin, traced } from './trace.ts';
 export { TransportError } from './transport/transport.ts';
 export { configReader } from './component-config.ts';

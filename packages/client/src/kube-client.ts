@@ -3,6 +3,7 @@ import { apiErrorFrom, isStatus } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import type { KubeVerb } from '@kubelab/rpc/kube-api';
 import { listQuery, queryString, resourcePath } from './requests.ts';
+import { Origin } from './trace.ts';
 import { callServers } from './transport/call.ts';
 import { type Server, Servers } from './transport/servers.ts';
 import { type Transport, TransportError } from './transport/transport.ts';
@@ -21,6 +22,9 @@ const CALL_TIMEOUT_MS = 10_000;
 const LIST_TIMEOUT_MS = 30_000;
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
+/** API servers keep no steps for Events and Leases, and none for tokens, which are not stored. */
+const UNTRACED =
+  /^\/api\/v1\/namespaces\/[^/]+\/(events|serviceaccounts\/[^/]+\/token)\b|^\/apis\/coordination\./;
 
 const PATCH_CONTENT_TYPE: Readonly<Record<PatchType, string>> = {
   strategic: 'application/strategic-merge-patch+json',
@@ -104,12 +108,14 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     const body = options.body === undefined ? NO_BODY : Buffer.from(JSON.stringify(options.body));
     const query = options.rawQuery ?? queryString(options.query ?? {});
     const contentType = options.contentType ?? (body.length > 0 ? 'application/json' : '');
-    const request = { verb, path, query, contentType, body };
-    const response = await callServers(
-      { servers, clock, transportTo },
-      request,
-      options.timeoutMs ?? CALL_TIMEOUT_MS,
-    );
+    const send = (trace?: string) =>
+      callServers(
+        { servers, clock, transportTo },
+        { verb, path, query, contentType, body, trace },
+        options.timeoutMs ?? CALL_TIMEOUT_MS,
+      );
+    const origin = verb === 'get' || verb === 'list' || UNTRACED.test(path) ? undefined : Origin.current();
+    const response = await (origin === undefined ? send() : origin.sign(path, send));
     for (const warning of response.warnings) log.warn('api server warning', { path, warning });
     return parse(response.body) as R;
   }

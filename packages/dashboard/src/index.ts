@@ -8,7 +8,7 @@ export {
 } from './core/placement.ts';
 export { explain, renderExplanation } from './core/why/explain.ts';
 export type { Explanation, Subject } from './core/why/facts.ts';
-export { findKind, gather, PODS, type Read } from './core/why/gather.ts';
+export { findKind, gather, pathOf, PODS, type Read } from './core/why/gather.ts';
 export { obstacle } from './core/obstacle.ts';
 export * from './core/stopwatch.ts';
 export { DEMO_HOST, DEMO_MANAGER, DEMO_NAMESPACE, demoUrl, HOLLOW_DEMO } from './core/demo.ts';

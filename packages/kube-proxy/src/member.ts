@@ -18,6 +18,7 @@ import { applyScript, forgetUdp } from './nft.ts';
 import { addressesOf } from './node-addresses.ts';
 import { Policies } from './policies.ts';
 import { Proxy } from './proxy.ts';
+import { RuleReports } from './rule-reports.ts';
 import { watchSctp } from './sctp.ts';
 
 export const kubeProxy: ComponentOptions<typeof flags> = {
@@ -61,6 +62,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
           ...deps,
           mode,
           family,
+          reports: new RuleReports(client, clock, deps.nodeName),
           onHealth: (checks) => health.follow(checks),
           forgetUdp: (flows) => forgetUdp(flows, log),
         }),

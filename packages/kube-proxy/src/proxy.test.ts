@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { EndpointSlice, Service } from '@kubelab/api';
+import { EndpointSlice, errors, Service } from '@kubelab/api';
+import type { TraceNote } from '@kubelab/api/trace';
 import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
@@ -9,6 +10,7 @@ import type { ServicePort } from './core/services.ts';
 import { staleUdp } from './core/stale-flows.ts';
 import { nftablesMode } from './modes.ts';
 import { Proxy } from './proxy.ts';
+import { RuleReports } from './rule-reports.ts';
 
 async function setUp() {
   const clock = new FakeClock();
@@ -17,8 +19,14 @@ async function setUp() {
   const informers = createInformerFactory(client, { clock, random, log: silentLogger });
   const scripts: string[] = [];
   const failures: Error[] = [];
+  const reports = { posted: [] as TraceNote[][], isRefused: false };
+  const raw = <R>(_verb: string, _path: string, notes?: unknown) => {
+    reports.posted.push(notes as TraceNote[]);
+    return reports.isRefused ? Promise.reject(errors.noSuchPath()) : Promise.resolve({} as R);
+  };
   const proxy = new Proxy({
     informers,
+    reports: new RuleReports({ raw }, clock, 'node-1'),
     mode: nftablesMode(
       { clusterCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16', bridgeBypass: false },
       (script) => {
@@ -38,7 +46,7 @@ async function setUp() {
   await clock.advance(10);
   await informers.waitForSync();
   await proxy.start();
-  return { clock, client, scripts, failures, stop };
+  return { clock, client, scripts, failures, reports, stop };
 }
 
 const service = {
@@ -69,6 +77,36 @@ suite('proxy', () => {
     );
     await clock.advance(50);
     assert.equal(scripts.length, 2);
+    stop.abort();
+  });
+
+  test('the writes that have changed the rules of a Service are reported together, until a server refuses that', async () => {
+    const { clock, client, reports, stop } = await setUp();
+    const ref = { namespace: 'default', name: 'web' };
+    const made = [
+      await client.create(Service, service),
+      await client.create(EndpointSlice, slice(['10.244.0.2'])),
+    ];
+    await clock.advance(50);
+    await client.patch(Service, ref, { metadata: { labels: { a: 'b' } } }, { type: 'merge' });
+    await clock.advance(1000);
+    assert.deepEqual(
+      reports.posted
+        .flat()
+        .map(({ node, service, causes, work }) => [
+          node,
+          service,
+          causes.map(({ revision }) => `${revision}`),
+          work?.[0]?.detail,
+        ]),
+      [['node-1', ref, made.map(({ metadata }) => metadata.resourceVersion), 'nftables, 1 endpoint']],
+    );
+    reports.isRefused = true;
+    await client.delete(EndpointSlice, { ...ref, name: 'web-1' });
+    await clock.advance(1000);
+    await client.delete(Service, ref);
+    await clock.advance(1000);
+    assert.equal(reports.posted.length, 2);
     stop.abort();
   });
 

@@ -1,9 +1,10 @@
-import { EndpointSlice, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import { EndpointSlice, type KubeObject, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from './core/services.ts';
 import { staleUdp, type UdpFlow } from './core/stale-flows.ts';
+import type { RuleReports } from './rule-reports.ts';
 import { TableKeeper } from './table-keeper.ts';
 
 /** A way to implement Services on a node. */
@@ -28,6 +29,7 @@ export interface ProxyDeps {
   readonly log: Logger;
   /** Called with the current health-check node ports. */
   onHealth?(checks: readonly HealthCheck[]): void;
+  readonly reports?: RuleReports | undefined;
   forgetUdp(flows: readonly UdpFlow[]): Promise<void>;
 }
 
@@ -45,6 +47,7 @@ export class Proxy {
   /** The ports whose rules are in the kernel, and those whose rules are about to be written. */
   #ports: readonly ServicePort[] | undefined;
   #nextPorts: readonly ServicePort[] = [];
+  #report: ReturnType<RuleReports['begin']> | undefined;
 
   constructor(deps: ProxyDeps) {
     this.#deps = deps;
@@ -62,6 +65,7 @@ export class Proxy {
       syncPeriodMs: mode.syncPeriodMs,
       apply: (before, after) => mode.apply(before, after),
       compile: () => {
+        this.#report = deps.reports?.begin(mode.name);
         this.#nextPorts = servicePorts(
           this.#services.list(),
           this.#slices.list(),
@@ -78,8 +82,12 @@ export class Proxy {
       onUpdate: (old, node) =>
         old.metadata.labels?.[ZONE] !== node.metadata.labels?.[ZONE] && this.#keeper.changed(),
     });
-    const changed = () => {
-      if (this.#services.hasSynced() && this.#slices.hasSynced()) this.#keeper.changed();
+    const changed = ({ kind, metadata }: DeepReadonly<KubeObject>) => {
+      if (!this.#services.hasSynced() || !this.#slices.hasSynced()) return;
+      deps.reports?.changed(
+        `${metadata.namespace}/${kind === Service.kind ? metadata.name : metadata.labels?.[SERVICE_NAME_LABEL]}`,
+      );
+      this.#keeper.changed();
     };
     for (const informer of [this.#services, this.#slices]) {
       informer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
@@ -94,6 +102,7 @@ export class Proxy {
   async stop(): Promise<void> {
     await this.#keeper.stop();
     this.#deps.mode.stop?.();
+    this.#deps.reports?.stop();
   }
 
   /** Whether the rules of this node are up to date. */
@@ -106,6 +115,7 @@ export class Proxy {
   }
 
   async #applied(): Promise<void> {
+    this.#report?.(this.#ports ?? [], this.#nextPorts);
     const slicesOf = ({ metadata: { namespace = '', name } }: DeepReadonly<Service>) =>
       this.#slices
         .byNamespace(namespace)

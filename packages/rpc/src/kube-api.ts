@@ -9,6 +9,7 @@ export interface CallRequest {
   readonly query: string;
   readonly contentType: string;
   readonly body: Uint8Array;
+  readonly trace?: string | undefined;
 }
 
 export interface CallResponse {

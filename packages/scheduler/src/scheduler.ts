@@ -8,8 +8,16 @@
  *   SCHED-3  a place is held until the binding is seen or known to have failed
  *   SCHED-4  only pods whose schedulerName is one of ours are touched
  */
-import { isTerminating, type Pod, PodGroup } from '@kubelab/api';
-import type { ControllerDeps, Informer, Lister } from '@kubelab/client';
+import { isTerminating, Pod, PodGroup } from '@kubelab/api';
+import type { Cause } from '@kubelab/api/trace';
+import {
+  type ControllerDeps,
+  currentCauses,
+  type Informer,
+  type Lister,
+  Origin,
+  resourcePath,
+} from '@kubelab/client';
 import { assert, errorMessage, type Timer } from '@kubelab/component-base';
 import { rememberingResults } from './core/alike-pods.ts';
 import { SchedulerCache } from './core/cache.ts';
@@ -94,6 +102,9 @@ export class Scheduler {
   readonly #decisions = new DecisionLog();
   /** The pods that have a place, and whose volumes and devices are being prepared. */
   readonly #preparing = new Set<string>();
+  /** For traces: the write that has brought each version of a waiting pod, and when the present attempt began. */
+  readonly #causes = new WeakMap<AnyPod, readonly Cause[]>();
+  #attemptMs = 0;
 
   /** Registers with the informers, so it must be created before they start. Nothing is scheduled before `run`. */
   constructor(deps: SchedulerDeps, options: SchedulerOptions) {
@@ -141,6 +152,7 @@ export class Scheduler {
       nowMs: () => clock.monotonic(),
       mayAccept: (plugin, pod, nodeName) => this.#mayAccept(plugin, pod, nodeName),
       wake,
+      onWaiting: (pod) => this.#causes.set(pod, currentCauses()),
     });
   }
 
@@ -184,7 +196,8 @@ export class Scheduler {
         await this.#waitForWake(signal);
         continue;
       }
-      await this.#scheduleOne(queued, signal);
+      this.#attemptMs = this.#deps.clock.now();
+      await this.#originOf(queued.info.pod).run(() => this.#scheduleOne(queued, signal));
       // Lets watch events and responses be processed between two pods.
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -226,6 +239,10 @@ export class Scheduler {
       tell('error');
       this.#retry(queued, errorMessage(error));
     }
+  }
+
+  #originOf(pod: AnyPod): Origin {
+    return new Origin('scheduler', this.#causes.get(pod) ?? [], resourcePath(Pod, pod.metadata));
   }
 
   #remember(info: PodInfo, node: NodeInfo, comparison: Comparison): void {
@@ -291,7 +308,14 @@ export class Scheduler {
     );
     this.#cache.assume(info, node.name);
     this.#nominator.drop(info.key);
-    void this.#bind(queued, node, signal, binder);
+    const origin = this.#originOf(info.pod);
+    origin.did({
+      what: 'choice',
+      detail: node.name,
+      startMs: this.#attemptMs,
+      endMs: this.#deps.clock.now(),
+    });
+    void origin.run(() => this.#bind(queued, node, signal, binder));
   }
 
   /** Calls all extenders, and then checks again whether the node still fits, because the cluster may have changed meanwhile. */

@@ -1,4 +1,5 @@
 import { errors } from '@kubelab/api';
+import { TRACE_HEADER } from '@kubelab/api/trace';
 import type { Clock, Logger } from '@kubelab/component-base';
 import {
   addKubeApiService,
@@ -71,8 +72,16 @@ export class GrpcListener {
       );
     const query = new URLSearchParams(request.query);
     // A spread would lose the fields that were not sent, which a message inherits.
-    const { path, contentType, body } = request;
-    const apiRequest = this.#request(call, { method, path, query, contentType, body, signal: call.signal });
+    const { path, contentType, body, trace } = request;
+    const apiRequest = this.#request(call, {
+      method,
+      path,
+      query,
+      contentType,
+      body,
+      trace,
+      signal: call.signal,
+    });
     return answerOf(await this.#options.pipeline.handle(apiRequest));
   }
 
@@ -91,6 +100,7 @@ export class GrpcListener {
       readonly query: URLSearchParams;
       readonly contentType: string;
       readonly body: Uint8Array;
+      readonly trace?: string | undefined;
       readonly signal: AbortSignal;
     },
   ): ApiRequest {
@@ -100,6 +110,7 @@ export class GrpcListener {
       'content-type': what.contentType === '' ? undefined : what.contentType,
       authorization: call.header('authorization'),
       'user-agent': call.header('user-agent'),
+      [TRACE_HEADER]: what.trace || undefined,
     };
     for (const [name, value] of call.headers()) {
       if (name.startsWith('impersonate-')) headers[name] = value;

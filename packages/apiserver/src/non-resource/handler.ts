@@ -9,9 +9,12 @@ export interface NonResourceRoute {
   readonly path: string;
   /** Also answers all paths below. */
   readonly below?: boolean;
+  /** Other routes only answer GET and HEAD. */
+  readonly takesPost?: boolean;
   handle(
     request: ApiRequest,
     info: RequestInfo,
+    user: User,
   ): Promise<BodyResponse | undefined> | BodyResponse | undefined;
 }
 
@@ -23,13 +26,14 @@ export class NonResourceHandler {
     this.#routes = routes;
   }
 
-  async handle(request: ApiRequest, info: RequestInfo, _user: User): Promise<BodyResponse> {
+  async handle(request: ApiRequest, info: RequestInfo, user: User): Promise<BodyResponse> {
     const path = info.path.length > 1 ? info.path.replace(/\/+$/, '') : info.path;
     for (const route of this.#routes) {
       const isHit = path === route.path || (route.below === true && path.startsWith(`${route.path}/`));
       if (!isHit) continue;
-      if (request.method !== 'GET' && request.method !== 'HEAD') throw errors.methodNotAllowed();
-      const response = await route.handle(request, { ...info, path });
+      const isPost = request.method === 'POST' && route.takesPost === true;
+      if (request.method !== 'GET' && request.method !== 'HEAD' && !isPost) throw errors.methodNotAllowed();
+      const response = await route.handle(request, { ...info, path }, user);
       if (response !== undefined) return response;
     }
     return textBody(404, '404 page not found\n');

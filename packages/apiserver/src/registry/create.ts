@@ -149,7 +149,13 @@ async function createCharged(
   for (let attempt = 1; ; attempt++) {
     const charge = await admission.charge(attributes);
     try {
-      return await objects.create(resource, key, object, withAmendments(claims, charge?.amend));
+      return await objects.create(
+        resource,
+        key,
+        object,
+        withAmendments(claims, charge?.amend),
+        attributes.witness,
+      );
     } catch (error) {
       if (!(error instanceof AmendmentConflictError)) throw error;
       if (attempt === CHARGE_ATTEMPTS_MAX) throw errors.conflict(resource, attributes.name);
@@ -192,6 +198,7 @@ export function attributesOf(
     old,
     query: call.query,
     user: call.user,
+    witness: call.witness,
     isDryRun: isDryRun(call.query.getAll('dryRun')),
     options: () => requestOptions(call, operation),
     warn: (text) => void call.warnings.add(text),

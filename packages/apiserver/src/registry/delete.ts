@@ -76,7 +76,7 @@ export async function deleteByKey(
   const dryRun = isDryRun([...(options.dryRun ?? []), ...call.query.getAll('dryRun')], OPTIONS_DEFINITION);
   let dry: Changed | undefined;
   let removed: { readonly object: KubeObject; readonly current: CacheEntry } | undefined;
-  const changed = await objects.update(resource, key, async (current) => {
+  const changed = await objects.updateFor(call, resource, key, async (current) => {
     if (current === undefined) throw errors.notFound(resource, nameOf(key));
     const object = prepareForDelete(resource, current);
     checkPreconditions(call, object, options);

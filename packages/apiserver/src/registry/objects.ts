@@ -15,6 +15,7 @@ import {
   StoreError,
   type StoreOp,
 } from '../store/store.ts';
+import type { Witness } from '../trace/witness.ts';
 
 /** The result of an update's decision, based on the present state. */
 export type Change =
@@ -23,6 +24,8 @@ export type Change =
   | { readonly type: 'delete'; readonly with?: RelatedKeys | undefined }
   /** Leave the object unchanged. */
   | { readonly type: 'none' };
+
+type Decide = (current: CacheEntry | undefined) => Promise<Change> | Change;
 
 /** Other keys that must change in the same transaction: a Service's addresses and ports. */
 export interface RelatedKeys {
@@ -177,10 +180,12 @@ export class Objects {
     key: string,
     object: KubeObject,
     relatedKeys?: RelatedKeys,
+    witness?: Witness,
   ): Promise<CacheEntry> {
     const storeKey = `${resource.storagePrefix}/${key}`;
     const value = encodeForStore(await toStored(resource, object));
     const claims = relatedKeys?.claim ?? [];
+    const onStored = witness?.storing(resource, object, undefined);
     const result = await this.#store.txn({
       compare: [
         ...[storeKey, ...claims.map((claim) => claim.key)].map((absent) => ({ key: absent, modRevision: 0 })),
@@ -196,6 +201,7 @@ export class Objects {
       if (claim === undefined) throw new AmendmentConflictError(storeKey);
       throw new ClaimTakenError(claim.key);
     }
+    onStored?.(result.revision);
     return this.#written(resource, key, { revision: result.revision, value, type: 'ADDED' });
   }
 
@@ -231,10 +237,16 @@ export class Objects {
    * again. `decide` may run several times, and gets undefined if the object does not exist. An error that it throws only counts if the
    * state was read from the store.
    */
-  async update(
+  update(resource: ServedResource, key: string, decide: Decide): Promise<Changed> {
+    return this.updateFor({}, resource, key, decide);
+  }
+
+  /** Like `update`, for a request, whose write is traced. */
+  async updateFor(
+    { witness }: { readonly witness?: Witness | undefined },
     resource: ServedResource,
     key: string,
-    decide: (current: CacheEntry | undefined) => Promise<Change> | Change,
+    decide: Decide,
   ): Promise<Changed> {
     let current = this.of(resource).get(key);
     let isFresh = false;
@@ -254,8 +266,12 @@ export class Objects {
         if (current === undefined) throw errors.notFound(resource, nameOf(key));
         return { type: 'none', entry: current };
       }
+      const onStored = witness?.storing(resource, change.type === 'put' ? change.object : undefined, current);
       const written = await this.#write(resource, key, current, change);
-      if ('entry' in written) return written;
+      if ('entry' in written) {
+        onStored?.(written.entry.revision);
+        return written;
+      }
       current = written.current;
       isFresh = true;
     }
@@ -264,7 +280,7 @@ export class Objects {
 
   async #decide(
     resource: ServedResource,
-    decide: (current: CacheEntry | undefined) => Promise<Change> | Change,
+    decide: Decide,
     current: CacheEntry | undefined,
     isFresh: boolean,
   ): Promise<Change | Refusal> {

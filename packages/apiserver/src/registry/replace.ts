@@ -51,7 +51,7 @@ export async function replace(
     allocator,
     () => asked ?? { metadata: {} as KubeObject['metadata'] },
     (allocate) =>
-      registry.objects.update(call.resource, keyOfCall(call), async (current) => {
+      registry.objects.updateFor(call, call.resource, keyOfCall(call), async (current) => {
         if (current === undefined) throw errors.notFound(call.resource, call.info.name);
         const object = make(current.copy(), current);
         const change = await decide(call, registry, {

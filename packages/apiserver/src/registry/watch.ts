@@ -19,9 +19,10 @@ export async function watchObjects(call: Call, objects: Objects): Promise<Outcom
   if (options.version.type === 'exact') throw errors.badRequest('a watch has no exact resourceVersion');
   // The path of a single object (`/watch/…/name`) is treated as a selection by name.
   const selection = selectionOf(call.resource, call.info.namespace, withName(call, options));
+  const watcher = await open(call, objects, options, selection);
   return {
     kind: 'watch',
-    watcher: await open(call, objects, options, selection),
+    watcher: call.witness?.watching(call.resource, watcher, objects.cache.revision) ?? watcher,
     matchesView: selection.matchesView,
     timeoutMs: timeoutOf(options, objects),
   };

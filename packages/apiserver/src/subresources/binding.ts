@@ -35,7 +35,7 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
   };
   await admission.admit(attributes);
   await admission.validate(attributes);
-  await objects.update(served(Pod), `${call.info.namespace}/${name}`, (current) => {
+  await objects.updateFor(call, served(Pod), `${call.info.namespace}/${name}`, (current) => {
     if (current === undefined) throw errors.notFound(Pod, name);
     const pod = current.copy() as Pod;
     checkBindable(pod, binding, node);

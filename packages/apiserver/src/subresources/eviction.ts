@@ -100,7 +100,7 @@ async function markDisrupted(
   { objects }: Registry,
   options: DeleteOptions,
 ): Promise<DeleteOptions> {
-  const { entry } = await objects.update(call.resource, keyOfCall(call), (current) => {
+  const { entry } = await objects.updateFor(call, call.resource, keyOfCall(call), (current) => {
     if (current === undefined) throw errors.notFound(Pod, call.info.name);
     const pod = current.copy() as Pod;
     checkPreconditions(call, pod, options);

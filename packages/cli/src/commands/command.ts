@@ -34,6 +34,7 @@ const SHORT: Readonly<Record<string, string>> = {
   '-y': '--yes',
   '-n': '--namespace',
   '-l': '--selector',
+  '-o': '--output',
 };
 
 export function defineCommand<const S extends FlagSpecs>(spec: CommandSpec<S>): Command {

@@ -53,6 +53,10 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     summary: 'explain why a pod does not run, or what holds up another object',
     load: async () => (await import('./why.ts')).why,
   },
+  trace: {
+    summary: 'show what the last change of an object has caused, step by step',
+    load: async () => (await import('./trace.ts')).trace,
+  },
   prometheus: {
     summary: 'print a Prometheus configuration that scrapes the lab',
     load: async () => (await import('./prometheus.ts')).prometheus,

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import {
@@ -18,6 +17,7 @@ import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { openLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';
 import { boardOf } from '../cluster/question-board.ts';
+import { readerOf } from '../cluster/reader.ts';
 import { defineCommand } from './command.ts';
 
 export const why = defineCommand({
@@ -71,14 +71,6 @@ async function subjectOf(read: Read, word: string, namespace: string): Promise<S
   if ((await read(`/api/v1/namespaces/${encodeURIComponent(first)}`)) === undefined)
     throw new Error(`"${first}" is neither a kind of object nor a namespace`);
   return { ...PODS, namespace: first, name };
-}
-
-function readerOf(client: KubeClient): Read {
-  return <T>(path: string) =>
-    client.raw<T>('get', path).catch((error: unknown) => {
-      if (isStatus(error, 'NotFound', 'Expired', 'Gone')) return undefined;
-      throw error;
-    });
 }
 
 async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {

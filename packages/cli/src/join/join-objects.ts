@@ -91,6 +91,7 @@ export async function writeJoinObjects(client: KubeClient, { folder, plan }: Dri
   const account = (name: string) => ({ kind: 'ServiceAccount', namespace: 'kube-system', name });
   await bind(client, 'kubelab:node-proxier', 'system:node-proxier', account('kube-proxy'));
   await bind(client, 'kubelab:node-network-policies', 'kubelab:network-policies', account('kube-proxy'));
+  await bind(client, 'kubelab:node-trace-reporter', 'kubelab:trace-reporter', account('kube-proxy'));
   await bind(client, 'kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
 }
 

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { isStatus } from '@kubelab/api';
+import type { Cause } from '@kubelab/api/trace';
 import {
   AssertionError,
   type Clock,
@@ -7,6 +8,7 @@ import {
   type MetricFamily,
   type Timer,
 } from '@kubelab/component-base';
+import { currentCauses, joinCauses, NO_CAUSES, Origin } from '../trace.ts';
 import type {
   Controller,
   ControllerSpec,
@@ -39,7 +41,16 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
   const { clock } = deps;
   const log = deps.log.child({ controller: spec.name });
   const queue = new WorkQueue({ clock });
-  spec.watch((key, afterMs = 0) => queue.addAfter(key, afterMs));
+  /** The writes for which a key waits. Those of a pass that has asked to be repeated later only count if there are no others. */
+  const queuedFor = new Map<ObjectKey, readonly Cause[]>();
+  const delayedFor = new Map<ObjectKey, readonly Cause[]>();
+  const remember = (key: ObjectKey, causes: readonly Cause[]) => {
+    if (causes.length > 0) queuedFor.set(key, joinCauses(queuedFor.get(key), causes));
+  };
+  spec.watch((key, afterMs = 0) => {
+    remember(key, currentCauses());
+    queue.addAfter(key, afterMs);
+  });
   return { name: spec.name, run, metrics: () => queueMetrics(spec.name, queue) };
 
   async function run(signal: AbortSignal): Promise<void> {
@@ -62,10 +73,15 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
   /** Returns the time for which the key is to rest. */
   async function pass(key: ObjectKey, stop: AbortSignal): Promise<number | undefined> {
     const context = new PassContext(key, log, clock, stop);
+    const origin = new Origin(spec.name, queuedFor.get(key) ?? delayedFor.get(key) ?? NO_CAUSES); // CAUSE-1
+    queuedFor.delete(key);
+    delayedFor.delete(key);
     try {
-      const { requeueAfterMs, restMs } = await spec.reconcile(key, context);
+      const { requeueAfterMs, restMs } = await origin.run(() => spec.reconcile(key, context));
       queue.forget(key);
-      if (requeueAfterMs !== undefined) queue.addAfter(key, requeueAfterMs);
+      if (requeueAfterMs === undefined) return restMs;
+      if (origin.causes.length > 0) delayedFor.set(key, origin.causes);
+      queue.addAfter(key, requeueAfterMs);
       return restMs;
     } catch (error) {
       if (error instanceof AssertionError) throw error;
@@ -75,6 +91,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
         context.log.error('pass failed for good', { err: error });
         return undefined;
       }
+      queuedFor.set(key, joinCauses(origin.causes, queuedFor.get(key) ?? NO_CAUSES));
       queue.addRateLimited(key);
       // A conflict only means that the cache was outdated; the next pass will see the newer object.
       if (isStatus(error, 'Conflict')) context.log.debug('pass met a newer object', { err: error.message });
@@ -82,6 +99,8 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
       return undefined;
     } finally {
       context.end();
+      // Timers and loops that the pass has started outlive it.
+      origin.causes = NO_CAUSES;
     }
   }
 }

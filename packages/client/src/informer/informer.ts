@@ -7,6 +7,7 @@
  *   INF-2  hasSynced is true only when every handler has got the whole first list
  */
 import { Indexer, type KubeObject, objectKey, type ResourceType } from '@kubelab/api';
+import { Origin } from '../trace.ts';
 import type {
   DeepReadonly,
   Handlers,
@@ -78,7 +79,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
     const gone = new Set(this.#cache.keys());
     for (const object of objects) {
       gone.delete(objectKey(object));
-      this.upsert(object, isFirst);
+      Origin.handling(object.metadata.resourceVersion, undefined, () => this.upsert(object, isFirst));
     }
     for (const key of gone) this.#removeKey(key);
     this.#isSynced = true;

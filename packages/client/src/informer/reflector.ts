@@ -11,6 +11,7 @@
  */
 import { isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
 import { type Clock, type Logger, type Random } from '@kubelab/component-base';
+import { Origin } from '../trace.ts';
 import { TransportError } from '../transport/transport.ts';
 import type { KubeClient, ListOptions, RuntimeDeps, WatchEvent } from '../types.ts';
 import { Backoff } from './backoff.ts';
@@ -110,9 +111,12 @@ export class Reflector<T extends KubeObject> {
   #apply(event: WatchEvent<T>): string {
     this.#backoff.reset();
     if (event.type === 'BOOKMARK') return event.resourceVersion;
-    if (event.type === 'DELETED') this.#store.remove(event.object);
-    else this.#store.upsert(event.object);
-    return event.object.metadata.resourceVersion;
+    const { type, object } = event;
+    const { resourceVersion } = object.metadata;
+    Origin.handling(resourceVersion, this.#clock.now(), () =>
+      type === 'DELETED' ? this.#store.remove(object) : this.#store.upsert(object),
+    );
+    return resourceVersion;
   }
 
   async #pauseAfter(error: unknown, signal: AbortSignal): Promise<void> {

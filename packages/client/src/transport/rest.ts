@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
+import { TRACE_HEADER } from '@kubelab/api/trace';
 import { http } from '@kubelab/component-base/http';
 import type { CallRequest, KubeVerb } from '@kubelab/rpc/kube-api';
 import type { ClientConfig } from '../types.ts';
@@ -24,7 +25,7 @@ const WATCH_LINE_BYTES_MAX = 64 << 20;
 
 const NO_BODY = new Uint8Array();
 
-interface Sent extends Partial<Pick<CallRequest, 'body' | 'contentType'>> {
+interface Sent extends Partial<Pick<CallRequest, 'body' | 'contentType' | 'trace'>> {
   readonly query: string;
   readonly token: string | undefined;
 }
@@ -97,7 +98,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
     return config.freshToken === undefined ? config.token : config.freshToken();
   }
 
-  function send(method: string, path: string, { query, token, body = NO_BODY, contentType }: Sent) {
+  function send(method: string, path: string, { query, token, body = NO_BODY, contentType, trace }: Sent) {
     let isConnected = false;
     const headers: Record<string, string | number | string[]> = {
       ...config.headers,
@@ -105,6 +106,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
       'user-agent': config.userAgent,
     };
     if (token !== undefined) headers['authorization'] = `Bearer ${token}`;
+    if (trace !== undefined) headers[TRACE_HEADER] = trace;
     if (body.length > 0) {
       headers['content-type'] = contentType || 'application/json';
       headers['content-length'] = body.length;

@@ -59,6 +59,15 @@ export class Api {
     }
   }
 
+  get serverCount(): number {
+    return this.#options.servers.length;
+  }
+
+  /** Like `send`, for what only one server knows. */
+  sendTo(index: number, asked: ApiRequest): Promise<IncomingMessage> {
+    return this.#sendOnce(asked, this.#options.servers[index]);
+  }
+
   /** Requests with a user's token use connections without the dashboard's client certificate. */
   #agentFor(token: string | undefined): Agent {
     if (this.#agents === undefined) {
@@ -75,8 +84,11 @@ export class Api {
     return servers[this.#next % servers.length] ?? '';
   }
 
-  #sendOnce({ method, path, headers, body, token, signal }: ApiRequest): Promise<IncomingMessage> {
-    const server = new URL(this.#server());
+  #sendOnce(
+    { method, path, headers, body, token, signal }: ApiRequest,
+    url = this.#server(),
+  ): Promise<IncomingMessage> {
+    const server = new URL(url);
     const options = {
       host: server.hostname,
       port: server.port,

@@ -74,6 +74,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       return;
     }
     if (path === '/demo') return offerDemo(request, response);
+    if (path === '/traces') return serveTraces(request, response, url.searchParams.get('since') ?? '');
     const key = url.searchParams.get('key');
     if (key === null) return site.serve(path, response);
     enter(request, response, key);
@@ -186,6 +187,18 @@ export function createDashboardServer(deps: ServeDeps): Server {
     response
       .writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
       .end(JSON.stringify(offer));
+  }
+
+  async function serveTraces(
+    request: IncomingMessage,
+    response: ServerResponse,
+    since: string,
+  ): Promise<void> {
+    const visitor = visitorOf(request);
+    if (visitor === undefined) return noVisitor(response);
+    const { gatherTraces } = await import('./traces.ts');
+    const text = JSON.stringify(await gatherTraces(api, control, visitor.token, since));
+    response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' }).end(text);
   }
 
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {

@@ -1,5 +1,6 @@
 import { CompareTarget } from '@kubelab/rpc/etcd';
 import type { Entry } from 'raft-consensus';
+import { revisionFinder } from '../core/made-revision.ts';
 import type { Member } from '../shell/member.ts';
 import { type InternalRequest, internalRequestCodec } from '../wire.ts';
 import { type HttpHandler, refuseMethod } from './message.ts';
@@ -7,17 +8,21 @@ import { type HttpHandler, refuseMethod } from './message.ts';
 /** Number of log entries shown. */
 const ENTRIES_MAX = 30;
 const KEYS_MAX = 10;
+/** Other requests wait while the log is searched. */
+const SEARCHED_ENTRIES_MAX = 10_000;
 
 /**
  * `GET /debug/raft` shows the state of this member's Raft, and what the last entries of its log do: operations and keys, never values.
- * Meant for people, like etcd's other `/debug/` paths.
+ * Meant for people, like etcd's other `/debug/` paths. With `?since=REVISION` it also tells which entries have made the revisions since.
  */
-export function logViewHandler({ raft }: Pick<Member, 'raft'>): HttpHandler {
+export function logViewHandler(member: Pick<Member, 'raft' | 'machine' | 'applied'>): HttpHandler {
+  const { raft } = member;
   return (request) => {
     const refusal = refuseMethod(request, 'GET');
     if (refusal !== undefined) return refusal;
     const { id, role, isLearner, term, vote, leader, commit, applied, lastIndex } = raft.status();
     const entries = raft.lastEntries(ENTRIES_MAX).map(describeEntry);
+    const since = Number(request.query.get('since'));
     return {
       status: 200,
       headers: { 'content-type': 'application/json' },
@@ -31,9 +36,29 @@ export function logViewHandler({ raft }: Pick<Member, 'raft'>): HttpHandler {
         applied,
         lastIndex,
         entries,
+        revisions: since > 0 ? entriesOfRevisions(member, since) : undefined,
       }),
     };
   };
+}
+
+/** `[index, term]` by revision, as far as the entries are still in memory and the revisions are not compacted. */
+export function entriesOfRevisions(
+  { raft, machine, applied }: Pick<Member, 'raft' | 'machine' | 'applied'>,
+  since: number,
+): Record<number, readonly [number, number]> {
+  const revisionOf = revisionFinder(machine.store, since - 1);
+  const found: Record<number, readonly [number, number]> = {};
+  for (const { index, term, type, data } of raft.lastEntries(SEARCHED_ENTRIES_MAX).toReversed()) {
+    if (index > applied || type !== 'normal' || data.length === 0) continue;
+    const request = internalRequestCodec.decode(data);
+    const revision = request.txn === null || request.term !== term ? undefined : revisionOf(request.txn); // SM-3
+    if (revision === undefined) continue;
+    if (revision >= since) found[revision] = [index, term];
+    // An entry for an older revision may also be a copy that came late and was refused.
+    else if (since in found) break;
+  }
+  return found;
 }
 
 interface EntryView {

@@ -1,3 +1,4 @@
+import { traced } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { goDuration } from '../core/backoff.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
@@ -43,10 +44,12 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   // These are prepared at the same time: the sandbox, the volumes, the images, and the objects for the environment.
   const prepared = due.map((action) => ({
     action,
-    image: deps.images.ensure(view.pod, action.container.spec),
+    image: traced(deps.clock, 'image', action.container.spec.image, () =>
+      deps.images.ensure(view.pod, action.container.spec),
+    ),
     objects: fetchEnvObjects(deps, view.pod, action.container.spec),
   }));
-  const volumes = deps.volumes.setUp(view.pod);
+  const volumes = traced(deps.clock, 'volumes', undefined, () => deps.volumes.setUp(view.pod));
   const claims = Promise.all(deps.parts.map(async (part) => part.prepareClaims?.(view.pod)));
   const runtimeHandler = handlerOf(deps, view.pod);
   const sandbox = sandboxFor(worker, plan, before, runtimeHandler);
@@ -106,10 +109,8 @@ async function sandboxFor(
   runtimeHandler: Promise<string | undefined>,
 ): Promise<PodRuntime> {
   if (plan.newSandbox === undefined) return before;
-  return runSandbox(deps, view.pod, before, {
-    attempt: plan.newSandbox.attempt,
-    runtimeHandler: await runtimeHandler,
-  });
+  const settings = { attempt: plan.newSandbox.attempt, runtimeHandler: await runtimeHandler };
+  return traced(deps.clock, 'sandbox', undefined, () => runSandbox(deps, view.pod, before, settings));
 }
 
 /** The engine's name of the runtime in the pod's RuntimeClass. */
@@ -209,7 +210,9 @@ async function tryStart(
   const { name } = input.action.container.spec;
   try {
     // Urgent, so that pods that have a sandbox are completed before others begin.
-    const record = await deps.starts.run(() => startContainer(deps, input), true);
+    const record = await traced(deps.clock, 'container', name, () =>
+      deps.starts.run(() => startContainer(deps, input), true),
+    );
     // A hook has no time limit, but a pod that is to be deleted does not wait for it.
     const hook = postStart(deps, input, record);
     hook.catch(() => undefined); // the error was reported by the race, or does not matter any more

@@ -1,5 +1,6 @@
 import { isStatus, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
+import { currentCauses, Origin, resourcePath } from '@kubelab/client';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
@@ -34,6 +35,8 @@ export class PodWorker implements WorkerHandle {
   readonly #view: PodView;
   readonly #waker: Waker;
   readonly #onGone: () => void;
+  /** For traces: the write that has brought the pod here, or has last changed what it wants. */
+  readonly #origin: Origin;
   #admission: 'pending' | 'admitted' | 'refused';
   /** `due`: a pass is wanted, and starts when the present one, if any, has ended. */
   #loop: 'idle' | 'due' | 'passing' | 'stopped' = 'idle';
@@ -55,6 +58,7 @@ export class PodWorker implements WorkerHandle {
     this.#refreshedAtMs = deps.clock.monotonic();
     this.#shownFields = changeableFields(pod);
     this.#onGone = onGone;
+    this.#origin = new Origin('kubelet', currentCauses(), resourcePath(Pod, pod.metadata));
     this.#log = deps.log.child({ pod: pod.metadata.name, namespace: pod.metadata.namespace });
   }
 
@@ -79,6 +83,9 @@ export class PodWorker implements WorkerHandle {
   }
 
   update(pod: PodObject): void {
+    const { generation, deletionTimestamp } = this.pod.metadata;
+    if (pod.metadata.generation !== generation || pod.metadata.deletionTimestamp !== deletionTimestamp)
+      this.#origin.follow(currentCauses());
     this.#view.take(pod);
     if (pod.metadata.deletionTimestamp !== undefined) {
       this.#view.end('deleting');
@@ -144,7 +151,7 @@ export class PodWorker implements WorkerHandle {
   kick(): void {
     if (this.#loop === 'stopped') return;
     // Changes in one turn of the event loop lead to a single pass.
-    if (this.#loop === 'idle') queueMicrotask(() => void this.#run()); // WORKER-1
+    if (this.#loop === 'idle') queueMicrotask(() => void this.#origin.run(() => this.#run())); // WORKER-1
     this.#loop = 'due';
   }
 

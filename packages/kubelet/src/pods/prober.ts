@@ -1,3 +1,4 @@
+import { Origin } from '@kubelab/client';
 import { type Clock, type Logger, Tally, type Timer } from '@kubelab/component-base';
 import type { ProbeResults } from '../core/plan-pod.ts';
 import {
@@ -25,6 +26,8 @@ interface Verdict {
   /** Undefined until there is a result. */
   passes: boolean | undefined;
   inRow: number;
+  /** For traces: since when the next change of the verdict is awaited. */
+  sinceMs: number | undefined;
   last: boolean | undefined;
   timer: Timer | undefined;
 }
@@ -116,7 +119,13 @@ export class Prober implements ProbeResults {
       if (spec === undefined) continue;
       const passes =
         kind === 'liveness' ? true : kind === 'readiness' ? wasReady : wasReady ? true : undefined;
-      probed.verdicts.set(kind, { passes, inRow: 0, last: undefined, timer: undefined });
+      probed.verdicts.set(kind, {
+        passes,
+        inRow: 0,
+        last: undefined,
+        timer: undefined,
+        sinceMs: this.#options.clock.now(),
+      });
       const waitMs = Math.max(0, (spec.initialDelaySeconds ?? 0) * 1000 - ageMs);
       if (kind === 'startup' && passes === true) continue;
       this.#schedule(record.id, probed, kind, spec, waitMs);
@@ -145,6 +154,7 @@ export class Prober implements ProbeResults {
     const { runtime, clock, event, log } = this.#options;
     const { pod, container, podIp } = probed;
     const target = { runtime, clock, containerId: id, container, podIp };
+    const startMs = clock.now();
     const outcome = await runHandler(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
     if (probed.isStopped) return false;
     const warn = (reason: string, what: string) =>
@@ -166,7 +176,18 @@ export class Prober implements ProbeResults {
     verdict.inRow = verdict.last === outcome.ok ? verdict.inRow + 1 : 1;
     verdict.last = outcome.ok;
     const threshold = outcome.ok ? (spec.successThreshold ?? 1) : (spec.failureThreshold ?? 3);
+    if (verdict.passes === true && outcome.ok) verdict.sinceMs = undefined;
+    else verdict.sinceMs ??= startMs;
     if (verdict.inRow < threshold || verdict.passes === outcome.ok) return true;
+    const error = outcome.ok ? undefined : 'it fails';
+    Origin.current()?.did({
+      what: kind,
+      detail: probed.container.name,
+      startMs: verdict.sinceMs ?? startMs,
+      endMs: clock.now(),
+      error,
+    });
+    verdict.sinceMs = undefined;
     verdict.passes = outcome.ok;
     this.#options.workers.kick(uid);
     if (kind === 'startup' && outcome.ok) this.#askAtOnce(id, probed);

@@ -1,3 +1,4 @@
+import { traced } from '@kubelab/client';
 import { containerNamed, type PodObject, podContainers, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
@@ -127,5 +128,6 @@ export async function stopContainer(
   }
   const leftSeconds =
     untilTurn === undefined ? graceSeconds - (deps.clock.monotonic() - startMs) / 1000 : await untilTurn();
-  await deps.runtime.stopContainer(record.id, Math.max(GRACE_SECONDS_MIN, Math.round(leftSeconds)));
+  const seconds = Math.max(GRACE_SECONDS_MIN, Math.round(leftSeconds));
+  await traced(deps.clock, 'stop', record.name, () => deps.runtime.stopContainer(record.id, seconds));
 }

@@ -29,6 +29,8 @@ export interface EventSinks {
   mayAccept(plugin: string, pod: PodInfo, nodeName: string): boolean;
   /** Called when there may be something to schedule. */
   wake(): void;
+  /** Called with each version of a pod that is queued. */
+  onWaiting?(pod: AnyPod): void;
 }
 
 /** Finished pods use no resources and need no node, so the watch leaves them out. */
@@ -101,6 +103,7 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
     }
     const nominated = pod.status?.nominatedNodeName ?? '';
     if (nominated !== '') nominator.nominate(podInfoOf(pod), nominated);
+    sinks.onWaiting?.(pod);
     if (old === undefined) queue.add(pod);
     else queue.update(pod, !isSameForScheduling(old, pod), sinks.nowMs());
     sinks.wake();

@@ -51,8 +51,8 @@ export interface LabControl {
   read(): Promise<ControlledLab>;
   /** Throws an error with a readable sentence if the operation is not possible. */
   operate(member: string, operation: Operation): Promise<void>;
-  /** The last entries of a store member's log, in the format of the store. */
-  log?(member: string): Promise<unknown>;
+  /** The last entries of a store member's log, in the format of the store. With `since`, also the entries of the revisions since then. */
+  log?(member: string, since: number): Promise<unknown>;
   /** The log of the member that this pod represents. For a node it is the log of one of its processes. */
   podLog?(podName: string): Promise<PodLog | undefined>;
   /** The lab as saves and resets need it. */
@@ -92,12 +92,12 @@ export async function serveControl(
     reply(403, { message: 'only the dashboard is served' });
     return;
   }
-  const [, version, what, member = '', operation = ''] = (request.url ?? '').split('/');
+  const [, version, what, member = '', operation = '', since] = (request.url ?? '').split('/');
   const { method } = request;
   try {
     if (version === 'v1' && what === 'lab' && method === 'GET') reply(200, await control.read());
     else if (version === 'v1' && what === 'members' && operation === 'log' && method === 'GET')
-      reply(200, (await control.log?.(decodeURIComponent(member))) ?? { entries: [] });
+      reply(200, (await control.log?.(decodeURIComponent(member), Number(since) || 0)) ?? { entries: [] });
     else if (version === 'v1' && (what === 'saves' || what === 'back') && method === 'POST' && control.site)
       reply(200, await (await import('./saves.ts'))[what](await control.site(), decodeURIComponent(member)));
     else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });

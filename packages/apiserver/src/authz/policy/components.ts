@@ -85,6 +85,11 @@ export const componentRoles: readonly BootstrapRole[] = [
     subjects: [user('system:kube-proxy')],
   },
   {
+    name: 'kubelab:trace-reporter',
+    rules: [allow('post').paths('/debug/traces')],
+    subjects: [user('system:kube-proxy')],
+  },
+  {
     // Kubelets may not give themselves a role.
     name: 'kubelab:node-roles',
     rules: [allow('get list watch patch').of('', 'nodes')],

@@ -6,6 +6,7 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { Writes } from '../recording/writes.tsx';
 import { link, route } from '../shell/route.ts';
+import { TraceTab } from '../trace/trace.tsx';
 import { ObjectActions } from './actions.tsx';
 import { Events } from './events.tsx';
 import { Explained } from './explanation.tsx';
@@ -66,6 +67,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
     ['overview', 'Overview'],
     ['yaml', 'YAML'],
     ...(replay === undefined ? [] : [['changes', 'Changes']]),
+    ['trace', 'Trace'],
     ...(isPod || HAS_PODS.has(kind.resource) ? [['logs', 'Logs']] : []),
     ...(isPod && !isReadOnly ? [['terminal', 'Terminal']] : []),
     ...(isPod ? [['why', 'Why here?']] : []),
@@ -115,6 +117,12 @@ export function ObjectPage({ kind, namespace, name }: Props) {
       {object !== undefined && tab === 'terminal' && !isReadOnly && <Terminal pod={object} />}
       {object !== undefined && tab === 'why' && <Why pod={object} />}
       {object !== undefined && tab === 'usage' && !isReadOnly && <Usage kind={kind} object={object} />}
+      {(object ?? error) !== undefined && tab === 'trace' && (
+        <TraceTab
+          key={path}
+          subject={{ ...kind, namespace, name, metadata: error === undefined ? object?.metadata : undefined }}
+        />
+      )}
     </section>
   );
 }

@@ -116,7 +116,7 @@ export async function gather(read: Read, subject: Subject, nowMs: number): Promi
   }
 }
 
-function pathOf({ group, version, resource }: Kind, namespace: string | undefined): string {
+export function pathOf({ group, version, resource }: Kind, namespace: string | undefined): string {
   const within = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   return `${group === '' ? '/api' : `/apis/${group}`}/${version}${within}/${resource}`;
 }

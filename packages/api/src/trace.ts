@@ -1,0 +1,84 @@
+/** What components tell an API server about the causes of their work, and what the server keeps of it (docs/trace.md). */
+
+/** Its value is a `TraceNote` as JSON. */
+export const TRACE_HEADER = 'kubelab-trace';
+/** GET reads the steps that a server keeps. POST takes a list of notes about work that ends in no write. */
+export const TRACES_PATH = '/debug/traces';
+
+export const TRACE_LIMITS = {
+  noteCharacters: 4096,
+  causes: 8,
+  work: 12,
+  textCharacters: 160,
+  notes: 100,
+} as const;
+
+/** A write that a component has seen through its watch. All times are of the wall clock. */
+export interface Cause {
+  readonly revision: number;
+  readonly seenMs?: number | undefined;
+}
+
+/** Something that a component has done besides writing, such as starting a container. */
+export interface Work {
+  /** `choice`, `sandbox`, `image`, `container`, … */
+  readonly what: string;
+  /** The node that was chosen, the image, the container. */
+  readonly detail?: string | undefined;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly error?: string | undefined;
+}
+
+export interface TraceNote {
+  /** The controller or component, in its own words. */
+  readonly by: string;
+  readonly causes: readonly Cause[];
+  readonly work?: readonly Work[] | undefined;
+  /** Only in a POST: the node on which the work was done, and the Service that it concerns. */
+  readonly node?: string | undefined;
+  readonly service?: { readonly namespace: string; readonly name: string } | undefined;
+}
+
+/** One entry of a server's ring: a write, a write that was refused, a posted note, or a custom resource that a watch has sent. */
+export interface TraceStep {
+  /** `create`, `update` or `delete` is what happened in the store. Others are `report`, `watch`, or the verb of a refused request. */
+  readonly verb: string;
+  readonly group: string;
+  readonly resource: string;
+  readonly kind: string;
+  readonly subresource?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly name: string;
+  /** The user as the server has authenticated it, and the first word of its `User-Agent`. */
+  readonly user: string;
+  readonly agent?: string | undefined;
+  /** When the request arrived, how long it took until the store was asked, and how long the store took. */
+  readonly atMs: number;
+  readonly admitMs?: number | undefined;
+  readonly storeMs?: number | undefined;
+  /** Absent if nothing was written. */
+  readonly revision?: number | undefined;
+  /** The revision of the version that was replaced. */
+  readonly previous?: number | undefined;
+  readonly uid?: string | undefined;
+  readonly generation?: number | undefined;
+  /** The uid of the object's controller, or else of its first owner. */
+  readonly owner?: string | undefined;
+  /** `mark`: the write began a deletion. `finalizers`: it changed them and not the generation. */
+  readonly change?: 'mark' | 'finalizers' | undefined;
+  /** A few words about the new state, such as `2 of 3 ready`. */
+  readonly state?: string | undefined;
+  /** The revision that a watch has sent. */
+  readonly sent?: number | undefined;
+  readonly refusal?: string | undefined;
+  readonly note?: TraceNote | undefined;
+}
+
+/** The answer to `GET /debug/traces?since=<cursor>`. */
+export interface TraceRingPart {
+  readonly steps: readonly TraceStep[];
+  readonly cursor: string;
+  /** The number of steps that the reader may not see. */
+  readonly hiddenCount: number;
+}

@@ -1,0 +1,58 @@
+import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/api/trace';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The year 2255. Later times would not be exact as microseconds. */
+const TIME_MS_MAX = 9e12;
+
+/** Undefined for a text that is no JSON. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The known fields of a note within their limits; undefined if the value is no note.
+ * TRACE-2: no note can make a request fail, or hold more than its limits.
+ */
+export function noteOf(value: unknown): TraceNote | undefined {
+  const { by, causes, work, node, service } = fieldsOf(value);
+  if (!Array.isArray(causes)) return undefined;
+  const { namespace, name } = fieldsOf(service);
+  return {
+    by: textOf(by) ?? '',
+    causes: causes.slice(-TRACE_LIMITS.causes).flatMap(causeOf),
+    work: Array.isArray(work) ? work.slice(-TRACE_LIMITS.work).flatMap(workOf) : undefined,
+    node: textOf(node),
+    service:
+      service === undefined ? undefined : { namespace: textOf(namespace) ?? '', name: textOf(name) ?? '' },
+  };
+}
+
+function causeOf(value: unknown): Cause[] {
+  const { revision, seenMs } = fieldsOf(value);
+  if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision <= 0) return [];
+  return [{ revision, seenMs: isTime(seenMs) ? seenMs : undefined }];
+}
+
+function workOf(value: unknown): Work[] {
+  const { what, detail, startMs, endMs, error } = fieldsOf(value);
+  if (!isTime(startMs) || !isTime(endMs) || endMs < startMs) return [];
+  return [{ what: textOf(what) ?? '', detail: textOf(detail), startMs, endMs, error: textOf(error) }];
+}
+
+function fieldsOf(value: unknown): Fields {
+  return typeof value === 'object' && value !== null ? (value as Fields) : {};
+}
+
+function isTime(value: unknown): value is number {
+  return typeof value === 'number' && value > 0 && value < TIME_MS_MAX;
+}
+
+export function textOf(value: unknown): string | undefined {
+  return typeof value === 'string' && value !== '' ? value.slice(0, TRACE_LIMITS.textCharacters) : undefined;
+}

@@ -1,0 +1,59 @@
+import type { TraceStep } from '@kubelab/api/trace';
+import { noteOf, parseJson } from '../core/trace-note.ts';
+
+export const RING_CHARACTERS_MAX = 4 * 1024 * 1024;
+const WATCHERS_MAX = 1000;
+
+/**
+ * The newest steps of one server. Each is one string, which the garbage collector need not look into and which holds on to no request.
+ * Most are never read, so the header of a request is only parsed for a reader.
+ * TRACE-1: the ring never holds more than `RING_CHARACTERS_MAX`.
+ */
+export class TraceRing {
+  /** Tells this ring from that of the server's last run, to which a cursor may belong. */
+  readonly #id: string;
+  /** By number, oldest first. */
+  readonly #texts = new Map<number, string>();
+  /** The newest revision that was sent to each user and program. */
+  readonly #sent = new Map<string, number>();
+  #first = 0;
+  #characters = 0;
+
+  constructor(id: string) {
+    this.#id = id;
+  }
+
+  add(step: TraceStep, header = ''): void {
+    // JSON has no raw line break.
+    const text = [JSON.stringify(step), header].join('\n');
+    this.#texts.set(this.#first + this.#texts.size, text);
+    this.#characters += text.length;
+    while (this.#characters > RING_CHARACTERS_MAX) {
+      this.#characters -= this.#texts.get(this.#first)?.length ?? 0;
+      this.#texts.delete(this.#first++);
+    }
+  }
+
+  /** A program with many watches gets one step for each revision. */
+  isNewTo(watcher: string, revision: number): boolean {
+    if (revision <= (this.#sent.get(watcher) ?? 0)) return false;
+    if (this.#sent.size >= WATCHERS_MAX) this.#sent.clear();
+    this.#sent.set(watcher, revision);
+    return true;
+  }
+
+  /** The steps after a cursor; all of them if it is not one of this ring. */
+  since(cursor: string): { readonly steps: TraceStep[]; readonly cursor: string } {
+    const [id, number] = cursor.split('.');
+    const from = id === this.#id ? Number(number) || 0 : 0;
+    const steps: TraceStep[] = [];
+    for (const [at, text] of this.#texts) if (at >= from) steps.push(stepOf(text));
+    return { steps, cursor: `${this.#id}.${this.#first + this.#texts.size}` };
+  }
+}
+
+function stepOf(text: string): TraceStep {
+  const end = text.indexOf('\n');
+  const step = JSON.parse(text.slice(0, end)) as TraceStep;
+  return end === text.length - 1 ? step : { ...step, note: noteOf(parseJson(text.slice(end + 1))) };
+}

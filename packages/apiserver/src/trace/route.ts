@@ -1,0 +1,51 @@
+import { errors } from '@kubelab/api';
+import { TRACE_LIMITS, TRACES_PATH, type TraceRingPart, type TraceStep } from '@kubelab/api/trace';
+import type { Clock } from '@kubelab/component-base';
+import { type Authorizer, permission } from '../authz/authorizer.ts';
+import { noteOf, parseJson, textOf } from '../core/trace-note.ts';
+import type { User } from '../core/user.ts';
+import type { NonResourceRoute } from '../non-resource/handler.ts';
+import { jsonBody } from '../respond/body.ts';
+import type { TraceRing } from './ring.ts';
+
+const SERVICES = { group: '', resource: 'services', kind: 'Service' } as const;
+
+/** `/debug/traces`. Like every path it needs a role: `get` for readers, and `post` for kube-proxy, whose work ends in no write. */
+export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock): NonResourceRoute {
+  return {
+    path: TRACES_PATH,
+    takesPost: true,
+    async handle(request, _info, user) {
+      if (request.method !== 'POST') return jsonBody(200, await read(request.query.get('since') ?? '', user));
+      const posted = parseJson(Buffer.from(await request.body()).toString());
+      if (!Array.isArray(posted) || posted.length > TRACE_LIMITS.notes)
+        throw errors.badRequest(`a list of at most ${TRACE_LIMITS.notes} notes is expected`);
+      for (const note of posted.map(noteOf)) {
+        if (note?.service === undefined) continue;
+        const { service, ...rest } = note;
+        const reporter = { user: textOf(user.name) ?? '', atMs: clock.now() };
+        ring.add({ verb: 'report', ...SERVICES, ...service, ...reporter, note: rest });
+      }
+      return jsonBody(200, {});
+    },
+  };
+
+  /** TRACE-4: a reader gets only the steps about objects that it may list. */
+  async function read(since: string, user: User): Promise<TraceRingPart> {
+    const { steps: all, cursor } = ring.since(since);
+    const verdicts = new Map<string, boolean>();
+    const steps: TraceStep[] = [];
+    for (const step of all) {
+      const { group, resource, namespace = '' } = step;
+      const key = `${group}/${resource}/${namespace}`;
+      if (!verdicts.has(key)) {
+        const { allowed } = await authorizer.authorize(
+          permission(user, 'list', { group, resource, namespace }),
+        );
+        verdicts.set(key, allowed);
+      }
+      if (verdicts.get(key) === true) steps.push(step);
+    }
+    return { steps, cursor, hiddenCount: all.length - steps.length };
+  }
+}

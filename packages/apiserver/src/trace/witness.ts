@@ -1,0 +1,168 @@
+import type { ApiError, KubeObject } from '@kubelab/api';
+import type { ServedResource } from '@kubelab/api/server';
+import { TRACE_HEADER, TRACE_LIMITS, type TraceStep } from '@kubelab/api/trace';
+import type { Clock } from '@kubelab/component-base';
+import type { CacheEntry } from '../cache/entry.ts';
+import type { EventSource, OutEvent } from '../cache/watcher.ts';
+import type { ApiRequest } from '../core/messages.ts';
+import type { RequestInfo } from '../core/request-info.ts';
+import { stateWords } from '../core/state-words.ts';
+import { textOf } from '../core/trace-note.ts';
+import type { User } from '../core/user.ts';
+import type { TraceRing } from './ring.ts';
+
+const WRITES = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
+const LEFT_OUT = new Set(['coordination.k8s.io/leases', '/events', 'events.k8s.io/events']);
+/** A controller meets these whenever its cache is behind. */
+const USUAL_REFUSALS = new Set([404, 409]);
+
+/**
+ * Writes are traced, and the watches of those who may be operators: clients of REST that watch custom resources.
+ * TRACE-3: Leases and Events are not traced, because they would push all other steps out of the ring.
+ */
+export function isTraced(
+  { verb, group, resource }: RequestInfo,
+  served: ServedResource,
+  request: ApiRequest,
+): boolean {
+  if (verb === 'watch')
+    return (
+      served.rules.isCustom === true && request.omitsManagedFields !== true && agentOf(request) !== 'kubectl'
+    );
+  return WRITES.has(verb) && !LEFT_OUT.has(`${group}/${resource}`);
+}
+
+export interface Witnessed {
+  readonly request: ApiRequest;
+  readonly info: RequestInfo;
+  readonly user: User;
+  /** When the request arrived, by the wall clock and in monotonic ms. */
+  readonly receivedMs: number;
+  readonly startMs: number;
+}
+
+/** Puts the writes of one request into the ring. */
+export class Witness {
+  readonly #ring: TraceRing;
+  readonly #clock: Clock;
+  readonly #of: Witnessed;
+
+  constructor(ring: TraceRing, clock: Clock, of: Witnessed) {
+    this.#ring = ring;
+    this.#clock = clock;
+    this.#of = of;
+  }
+
+  /**
+   * To be called before the store is asked, while the old version is still parsed. `object` is undefined for a removal, and `before` for a
+   * new object. Returns the function to call if the transaction succeeds.
+   */
+  storing(
+    resource: ServedResource,
+    object: KubeObject | undefined,
+    before: CacheEntry | undefined,
+  ): (revision: number) => void {
+    const { info, startMs } = this.#of;
+    const askedMs = this.#clock.monotonic();
+    const metadata = (object ?? before?.object)?.metadata;
+    const change =
+      before === undefined || info.subresource !== ''
+        ? undefined
+        : changeOf(info.verb, object, before.object);
+    return (revision) => {
+      const owners = metadata?.ownerReferences;
+      this.#add(resource, {
+        verb: object === undefined ? 'delete' : before === undefined ? 'create' : 'update',
+        subresource: info.resource === 'bindings' ? 'binding' : info.subresource || undefined,
+        namespace: metadata?.namespace,
+        name: metadata?.name ?? '',
+        admitMs: tenths(askedMs - startMs),
+        storeMs: tenths(this.#clock.monotonic() - askedMs),
+        revision,
+        previous: before?.revision,
+        uid: metadata?.uid,
+        generation: metadata?.generation,
+        owner: textOf((owners?.find(({ controller }) => controller === true) ?? owners?.[0])?.uid),
+        change,
+        state: object && stateWords(resource.group, resource.resource, info.subresource, object),
+      });
+    };
+  }
+
+  /** An operator names no causes, so the changes after `revision` are noted when its watch hands them on. */
+  watching(resource: ServedResource, source: EventSource, revision: number): EventSource {
+    const { user, request } = this.#of;
+    const watcher = `${user.name} ${agentOf(request)} ${resource.storagePrefix}`;
+    const note = (event: OutEvent) => {
+      if (!('entry' in event)) return;
+      const { namespace, name, revision: sent } = event.entry;
+      if (sent > revision && this.#ring.isNewTo(watcher, sent))
+        this.#add(
+          resource,
+          { verb: 'watch', namespace: namespace || undefined, name, sent },
+          this.#clock.now(),
+        );
+    };
+    return {
+      get ended() {
+        return source.ended;
+      },
+      take() {
+        const events = source.take();
+        for (const event of events) note(event);
+        return events;
+      },
+      wait: () => source.wait(),
+      close: (why) => source.close(why),
+    };
+  }
+
+  /** A refusal ends a trace, so it is kept if the request names its causes. Its message is not, because it may quote the object. */
+  refused(resource: ServedResource, { code, status }: ApiError): void {
+    const { request, info, startMs } = this.#of;
+    if (request.headers[TRACE_HEADER] === undefined || USUAL_REFUSALS.has(code)) return;
+    this.#add(resource, {
+      verb: info.verb,
+      subresource: info.subresource || undefined,
+      namespace: textOf(info.namespace),
+      name: textOf(info.name) ?? '',
+      admitMs: tenths(this.#clock.monotonic() - startMs),
+      refusal: textOf(`${code} ${status.reason ?? ''}`.trim()),
+    });
+  }
+
+  #add(
+    { group, resource, kind }: ServedResource,
+    facts: Partial<TraceStep> & Pick<TraceStep, 'verb' | 'name'>,
+    atMs = this.#of.receivedMs,
+  ): void {
+    const { request, user } = this.#of;
+    const header = request.headers[TRACE_HEADER];
+    const agent = agentOf(request);
+    this.#ring.add(
+      Object.assign(facts, { group, resource, kind, user: textOf(user.name) ?? '', agent, atMs }),
+      header !== undefined && header.length <= TRACE_LIMITS.noteCharacters ? header : undefined,
+    );
+  }
+}
+
+function agentOf({ headers }: ApiRequest): string | undefined {
+  return textOf(headers['user-agent']?.split(/[/ ]/, 1)[0]);
+}
+
+function changeOf(
+  verb: string,
+  object: KubeObject | undefined,
+  { metadata: old }: KubeObject,
+): TraceStep['change'] {
+  // An update removes an object by taking its last finalizer.
+  if (object === undefined) return verb.startsWith('delete') ? undefined : 'finalizers';
+  const { metadata } = object;
+  if (metadata.deletionTimestamp !== old.deletionTimestamp) return 'mark';
+  const areSame = String(metadata.finalizers ?? '') === String(old.finalizers ?? '');
+  return areSame || metadata.generation !== old.generation ? undefined : 'finalizers';
+}
+
+function tenths(ms: number): number {
+  return Math.round(ms * 10) / 10;
+}

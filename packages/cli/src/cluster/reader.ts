@@ -1,0 +1,12 @@
+import { isStatus } from '@kubelab/api';
+import type { KubeClient } from '@kubelab/client';
+import type { Read } from '@kubelab/dashboard';
+
+/** Gets paths of the API, with undefined for what is not there. */
+export function readerOf(client: KubeClient): Read {
+  return <T>(path: string) =>
+    client.raw<T>('get', path).catch((error: unknown) => {
+      if (isStatus(error, 'NotFound', 'Expired', 'Gone')) return undefined;
+      throw error;
+    });
+}

@@ -1,0 +1,40 @@
+import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
+import type { TraceData } from '@kubelab/dashboard/trace';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { adminClient } from '../cluster/clients.ts';
+import { pageAddress } from '../cluster/page-address.ts';
+
+const ENTER_MS = 5000;
+const ANSWER_MS = 20_000;
+
+/** The steps of a lab. The dashboard gathers them, because on some drivers only members reach each API server. */
+export async function readTraces(lab: DriverLab): Promise<TraceData> {
+  const nothing = {
+    steps: [],
+    cursor: '',
+    missing: ['Neither the dashboard nor an API server gave its traces.'],
+  };
+  return fromDashboard(lab)
+    .catch(() => fromBalancer(lab))
+    .catch(() => nothing);
+}
+
+async function fromDashboard(lab: DriverLab): Promise<TraceData> {
+  const address = (await pageAddress(lab)) ?? '';
+  const entered = await fetch(address, { signal: AbortSignal.timeout(ENTER_MS) });
+  await entered.arrayBuffer();
+  const cookie = entered.headers.getSetCookie()[0]?.split(';')[0] ?? '';
+  const answer = await fetch(new URL('/traces', address), {
+    headers: { cookie },
+    signal: AbortSignal.timeout(ANSWER_MS),
+  });
+  if (!answer.ok) throw new Error(`the dashboard answers ${answer.status}`);
+  return (await answer.json()) as TraceData;
+}
+
+async function fromBalancer(lab: DriverLab): Promise<TraceData> {
+  using client = await adminClient(lab);
+  const { steps } = await client.raw<TraceRingPart>('get', TRACES_PATH);
+  const missing = ['The dashboard does not answer, so only one API server was asked.'];
+  return { steps: steps.map((step) => ({ ...step, server: 'apiserver' })), cursor: '', missing };
+}

@@ -1,0 +1,117 @@
+/**
+ * Carries the causes of a request along: the reflector names the revision of the event that it hands on, a controller keeps it with the
+ * queued key, and the client puts it into a header of the writes of that pass (docs/trace.md).
+ * Invariants
+ *   CAUSE-1  the writes of a pass name the events that queued its key, and no events of another key
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/api/trace';
+import { type Clock, errorMessage } from '@kubelab/component-base';
+
+/** Node hands its value on to every callback and promise that the code makes, so members that share a process do not meet here. */
+const running = new AsyncLocalStorage<Origin>();
+
+export const NO_CAUSES: readonly Cause[] = [];
+
+/** Who acts, and because of which writes. */
+export class Origin {
+  readonly #by: string;
+  causes: readonly Cause[];
+  /** The path of the object that the work is about. */
+  readonly #path: string | undefined;
+  /** It travels with the next write of that object, and so costs no request of its own. */
+  #work: readonly Work[] = [];
+
+  constructor(by: string, causes: readonly Cause[], path?: string) {
+    this.#by = by;
+    this.causes = causes;
+    this.#path = path;
+  }
+
+  /** The origin of the code that is running, if that is a component's. */
+  static current(): Origin | undefined {
+    const origin = running.getStore();
+    return origin === undefined || origin.#by === '' ? undefined : origin;
+  }
+
+  /** Runs the handlers of an informer for a version of an object. `seenMs` is absent if it comes from a list. */
+  static handling(resourceVersion: string, seenMs: number | undefined, handle: () => void): void {
+    const origin = new Origin('', [{ revision: Number(resourceVersion), seenMs }]);
+    origin.run(handle);
+    // Timers and loops that a handler has started outlive it.
+    origin.causes = NO_CAUSES;
+  }
+
+  /** The writes of this code, now or later, have this origin. */
+  run<T>(code: () => T): T {
+    return running.run(this, code);
+  }
+
+  /** Work for the earlier causes that no write has carried yet is dropped. */
+  follow(causes: readonly Cause[]): void {
+    this.causes = causes;
+    this.#work = [];
+  }
+
+  did(work: Work): void {
+    if (this.causes.length === 0) return;
+    const short = (text?: string) => text?.slice(0, TRACE_LIMITS.textCharacters);
+    const kept = this.#work.slice(1 - TRACE_LIMITS.work);
+    this.#work = [...kept, { ...work, detail: short(work.detail), error: short(work.error) }];
+  }
+
+  /** Calls `write` with the header for a write to this path. */
+  async sign<T>(path: string, write: (header: string) => Promise<T>): Promise<T> {
+    const isAbout = this.#work.length > 0 && `${path}/`.startsWith(`${this.#path}/`);
+    const work = isAbout ? this.#work : undefined;
+    const result = await write(headerOf({ by: this.#by, causes: this.causes, work }));
+    if (work !== undefined) this.#work = this.#work.filter((each) => !work.includes(each));
+    return result;
+  }
+}
+
+/** In a handler of an informer, this is the write that the handler is called for. */
+export function currentCauses(): readonly Cause[] {
+  return running.getStore()?.causes ?? NO_CAUSES;
+}
+
+/** Beyond the limit the first cause stays, which is usually the user's own write, and the newest ones. */
+export function joinCauses(known: readonly Cause[] | undefined, more: readonly Cause[]): readonly Cause[] {
+  if (known === undefined || known.length === 0) return more;
+  const all = [
+    ...known,
+    ...more.filter(({ revision }) => !known.some((cause) => cause.revision === revision)),
+  ];
+  return all.toSpliced(1, all.length - TRACE_LIMITS.causes);
+}
+
+/** Runs `act`, and notes it as work of the running origin, whether it succeeds or not. */
+export async function traced<T>(
+  clock: Clock,
+  what: string,
+  detail: string | undefined,
+  act: () => Promise<T>,
+): Promise<T> {
+  const origin = running.getStore();
+  const startMs = clock.now();
+  try {
+    const result = await act();
+    origin?.did({ what, detail, startMs, endMs: clock.now() });
+    return result;
+  } catch (error) {
+    origin?.did({ what, detail, startMs, endMs: clock.now(), error: errorMessage(error) });
+    throw error;
+  }
+}
+
+/** A header must be ASCII, and a server ignores one that is too long. */
+function headerOf(note: TraceNote): string {
+  const text = JSON.stringify(note).replace(
+    /[^ -~]/g,
+    (other) => `\\u${other.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+  const { work = [] } = note;
+  return text.length <= TRACE_LIMITS.noteCharacters || work.length === 0
+    ? text
+    : headerOf({ ...note, work: work.slice(1) });
+}

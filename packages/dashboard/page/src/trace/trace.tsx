@@ -1,0 +1,162 @@
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { buildTrace, type Trace } from '../../../src/core/trace/build.ts';
+import { joinTraces, type TraceData } from '../../../src/core/trace/data.ts';
+import {
+  durationWords,
+  extentOf,
+  oneLine,
+  type Row,
+  rowsOf,
+  summaryOf,
+} from '../../../src/core/trace/rows.ts';
+import type { TraceSubject } from '../../../src/core/trace/writes.ts';
+import { askJson, sentenceOf } from '../api/http.ts';
+import { moment } from '../api/moment.ts';
+import { useStore } from '../api/store.ts';
+import { link, route } from '../shell/route.ts';
+
+const POLL_MS = 2000;
+const ROWS_MAX = 1500;
+const TICKS = [0, 0.25, 0.5, 0.75];
+
+/** What the last change of an object has caused, as a waterfall. */
+export function TraceTab({ subject }: { readonly subject: TraceSubject }) {
+  const { query } = useStore(route);
+  const untilRevision = useStore(moment)?.revision;
+  const revision = Number(query.get('revision')) || undefined;
+  const { found, error } = useSteps(subject);
+  const data = found?.data;
+  const trace = useMemo(
+    () => found && buildTrace(found.data, found.subject, { revision, untilRevision }),
+    [found, revision, untilRevision],
+  );
+  const notes = trace?.notes ?? data?.missing ?? [];
+  return (
+    <section class="card block trace">
+      {error !== undefined && <p class="notice is-bad">{error}</p>}
+      {data === undefined && error === undefined && <p class="quiet">Reading …</p>}
+      {data !== undefined && trace === undefined && (
+        <p class="quiet">No API server has this write in its ring.</p>
+      )}
+      {trace !== undefined && (trace.isKnown || trace.spans.length > 1) && (
+        <Waterfall trace={trace} isChosen={revision !== undefined} />
+      )}
+      {notes.map((note) => (
+        <p key={note} class="quiet trace-note">
+          {oneLine(note)}
+        </p>
+      ))}
+    </section>
+  );
+}
+
+function Waterfall({ trace, isChosen }: { readonly trace: Trace; readonly isChosen: boolean }) {
+  const [hasPhases, setHasPhases] = useState(false);
+  const { parts } = useStore(route);
+  const rows = useMemo(() => rowsOf(trace, hasPhases), [trace, hasPhases]);
+  const extent = extentOf(trace);
+  const follow = (revision?: number) => link(parts, { tab: 'trace', revision: revision?.toString() });
+  return (
+    <>
+      <header class="trace-head">
+        <h2>{summaryOf(trace)}</h2>
+        {isChosen && <a href={follow()}>Back to the last change</a>}
+        <label>
+          <input type="checkbox" checked={hasPhases} onChange={() => setHasPhases(!hasPhases)} /> Phases of
+          every write
+        </label>
+      </header>
+      {trace.cause !== undefined && (
+        <p class="quiet">
+          Its own cause is <a href={follow(trace.cause.revision)}>revision {trace.cause.revision}</a>:{' '}
+          {oneLine(trace.cause.text)}.
+        </p>
+      )}
+      <ol class="waterfall">
+        <li class="axis" aria-hidden="true">
+          <span />
+          <span class="track">
+            {TICKS.map((part) => (
+              <span key={part}>{durationWords(part * extent.lengthMs)}</span>
+            ))}
+          </span>
+        </li>
+        {rows.slice(0, ROWS_MAX).map((row) => (
+          <Line key={`${row.span.id} ${row.branches === ''}`} row={row} extent={extent} follow={follow} />
+        ))}
+      </ol>
+      {rows.length > ROWS_MAX && (
+        <p class="quiet trace-note">“kubelab trace” also prints the other {rows.length - ROWS_MAX} steps.</p>
+      )}
+    </>
+  );
+}
+
+interface LineProps {
+  readonly row: Row;
+  readonly extent: ReturnType<typeof extentOf>;
+  readonly follow: (revision: number) => string;
+}
+
+function Line({ row: { span, branches, remark }, extent, follow }: LineProps) {
+  const percent = (ms: number) => `${(100 * ms) / (extent.lengthMs || 1)}%`;
+  const [afterMs, tookMs] = [span.startMs - extent.startMs, span.endMs - span.startMs];
+  const revision = span.step?.revision;
+  const tone = span.error !== undefined ? 'failed' : span.inferred !== undefined ? 'inferred' : span.type;
+  return (
+    <li class={`is-${tone}`} style={{ '--depth': String(branches.length / 2) }}>
+      <div class="step">
+        <p>
+          <b>{oneLine(span.actor)}</b> {oneLine(span.text)}{' '}
+          {span.error !== undefined && <em>{oneLine(span.error)}</em>}
+        </p>
+        <small>
+          <code>{span.file}</code>{' '}
+          {revision !== undefined && (
+            <a href={follow(revision)} title="Follow only this write">
+              {remark}
+            </a>
+          )}
+        </small>
+      </div>
+      <span class="track" title={`after ${durationWords(afterMs)}`}>
+        <span class="bar" style={{ left: percent(afterMs), width: percent(tookMs) }} />
+      </span>
+      <span class="took">{durationWords(tookMs)}</span>
+    </li>
+  );
+}
+
+/** Reads all steps, and then the new ones. They come with the object as it was before, so that they include the write of that version. */
+function useSteps(subject: TraceSubject) {
+  const newest = useRef(subject);
+  newest.current = subject;
+  const [found, setFound] = useState<
+    { readonly data: TraceData; readonly subject: TraceSubject } | undefined
+  >();
+  const [error, setError] = useState<string | undefined>();
+  useEffect(() => {
+    const stop = new AbortController();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let data: TraceData | undefined;
+    const read = async () => {
+      const asked = newest.current;
+      const query = data === undefined ? '' : `?since=${encodeURIComponent(data.cursor)}`;
+      const answer = await askJson<TraceData>(`/traces${query}`, { signal: stop.signal });
+      data = data === undefined ? answer : joinTraces(data, answer);
+      setFound({ data, subject: asked });
+      setError(undefined);
+    };
+    const look = async () => {
+      if (data === undefined || !document.hidden)
+        await read().catch((why: unknown) => setError(sentenceOf(why)));
+      if (!stop.signal.aborted) timer = setTimeout(() => void look(), POLL_MS);
+    };
+    void look();
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
+  }, []);
+  return { found, error };
+}

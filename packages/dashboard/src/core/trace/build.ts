@@ -1,0 +1,224 @@
+/** Makes the trace of one write from the steps of all API servers, for `kubelab trace` and the page. */
+import type { Step, TraceData } from './data.ts';
+import { STEP_FILES } from './files.ts';
+import { actorOf, objectWords, workWords, writeWords } from './words.ts';
+import { type Inference, type TraceSubject, UNKNOWN, type Write, Writes } from './writes.ts';
+
+/** One line of a trace. Times are of the wall clock. */
+export interface Span {
+  /** It is the same whenever the trace is made. */
+  readonly id: string;
+  readonly parent: string | undefined;
+  /** `admission`, `commit` and `watch` are the phases of the write that is their parent. */
+  readonly type: 'write' | 'work' | 'admission' | 'commit' | 'watch';
+  readonly actor: string;
+  readonly text: string;
+  readonly file: string;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly error?: string | undefined;
+  readonly inferred?: Inference | undefined;
+  /** Only for a write. */
+  readonly step?: Step | undefined;
+}
+
+export interface Trace {
+  /** The revision of the write that is followed. */
+  readonly revision: number;
+  /** False if only its revision is known. */
+  readonly isKnown: boolean;
+  /** The write that has caused it in turn. */
+  readonly cause?: { readonly revision: number; readonly text: string } | undefined;
+  /** The first is the root, and each comes after its parent. */
+  readonly spans: readonly Span[];
+  /** Sentences that say what is missing. */
+  readonly notes: readonly string[];
+}
+
+export interface TraceChoice {
+  /** The write to follow, instead of the last change. */
+  readonly revision?: number | undefined;
+  /** The last change up to this revision is followed. */
+  readonly untilRevision?: number | undefined;
+}
+
+/** Undefined if nothing is known of such a write. */
+export function buildTrace(
+  { steps, missing }: TraceData,
+  subject: TraceSubject,
+  choice: TraceChoice = {},
+): Trace | undefined {
+  const writes = new Writes(steps, subject);
+  const root =
+    choice.revision === undefined
+      ? writes.lastChange(subject, choice.untilRevision ?? Infinity)
+      : writes.at(choice.revision);
+  if (root === undefined) return undefined;
+
+  // Causes are older than their effects, so one pass in the order of revisions finds all. A step stands under the first of its causes.
+  const members = new Map<number, Write>([[root.revision, root]]);
+  const effects: (readonly [Step, Write])[] = [];
+  for (const step of [...writes.all, ...steps.filter(({ revision }) => revision === undefined)]) {
+    const cause = members.get(writes.causesOf(step).find((revision) => members.has(revision)) ?? 0);
+    if (cause === undefined) continue;
+    effects.push([step, cause]);
+    if (step.revision !== undefined) members.set(step.revision, step as Write);
+  }
+
+  const isKnown = root.verb !== UNKNOWN;
+  const later = spansOfEffects(effects, writes);
+  const firstMs = later.reduce((least, { startMs }) => Math.min(least, startMs), later[0]?.startMs ?? 0);
+  const spans = [
+    ...(isKnown ? spansOfWrite(root, idOf(root), undefined) : [unknownSpan(root, firstMs)]),
+    ...later,
+  ];
+  const cause = writes.at(writes.causesOf(root)[0] ?? 0);
+  return {
+    revision: root.revision,
+    isKnown,
+    cause: cause && {
+      revision: cause.revision,
+      text:
+        cause.verb === UNKNOWN
+          ? `a write of ${objectWords(cause)}`
+          : `${actorOf(cause)} ${writeWords(cause).text}`,
+    },
+    spans: inOrderOfTime(spans),
+    notes: [...missing, ...notesOf(root, [...members.values()], writes)],
+  };
+}
+
+function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Writes): Span[] {
+  const spans = new Map<string, Span>();
+  // A controller's writes of one pass name the same watch event, and work is sent again if its write was refused.
+  const add = (span: Span) => spans.has(span.id) || spans.set(span.id, span);
+  for (const [step, cause] of effects) {
+    const parent = idOf(cause);
+    const actor = actorOf(step);
+    const seenMs = writes.seenMs(step, cause.revision);
+    if (seenMs !== undefined) {
+      const startMs = cause.verb === UNKNOWN ? seenMs : Math.min(endOf(cause), seenMs);
+      const text = 'gets it by its watch';
+      add({
+        id: `${parent} watch ${actor}`,
+        parent,
+        type: 'watch',
+        actor,
+        text,
+        file: STEP_FILES.watch,
+        startMs,
+        endMs: seenMs,
+      });
+    }
+    for (const work of step.note?.work ?? []) {
+      const { startMs, endMs, error } = work;
+      const words = workWords(step, work);
+      add({
+        id: `${parent} ${actor} ${startMs} ${words.text}`,
+        parent,
+        type: 'work',
+        actor,
+        ...words,
+        startMs,
+        endMs,
+        error,
+      });
+    }
+    if (step.verb !== 'report')
+      for (const span of spansOfWrite(step, idOf(step), parent, writes.inferenceOf(step))) add(span);
+  }
+  return [...spans.values()];
+}
+
+function spansOfWrite(step: Step, id: string, parent: string | undefined, inferred?: Inference): Span[] {
+  const { atMs, admitMs = 0, server, raft, refusal } = step;
+  const endMs = endOf(step);
+  const error = refusal === undefined ? undefined : `refused: ${refusal}`;
+  const write: Span = {
+    id,
+    parent,
+    type: 'write',
+    actor: actorOf(step),
+    ...writeWords(step),
+    startMs: atMs,
+    endMs,
+    error,
+    inferred,
+    step,
+  };
+  if (refusal !== undefined) return [write];
+  const askedMs = atMs + admitMs;
+  const admission = {
+    actor: server,
+    text: 'takes the request through authorization, admission and validation',
+    file: STEP_FILES.admission,
+  };
+  const commit =
+    raft === undefined
+      ? { text: `commits revision ${step.revision}`, file: STEP_FILES.store }
+      : {
+          text: `commits Raft index ${raft[0]} of term ${raft[1]} as revision ${step.revision}`,
+          file: STEP_FILES.commit,
+        };
+  return [
+    write,
+    { id: `${id} admission`, parent: id, type: 'admission', ...admission, startMs: atMs, endMs: askedMs },
+    { id: `${id} commit`, parent: id, type: 'commit', actor: 'store', ...commit, startMs: askedMs, endMs },
+  ];
+}
+
+function unknownSpan(step: Write, atMs: number): Span {
+  const words = { actor: 'somebody', text: `wrote ${objectWords(step)}`, file: STEP_FILES.unknown };
+  return { id: idOf(step), parent: undefined, type: 'write', ...words, startMs: atMs, endMs: atMs, step };
+}
+
+/** Clocks of other machines may differ, and all count whole milliseconds, so a span is not let begin before its parent. */
+function inOrderOfTime(spans: readonly Span[]): Span[] {
+  const starts = new Map<string | undefined, number>();
+  return spans
+    .map((span) => {
+      const startMs = Math.max(span.startMs, starts.get(span.parent) ?? 0);
+      starts.set(span.id, startMs);
+      return { ...span, startMs, endMs: Math.max(span.endMs, startMs) };
+    })
+    .toSorted((a, b) => a.startMs - b.startMs);
+}
+
+function notesOf(root: Write, members: readonly Write[], writes: Writes): string[] {
+  const notes: string[] = [];
+  const why =
+    'An API server keeps only its newest steps, loses them in a restart, and has none for its own writes or those made in the store';
+  if (root.verb === UNKNOWN)
+    notes.push(
+      `The last change of ${objectWords(root)}, at revision ${root.revision} or before, is in no API server's ring. ${why}.`,
+    );
+  const uids = new Set(members.map(({ uid }) => uid));
+  const unknown = writes.all.filter(
+    ({ verb, uid, revision }) => verb === UNKNOWN && revision > root.revision && uids.has(uid),
+  );
+  if (unknown.length > 0 && root.verb !== UNKNOWN)
+    notes.push(
+      `Some later writes of these objects are missing with what they caused, such as revision ${unknown[0]?.revision}. ${why}.`,
+    );
+  if (members.some(({ verb, raft }) => verb !== UNKNOWN && raft === undefined))
+    notes.push(
+      "Raft indexes are missing: the store is not kubelab's own, was not reached, or no longer has those entries in memory.",
+    );
+  const silent = new Set(
+    members.filter((write) => write !== root && writes.inferenceOf(write) !== undefined).map(actorOf),
+  );
+  if (silent.size > 0)
+    notes.push(
+      `These name no causes: ${[...silent].join(', ')}. The line of each write says how it is attached. ` +
+        'Writes that cannot be attached in such a way are missing.',
+    );
+  return notes;
+}
+
+function idOf({ revision, server, atMs, name }: Step): string {
+  return revision === undefined ? `${server} ${atMs} ${name}` : String(revision);
+}
+
+function endOf({ atMs, admitMs = 0, storeMs = 0 }: Step): number {
+  return atMs + admitMs + storeMs;
+}

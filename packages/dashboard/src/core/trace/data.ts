@@ -1,0 +1,28 @@
+import type { TraceStep } from '@kubelab/api/trace';
+
+export interface Step extends TraceStep {
+  /** The API server that has kept it. */
+  readonly server: string;
+  /** The index and the term of its entry in the store's log. */
+  readonly raft?: readonly [number, number] | undefined;
+}
+
+/** The answer to the dashboard's `GET /traces`: the steps of all API servers. With `?since=<cursor>` it has only newer ones. */
+export interface TraceData {
+  readonly steps: readonly Step[];
+  /** Sentences that say which steps could not be read. */
+  readonly missing: readonly string[];
+  readonly cursor: string;
+}
+
+/** More than the rings of two API servers hold. */
+const STEPS_MAX = 50_000;
+
+/** Adds a later answer to an earlier one. */
+export function joinTraces(older: TraceData, newer: TraceData): TraceData {
+  if (newer.cursor === older.cursor) return { ...newer, steps: older.steps };
+  const byId = new Map(
+    [...older.steps, ...newer.steps].map((step) => [step.revision ?? JSON.stringify(step), step]),
+  );
+  return { ...newer, steps: [...byId.values()].slice(-STEPS_MAX) };
+}

@@ -1,0 +1,118 @@
+/** Lays a trace out as rows, for the terminal and the page. */
+import { plainText } from '../plain-text.ts';
+import type { Span, Trace } from './build.ts';
+
+export interface Row {
+  readonly span: Span;
+  /** The branches to its left, such as `│ ├ `. */
+  readonly branches: string;
+  /** What the line says about the span besides its text. */
+  readonly remark: string;
+}
+
+/** A rollout is a long chain of causes. Below this depth it is continued at the left margin. */
+const DEPTH_MAX = 10;
+const PHASES = ['admission', 'commit', 'watch'];
+const INFERENCES = {
+  owner: 'attached by its owner reference',
+  watch: 'attached to what its writer was sent last',
+  object: 'attached as a write to the same object',
+} as const;
+
+/** Unless `hasPhases`, only the root shows its admission, commit and watches. */
+export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
+  const [root] = spans;
+  if (root === undefined) return [];
+  const shown = spans.filter(({ type, parent }) => hasPhases || parent === root.id || !PHASES.includes(type));
+  const children = Map.groupBy(shown, ({ parent }) => parent);
+  const rows: Row[] = [];
+  const tops = [root];
+  const addBelow = ({ id }: Span, indent: string) => {
+    const own = (children.get(id) ?? []).toSorted((a, b) => rankOf(a) - rankOf(b));
+    for (const span of own) {
+      const isLast = span === own.at(-1);
+      const isCut = indent.length >= 2 * DEPTH_MAX && children.has(span.id);
+      rows.push({
+        span,
+        branches: `${indent}${isLast ? '└ ' : '├ '}`,
+        remark: remarkOf(span, isCut ? 'continued below' : undefined),
+      });
+      if (isCut) tops.push(span);
+      else addBelow(span, `${indent}${isLast ? '  ' : '│ '}`);
+    }
+  };
+  for (const span of tops) {
+    rows.push({ span, branches: '', remark: remarkOf(span, span === root ? undefined : 'continued') });
+    addBelow(span, '');
+  }
+  return rows;
+}
+
+/** A watch may be quicker than the store's answer, but is shown after it. */
+function rankOf({ type }: Span): number {
+  return type === 'admission' || type === 'commit' ? 0 : 1;
+}
+
+function remarkOf({ step, inferred }: Span, more: string | undefined): string {
+  const { revision, raft } = step ?? {};
+  return [
+    revision && `revision ${revision}`,
+    raft && `Raft ${raft[0]}`,
+    inferred && INFERENCES[inferred],
+    more,
+  ]
+    .filter(Boolean)
+    .join(', ');
+}
+
+export function durationWords(ms: number): string {
+  if (ms < 999.5) return `${ms.toFixed(ms < 9.95 ? 1 : 0)} ms`;
+  return ms < 600_000 ? `${(ms / 1000).toFixed(ms < 99_995 ? 2 : 0)} s` : `${Math.round(ms / 60_000)} min`;
+}
+
+/** From the first step to the end of the last. */
+export function extentOf({ spans }: Trace): { readonly startMs: number; readonly lengthMs: number } {
+  const startMs = spans[0]?.startMs ?? 0;
+  return { startMs, lengthMs: spans.reduce((most, { endMs }) => Math.max(most, endMs - startMs), 0) };
+}
+
+export function summaryOf(trace: Trace): string {
+  const count =
+    trace.spans.filter(({ type, step }) => type === 'write' && step?.revision !== undefined).length - 1;
+  const { startMs, lengthMs } = extentOf(trace);
+  const when = trace.isKnown
+    ? ` of ${new Date(startMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`
+    : '';
+  const effects =
+    count === 0
+      ? 'no other write'
+      : `${count} ${count === 1 ? 'write' : 'writes'} within ${durationWords(lengthMs)}`;
+  return `Revision ${trace.revision}${when} has caused ${effects}.`;
+}
+
+/** Names and errors are users' text, which must not move a terminal's cursor or begin a line. */
+export function oneLine(text: string): string {
+  return plainText(text.replace(/\s+/g, ' '));
+}
+
+/** The tree for a terminal. `isWide` adds the phases of every write, and the files. */
+export function renderTrace(trace: Trace, isWide: boolean): string {
+  const { startMs } = extentOf(trace);
+  const lines = rowsOf(trace, isWide).map(({ span, branches, remark }) => {
+    const times = [span.startMs - startMs, span.endMs - span.startMs].map((ms) =>
+      durationWords(ms).padStart(8),
+    );
+    const words = [
+      `${span.actor} ${span.text}`,
+      span.error && `✗ ${span.error}`,
+      remark && `(${remark})`,
+      isWide && `[${span.file}]`,
+    ];
+    return `${times.join(' ')}  ${branches}${oneLine(words.filter(Boolean).join(' '))}`;
+  });
+  const { cause, notes } = trace;
+  const head =
+    cause === undefined ? [] : [oneLine(`Its own cause is revision ${cause.revision}: ${cause.text}.`)];
+  const foot = notes.length === 0 ? [] : ['', ...notes.map(oneLine)];
+  return [summaryOf(trace), ...head, '', '   AFTER     TOOK  STEP', ...lines, ...foot, ''].join('\n');
+}

@@ -1,0 +1,229 @@
+import assert from 'node:assert/strict';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { test } from 'node:test';
+import { buildTrace, type TraceChoice } from './build.ts';
+import { joinTraces, type Step } from './data.ts';
+import { CONTROLLER_FILES, STEP_FILES } from './files.ts';
+import { renderTrace, rowsOf } from './rows.ts';
+import type { TraceSubject } from './writes.ts';
+
+const ROOT = resolve(import.meta.dirname, '../../../../..');
+const MANAGER = 'system:kube-controller-manager';
+
+function subjectOf(object: string) {
+  const [kind = '', name = ''] = object.split('/');
+  return { group: '', resource: `${kind}s`, kind, namespace: 'default', name };
+}
+
+/** A write by kubectl, unless `more` says otherwise. An object's uid is its name. */
+function write(revision: number, verb: string, object: string, more: Partial<Step> = {}): Step {
+  const times = { atMs: 1000 + revision * 10, admitMs: 1, storeMs: 2, raft: [revision + 5, 2] as const };
+  return {
+    ...subjectOf(object),
+    ...times,
+    verb,
+    revision,
+    uid: object,
+    user: 'admin',
+    agent: 'kubectl',
+    server: 'apiserver-1',
+    ...more,
+  };
+}
+
+const by = (name: string, ...revisions: number[]) => ({
+  user: MANAGER,
+  note: { by: name, causes: revisions.map((revision) => ({ revision })) },
+});
+const STATUS = { subresource: 'status' };
+
+function traceOf(
+  steps: readonly Step[],
+  object: string,
+  metadata?: TraceSubject['metadata'],
+  choice?: TraceChoice,
+) {
+  return buildTrace({ steps, missing: [], cursor: '' }, { ...subjectOf(object), metadata }, choice);
+}
+
+/** The revisions of the writes, indented by their depth. */
+function shape(...words: Parameters<typeof traceOf>): string[] {
+  const trace = traceOf(...words);
+  return (trace === undefined ? [] : rowsOf(trace, false))
+    .filter(({ span }) => span.type === 'write')
+    .map(
+      ({ span, branches }) =>
+        `${' '.repeat(branches.length / 2)}${span.id}${span.inferred === undefined ? '' : ` ${span.inferred}`}`,
+    );
+}
+
+test('the tree shows who did what and when, and users’ text stays on its line', () => {
+  const work = [
+    { what: 'image', detail: 'web:1', startMs: 1115, endMs: 1119, error: 'no\nsuch \u001b[2Jimage' },
+  ];
+  const steps = [
+    write(10, 'create', 'pod/web'),
+    write(12, 'update', 'pod/web', {
+      ...STATUS,
+      state: 'Pending',
+      user: 'system:node:node-1',
+      note: { by: 'kubelet', causes: [{ revision: 10, seenMs: 1105 }], work },
+    }),
+    write(13, 'create', 'pod/', {
+      ...by('replicaset', 12),
+      revision: undefined,
+      raft: undefined,
+      storeMs: undefined,
+      refusal: '403 Forbidden',
+    }),
+  ];
+  const trace = traceOf(steps, 'pod/web');
+  assert.ok(trace !== undefined);
+  assert.deepEqual(renderTrace(trace, false).split('\n'), [
+    'Revision 10 of 1970-01-01 00:00:01 UTC has caused 1 write within 31 ms.',
+    '',
+    '   AFTER     TOOK  STEP',
+    '  0.0 ms   3.0 ms  kubectl (admin) creates pod/web (revision 10, Raft 15)',
+    '  0.0 ms   1.0 ms  ├ apiserver-1 takes the request through authorization, admission and validation',
+    '  1.0 ms   2.0 ms  ├ store commits Raft index 15 of term 2 as revision 10',
+    '  3.0 ms   2.0 ms  ├ kubelet on node-1 gets it by its watch',
+    '   15 ms   4.0 ms  ├ kubelet on node-1 gets the image web:1 ✗ no such ␛[2Jimage',
+    '   20 ms   3.0 ms  └ kubelet on node-1 writes the status of pod/web: Pending (revision 12, Raft 17)',
+    '   30 ms   1.0 ms    └ replicaset controller asks to create a pod ✗ refused: 403 Forbidden',
+    '',
+  ]);
+  assert.match(renderTrace(trace, true), /commits Raft index 17 .* \[packages\/etcd-lite\//);
+});
+
+test('TREE-1 writes at the same time stay apart, and a controller’s own write is the last choice for a parent', () => {
+  const steps = [
+    write(10, 'create', 'deployment/web'),
+    write(11, 'create', 'deployment/other', { atMs: 1100 }),
+    write(12, 'create', 'pod/other', by('replicaset', 11)),
+    write(13, 'create', 'pod/web', by('replicaset', 10)),
+    write(14, 'update', 'slice/all', by('endpointslice', 10, 12)),
+    write(15, 'update', 'slice/all', by('endpointslice', 13, 14)),
+  ];
+  assert.deepEqual(shape(steps, 'deployment/web'), ['10', ' 13', '  15', ' 14']);
+  assert.deepEqual(shape(steps, 'deployment/other'), ['11', ' 12', '  14', '   15']);
+  assert.deepEqual(traceOf(steps, 'pod/web')?.cause, {
+    revision: 10,
+    text: 'kubectl (admin) creates deployment/web',
+  });
+});
+
+test('TREE-2 a header that names its own write or a later one makes no circle, and cannot pass for a controller', () => {
+  const steps = [
+    write(10, 'create', 'pod/a', by('job', 10, 11)),
+    write(11, 'create', 'pod/b', { ...by('job', 10), user: 'eve' }),
+  ];
+  assert.deepEqual(shape(steps, 'pod/a'), ['10', ' 11']);
+  assert.equal(traceOf(steps, 'pod/b')?.spans[0]?.actor, 'job (eve)');
+});
+
+test('the last change is no status and no consequence of an earlier one, also for an object that is gone', () => {
+  const steps = [
+    write(10, 'create', 'pod/web'),
+    write(11, 'update', 'pod/web', { ...by('scheduler', 10), subresource: 'binding' }),
+    write(12, 'update', 'pod/web', { ...by('node-lifecycle'), ...STATUS }),
+    write(20, 'update', 'pod/web', { change: 'mark' }),
+    write(21, 'delete', 'pod/web', by('kubelet', 20)),
+  ];
+  assert.deepEqual(shape(steps, 'pod/web'), ['20', ' 21']);
+  assert.deepEqual(shape(steps, 'pod/web', undefined, { untilRevision: 19 }), ['10', ' 11']);
+  assert.deepEqual(shape(steps, 'pod/web', undefined, { revision: 12 }), ['12']);
+  assert.equal(traceOf(steps, 'pod/none'), undefined);
+});
+
+test('a change that no ring has is said to be missing, and no older one is shown in its place', () => {
+  const made = write(10, 'create', 'deployment/web', { generation: 1 });
+  const live = (resourceVersion: string, generation: number) => ({
+    uid: 'deployment/web',
+    resourceVersion,
+    generation,
+  });
+  const status = (generation: number) =>
+    write(22, 'update', 'deployment/web', { ...by('deployment', 20), ...STATUS, previous: 20, generation });
+  const steps = [made, write(21, 'update', 'replicaset/web', by('deployment', 20)), status(2)];
+  assert.deepEqual(shape(steps, 'deployment/web', live('22', 2)), ['20', ' 21', ' 22']);
+  assert.match(
+    traceOf(steps, 'deployment/web')?.notes.join() ?? '',
+    /at revision 20 or before, is in no API server's ring/,
+  );
+  assert.equal(traceOf([], 'deployment/web', live('22', 2))?.isKnown, false);
+  assert.equal(traceOf([made], 'deployment/web', live('30', 2))?.revision, 30);
+  // With the same generation, the unknown write was a status.
+  const known = traceOf([made, status(1)], 'deployment/web', live('22', 1));
+  assert.equal(known?.revision, 10);
+  assert.match(known.notes.join(), /Some later writes of these objects are missing/);
+});
+
+test('an operator’s writes are attached by object, owner or watch and say so, and a person’s writes are not', () => {
+  const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
+  const sent = (revision: number) =>
+    write(revision, 'watch', 'site/one', { ...operator, revision: undefined, sent: revision });
+  const steps = [
+    write(10, 'create', 'site/one'),
+    sent(10),
+    write(11, 'update', 'site/one', { ...operator, change: 'finalizers' }),
+    write(12, 'create', 'deployment/one', { ...operator, owner: 'site/one' }),
+    write(13, 'create', 'replicaset/one', by('deployment', 12)),
+    write(14, 'create', 'configmap/one', operator),
+    write(15, 'update', 'site/one', { ...operator, ...STATUS }),
+    write(16, 'update', 'deployment/one', { owner: 'site/one', subresource: 'scale' }),
+    write(17, 'create', 'site/two', operator),
+    write(18, 'create', 'configmap/mine'),
+  ];
+  assert.deepEqual(shape(steps, 'site/one'), [
+    '10',
+    ' 11 object',
+    ' 12 owner',
+    '  13',
+    ' 14 watch',
+    ' 15 object',
+  ]);
+  const trace = traceOf(steps, 'site/one');
+  assert.equal(
+    trace?.spans.find(({ type }) => type === 'watch')?.actor,
+    'manager (system:serviceaccount:ops:sites)',
+  );
+  assert.match(trace.notes.join(), /These name no causes: manager \(system:serviceaccount:ops:sites\)/);
+});
+
+test('a chain of thousands of writes is continued at the left margin', () => {
+  const chain = Array.from({ length: 5000 }, (_, index) =>
+    write(index + 2, 'create', `job/${index}`, by('cronjob', index + 1)),
+  );
+  const lines = shape([write(1, 'create', 'cronjob/tick'), ...chain], 'cronjob/tick');
+  assert.equal(new Set(lines.map((line) => line.trim())).size, 5001);
+  assert.ok(lines.every((line) => line.length < 20));
+});
+
+test('answers that overlap are joined without duplicates', () => {
+  const [a, b, c] = [
+    write(1, 'create', 'pod/a'),
+    write(2, 'report', 'service/b', { revision: undefined }),
+    write(3, 'create', 'pod/c'),
+  ];
+  const joined = joinTraces(
+    { steps: [a, b], missing: ['gone'], cursor: '1' },
+    { steps: [{ ...b }, c], missing: [], cursor: '2' },
+  );
+  assert.deepEqual(joined, { steps: [a, b, c], missing: [], cursor: '2' });
+});
+
+test('every file that a step names exists, and every controller is named with its own file', () => {
+  for (const file of Object.values(STEP_FILES)) assert.ok(existsSync(join(ROOT, file)), file);
+  const textOf = (file: string) => readFileSync(join(ROOT, file), 'utf8');
+  for (const [name, file] of CONTROLLER_FILES)
+    assert.ok(textOf(file).includes(`'${name}'`), `${name} is not in ${file}`);
+  const named = new Set(CONTROLLER_FILES.values());
+  const controllers = globSync('packages/controller-manager/src/**/*.ts', { cwd: ROOT }).filter(
+    (file) => !/\.test\.ts$|\/testing\//.test(file) && /^ +workers[:,]/m.test(textOf(file)),
+  );
+  assert.deepEqual(
+    controllers.filter((file) => !named.has(file)),
+    [],
+  );
+});

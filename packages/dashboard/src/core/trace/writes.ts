@@ -1,0 +1,185 @@
+/**
+ * Orders the steps of all API servers: which write is the last change of an object, and which writes have caused a step.
+ * Invariants
+ *   TREE-1  a step is attached by the causes that it names, by what its object says, or by the revision that its writer was sent,
+ *           and never by its time
+ *   TREE-2  a cause is older than the write that names it, so no header can make a circle
+ */
+import type { Step } from './data.ts';
+
+export interface TraceSubject {
+  readonly group: string;
+  readonly resource: string;
+  readonly kind: string;
+  readonly namespace?: string | undefined;
+  readonly name: string;
+  /** The object's metadata, if it exists. */
+  readonly metadata?:
+    | {
+        readonly uid?: string | undefined;
+        readonly resourceVersion?: string | undefined;
+        readonly generation?: number | undefined;
+      }
+    | undefined;
+}
+
+export interface Write extends Step {
+  readonly revision: number;
+}
+
+/**
+ * How a write that names no cause is attached: to the last change of the object itself or of its owner, or to the custom resource that its
+ * writer was sent last.
+ */
+export type Inference = 'object' | 'owner' | 'watch';
+
+type Sent = Step & { readonly sent: number };
+
+/** The verb of a write of which only the revision is known, because a later one has replaced it or the object has it now. */
+export const UNKNOWN = 'unknown';
+
+export class Writes {
+  /** Oldest first. */
+  readonly all: readonly Write[];
+  readonly #byRevision = new Map<number, Write>();
+  /** The writes that do not only follow from an earlier write of the same object. */
+  readonly #changes = new Set<Write>();
+  readonly #inferred = new Map<Step, { readonly revision: number; readonly by: Inference }>();
+  /** What the watches of each writer have sent, oldest first. */
+  readonly #sent: ReadonlyMap<string, readonly Sent[]>;
+
+  constructor(steps: readonly Step[], subject: TraceSubject) {
+    const known = steps.filter((step): step is Write => step.revision !== undefined);
+    for (const write of known) this.#byRevision.set(write.revision, write);
+    for (const write of known)
+      this.#addUnknown(write, write.previous, write.uid, isReaction(write) ? write.generation : undefined);
+    const { uid, resourceVersion, generation } = subject.metadata ?? {};
+    this.#addUnknown(subject, Number(resourceVersion), uid, generation);
+    this.all = [...this.#byRevision.values()].toSorted((a, b) => a.revision - b.revision);
+    const sent = steps.filter((step): step is Sent => step.sent !== undefined);
+    this.#sent = Map.groupBy(
+      sent.toSorted((a, b) => a.sent - b.sent),
+      writerOf,
+    );
+    this.#infer();
+  }
+
+  at(revision: number): Write | undefined {
+    return this.#byRevision.get(revision);
+  }
+
+  /** The revisions that have caused a step, the newest first. A controller is also woken by its own writes, which come last. */
+  causesOf(step: Step): number[] {
+    const inferred = this.#inferred.get(step);
+    if (inferred !== undefined) return [inferred.revision];
+    const named = (step.note?.causes ?? []).map(({ revision }) => revision);
+    const isOwn = (revision: number) => {
+      const cause = this.at(revision);
+      return Number(cause?.user === step.user && cause.note?.by === step.note?.by);
+    };
+    const older = named.filter((revision) => revision < (step.revision ?? Infinity)); // TREE-2
+    return older.toSorted((a, b) => isOwn(a) - isOwn(b) || b - a);
+  }
+
+  /** When the step's component got a revision, or when a server sent it to a writer that does not tell. */
+  seenMs(step: Step, revision: number): number | undefined {
+    if (step.note !== undefined) return step.note.causes.find((cause) => cause.revision === revision)?.seenMs;
+    return this.#sent.get(writerOf(step))?.find(({ sent }) => sent === revision)?.atMs;
+  }
+
+  inferenceOf(step: Step): Inference | undefined {
+    return this.#inferred.get(step)?.by;
+  }
+
+  /** The newest write of the object up to a revision that is no status, and does not follow from an earlier write of that object. */
+  lastChange({ group, resource, namespace, name }: TraceSubject, untilRevision: number): Write | undefined {
+    return this.all.findLast(
+      (write) =>
+        write.name === name &&
+        write.namespace === namespace &&
+        write.resource === resource &&
+        write.group === group &&
+        write.revision <= untilRevision &&
+        this.#changes.has(write) &&
+        !this.#followsItself(write),
+    );
+  }
+
+  #followsItself(write: Write): boolean {
+    const newestCause = (step: Step) => this.at(this.causesOf(step)[0] ?? 0);
+    for (let cause = newestCause(write); cause !== undefined; cause = newestCause(cause))
+      if (cause.uid === write.uid) return true;
+    return false;
+  }
+
+  #addUnknown(
+    { group, resource, kind, namespace, name }: TraceSubject,
+    revision = 0,
+    uid?: string,
+    generation?: number,
+  ): void {
+    if (!(revision > 0) || this.#byRevision.has(revision)) return;
+    const object = { group, resource, kind, namespace, name, uid, generation };
+    this.#byRevision.set(revision, { ...object, verb: UNKNOWN, revision, user: '', server: '', atMs: 0 });
+  }
+
+  /** TREE-1: only a write without a note is attached here, and its line says so. */
+  #infer(): void {
+    // Whoever creates dependents of an object or answers to it is its controller. Others who change a dependent act on their own.
+    const controllers = new Set<string>();
+    for (const write of this.all) {
+      if (write.verb === 'create' && write.owner !== undefined)
+        controllers.add(`${writerOf(write)} ${write.owner}`);
+      else if (isReaction(write)) controllers.add(`${writerOf(write)} ${write.uid}`);
+    }
+    const controls = (write: Write, { uid }: Write) => controllers.has(`${writerOf(write)} ${uid}`);
+    const lastChanges = new Map<string | undefined, Write>();
+    const causeOf = (write: Write): readonly [Write | undefined, Inference] => {
+      if (isReaction(write)) return [lastChanges.get(write.uid), 'object'];
+      const owner = write.owner === undefined ? undefined : lastChanges.get(write.owner);
+      if (owner !== undefined && (controls(write, owner) || (isEnd(write) && isEnd(owner))))
+        return [owner, 'owner'];
+      const sent = this.at(
+        this.#sent.get(writerOf(write))?.findLast((step) => step.sent < write.revision)?.sent ?? 0,
+      );
+      // A test that changes the objects which its operator watches is often the same program.
+      return [
+        sent !== undefined && sent.resource !== write.resource && controls(write, sent) ? sent : undefined,
+        'watch',
+      ];
+    };
+    for (const write of this.all) {
+      const [cause, by] = write.note === undefined && write.verb !== UNKNOWN ? causeOf(write) : [];
+      if (cause !== undefined && by !== undefined)
+        this.#inferred.set(write, { revision: cause.revision, by });
+      if (write.verb === UNKNOWN ? !mayBeChange(write, lastChanges.get(write.uid)) : isReaction(write))
+        continue;
+      lastChanges.set(write.uid, write);
+      this.#changes.add(write);
+    }
+  }
+}
+
+function writerOf({ user, agent }: Step): string {
+  return `${user} ${agent}`;
+}
+
+/** Whether it is of the writes with which controllers answer to an object. */
+function isReaction({ subresource, change }: Step): boolean {
+  return (
+    subresource === 'status' ||
+    subresource === 'binding' ||
+    subresource === 'finalize' ||
+    change === 'finalizers'
+  );
+}
+
+function isEnd({ verb, change }: Step): boolean {
+  return verb === 'delete' || change === 'mark';
+}
+
+/** An unknown write that has left the generation as it was is taken for a status. */
+function mayBeChange({ generation }: Write, known: Write | undefined): boolean {
+  if (known === undefined) return true;
+  return generation === undefined ? known.generation === undefined : generation !== known.generation;
+}

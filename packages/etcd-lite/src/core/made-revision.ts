@@ -1,0 +1,35 @@
+import { CompareTarget, type TxnRequest } from '@kubelab/rpc/etcd';
+import { holds } from './compare.ts';
+import { isTombstone, type KeyVersion } from './mvcc/key-version.ts';
+import { keyText } from './mvcc/keys.ts';
+import type { MvccStore } from './mvcc/mvcc-store.ts';
+import type { RangeSource } from './mvcc/range.ts';
+
+/**
+ * Finds the revision from `since` on that a transaction of the log has made, so that the store need not note this for each write. It knows
+ * the transactions of Kubernetes, which first compare the revision of the key that they write. If several entries of the log lead to the
+ * same revision, the first has made it, and the others were refused.
+ */
+export function revisionFinder(store: MvccStore, since: number): (txn: TxnRequest) => number | undefined {
+  const { log, start } = store.changesSince(Math.max(since, store.compactRevision + 1));
+  const byReplaced = Map.groupBy(log.slice(start), ({ history, previous }) => {
+    return `${previous === undefined || isTombstone(previous) ? 0 : previous.modRevision} ${history.text}`;
+  });
+  return ({ compare, success: [first] }) => {
+    const [guard] = compare;
+    if (guard?.target !== CompareTarget.MOD || first === undefined) return undefined;
+    const isWritten = (version: KeyVersion) =>
+      first.requestPut === null
+        ? first.requestDeleteRange !== null && isTombstone(version)
+        : !isTombstone(version) && Buffer.compare(first.requestPut.value, version.value) === 0;
+    const revision = byReplaced
+      .get(`${guard.modRevision} ${keyText(guard.key)}`)
+      ?.find(isWritten)?.modRevision;
+    if (revision === undefined) return undefined;
+    const before: RangeSource = {
+      revision: revision - 1,
+      range: (range) => store.range(range, revision - 1),
+    };
+    return compare.every((each) => holds(before, each)) ? revision : undefined;
+  };
+}

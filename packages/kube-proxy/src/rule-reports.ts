@@ -1,0 +1,69 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isStatus } from '@kubelab/api';
+import { type Cause, TRACE_LIMITS, type TraceNote, TRACES_PATH } from '@kubelab/api/trace';
+import { currentCauses, joinCauses, type KubeClient } from '@kubelab/client';
+import type { Clock, Timer } from '@kubelab/component-base';
+import type { ServicePort } from './core/services.ts';
+
+const GATHER_MS = 500;
+/** Upstream's API server has no such path. */
+const REFUSED_PAUSE_MS = 600_000;
+
+/** Tells the API server which writes have changed the rules of a Service, for `kubelab trace`. A report that fails is dropped. */
+export class RuleReports {
+  readonly #client: Pick<KubeClient, 'raw'>;
+  readonly #clock: Clock;
+  readonly #node: string;
+  /** By `namespace/name` of the Service. */
+  #causes = new Map<string, readonly Cause[]>();
+  #notes: TraceNote[] = [];
+  #timer: Timer | undefined;
+  #pausedUntilMs = 0;
+
+  constructor(client: Pick<KubeClient, 'raw'>, clock: Clock, node: string) {
+    this.#client = client;
+    this.#clock = clock;
+    this.#node = node;
+  }
+
+  /** To be called by the handler of an informer. */
+  changed(service: string): void {
+    const causes = currentCauses();
+    if (causes.length === 0 || this.#clock.monotonic() < this.#pausedUntilMs) return;
+    if (this.#causes.size < TRACE_LIMITS.notes)
+      this.#causes.set(service, joinCauses(this.#causes.get(service), causes));
+  }
+
+  /** To be called when rules are compiled. Returns the function to call when they are in place. */
+  begin(mode: string): (before: readonly ServicePort[], after: readonly ServicePort[]) => void {
+    const startMs = this.#clock.now();
+    const changes = this.#causes;
+    this.#causes = new Map();
+    return (before, after) => {
+      for (const [service, causes] of changes) {
+        const prefix = `${service}:`;
+        const [old, ports] = [before, after].map((all) => all.filter(({ id }) => id.startsWith(prefix)));
+        if (isDeepStrictEqual(old, ports) || this.#notes.length === TRACE_LIMITS.notes) continue;
+        const count = new Set(ports?.flatMap(({ everywhere }) => everywhere.map(({ address }) => address)))
+          .size;
+        const detail = `${mode}, ${count} ${count === 1 ? 'endpoint' : 'endpoints'}`;
+        const [namespace = '', name = ''] = service.split('/');
+        const work = [{ what: 'rules', detail, startMs, endMs: this.#clock.now() }];
+        this.#notes.push({ by: 'kube-proxy', node: this.#node, service: { namespace, name }, causes, work });
+        this.#timer ??= this.#clock.setTimer(GATHER_MS, () => void this.#send());
+      }
+    };
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  async #send(): Promise<void> {
+    this.#timer = undefined;
+    await this.#client.raw('create', TRACES_PATH, this.#notes.splice(0)).catch((error: unknown) => {
+      if (isStatus(error, 'NotFound', 'Forbidden'))
+        this.#pausedUntilMs = this.#clock.monotonic() + REFUSED_PAUSE_MS;
+    });
+  }
+}
