@@ -25,6 +25,8 @@ const REQUIRED = [
   'unshare',
 ];
 const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr'];
+/** The terminal and the scripts of lessons use these. Busybox brings an editor. */
+const FOR_LESSONS = ['bash', 'curl', 'jq', 'kubectl', 'script', 'setpriv', 'timeout'];
 const LINKS: Readonly<Record<string, string>> = {
   iptables: 'xtables-nft-multi',
   'iptables-restore': 'xtables-nft-multi',
@@ -51,7 +53,7 @@ export async function copyMachineFiles(folder: string): Promise<void> {
   }
   await symlink('/run', join(folder, 'var/run'));
   const programs = new Map<string, string>([['node', process.execPath]]);
-  for (const name of [...REQUIRED, ...OPTIONAL]) {
+  for (const name of [...REQUIRED, ...OPTIONAL, ...FOR_LESSONS]) {
     const path = await findProgram(name);
     if (path !== undefined) programs.set(name, path);
     else if (REQUIRED.includes(name)) throw new Error(`${name} is not installed`);
@@ -71,6 +73,9 @@ export async function copyMachineFiles(folder: string): Promise<void> {
     if (applet !== 'busybox' && !programs.has(applet) && !(applet in LINKS))
       await symlink('busybox', join(folder, 'bin', applet));
   }
+  if (programs.has('bash')) await symlink('/usr/local/bin/bash', join(folder, 'bin/bash'));
+  await mkdir(join(folder, 'usr/bin'), { recursive: true });
+  await symlink('/bin/env', join(folder, 'usr/bin/env'));
   await writeFile(join(folder, 'etc/passwd'), 'root:x:0:0:root:/root:/bin/sh\n');
   await writeFile(join(folder, 'etc/group'), 'root:x:0:\ndocker:x:999:\n');
   await writeFile(join(folder, 'etc/os-release'), 'ID=kubelab\nNAME=kubelab\nPRETTY_NAME="kubelab node"\n');

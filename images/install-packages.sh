@@ -9,5 +9,5 @@ apt-get install -y --no-install-recommends \
   docker.io docker-cli containerd xz-utils \
   ca-certificates \
   nftables iptables iproute2 conntrack ipvsadm procps \
-  kubectl busybox-static curl
+  kubectl busybox-static curl jq vim-tiny bsdutils
 rm -rf /var/lib/apt/lists/*

@@ -20,7 +20,7 @@ fi
 
 # Real things to test with. Without root or apt the tests that need them say so and count as skipped.
 need=
-for tool in dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 etcd:etcd-server etcdctl:etcd-client busybox:busybox-static docker-compose:docker-compose chromium:chromium mmdebstrap:mmdebstrap; do
+for tool in dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 etcd:etcd-server etcdctl:etcd-client busybox:busybox-static jq:jq curl:curl docker-compose:docker-compose chromium:chromium mmdebstrap:mmdebstrap; do
   PATH="$PATH:/usr/sbin:/sbin" command -v "${tool%%:*}" >/dev/null 2>&1 || need="$need ${tool#*:}"
 done
 # Client programs, and what only the thorough tests drive.

@@ -39,6 +39,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   sim: 5,
   envtest: 5,
   lab: 5,
+  learn: 6,
   node: 6,
   supervisor: 7,
   images: 8,

@@ -15,6 +15,7 @@ import { TestUser, userUnavailable } from './support/user.ts';
 /** Every command as people run it: at a terminal, by a user who is not root, in folders with spaces, on a small lab of containers. */
 const LAB = ownName('terminal');
 const JOINED = ownName('joined');
+const LESSONS = ownName('lessons');
 const busybox = findBusybox();
 const skip =
   (busybox === undefined && 'no static busybox is installed') ||
@@ -149,6 +150,14 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
     await typed('lab down', /removed/);
     assert.ok(!existsSync(labFolder()));
   },
+  async learn() {
+    const learn = `./kubelab learn --name ${LESSONS}`;
+    await typed(`${learn} labels --driver docker`, /in your browser/);
+    const tools =
+      'k get nodes -o json | jq -r ".items[].metadata.name"; kubelab status | grep -c etcd-; ssh node01 hostname';
+    await typed(`${learn} shell`, /controlplane\nnode01\n3\nnode01\n/, `{ ${tools}; } </dev/null; exit\n`);
+    await typed(`./kubelab down --name ${LESSONS}`, /removed/);
+  },
   async restore() {
     await typed('lab restore "my lab.tar.gz"', /is ready/);
     assert.ok(existsSync(join(labFolder(), 'images/registry/repositories/pushed/1')));
@@ -172,7 +181,9 @@ suite('commands at the terminal of a user who is not root', { skip, timeout: 900
     await user.create();
   });
   after(async () => {
-    await user.type(`./kubelab down --name ${JOINED}; ./kubelab down --name ${LAB}`);
+    await user.type(
+      `./kubelab down --name ${JOINED}; ./kubelab down --name ${LESSONS}; ./kubelab down --name ${LAB}`,
+    );
     await user.remove();
     await stopEngine();
   });

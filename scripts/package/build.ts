@@ -1,7 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
+import { copyFile, cp } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { elementsOf } from '../../packages/learn/src/core/markdown.ts';
+import { lessonFolders, readLesson } from '../../packages/learn/src/lesson.ts';
+import { PACKED_SOURCES, readPageText } from '../../packages/learn/src/page-text.ts';
 import { bundle } from './bundle.ts';
 
 /**
@@ -14,5 +17,13 @@ const ROOT = resolve(import.meta.dirname, '../..');
 await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.', withPackages: false });
 // The file only contains types, so it can be used as a declaration file without changes.
 await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.ts'));
+// The page shows the sources that lessons link to.
+for (const lesson of lessonFolders().map(readLesson)) {
+  const texts = lesson.pages
+    .map((each) => readPageText(lesson, each))
+    .flatMap(({ whole, hint }) => [...whole, ...hint]);
+  for (const { source } of elementsOf(texts, ({ tag }) => tag === 'a'))
+    if (source !== undefined) await cp(join(ROOT, source.path), join(ROOT, PACKED_SOURCES, source.path));
+}
 const page = join(ROOT, 'packages/dashboard/page/build.ts');
 if (existsSync(page)) execFileSync(process.execPath, [page], { stdio: ['ignore', 'ignore', 'inherit'] });

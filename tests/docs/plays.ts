@@ -28,6 +28,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/^(\w+=\S+ )?docker compose /, 'tests/compose.e2e.test.ts'],
   [/^(curl .*loadBalancer|\.\/kubelab open svc)/, 'tests/network.e2e.test.ts'],
   [/kubelab envtest|TEST_ASSET_/, 'tests/envtest.e2e.test.ts'],
+  [/^\.\/kubelab (learn|down --name learn)\b/, 'tests/learn.e2e.test.ts'],
   [/^helm /, 'tests/charts.long.test.ts'],
   [/^\.\/kubelab up --listen/, 'tests/other-machine.long.test.ts'],
   [/^\.\/kubelab up .*--store /, 'tests/upstream.long.test.ts'],

@@ -2,5 +2,7 @@ import { KUBELAB } from '@kubelab/lab/main-file';
 
 /** Writes commands in a message as they work here: `./kubelab up` in a checkout, `npx kubelab up` where npx runs the command. */
 export function asCalled(message: string): string {
+  // The tutor of a lesson sets this for the commands that are typed within the lab.
+  if (process.env.KUBELAB_WITHIN_LESSON !== undefined) return message;
   return message.replaceAll(/"kubelab (?=[a-z])/g, `"${KUBELAB} `);
 }

@@ -28,6 +28,10 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     summary: 'start a small application to look at and to break',
     load: async () => (await import('./demo.ts')).demo,
   },
+  learn: {
+    summary: 'list the lessons, or play one in a lab of its own',
+    load: async () => (await import('./learn.ts')).learn,
+  },
   kubectl: {
     summary: 'run kubectl against the lab, even if none is installed',
     load: async () => (await import('./kubectl.ts')).kubectl,

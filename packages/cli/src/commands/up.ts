@@ -13,7 +13,7 @@ import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { asCalled } from '../as-called.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { bringUp } from '../up/bring-up.ts';
-import { chooseDriver, requireDriver } from '../up/choose-driver.ts';
+import { usableDriver } from '../up/choose-driver.ts';
 import { chooseParts, partFlags } from '../up/choose-parts.ts';
 import { chooseRuntime } from '../up/choose-runtime.ts';
 import { proxyChoice, proxyFlags, requireProxyMode } from '../up/proxy-mode.ts';
@@ -122,7 +122,7 @@ export const up = defineCommand({
     if (state?.plan.joined !== undefined)
       throw new UsageError(`${name} is a node of lab "${state.plan.joined.lab}"`, 'another --name');
     for (const notice of config.notices) tell(`${flags.config}: ${notice}`);
-    const driver = state?.plan.driver ?? (await usableDriver(wanted.driver, flags.yes));
+    const driver = state?.plan.driver ?? (await usableDriver(wanted.driver, { mayInstall: flags.yes, tell }));
     requireHosts(driver, wanted, state?.plan);
     await requireProxyMode({ ...proxy, driver }, { mayInstall: flags.yes, tell });
     const parts = await chooseParts(flags, config, { ...wanted, driver }, state?.plan);
@@ -203,12 +203,6 @@ async function renewListener({ folder, plan, driver, ...lab }: OpenLab, before: 
 
 function portOf(plan: LabPlan): string | undefined {
   return apiAddress(plan).split(':').at(-1);
-}
-
-async function usableDriver(wanted: DriverName | undefined, mayInstall: boolean): Promise<DriverName> {
-  if (wanted === undefined) return chooseDriver({ mayInstall, tell });
-  await requireDriver(wanted, { mayInstall, tell });
-  return wanted;
 }
 
 const HISTORY_MIN_MS = 60_000;

@@ -1,5 +1,5 @@
 /** Makes a lab's nodes those of a save. Each function returns the lab with its new plan. */
-import { type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { type LabPlan, LESSON_NODES, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
 import { planMember } from '@kubelab/lab/core/planning';
 import { requestOf } from '@kubelab/lab/core/relocate-plan';
 import { sharedProcessOf } from '@kubelab/lab/core/shared-processes';
@@ -36,9 +36,9 @@ export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLa
   };
   const next = await claimPlan(folder, plan, request, (allocate) => {
     const added = removedNodes(lab, save).map((name): MemberPlan => {
-      const index = Number(name.slice('node-'.length));
+      const index = LESSON_NODES.findIndex((each) => each === name) + 1 || Number(name.slice('node-'.length));
       const member = planMember(plan, 'node', index, allocate);
-      return { ...member, process: sharedProcessOf(request, 'node', index), node: save.nodes[name] };
+      return { ...member, name, process: sharedProcessOf(request, 'node', index), node: save.nodes[name] };
     });
     return { ...plan, members: [...plan.members, ...added] };
   });

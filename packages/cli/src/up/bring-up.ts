@@ -29,6 +29,8 @@ import { dnsReady, nodesReady, READY_MS, rolesReady, storeReady, type Waiter } f
 
 export interface BringUpOptions {
   readonly quiet: boolean;
+  /** True if the start is part of another command, which says itself what comes next. */
+  readonly isPart?: boolean;
   /** How long each part of the lab may take to be ready. */
   readonly waitMs?: number | undefined;
 }
@@ -131,6 +133,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     throw error;
   });
   await flushLab(open);
+  if (options.isPart === true) return 0;
   if (!options.quiet)
     process.stdout.write(nextSteps(open, performance.now() - startMs, await pageAddress(open)));
   if (!options.quiet) process.stdout.write(await hollowNotice(open.plan));

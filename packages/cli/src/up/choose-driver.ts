@@ -44,6 +44,13 @@ export async function chooseDriver(choice: Choice): Promise<DriverName> {
   return 'hollow';
 }
 
+/** The requested driver if it works here, or the first that does if none was requested. */
+export async function usableDriver(wanted: DriverName | undefined, choice: Choice): Promise<DriverName> {
+  if (wanted === undefined) return chooseDriver(choice);
+  await requireDriver(wanted, choice);
+  return wanted;
+}
+
 /** Checks that a requested driver works on this machine before anything of the lab is saved. Otherwise throws an error with the reason. */
 export async function requireDriver(driver: DriverName, choice: Choice): Promise<void> {
   if (driver === 'docker') {

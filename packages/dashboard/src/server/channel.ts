@@ -10,8 +10,10 @@ import {
   type StreamEvent,
   STREAMS_MAX,
 } from '../core/channel-words.ts';
+import { LESSON_PATH } from '../core/lesson.ts';
 import type { Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
+import type { TutorLink } from './tutor-link.ts';
 
 /** If more than this waits for a slow page, the stream from the API is paused until the page has caught up. */
 const BUFFERED_BYTES_MAX = 4 * 1024 * 1024;
@@ -25,7 +27,7 @@ interface OpenStream {
 }
 
 /** Serves one page's WebSocket: its watches, followed logs and terminals, each with the visitor's own permissions. */
-export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor): void {
+export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tutor: TutorLink): void {
   const streams = new Map<number, OpenStream>();
   const tell = (id: number, kind: StreamEvent, text?: string) => {
     if (socket.readyState === socket.OPEN) socket.send(encodeEvent(id, kind, text));
@@ -65,11 +67,32 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor): voi
           tell(id, 'end', `a page may have ${STREAMS_MAX} streams at most`);
           return;
         }
+        if (message.path.startsWith(LESSON_PATH)) {
+          lesson(id, message.path);
+          return;
+        }
         streams.set(
           id,
           message.op === 'read' ? read(id, message.path, message.accept) : exec(id, message.path),
         );
     }
+  }
+
+  /** DASH-5: only the administrator reaches a lesson, because its terminal is root on a node. */
+  function lesson(id: number, path: string): void {
+    if (visitor.token !== undefined) {
+      tell(id, 'end', 'Only the administrator of the lab can play a lesson.');
+      return;
+    }
+    const isBehind = () => socket.bufferedAmount > BUFFERED_BYTES_MAX;
+    streams.set(
+      id,
+      tutor.open(path, {
+        onData: (text) => tell(id, 'data', text),
+        onEnd: (why) => finish(id, why),
+        isBehind,
+      }),
+    );
   }
 
   /** A GET request with an endless response: a watch or a followed log. */

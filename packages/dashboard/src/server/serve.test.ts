@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
+import { once } from 'node:events';
 import { after, before, suite, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
+import { WebSocket } from 'ws';
+import { TUTOR_KEY_HEADER, TUTOR_PATH } from '../core/lesson.ts';
 import { makeKey, visitSecret } from '../core/visitor.ts';
 import type { Api, ApiRequest } from './api.ts';
 import type { Control } from './control.ts';
@@ -167,6 +170,38 @@ suite('the dashboard server', () => {
       if (log.status === 401) assert.match(await log.text(), /"reason":"Unauthorized"/);
       if (entries !== undefined) assert.deepEqual(await log.json(), { term: 2, entries }, token);
     }
+  });
+
+  test("DASH-5 a lesson's terminal is the administrator's alone, and its tutor needs a key", async (t) => {
+    const connect = async (path: string, headers: Record<string, string>) => {
+      const socket = new WebSocket(`${base}${path}`, { headers });
+      t.after(() => socket.terminate());
+      await once(socket, 'open');
+      return socket;
+    };
+    const openTerminal = async (cookie: string) => {
+      const page = await connect('/channel', { cookie, origin: base });
+      page.send(JSON.stringify({ id: 7, op: 'exec', path: '/lesson/terminal' }));
+      return String(await once(page, 'message').then(([data]) => data as Buffer));
+    };
+    const cookie = await enter();
+    await assert.rejects(connect(TUTOR_PATH, { cookie, origin: base }), /401/);
+    assert.match(await openTerminal(cookie), /^7 end No lesson/);
+
+    const tutor = await connect(TUTOR_PATH, { [TUTOR_KEY_HEADER]: makeKey(secret, Date.now()) });
+    tutor.on('message', (data: Buffer) =>
+      tutor.send(JSON.stringify({ ...JSON.parse(String(data)), kind: 'data', text: '$' })),
+    );
+    assert.equal(await openTerminal(cookie), '7 data $');
+    const login = await fetch(`${base}/session`, {
+      method: 'POST',
+      headers: { cookie },
+      body: '{"token":"admin"}',
+    });
+    assert.match(
+      await openTerminal(login.headers.get('set-cookie')?.split(';')[0] ?? ''),
+      /^7 end Only the administrator/,
+    );
   });
 
   test('the page is plain about being built', async () => {

@@ -4,6 +4,7 @@ import { json } from 'node:stream/consumers';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { type DemoOffer, demoUrl } from '../core/demo.ts';
+import { TUTOR_KEY_HEADER, TUTOR_PATH } from '../core/lesson.ts';
 import { refusal } from '../core/same-site.ts';
 import {
   checkKey,
@@ -19,6 +20,7 @@ import { controlAccess } from './control-access.ts';
 import { demoObjects } from './demo-manifests.ts';
 import { answer, API_PREFIX, forwardToApi, readBody } from './forward-to-api.ts';
 import type { Site } from './site.ts';
+import { TutorLink } from './tutor-link.ts';
 
 export interface ServeDeps {
   readonly lab: string;
@@ -39,6 +41,7 @@ const PAGE_MESSAGE_BYTES_MAX = 1024 * 1024;
 /** The dashboard's HTTP server. It keeps no state between requests, because the cookie contains the visitor's identity. */
 export function createDashboardServer(deps: ServeDeps): Server {
   const { secret, api, control, site, clock, log } = deps;
+  const tutor = new TutorLink();
   // A browser sends the cookies of everything that has ever run on localhost.
   const server = http.createServer(
     { ...IDLE_CONNECTION, maxHeaderSize: HEADER_BYTES_MAX },
@@ -202,6 +205,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
   }
 
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    if (request.url === TUTOR_PATH) return admitTutor(request, socket, head);
     const visitor = visitorOf(request);
     // Browsers always send an Origin with a WebSocket request.
     const isForeign = request.headers.origin === undefined || refusal(requestOrigin(request)) !== undefined;
@@ -213,7 +217,19 @@ export function createDashboardServer(deps: ServeDeps): Server {
     }
     const [{ WebSocketServer }, { serveChannel }] = await Promise.all([import('ws'), import('./channel.ts')]);
     const accepting = new WebSocketServer({ noServer: true, maxPayload: PAGE_MESSAGE_BYTES_MAX });
-    accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor));
+    accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor, tutor));
+  }
+
+  /** The tutor shows a key in a header, which no page can set for a WebSocket. */
+  async function admitTutor(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    if (checkKey(secret, String(request.headers[TUTOR_KEY_HEADER]), clock.now()) !== 'valid') {
+      socket.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\n\r\n');
+      return;
+    }
+    const { WebSocketServer } = await import('ws');
+    new WebSocketServer({ noServer: true }).handleUpgrade(request, socket, head, (open) =>
+      tutor.accept(open),
+    );
   }
 
   function visitorOf(request: IncomingMessage): Visitor | undefined {

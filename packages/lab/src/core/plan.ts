@@ -160,6 +160,9 @@ export interface JoinedLab extends JoinInfo {
   readonly link?: { readonly vni: number; readonly remote: string } | undefined;
 }
 
+/** The names of the nodes in a lab for lessons, which are those that Killercoda's scenarios expect. */
+export const LESSON_NODES = ['controlplane', 'node01'] as const;
+
 /** The greatest number of nodes: the members share one /24, and each node has a /24 for its pods. */
 export const NODES_MAX = 100;
 /** Hollow nodes need no addresses, and share processes. */

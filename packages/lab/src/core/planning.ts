@@ -168,7 +168,7 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
               request.kubeletExtraArgs,
             );
       const placed = fixesPodCidrs ? { ...member, hasFixedPodCidr: true } : member;
-      return node === undefined ? placed : { ...placed, node };
+      return node === undefined ? placed : { ...placed, name: node.name ?? placed.name, node };
     });
   });
   return {

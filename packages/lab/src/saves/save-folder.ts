@@ -196,6 +196,6 @@ function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is
     isTable(save.volumes) &&
     isTable(save.nodes) &&
     Object.keys(save.nodes).length > 0 &&
-    Object.keys(save.nodes).every((name) => /^node-[1-9]\d{0,3}$/.test(name))
+    Object.keys(save.nodes).every((name) => /^(node-[1-9]\d{0,3}|controlplane|node01)$/.test(name))
   );
 }

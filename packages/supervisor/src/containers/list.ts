@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { MEMBER_KINDS, type MemberKind } from '@kubelab/lab/core/plan';
+import { LESSON_NODES, MEMBER_KINDS, type MemberKind } from '@kubelab/lab/core/plan';
 import { docker } from '@kubelab/lab/drivers/docker/engine';
 import { COMPOSE_LABELS, LABELS } from '@kubelab/lab/drivers/docker/objects';
 import { commandsIn } from '@kubelab/lab/drivers/docker/shared-container';
@@ -41,6 +41,7 @@ export function shownMember({ member }: Container): ShownMember {
 }
 
 export function kindOf(member: string): MemberKind | undefined {
+  if (LESSON_NODES.some((name) => name === member)) return 'node';
   return MEMBER_KINDS.find((kind) => member.startsWith(`${kind}-`));
 }
 

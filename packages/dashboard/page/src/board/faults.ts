@@ -71,7 +71,7 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
   useEffect(() => {
     watchClosely(isRunning);
     if (!isRunning) return undefined;
-    const kind = watch.member.replace(/-\d+$/, '');
+    const kind = before.current.get(watch.member)?.kind ?? '';
     const lease = kind === 'node' ? liveList(nodeLeasePath(watch.member)) : undefined;
     const end = lease?.subscribe(() => undefined);
     const timer = setInterval(() => {

@@ -34,9 +34,9 @@ export function Terminal({ pod }: { pod: AnyObject }) {
     if (element === null || !isOpen) return undefined;
     let close = () => {};
     let isOver = false;
-    void openTerminal(element, execPath(namespace, name, container), setEnd).then((stop) => {
-      close = stop;
-      if (isOver) stop();
+    void openTerminal(element, execPath(namespace, name, container), setEnd).then((opened) => {
+      close = opened.close;
+      if (isOver) close();
     });
     return () => {
       isOver = true;
@@ -88,12 +88,17 @@ function execPath(namespace: string, name: string, container: string): string {
   return `/api/v1/namespaces/${namespace}/pods/${name}/exec?${query}`;
 }
 
+export interface OpenTerminal {
+  readonly type: (text: string) => void;
+  readonly close: () => void;
+}
+
 /** The terminal's code is loaded when the first terminal is opened. */
-async function openTerminal(
+export async function openTerminal(
   box: HTMLElement,
   path: string,
   onEnd: (why: string) => void,
-): Promise<() => void> {
+): Promise<OpenTerminal> {
   const [{ Terminal: Xterm }, { FitAddon }] = await Promise.all([
     import('@xterm/xterm'),
     import('@xterm/addon-fit'),
@@ -116,10 +121,16 @@ async function openTerminal(
   fit.fit();
   stream.size(terminal.cols, terminal.rows);
   terminal.focus();
-  return () => {
-    observer.disconnect();
-    stream.end();
-    terminal.dispose();
+  return {
+    type(text) {
+      terminal.input(text);
+      terminal.focus();
+    },
+    close() {
+      observer.disconnect();
+      stream.end();
+      terminal.dispose();
+    },
   };
 }
 

@@ -5,6 +5,7 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { BoardPage } from '../board/board-page.tsx';
 import icon from '../icon.svg';
+import { Lessons } from '../lesson/lessons.tsx';
 import { ObjectsPage } from '../objects/objects-page.tsx';
 import { Contents, RECORDING_TABS, RecordingPage } from '../recording/recording-page.tsx';
 import { RecordedTimeBar } from '../recording/recorded-time-bar.tsx';
@@ -88,6 +89,7 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
           )}
         </div>
       </header>
+      {!session.hasToken && <Lessons />}
       <main class="main">
         <Notices />
         <ServerNotice />

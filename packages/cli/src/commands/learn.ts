@@ -1,0 +1,248 @@
+import { errorMessage, UsageError } from '@kubelab/component-base';
+import { KUBELAB } from '@kubelab/lab/main-file';
+import type { OpenLab } from '@kubelab/lab/open';
+import { runHere } from '@kubelab/lab/run';
+import { REPORTS } from '@kubelab/learn/core/progress';
+import { foldersNamed, type Lesson, lessonFolders, readLesson } from '@kubelab/learn/lesson';
+import { KIT } from '@kubelab/learn/machine';
+import { begin, check, currentOf, help, next, requireCurrent, requireIdle } from '@kubelab/learn/player';
+import { readPlace, readProgress, writePlace } from '@kubelab/learn/records';
+import { firstMachine, type Host } from '@kubelab/learn/stage';
+import { verifyLesson } from '@kubelab/learn/verify';
+import { courseRows, currentView, reportOf } from '@kubelab/learn/view';
+import { pageAddress } from '../cluster/page-address.ts';
+import { shellQuote } from '../core/shell-quote.ts';
+import { findLessonLab, hostOf, type LabWish, runningLab, THIS_COMMAND } from '../learn/lesson-lab.ts';
+import {
+  DEFAULT_LAB,
+  forTerminal,
+  isWithinLesson,
+  learnCommand,
+  print,
+  showCourse,
+  showPage,
+} from '../learn/show.ts';
+import { defineCommand } from './command.ts';
+
+interface Turn {
+  readonly lab: OpenLab;
+  readonly host: Host;
+  readonly skips: boolean;
+  readonly rest: readonly string[];
+}
+
+export const learn = defineCommand({
+  usage:
+    'learn [<lesson> | <folder> | check | hint | solution | next | again | shell] | --report | --verify <folder>...',
+  summary:
+    'Lists the lessons, or begins one in a lab of its own. "check", "hint", "solution", "next" and "again" follow (docs/lessons.md).',
+  flags: {
+    name: {
+      type: 'string',
+      default: DEFAULT_LAB,
+      description: 'the name of the lab in which lessons are played',
+    },
+    driver: {
+      type: 'string',
+      description: 'the driver of that lab, if it is new; default: the first that works here',
+    },
+    skip: { type: 'boolean', default: false, description: 'with next: go on although the step is not done' },
+    report: {
+      type: 'boolean',
+      default: false,
+      description: 'print passed steps, hints used and times, of the course or of the named lessons',
+    },
+    format: { type: 'string', default: 'table', description: 'with --report: table, json or junit' },
+    verify: {
+      type: 'boolean',
+      default: false,
+      description: 'show that each check of the named lessons is red before its solution and green after it',
+    },
+    wait: {
+      type: 'duration',
+      default: 120_000,
+      description: 'with --verify: how long a check may take to turn green',
+    },
+    yes: { type: 'boolean', default: false, description: 'install missing programs without asking (-y)' },
+    tutor: {
+      type: 'boolean',
+      default: false,
+      isHidden: true,
+      description: "be the process that serves the lab's page and terminal",
+    },
+  },
+  words: [0, Infinity],
+  async run({ flags, words, rest }) {
+    if (flags.report && flags.verify) throw new UsageError('either --report or --verify');
+    if (flags.report) return report(words, flags.format);
+    if (flags.verify) return verify(words, flags, flags.wait);
+    if (flags.tutor) return beTutor(flags);
+    const [word, surplus] = words;
+    if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
+    if (word === undefined) return list(lessonFolders(), flags);
+    const verb = VERBS.get(word);
+    if (verb === undefined) return open(foldersNamed(word), flags);
+    const known = await findLessonLab(flags);
+    if (known === undefined || readPlace(known.folder) === undefined)
+      throw new UsageError('no lesson has been begun', '"kubelab learn" lists the lessons');
+    return verb({ ...(await resume(flags)), skips: flags.skip, rest });
+  },
+});
+
+const VERBS = new Map<string, (turn: Turn) => Promise<number> | number>([
+  ['check', askCheck],
+  ['hint', ({ lab }) => showHelp(lab, 'hint')],
+  ['solution', ({ lab }) => showHelp(lab, 'solution')],
+  ['next', goOn],
+  ['again', ({ lab, host }) => play(lab, readLesson(readPlace(lab.folder)?.folder ?? ''), host)],
+  ['shell', openShell],
+]);
+
+async function list(folders: readonly string[], wish: LabWish): Promise<number> {
+  const lab = await findLessonLab(wish);
+  const place = lab && readPlace(lab.folder);
+  const rows = courseRows(folders);
+  const index = folders.indexOf(place?.folder ?? '');
+  const isOver = place?.pageIndex === (rows[index]?.stepCount ?? 0) + 1;
+  showCourse(rows, wish.name, isOver ? undefined : rows[index]?.name);
+  return 0;
+}
+
+async function resume(wish: LabWish): Promise<Pick<Turn, 'lab' | 'host'>> {
+  const lab = await runningLab(wish);
+  const host = hostOf(lab, wish);
+  host.startTutor();
+  return { lab, host };
+}
+
+/** Naming the lesson that is under way shows its page again, and loses no work. */
+async function open(folders: readonly string[], wish: LabWish): Promise<number> {
+  if (folders.length > 1) return list(folders, wish);
+  const lesson = readLesson(folders[0] ?? '');
+  const { lab, host } = await resume(wish);
+  const current = readPlace(lab.folder)?.folder === lesson.folder ? currentOf(lab) : undefined;
+  if (current?.state !== 'ready' || current.page.kind === 'finish') return play(lab, lesson, host);
+  return showCurrent(lab, true);
+}
+
+async function play(lab: OpenLab, lesson: Lesson, host: Host): Promise<number> {
+  host.tell(`Preparing "${lesson.title}" …\n`);
+  await begin(lab, lesson, host);
+  return showCurrent(lab, true);
+}
+
+async function showCurrent(lab: OpenLab, saysWhere: boolean): Promise<number> {
+  const { name, driver } = lab.plan;
+  const isHollow = driver === 'hollow';
+  const view = currentView(requireCurrent(lab), isHollow);
+  const terminal = isHollow
+    ? ([
+        `export KUBECONFIG=${shellQuote(lab.folder.kubeconfig)}`,
+        `for your own terminal; "${KUBELAB}" needs --name ${name}`,
+      ] as const)
+    : ([learnCommand(name, 'shell'), 'opens a terminal within the lab'] as const);
+  const isShown = saysWhere && !isWithinLesson();
+  showPage(view, name, isShown ? [terminal] : []);
+  if (isShown) print(`\nThe lesson beside the live cluster, in your browser:\n  ${await pageAddress(lab)}`);
+  return 0;
+}
+
+async function askCheck({ lab }: Turn): Promise<number> {
+  const verdict = await check(lab);
+  const onward = `"${learnCommand(lab.plan.name, 'next')}" goes on.`;
+  if (verdict !== undefined)
+    print(verdict.isDone ? `Done: ${verdict.found}\n${onward}` : `Not yet: ${verdict.found}`);
+  else if (requireCurrent(lab).page.verify === undefined) print(`This page has no check. ${onward}`);
+  else
+    throw new Error(
+      `the nodes of this lab are hollow, and a lesson's scripts never run on your machine. ${onward}`,
+    );
+  return verdict?.isDone === false ? 1 : 0;
+}
+
+function showHelp(lab: OpenLab, kind: 'hint' | 'solution'): number {
+  print(forTerminal(help(lab, kind)) || `This page has no ${kind}.`);
+  return 0;
+}
+
+async function goOn({ lab, host, skips }: Turn): Promise<number> {
+  const obstacle = await next(lab, host, { skips });
+  if (obstacle === undefined) return showCurrent(lab, false);
+  if (obstacle === 'end')
+    print(
+      'That was the last lesson.',
+      `"${learnCommand(lab.plan.name, '--report')}" shows what you have done.`,
+    );
+  else
+    print(
+      `Not yet: ${obstacle.found}\n"${learnCommand(lab.plan.name, 'next --skip')}" goes on all the same.`,
+    );
+  return obstacle === 'end' ? 0 : 1;
+}
+
+async function openShell({ lab, rest }: Turn): Promise<number> {
+  const machine = firstMachine(lab);
+  if (machine === undefined)
+    throw new Error(
+      `the nodes of this lab are hollow: use your own terminal, with KUBECONFIG=${lab.folder.kubeconfig}`,
+    );
+  const words =
+    rest.length > 0 ? ['env', 'KUBELAB_LESSON=1', ...rest] : ['bash', '--rcfile', `${KIT}/bashrc.sh`];
+  return runHere(await machine.kitCommand('enter.sh', words, { isHere: true }));
+}
+
+function report(words: readonly string[], format: string): number {
+  const write = Object.hasOwn(REPORTS, format) ? REPORTS[format] : undefined;
+  if (write === undefined)
+    throw new UsageError(`invalid argument "${format}" for "--format" flag`, Object.keys(REPORTS).join(', '));
+  const progress = readProgress();
+  const folders = words.length === 0 ? lessonFolders() : words.flatMap(foldersNamed);
+  print(write(folders.map((folder) => reportOf(readLesson(folder), progress))));
+  return 0;
+}
+
+async function verify(words: readonly string[], wish: LabWish, waitMs: number): Promise<number> {
+  if (words.length === 0) throw new UsageError('an argument is missing', 'kubelab learn --verify <folder>');
+  const folders = words.flatMap(foldersNamed);
+  // A mistake in a single lesson is told before a lab is started for it.
+  if (folders.length === 1) readLesson(folders[0] ?? '');
+  const lab = await runningLab(wish);
+  if (lab.plan.driver === 'hollow')
+    throw new Error("the nodes of this lab are hollow, and a lesson's scripts never run on your machine");
+  requireIdle(lab);
+  writePlace(lab.folder, undefined);
+  const host = { ...hostOf(lab, wish), tell: (text: string) => void process.stdout.write(text) };
+  const failed: string[] = [];
+  for (const folder of folders) if (!(await verifyOne(lab, folder, host, waitMs))) failed.push(folder);
+  print(
+    `\n${folders.length - failed.length} of ${folders.length} lessons passed${failed.map((folder) => `\n  FAILED ${folder}`).join('')}`,
+  );
+  return failed.length === 0 ? 0 : 1;
+}
+
+async function verifyOne(lab: OpenLab, folder: string, host: Host, waitMs: number): Promise<boolean> {
+  const startMs = performance.now();
+  const say = (verdict: string, text: string) =>
+    print(
+      `    ${verdict.padEnd(7)}${((performance.now() - startMs) / 1000).toFixed(1).padStart(5)} s  ${text}`,
+    );
+  let isGood = true;
+  print(folder);
+  try {
+    for await (const each of verifyLesson(lab, readLesson(folder), host, waitMs)) {
+      if ('verdict' in each) say(each.verdict, each.text);
+      else if (each.kind === 'step') print(`  ${each.title}`);
+      if ('verdict' in each && each.verdict === 'FAILED') isGood = false;
+    }
+    return isGood;
+  } catch (error) {
+    say('FAILED', errorMessage(error));
+    return false;
+  }
+}
+
+async function beTutor(wish: LabWish): Promise<number> {
+  const lab = await findLessonLab(wish);
+  if (lab !== undefined) await (await import('@kubelab/learn/tutor/serve')).serveLab(lab, THIS_COMMAND);
+  return 0;
+}

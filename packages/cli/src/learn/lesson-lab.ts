@@ -1,0 +1,112 @@
+/** The lab in which lessons are played, and what the player needs of the command line. */
+import { realpath } from 'node:fs/promises';
+import { UsageError } from '@kubelab/component-base';
+import { findMember, LESSON_NODES } from '@kubelab/lab/core/plan';
+import { planLab } from '@kubelab/lab/core/planning';
+import { claimPlan } from '@kubelab/lab/folder/allocate';
+import { LabFolder } from '@kubelab/lab/folder/folder';
+import { type OpenLab, openFolder, requireMember, setDown } from '@kubelab/lab/open';
+import { takeTurn } from '@kubelab/lab/saves/lock';
+import { FIRST_READY, SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { findProgram } from '@kubelab/lab/tools';
+import type { Host } from '@kubelab/learn/stage';
+import { ensureTutor } from '@kubelab/learn/tutor/presence';
+import { asCalled } from '../as-called.ts';
+import { provideKubectl } from '../kubectl/provide.ts';
+
+export interface LabWish {
+  readonly name: string;
+  readonly driver: string | undefined;
+  readonly yes: boolean;
+}
+
+/** The words that start this very command again. */
+export const THIS_COMMAND = [process.execPath, ...process.execArgv, process.argv[1] ?? ''];
+
+const READY_MS = 180_000;
+const NODES = [
+  { name: LESSON_NODES[0], labels: { 'node-role.kubernetes.io/control-plane': '' } },
+  { name: LESSON_NODES[1] },
+];
+
+/** The lab of this name, if there is one. A lab that was not made for lessons is refused, because lessons reset theirs. */
+export async function findLessonLab({ name, driver }: LabWish): Promise<OpenLab | undefined> {
+  const folder = new LabFolder(name);
+  if ((await folder.read()) === undefined) return undefined;
+  const lab = await openFolder(folder);
+  if (lab.plan.joined !== undefined || findMember(lab.plan, LESSON_NODES[0]) === undefined)
+    throw new UsageError(
+      `lab "${name}" was not made for lessons, which would reset it`,
+      'choose another --name',
+    );
+  if (driver !== undefined && driver !== lab.plan.driver)
+    throw new UsageError(
+      `lab "${name}" runs on the ${lab.plan.driver} driver`,
+      `"kubelab down --name ${name}" removes it, and keeps your progress`,
+    );
+  return lab;
+}
+
+/** Makes the lab if it is missing, and starts it if it is stopped. Members that a lesson has harmed stay as they are. */
+export async function runningLab(wish: LabWish): Promise<OpenLab> {
+  const lab = (await findLessonLab(wish)) ?? (await planLessonLab(wish));
+  const states = await lab.driver.status(lab);
+  const state = states.get(LESSON_NODES[0])?.state ?? 'down';
+  if (state === 'paused') await lab.driver.resume(lab, requireMember(lab.plan, LESSON_NODES[0]));
+  if (state !== 'down') return lab;
+  tell(`Starting the lab "${lab.plan.name}", in which lessons are played. The first time takes longest.\n`);
+  await setDown(lab, () => []);
+  await (await import('../up/bring-up.ts')).bringUp(lab, { quiet: false, isPart: true });
+  return openFolder(lab.folder);
+}
+
+export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
+  return {
+    tell,
+    startTutor: () =>
+      ensureTutor(lab.folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${lab.plan.name}`]),
+    async reset() {
+      const { resetLab } = await import('../saves/reset-lab.ts');
+      const saves = new SaveFolder(lab.folder.images);
+      await using _turn = await takeTurn(saves.path, () =>
+        tell('waiting for another save or reset of this lab\n'),
+      );
+      // What the reset brings back is what the last lesson broke on purpose, and is not worth a word.
+      const options = { restartsPods: false, waitMs: READY_MS, tell: () => undefined };
+      await resetLab(await openFolder(lab.folder), await saves.read(FIRST_READY), options);
+    },
+    async programs() {
+      // The members' image has its own.
+      if (lab.plan.driver !== 'netns') return {};
+      const kubectl = (await findProgram('kubectl')) ?? (await provideKubectl(lab, yes));
+      return { node: process.execPath, kubectl: await realpath(kubectl) };
+    },
+  };
+}
+
+async function planLessonLab({ name, driver: wanted, yes }: LabWish): Promise<OpenLab> {
+  const [{ requestOf }, { usableDriver }, { chooseRuntime }] = await Promise.all([
+    import('../up/request.ts'),
+    import('../up/choose-driver.ts'),
+    import('../up/choose-runtime.ts'),
+  ]);
+  const choice = { mayInstall: yes, tell: (line: string) => tell(`${line}\n`) };
+  const folder = new LabFolder(name);
+  await folder.requireOwn();
+  const asked = requestOf(
+    name,
+    { driver: wanted, etcd: 3, apiservers: 1 },
+    { nodes: NODES, notices: [] },
+    undefined,
+  );
+  const driver = await usableDriver(asked.driver, choice);
+  const request = { ...asked, driver, runtime: await chooseRuntime(driver, choice.tell) };
+  const plan = await claimPlan(folder, undefined, request, (allocate) => planLab(request, allocate));
+  await folder.create({ version: 1, plan, down: [] });
+  await new SaveFolder(folder.images).setFirstDue(true);
+  return openFolder(folder);
+}
+
+function tell(text: string): void {
+  process.stderr.write(asCalled(text));
+}

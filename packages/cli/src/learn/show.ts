@@ -1,0 +1,64 @@
+/** What `kubelab learn` prints. */
+import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/dashboard/lesson';
+import { KUBELAB } from '@kubelab/lab/main-file';
+import { table, terminalText } from '@kubelab/learn/core/terminal-text';
+import { WITHIN_LESSON } from '@kubelab/learn/tutor/presence';
+import { commandLines } from '../core/command-lines.ts';
+
+export const DEFAULT_LAB = 'learn';
+const COLUMNS_MAX = 100;
+
+export function isWithinLesson(): boolean {
+  return process.env[WITHIN_LESSON] !== undefined;
+}
+
+/** A command of the player as it is typed where this one was. */
+export function learnCommand(lab: string, word: string): string {
+  if (isWithinLesson()) return `kubelab learn ${word}`;
+  return `${KUBELAB} learn ${word}${lab === DEFAULT_LAB ? '' : ` --name ${lab}`}`;
+}
+
+export function print(...paragraphs: readonly string[]): void {
+  process.stdout.write(`${paragraphs.filter((text) => text !== '').join('\n\n')}\n`);
+}
+
+export function forTerminal(nodes: readonly TextNode[]): string {
+  return terminalText(nodes, Math.min(process.stdout.columns || 80, COLUMNS_MAX));
+}
+
+export function showCourse(rows: readonly CourseRow[], lab: string, present: string | undefined): void {
+  const passed = ({ passedCount, stepCount }: CourseRow) =>
+    passedCount === stepCount && stepCount > 0 ? 'done' : `${passedCount}/${stepCount}`;
+  const open = rows.find(({ name }) => name === present) ?? rows.find((row) => passed(row) !== 'done');
+  print(
+    table([['LESSON', 'STEPS', 'TITLE'], ...rows.map((row) => [row.name, passed(row), row.title])]),
+    open === undefined
+      ? ''
+      : `"${learnCommand(lab, open.name)}" ${open.name === present ? 'goes on where you are' : 'begins the next one'}.`,
+  );
+}
+
+export function showPage(
+  lesson: CurrentLesson,
+  lab: string,
+  more: readonly (readonly [string, string])[] = [],
+): void {
+  const { pages, pageIndex, following } = lesson;
+  const isLast = pageIndex === pages.length - 1;
+  const place =
+    pageIndex === 0 || isLast ? '' : `, step ${pageIndex} of ${pages.length - 2}: ${pages[pageIndex]?.title}`;
+  const title = `${lesson.title}${isLast ? ': the end' : place}`;
+  const rows = (isOffered: boolean, word: string, what: string) =>
+    isOffered ? [[learnCommand(lab, word), what] as const] : [];
+  print(
+    `\n${title}\n${'='.repeat(Math.min(title.length, 80))}`,
+    forTerminal(lesson.text),
+    commandLines([
+      ...more,
+      ...rows(lesson.check !== undefined, 'check', 'says whether the step is done'),
+      ...rows(lesson.hint !== undefined, 'hint', 'helps a little'),
+      ...rows(lesson.solution !== undefined, 'solution', 'shows how it is done'),
+      ...rows(!isLast || following !== undefined, 'next', isLast ? `begins "${following}"` : 'goes on'),
+    ]).join('\n'),
+  );
+}

@@ -1,0 +1,202 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { CourseRow, CurrentLesson } from '../../../src/core/lesson.ts';
+import { LessonTerminals } from './lesson-terminals.tsx';
+import { LessonText, type Typist } from './lesson-text.tsx';
+import { type Learn, useLearn, useLessonView } from './tutor.ts';
+
+/** The lesson and its terminal, which stay beside whichever part of the page is shown. */
+export function LessonPane() {
+  const { view, lost } = useLessonView();
+  const learn = useLearn();
+  const typist = useRef<Typist>(undefined);
+  const [listsCourse, setListsCourse] = useState(false);
+  const { current, ownKubeconfig, problem } = view ?? {};
+  useEffect(() => setListsCourse(false), [current?.round]);
+  // A terminal opens once the intro's scripts have run, so that it has the variables that they set.
+  const hasBegun = current !== undefined && (current.pageIndex > 0 || current.state === 'ready');
+  const type: Typist = ownKubeconfig === undefined ? (text) => typist.current?.(text) : undefined;
+  const isCourse = current === undefined || listsCourse;
+  return (
+    <>
+      <aside class="lesson" aria-label="Lesson">
+        <header>
+          <h2>{isCourse ? 'Lessons' : current.title}</h2>
+          {current !== undefined && (
+            <button type="button" class="button is-quiet" onClick={() => setListsCourse(!listsCourse)}>
+              {listsCourse ? 'Back' : 'All lessons'}
+            </button>
+          )}
+        </header>
+        {lost !== undefined && (
+          <p class="notice" role="status">
+            <span>
+              {lost} <code>kubelab learn NAME</code> begins one, or goes on with it.
+            </span>
+          </p>
+        )}
+        {problem !== undefined && <p class="notice is-bad">{problem}</p>}
+        {isCourse ? (
+          <Course rows={view?.course ?? []} learn={learn} onChoose={() => setListsCourse(false)} />
+        ) : (
+          <Lesson lesson={current} learn={learn} type={type} />
+        )}
+      </aside>
+      {ownKubeconfig !== undefined ? (
+        <section class="lesson-dock is-own" aria-label="Terminal">
+          <p>The nodes of this lab run no containers, so it has no terminal. Use your own:</p>
+          <pre>export KUBECONFIG='{ownKubeconfig.replaceAll("'", `'\\''`)}'</pre>
+        </section>
+      ) : (
+        <section class="lesson-dock" aria-label="Terminal">
+          {hasBegun && <LessonTerminals key={current.round} typist={typist} />}
+        </section>
+      )}
+    </>
+  );
+}
+
+function Course({
+  rows,
+  learn,
+  onChoose,
+}: {
+  rows: readonly CourseRow[];
+  learn: Learn;
+  onChoose: () => void;
+}) {
+  const choose = (name: string) => {
+    learn.run(name);
+    onChoose();
+  };
+  return (
+    <div class="lesson-body">
+      <Output learn={learn} />
+      <ol class="lesson-course">
+        {rows.map(({ name, title, description, passedCount, stepCount }) => (
+          <li key={name}>
+            <button type="button" disabled={learn.isBusy} onClick={() => choose(name)}>
+              <span
+                class={`lamp tone-${passedCount === stepCount ? 'ready' : passedCount > 0 ? 'starting' : 'waiting'}`}
+              />
+              <strong>{title}</strong>
+              <span class="label">
+                {passedCount}/{stepCount}
+              </span>
+              <small>{description}</small>
+            </button>
+          </li>
+        ))}
+      </ol>
+    </div>
+  );
+}
+
+function Lesson({ lesson, learn, type }: { lesson: CurrentLesson; learn: Learn; type: Typist }) {
+  const { pages, pageIndex, state, round } = lesson;
+  const isStep = pageIndex > 0 && pageIndex < pages.length - 1;
+  const body = useRef<HTMLDivElement>(null);
+  const helps = [
+    ['Hint', lesson.hint ?? []],
+    ['Solution', lesson.solution ?? []],
+  ] as const;
+  const helpCount = helps.filter(([, nodes]) => nodes.length > 0).length;
+  useEffect(
+    () =>
+      [...(body.current?.querySelectorAll('.lesson-help') ?? [])]
+        .at(-1)
+        ?.scrollIntoView({ block: 'nearest' }),
+    [helpCount],
+  );
+  return (
+    <>
+      <ol class="lesson-steps" aria-label="Steps">
+        {pages.slice(1, -1).map(({ title, isPassed }, index) => (
+          <li
+            key={index}
+            title={title}
+            class={isPassed ? 'is-passed' : ''}
+            aria-current={index + 1 === pageIndex ? 'step' : undefined}
+          >
+            <span class="hidden-text">{`${title}${isPassed ? ', passed' : ''}`}</span>
+          </li>
+        ))}
+      </ol>
+      <div class="lesson-body" key={`${round} ${pageIndex}`} ref={body}>
+        {isStep && (
+          <p class="label">{`Step ${pageIndex} of ${pages.length - 2}: ${pages[pageIndex]?.title}`}</p>
+        )}
+        {pageIndex === 0 &&
+          lesson.lacks.map((lack) => (
+            <p class="notice" key={lack}>
+              This lesson needs {lack}.
+            </p>
+          ))}
+        {state === 'interrupted' && (
+          <p class="notice is-bad">The preparation of this lesson was interrupted. Begin it again.</p>
+        )}
+        <LessonText nodes={lesson.text} type={type} />
+        {helps.map(
+          ([title, nodes]) =>
+            nodes.length > 0 && (
+              <section class="lesson-help" key={title}>
+                <p class="label">{title}</p>
+                <LessonText nodes={nodes} type={type} />
+              </section>
+            ),
+        )}
+        <Output learn={learn} />
+      </div>
+      <Controls lesson={lesson} learn={learn} />
+    </>
+  );
+}
+
+function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
+  const { check, state, following, pageIndex, pages } = lesson;
+  const isLast = pageIndex === pages.length - 1;
+  const waits = learn.isBusy || state === 'preparing';
+  const button = (label: string, words: readonly string[], style = '') => (
+    <button
+      type="button"
+      class={`button ${style}`}
+      disabled={waits || (state === 'interrupted' && words[0] !== 'again')}
+      onClick={() => learn.run(...words)}
+    >
+      {label}
+    </button>
+  );
+  const tone = state === 'preparing' ? 'starting' : check?.isDone === true ? 'ready' : 'waiting';
+  return (
+    <footer>
+      {(state === 'preparing' || check !== undefined) && (
+        <p class={`lesson-check tone-${tone}`} role="status">
+          <span class={`lamp tone-${tone}`} />
+          {state === 'preparing'
+            ? 'The lab is being prepared …'
+            : `${check?.isDone === true ? 'Done' : 'Not yet'}: ${check?.found || '…'}`}
+        </p>
+      )}
+      <div class="lesson-buttons">
+        {button('Again', ['again'], 'is-quiet')}
+        {lesson.hint?.length === 0 && button('Hint', ['hint'], 'is-quiet')}
+        {lesson.solution?.length === 0 && button('Solution', ['solution'], 'is-quiet')}
+        {check?.isDone === false
+          ? button('Skip', ['next', '--skip'], 'is-onward')
+          : (!isLast || following !== undefined) &&
+            button(isLast ? 'Next lesson' : 'Next', ['next'], 'is-main is-onward')}
+      </div>
+    </footer>
+  );
+}
+
+function Output({ learn: { output, isBusy, hasFailed } }: { learn: Learn }) {
+  // The first line of a lesson's beginning says nothing that the page does not show.
+  const text = output.replace(/^Preparing .*/, '').trim();
+  if (text === '') return null;
+  return (
+    <details class="lesson-output" open={isBusy || hasFailed}>
+      <summary>{hasFailed ? 'That has failed' : 'What the preparation printed'}</summary>
+      <pre>{text}</pre>
+    </details>
+  );
+}

@@ -1,0 +1,90 @@
+import { type ComponentChild, h } from 'preact';
+import { useState } from 'preact/hooks';
+import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '../../../src/core/lesson.ts';
+
+/** Types into the lesson's terminal. Undefined where the lab has none. */
+export type Typist = ((text: string) => void) | undefined;
+
+const COPIED_MS = 1200;
+const CTRL_C = '\x03';
+/** A shell throws away what is typed while it handles an interrupt. */
+const AFTER_INTERRUPT_MS = 300;
+
+/** A lesson's text. It is made of elements and never of HTML, and has no attribute but those that are written here. */
+export function LessonText({ nodes, type }: { nodes: readonly TextNode[]; type: Typist }) {
+  const draw = (node: TextNode): ComponentChild => {
+    if (typeof node === 'string') return node;
+    const { tag, url = '', source } = node;
+    const children = node.children.map(draw);
+    if (node.action !== undefined) return <Code element={node} type={type} />;
+    if (source !== undefined) return <SourceLink source={source} title={textOf(node)} />;
+    if (tag === 'img') return url.startsWith('data:image/') ? <img src={url} alt={textOf(node)} /> : null;
+    if (tag === 'a')
+      return /^https?:/i.test(url)
+        ? h('a', { href: url, target: '_blank', rel: 'noreferrer' }, children)
+        : children;
+    if (tag === 'ol') return <ol start={node.start}>{children}</ol>;
+    return TEXT_TAGS.includes(tag) ? h(tag, null, children) : children;
+  };
+  return <div class="lesson-text">{nodes.map(draw)}</div>;
+}
+
+function Code({ element, type }: { element: TextElement; type: Typist }) {
+  const [isCopied, setCopied] = useState(false);
+  const text = textOf(element);
+  const runs = element.action !== 'copy' && type !== undefined;
+  const act = () => {
+    // A click that ends a selection is not meant for the command.
+    if (getSelection()?.isCollapsed === false) return;
+    if (!runs)
+      void navigator.clipboard.writeText(text).then(() => {
+        setCopied(true);
+        setTimeout(() => setCopied(false), COPIED_MS);
+      });
+    else if (element.action === 'exec') type(`${text}\n`);
+    else {
+      type(CTRL_C);
+      setTimeout(() => type(`${text}\n`), AFTER_INTERRUPT_MS);
+    }
+  };
+  const verb = runs ? 'Run' : isCopied ? 'Copied' : 'Copy';
+  if (element.tag === 'pre')
+    return (
+      <div class="lesson-block" data-verb={verb} onClick={act}>
+        <pre>{text}</pre>
+        <button type="button" class="button" aria-label={`${verb}: ${text}`}>
+          {verb}
+        </button>
+      </div>
+    );
+  // Words that can only be copied are many, and would each be a stop of the Tab key.
+  if (!runs)
+    return (
+      <code class="is-copy" title={verb} data-verb={verb} onClick={act}>
+        {text}
+      </code>
+    );
+  return (
+    <button type="button" class="lesson-run" title={verb} onClick={act}>
+      <code>{text}</code>
+    </button>
+  );
+}
+
+function SourceLink({ source, title }: { source: NonNullable<TextElement['source']>; title: string }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <button
+        type="button"
+        class="plain lesson-link"
+        aria-expanded={isOpen}
+        title={source.path}
+        onClick={() => setOpen(!isOpen)}
+      >
+        {title}
+      </button>
+      {isOpen && <code class="lesson-source">{source.text}</code>}
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+import { useEffect, useState } from 'preact/hooks';
+import { LESSON_PATH, type LessonView } from '../../../src/core/lesson.ts';
+import { channel, type Stream } from '../api/channel.ts';
+
+const RETRY_MS = 1500;
+const OUTPUT_CHARACTERS_MAX = 4000;
+
+/** The lesson as the tutor last told it, and why it tells no more. */
+export function useLessonView(): {
+  readonly view: LessonView | undefined;
+  readonly lost: string | undefined;
+} {
+  const [view, setView] = useState<LessonView>();
+  const [lost, setLost] = useState<string>();
+  useEffect(() => {
+    let stream: Stream | undefined;
+    let retry: ReturnType<typeof setTimeout> | undefined;
+    const follow = () => {
+      stream = channel.open('read', `${LESSON_PATH}view`, {
+        onData(text) {
+          setView(JSON.parse(text) as LessonView);
+          setLost(undefined);
+        },
+        onEnd(why) {
+          setLost(why);
+          retry = setTimeout(follow, RETRY_MS);
+        },
+      });
+    };
+    follow();
+    return () => {
+      clearTimeout(retry);
+      stream?.end();
+    };
+  }, []);
+  return { view, lost };
+}
+
+export interface Learn {
+  readonly isBusy: boolean;
+  readonly hasFailed: boolean;
+  /** What the last command has said of its progress, with the output of the lesson's scripts. */
+  readonly output: string;
+  /** Runs `kubelab learn` with these words. The view shows what comes of it. */
+  readonly run: (...words: readonly string[]) => void;
+}
+
+export function useLearn(): Learn {
+  const [state, setState] = useState({ isBusy: false, hasFailed: false, output: '' });
+  const run = (...words: readonly string[]) => {
+    const query = new URLSearchParams([['quiet', ''], ...['learn', ...words].map((word) => ['word', word])]);
+    setState({ isBusy: true, hasFailed: false, output: '' });
+    channel.open('exec', `${LESSON_PATH}kubelab?${query}`, {
+      onData: (text) =>
+        setState((now) => ({ ...now, output: (now.output + text).slice(-OUTPUT_CHARACTERS_MAX) })),
+      // The end is the exit code, or a sentence if the command did not run.
+      onEnd: (why) =>
+        setState(({ output }) => ({
+          isBusy: false,
+          hasFailed: why !== '',
+          output: /^\d*$/.test(why) ? output : output + why,
+        })),
+    });
+  };
+  return { ...state, run };
+}

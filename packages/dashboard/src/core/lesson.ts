@@ -1,0 +1,69 @@
+/** What the page is told of a lesson. The tutor of `packages/learn` sends it, and the dashboard passes it on. */
+
+/** Streams with paths below this one go to the tutor, and not to the API. */
+export const LESSON_PATH = '/lesson/';
+/** The dashboard takes the tutor's WebSocket at this path, with an access key in this header. */
+export const TUTOR_PATH = '/tutor';
+export const TUTOR_KEY_HEADER = 'x-kubelab-key';
+
+/** The only elements that a lesson's text can have. */
+export const TEXT_TAGS = [
+  ...'a b blockquote br code dd del details dl dt em h1 h2 h3 h4 h5 h6 hr i img kbd li'.split(' '),
+  ...'ol p pre strong sub summary sup table tbody td th thead tr ul'.split(' '),
+];
+
+export type TextNode = string | TextElement;
+
+export interface TextElement {
+  readonly tag: string;
+  readonly children: readonly TextNode[];
+  /** The target of a link or an image. */
+  readonly url?: string | undefined;
+  /** The number of an ordered list's first item. */
+  readonly start?: number | undefined;
+  readonly language?: string | undefined;
+  /** What a click on code does. `interrupt` presses Ctrl+C before it runs the code. */
+  readonly action?: 'exec' | 'interrupt' | 'copy' | undefined;
+  /** The lines that a link to a file leads to. */
+  readonly source?: { readonly path: string; readonly text: string } | undefined;
+}
+
+export function textOf(node: TextNode): string {
+  return typeof node === 'string' ? node : node.children.map(textOf).join('');
+}
+
+export interface CourseRow {
+  readonly name: string;
+  readonly title: string;
+  readonly description: string;
+  readonly stepCount: number;
+  readonly passedCount: number;
+}
+
+export interface LessonView {
+  readonly course: readonly CourseRow[];
+  /** Present in a lab without containers, whose learners use their own terminal with this kubeconfig. */
+  readonly ownKubeconfig?: string | undefined;
+  readonly current?: CurrentLesson | undefined;
+  /** Why the lesson or the progress cannot be read. */
+  readonly problem?: string | undefined;
+}
+
+export interface CurrentLesson {
+  readonly title: string;
+  /** Changes whenever a lesson begins. */
+  readonly round: string;
+  readonly state: 'preparing' | 'ready' | 'interrupted';
+  /** What the lesson needs and the lab has not, one sentence each. */
+  readonly lacks: readonly string[];
+  readonly pages: readonly { readonly title: string; readonly isPassed: boolean }[];
+  readonly pageIndex: number;
+  readonly text: readonly TextNode[];
+  /** Absent on a page without a check. */
+  readonly check?: { readonly isDone: boolean; readonly found: string } | undefined;
+  /** Absent if the page has none, and empty until the learner has asked for it. */
+  readonly hint?: readonly TextNode[] | undefined;
+  readonly solution?: readonly TextNode[] | undefined;
+  /** The title of the lesson that follows in the course. */
+  readonly following?: string | undefined;
+}

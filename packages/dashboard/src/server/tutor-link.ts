@@ -1,0 +1,72 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { WebSocket } from 'ws';
+import type { PageMessage } from '../core/channel-words.ts';
+
+export const NO_TUTOR = 'No lesson is being played in this lab.';
+
+export interface TutorHandlers {
+  onData(text: string): void;
+  onEnd(why: string): void;
+  /** Whether the page has to catch up before it gets more. */
+  isBehind(): boolean;
+}
+
+const CATCH_UP_MS = 50;
+
+/** Passes the pages' streams of a lesson to the tutor, which `kubelab learn` runs on the user's machine and which connects to here. */
+export class TutorLink {
+  #socket: WebSocket | undefined;
+  readonly #streams = new Map<number, TutorHandlers>();
+  #nextId = 1;
+
+  accept(socket: WebSocket): void {
+    this.#socket?.terminate();
+    this.#endAll();
+    this.#socket = socket;
+    socket.on('error', () => socket.terminate());
+    socket.on('close', () => this.#socket === socket && this.#endAll());
+    socket.on('message', (data: Buffer) => void this.#receive(socket, data).catch(() => socket.terminate()));
+  }
+
+  open(path: string, handlers: TutorHandlers) {
+    const id = this.#nextId++;
+    const socket = this.#socket;
+    const send = (message: PageMessage) => this.#streams.has(id) && socket?.send(JSON.stringify(message));
+    if (socket !== undefined && socket.readyState === socket.OPEN) this.#streams.set(id, handlers);
+    else queueMicrotask(() => handlers.onEnd(NO_TUTOR));
+    send({ id, op: 'exec', path });
+    return {
+      input: (text: string) => void send({ id, op: 'input', text }),
+      size: (columns: number, rows: number) => void send({ id, op: 'size', columns, rows }),
+      end: () => {
+        send({ id, op: 'end' });
+        this.#streams.delete(id);
+      },
+    };
+  }
+
+  async #receive(socket: WebSocket, data: Buffer): Promise<void> {
+    const { id, kind, text } = JSON.parse(data.toString('utf8')) as {
+      id: number;
+      kind: string;
+      text: string;
+    };
+    const handlers = this.#streams.get(id);
+    if (kind === 'end') {
+      this.#streams.delete(id);
+      handlers?.onEnd(text);
+      return;
+    }
+    handlers?.onData(text);
+    if (socket.isPaused || handlers?.isBehind() !== true) return;
+    socket.pause();
+    while (this.#streams.has(id) && handlers.isBehind()) await delay(CATCH_UP_MS);
+    socket.resume();
+  }
+
+  #endAll(): void {
+    const lost = [...this.#streams.values()];
+    this.#streams.clear();
+    for (const handlers of lost) handlers.onEnd(NO_TUTOR);
+  }
+}

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { allowedCommand } from './allowed.ts';
+
+fc.configureGlobal({ seed: 28 });
+
+const allowed = (line: string) => allowedCommand(line.split(' '), 'learn').join(' ');
+
+test('a command of a lesson gets the name of its lab', () => {
+  assert.equal(allowed('kill node01 -w'), 'kill --name=learn --watch=true node01');
+  assert.equal(allowed('why pod/web -n shop --name learn'), 'why --name=learn --namespace=shop pod/web');
+  assert.equal(allowed('learn next --skip'), 'learn --name=learn --skip=true next');
+});
+
+test('LEARN-2 other labs, files, URLs, the whole lab and the node of the terminal are refused', () => {
+  const cases = [
+    ['down', /has these commands/],
+    ['shell etcd-1', /has these commands/],
+    ['reset --name lab', /"--name" cannot be used/],
+    ['reset --name=lab', /cannot be used/],
+    ['trace pod/a --otlp http://localhost', /cannot be used/],
+    ['learn some/folder', /cannot be used/],
+    ['learn ..', /cannot be used/],
+    ['learn shell -- id', /cannot be used/],
+    ['stop', /name a member/],
+    ['stop -n node01', /name a member/],
+    ['kill node01 controlplane', /run on controlplane/],
+  ] as const;
+  for (const [line, refusal] of cases) assert.throws(() => allowed(line), refusal, line);
+});
+
+test('LEARN-2 no order of words makes a flag take the name of the lab, or names another', () => {
+  const word = fc.constantFrom(
+    '--name',
+    '--name=lab',
+    'lab',
+    'learn',
+    '-n',
+    '--since',
+    '--json',
+    '--',
+    '-w',
+    'node01',
+    '--all=--name',
+  );
+  fc.assert(
+    fc.property(fc.array(word, { maxLength: 5 }), (words) => {
+      let command: string[];
+      try {
+        command = allowedCommand(['logs', ...words], 'learn');
+      } catch {
+        return;
+      }
+      assert.equal(command[1], '--name=learn');
+      for (const each of command.slice(2)) assert.match(each, /^(\w|--(?!name=)[\w-]+=)/);
+    }),
+    { numRuns: 500 },
+  );
+});

@@ -1,0 +1,53 @@
+/**
+ * Decides which commands of `kubelab` a lesson may have run on the user's machine. Pure.
+ * LEARN-2: they act on the lesson's lab alone, and name no file and no URL. What is not listed here is refused.
+ */
+import { LESSON_NODES } from '@kubelab/lab/core/plan';
+
+const FAULTS = ['kill', 'stop', 'pause', 'cut'];
+const ON_MEMBERS = [...FAULTS, 'start', 'resume', 'reconnect'];
+const VERBS = ['status', ...ON_MEMBERS, 'logs', 'why', 'trace', 'save', 'saves', 'reset', 'learn', 'version'];
+
+const SWITCHES = ['watch', 'json', 'follow', 'all', 'skip', 'restart-pods'];
+const WITH_VALUE = ['namespace', 'selector', 'since', 'revision', 'output', 'wait', 'delete'];
+const SHORT: Readonly<Record<string, string>> = {
+  '-w': '--watch',
+  '-f': '--follow',
+  '-n': '--namespace',
+  '-l': '--selector',
+  '-o': '--output',
+  '-h': '--help',
+};
+/** A member, a range of members, a save, a lesson, or an object as `kind/name`. */
+const WORD = /^\w[\w.:-]*(\/\w[\w.:-]*)?$/;
+
+/** The words to run `kubelab` with. Throws an error that says why not. */
+export function allowedCommand([verb = '', ...rest]: readonly string[], lab: string): string[] {
+  if (!VERBS.includes(verb))
+    throw new Error(`within a lesson kubelab has these commands: ${VERBS.join(', ')}`);
+  const flags: string[] = [];
+  const words: string[] = [];
+  for (let at = 0; at < rest.length; at++) {
+    const word = rest[at] ?? '';
+    const [, name = '', value] =
+      /^--([^=]+)(?:=(.*))?$/s.exec(Object.hasOwn(SHORT, word) ? (SHORT[word] ?? '') : word) ?? [];
+    // Every flag is given with its value in one word, so that the command divides the words as this function does.
+    if (name === 'help') flags.push('--help');
+    // Hints name the lab.
+    else if (name === 'name' && (value ?? rest[++at]) === lab) continue;
+    else if (SWITCHES.includes(name)) flags.push(`--${name}=${value ?? true}`);
+    else if (WITH_VALUE.includes(name)) flags.push(`--${name}=${value ?? rest[++at] ?? ''}`);
+    else if (WORD.test(word) && (!word.includes('/') || verb === 'why' || verb === 'trace')) words.push(word);
+    else throw new Error(`"${word}" cannot be used within a lesson`);
+  }
+  if (ON_MEMBERS.includes(verb) && words.length === 0 && !flags.includes('--help'))
+    throw new Error(`name a member: kubelab ${verb} ${LESSON_NODES[1]}`);
+  if (FAULTS.includes(verb) && words.includes(LESSON_NODES[0]))
+    throw new Error(`this terminal and the checks run on ${LESSON_NODES[0]}: try it with ${LESSON_NODES[1]}`);
+  return [verb, `--name=${lab}`, ...flags, ...words];
+}
+
+/** Whether the command only shows something until it is interrupted. Any other is left to finish when its caller goes away. */
+export function isInterruptible([verb = '', ...rest]: readonly string[]): boolean {
+  return ['status', 'logs', 'why', 'trace'].includes(verb) || rest.includes('--watch=true');
+}

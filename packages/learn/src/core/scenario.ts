@@ -1,0 +1,118 @@
+/** Reads `index.json` and `structure.json`, which have Killercoda's form. Pure. */
+
+const STEPS_MAX = 100;
+
+/** The intro, a step or the finish. All but the title are paths of files, relative to the lesson's folder. */
+export interface Page {
+  readonly kind: 'intro' | 'step' | 'finish';
+  readonly title: string;
+  readonly text: string | undefined;
+  readonly background: string | undefined;
+  readonly foreground: string | undefined;
+  readonly verify: string | undefined;
+  readonly hint: string | undefined;
+  readonly solution: string | undefined;
+  readonly wrong: string | undefined;
+}
+
+export interface Asset {
+  /** 0 is the first node. */
+  readonly nodeIndex: number;
+  /** A pattern of files in the lesson's folder `assets`. */
+  readonly file: string;
+  readonly target: string;
+  readonly chmod: string | undefined;
+}
+
+export interface Scenario {
+  readonly title: string;
+  readonly description: string;
+  /** Every lesson has an intro and a finish, even if they have no text. So step n is page n. */
+  readonly pages: readonly Page[];
+  readonly assets: readonly Asset[];
+  /** True if the lesson expects all its pods on the machine of its terminal. */
+  readonly hasOneNode: boolean;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Throws an error that names the field that is wrong. Unknown fields are left alone, as they are for Killercoda's own page. */
+export function parseScenario(text: string, fallbackTitle: string): Scenario {
+  const top = fieldsOf(JSON.parse(text), 'the file');
+  const details = fieldsOf(top.details, 'details');
+  const steps = listOf(details.steps, 'details.steps');
+  if (steps.length > STEPS_MAX) throw new Error(`a lesson has at most ${STEPS_MAX} steps`);
+  const hosts = fieldsOf(details.assets, 'details.assets');
+  return {
+    title: lineOf(top, 'title', '') ?? fallbackTitle,
+    description: lineOf(top, 'description', '') ?? '',
+    pages: [
+      pageOf('intro', details.intro, 'details.intro', 'Introduction'),
+      ...steps.map((step, index) => pageOf('step', step, `details.steps[${index}]`, `Step ${index + 1}`)),
+      pageOf('finish', details.finish, 'details.finish', 'Finish'),
+    ],
+    assets: Object.entries(hosts).flatMap(([host, list]) =>
+      listOf(list, `details.assets.${host}`).map((each, index) =>
+        assetOf(host, each, `details.assets.${host}[${index}]`),
+      ),
+    ),
+    hasOneNode: /1node/.test(lineOf(fieldsOf(top.backend, 'backend'), 'imageid', 'backend.') ?? ''),
+  };
+}
+
+/** The paths of a course's items, in their order. */
+export function parseStructure(text: string): string[] {
+  return listOf(fieldsOf(JSON.parse(text), 'the file').items, 'items').flatMap(
+    (item, index) => lineOf(fieldsOf(item, `items[${index}]`), 'path', `items[${index}].`) ?? [],
+  );
+}
+
+export function stepsOf({ pages }: Scenario): readonly Page[] {
+  return pages.slice(1, -1);
+}
+
+function pageOf(kind: Page['kind'], value: unknown, place: string, title: string): Page {
+  const fields = fieldsOf(value, place);
+  const line = (name: string) => lineOf(fields, name, `${place}.`);
+  const ofStep = (name: string) => (kind === 'step' ? line(name) : undefined);
+  return {
+    kind,
+    title: line('title') ?? title,
+    text: line('text'),
+    // Scenarios that were written for Katacoda have the second names.
+    background: line('background') ?? line('courseData'),
+    foreground: line('foreground') ?? line('code'),
+    verify: ofStep('verify'),
+    hint: ofStep('hint'),
+    solution: ofStep('solution'),
+    wrong: ofStep('wrong'),
+  };
+}
+
+function assetOf(host: string, value: unknown, place: string): Asset {
+  const fields = fieldsOf(value, place);
+  const [file, target = '~', chmod] = ['file', 'target', 'chmod'].map((name) =>
+    lineOf(fields, name, `${place}.`),
+  );
+  if (file === undefined) throw new Error(`${place}.file is missing`);
+  return { nodeIndex: host === 'host02' ? 1 : 0, file, target, chmod };
+}
+
+function fieldsOf(value: unknown, place: string): Fields {
+  if (value === undefined || value === null) return {};
+  if (typeof value !== 'object' || Array.isArray(value)) throw new Error(`${place} is not an object`);
+  return value as Fields;
+}
+
+function listOf(value: unknown, place: string): readonly unknown[] {
+  if (value === undefined || value === null) return [];
+  if (!Array.isArray(value)) throw new Error(`${place} is not a list`);
+  return value;
+}
+
+/** Titles are printed on terminals, so control characters become spaces. */
+function lineOf(fields: Fields, name: string, prefix: string): string | undefined {
+  const value = fields[name] ?? '';
+  if (typeof value !== 'string') throw new Error(`${prefix}${name} is not text`);
+  return value.replaceAll(/\p{Cc}+/gu, ' ').trim() || undefined;
+}

@@ -1,0 +1,89 @@
+/** Writes a lesson's text for a terminal. Commands stand on lines of their own and are never wrapped, so that they can be copied. Pure. */
+import { type TextElement, type TextNode, textOf } from '@kubelab/dashboard/lesson';
+import { elementsOf } from './markdown.ts';
+
+const BLOCKS = /^(blockquote|dd|details|dl|dt|h\d|hr|li|ol|p|pre|summary|table|ul)$/;
+
+export function terminalText(nodes: readonly TextNode[], columns: number): string {
+  const parts: string[] = [];
+  let run = '';
+  for (const node of nodes) {
+    if (typeof node === 'string' || !BLOCKS.test(node.tag)) run += inline(node);
+    else {
+      parts.push(wrap(run, columns), block(node, columns));
+      run = '';
+    }
+  }
+  return [...parts, wrap(run, columns)].filter((part) => part !== '').join('\n\n');
+}
+
+/** Rows of cells in aligned columns. */
+export function table(rows: readonly (readonly string[])[]): string {
+  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
+  return rows
+    .map((row) =>
+      row
+        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+        .join('   ')
+        .trimEnd(),
+    )
+    .join('\n');
+}
+
+function block(element: TextElement, columns: number): string {
+  const { tag, children } = element;
+  const within = (name: RegExp, nodes = children) => elementsOf(nodes, (each) => name.test(each.tag));
+  switch (tag) {
+    case 'pre':
+      // An indented end of a here-document would not end it.
+      return /<</.test(textOf(element)) ? textOf(element) : textOf(element).replaceAll(/^(?=.)/gm, '    ');
+    case 'hr':
+      return '';
+    case 'blockquote':
+      return terminalText(children, columns - 2).replaceAll(/^/gm, '| ');
+    case 'table':
+      return table(
+        within(/^tr$/).map((row) => within(/^t[dh]$/, row.children).map((cell) => inline(cell).trim())),
+      );
+    case 'ol':
+    case 'ul':
+      return within(/^li$/)
+        .map((item, index) => {
+          const bullet = tag === 'ul' ? '- ' : `${(element.start ?? 1) + index}. `;
+          return (
+            bullet +
+            terminalText(item.children, columns - bullet.length).replaceAll(
+              /\n(?=.)/g,
+              `\n${' '.repeat(bullet.length)}`,
+            )
+          );
+        })
+        .join('\n');
+    default: {
+      const text = terminalText(children, columns);
+      return /^h\d$/.test(tag) ? `${text}\n${'-'.repeat(Math.min(text.length, columns))}` : text;
+    }
+  }
+}
+
+/** Spaces within code are written as this until the lines are wrapped. */
+const KEPT_SPACE = '\ue001';
+
+function inline(node: TextNode): string {
+  if (typeof node === 'string') return node.replaceAll(/\s+/g, ' ');
+  const text = node.children.map(inline).join('');
+  if (node.tag === 'br') return '\n';
+  if (node.tag === 'code') return `\`${text.replaceAll(' ', KEPT_SPACE)}\``;
+  if (node.tag === 'img') return `[image: ${text}]`;
+  const target = node.source?.path ?? node.url;
+  return target === undefined || text.includes(target) ? text : `${text} (${target})`;
+}
+
+function wrap(text: string, columns: number): string {
+  const width = Math.max(columns, 20);
+  const lines = text
+    .trim()
+    .split('\n')
+    .flatMap((line) => line.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'g')) ?? []);
+  return lines.map((line) => line.trimEnd().replaceAll(KEPT_SPACE, ' ')).join('\n');
+}

@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { TEXT_TAGS, textOf } from '@kubelab/dashboard/lesson';
+import fc from 'fast-check';
+import { elementsOf, mapElements, parseMarkdown } from './markdown.ts';
+import { needsOf } from './needs.ts';
+import { commandsIn, helpIn } from './step-text.ts';
+import { terminalText } from './terminal-text.ts';
+
+fc.configureGlobal({ seed: 28 });
+
+const codeOf = (text: string) =>
+  elementsOf(parseMarkdown(text), ({ tag }) => tag === 'pre' || tag === 'code').map((each) => [
+    textOf(each),
+    each.action,
+  ]);
+
+test('code is run, copied or left alone, as the marker behind it says', () => {
+  assert.deepEqual(codeOf('`a` `b`{{}} `c`{{exec}}, `d`{{exec interrupt}} `e`{{copy}}'), [
+    ['a', 'copy'],
+    ['b', undefined],
+    ['c', 'exec'],
+    ['d', 'interrupt'],
+    ['e', 'copy'],
+  ]);
+  assert.deepEqual(
+    codeOf(
+      '```sh\na\nb\n```{{exec}}\n\n1. x\n   ```\n   c\n   ```{{execute}}\n\n> ```\n> d\n> ```{{}}\n\n```\ne\n```',
+    ),
+    [
+      ['a\nb', 'exec'],
+      ['c', 'exec'],
+      ['d', undefined],
+      ['e', 'copy'],
+    ],
+  );
+});
+
+test('LEARN-1 scripts, styles, handlers and comments are left out, and a placeholder stays text', () => {
+  const text =
+    '<script>a()</script><style>b</style><p onclick="c()" style="d">e <!-- f --><iframe src="g">h</iframe><pod-name></p>';
+  assert.deepEqual(parseMarkdown(text), [{ tag: 'p', children: ['e ', '<pod-name>'] }]);
+});
+
+test('LEARN-1 any mixture of Markdown and HTML gives known elements only, and no control characters on a terminal', () => {
+  const pieces = [
+    '<details>',
+    '</details>',
+    '<summary>',
+    '<svg onload=x>',
+    '<a href="x">',
+    '<table>',
+    '<td>',
+    '```',
+    '```{{exec}}',
+    '`',
+    '{{exec}}',
+  ];
+  const more = [
+    '\n',
+    '\n\n',
+    '> ',
+    '- ',
+    '1. ',
+    '|a|b|\n|-|-|\n',
+    '# ',
+    '![x](y)',
+    '\x1b[2J',
+    '&#27;',
+    '&#155;',
+    '<',
+    '*',
+    'word ',
+  ];
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom(...pieces, ...more), { maxLength: 25 }), (parts) => {
+      const tree = parseMarkdown(parts.join(''));
+      mapElements(tree, (element) =>
+        TEXT_TAGS.includes(element.tag) ? [element] : assert.fail(element.tag),
+      );
+      assert.doesNotMatch(terminalText(tree, 40), /(?![\n\t])\p{Cc}/u);
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('a text that is nested without end is refused', () => {
+  assert.throws(() => parseMarkdown('<div>'.repeat(500)), /nested more than 40 deep/);
+});
+
+test('a terminal gets wrapped prose, whole commands, lists and tables', () => {
+  const text =
+    '## Look\nOne two three four `k get pods -o wide` five.\n\n```\nk get nodes --show-labels -o wide\n```\n\n3. a\n4. b\n\n|x|y|\n|-|-|\n|long|z|';
+  assert.equal(
+    terminalText(parseMarkdown(text), 24),
+    'Look\n----\n\nOne two three four\n`k get pods -o wide`\nfive.\n\n    k get nodes --show-labels -o wide\n\n3. a\n4. b\n\nx      y\nlong   z',
+  );
+});
+
+test("a step's commands are its marked code and the shell blocks of its solution, and not those of its tip", () => {
+  const step = parseMarkdown(
+    [
+      '`first`{{exec}} `copied`',
+      '<details><summary>Tip</summary>\n<br>\n```\ntip\n```{{exec}}\n</details>',
+      '<details><summary>Show the solution</summary>\n```bash\n$ second\n```\n```yaml\na: b\n```\n```\napiVersion: v1\n```\n</details>',
+      '<details><summary>Solution</summary>\n\n```\noutput\n```\n```plain\nthird\n```{{exec}}\n</details>',
+    ].join('\n\n'),
+  );
+  assert.deepEqual(commandsIn(step), ['first', 'second', 'third']);
+  assert.equal(helpIn(step, 'hint').map(textOf).join('').trim(), 'tip');
+});
+
+test('what a lesson needs is read from its commands, and not from comments or arguments', () => {
+  const code = [
+    '# kubeadm init',
+    'kubectl get service web; kubectl create service clusterip x; echo "no helm here"',
+    'ssh node01 systemctl stop kubelet',
+    'apt-get install -y yq && yq . a | python3 -m json.tool',
+    'kubectl run a --image=nginx:1.27 --image $IMAGE',
+    '  - image: "registry.example/b@sha256:12"',
+  ];
+  const { impossible, programs, images } = needsOf(code.join('\n'), '[open]({{TRAFFIC_HOST1_80}})');
+  assert.deepEqual(
+    impossible.map((each) => each.split(':')[0]),
+    ['systemd', "Killercoda's links to ports"],
+  );
+  assert.deepEqual(programs, ['apt-get', 'python3']);
+  assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);
+});

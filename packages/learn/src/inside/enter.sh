@@ -1,0 +1,48 @@
+#!/bin/sh
+# Runs a command on a node as the root of a lesson. Usage: enter.sh COMMAND...
+# A node keeps what is written to its files, but it has the machine's devices and kernel, and a node in namespaces also shows
+# the homes of the machine's users. The command gets neither, nor the capabilities to get them back.
+set -e
+[ "$1" = --unshared ] || exec unshare --mount --propagation slave sh "$0" --unshared "$@"
+shift
+
+own=/run/lesson
+mkdir -p $own /run/lesson-dev
+mount --bind "${0%/kit/*}" $own
+
+# Programs of the machine may lie in a folder that is covered below.
+for link in $own/kit/bound/*; do
+  [ -e "$link" ] || continue
+  place=$own/kit/bin/${link##*/}
+  [ -e "$place" ] || : >"$place"
+  mount --bind "$link" "$place"
+done
+for folder in root home opt tmp var/tmp; do
+  [ -d /$folder ] || mkdir -p /$folder
+  mount --bind $own/files/$folder /$folder
+done
+# The machine's other disks are usually here.
+[ ! -d /media ] || mount -t tmpfs tmpfs /media
+
+mount -t tmpfs -o mode=755 tmpfs /run/lesson-dev
+cd /run/lesson-dev
+for device in null zero random urandom tty; do
+  : >$device
+  mount --bind /dev/$device $device
+done
+mkdir -m 1777 pts shm
+mount -t devpts -o newinstance,ptmxmode=666 devpts pts
+ln -s pts/ptmx /proc/self/fd .
+ln -s fd/0 stdin
+ln -s fd/1 stdout
+ln -s fd/2 stderr
+mount --rbind /run/lesson-dev /dev
+for path in /sys /proc/sys /proc/sysrq-trigger /proc/irq /proc/bus; do
+  [ ! -e $path ] || mount -o bind,ro $path $path
+done
+
+cd /root
+unset OLDPWD
+export HOME=/root USER=root LOGNAME=root SHELL=/bin/bash LANG=C.UTF-8 TERM=xterm-256color PATH="$own/kit/bin:$PATH:$own/kit/spare"
+kept=+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+net_bind_service,+net_raw,+net_admin,+audit_write
+exec setpriv --inh-caps=-all --bounding-set=-all,$kept "$@"

@@ -1,0 +1,36 @@
+#!/bin/sh
+# Removes from a node what the last lesson has left: its processes and its files. Usage: renew.sh
+set -e
+lesson=${0%/kit/*}
+
+# Terminals stay open, because a lesson may be begun from one. What was started in them has the variable, and they have not.
+for environ in $(grep -ls KUBELAB_LESSON=1 /proc/[0-9]*/environ); do
+  pid=${environ#/proc/}
+  kill -KILL "${pid%/*}" 2>/dev/null || true
+done
+
+# The folders themselves stay, because open terminals have them mounted.
+for folder in files/root files/home files/opt files/tmp files/var/tmp runs; do
+  mkdir -p "$lesson/$folder"
+  find "$lesson/$folder" -xdev -mindepth 1 -delete
+done
+chmod 1777 "$lesson/files/tmp" "$lesson/files/var/tmp"
+mkdir -p /home /opt /var/tmp /mnt /srv /etc/kubernetes/manifests
+
+# Lessons also make folders such as /data, and static pods. The first lesson notes what the node has by itself.
+list() { find / /mnt /srv /etc/kubernetes/manifests -mindepth 1 -maxdepth 1; }
+[ -f "$lesson/first-files" ] || list >"$lesson/first-files"
+list | grep -vxFf "$lesson/first-files" | while IFS= read -r path; do
+  # What is mounted there is not the node's own.
+  grep -qF " $path" /proc/self/mountinfo || find "$path" -xdev -delete
+done
+
+mkdir -m 700 "$lesson/files/root/.kube"
+cp "$lesson/kit/kubeconfig" "$lesson/files/root/.kube/config"
+printf 'set nocompatible expandtab tabstop=2 shiftwidth=2 backspace=2\n' >"$lesson/files/root/.vimrc"
+
+# Lessons call these by name, and not every machine has them.
+mkdir -p "$lesson/kit/spare"
+for tool in vi wget watch nc nslookup less; do
+  ! command -v busybox >/dev/null || ln -sf "$(command -v busybox)" "$lesson/kit/spare/$tool"
+done

@@ -1,0 +1,25 @@
+#!/bin/bash
+# Runs the lesson's script that comes on standard input. Usage: run.sh verify|background|foreground|solution SECONDS
+export KUBELAB_LESSON=1
+script=$(mktemp "/run/lesson/runs/$1.XXXXXX")
+cat >"$script"
+exec </dev/null
+
+# These scripts stand for what is typed into the terminal, so later ones and new terminals get their variables, aliases and folder.
+typed='shopt -s expand_aliases
+[ ! -f /run/lesson/runs/session ] || . /run/lesson/runs/session
+trap "{ set +eux; export -n SHLVL; export -p; alias; printf \"cd %q\n\" \"\$PWD\"; } >/run/lesson/runs/session 2>/dev/null" EXIT
+. "$0"'
+
+# What a script leaves running must be able to write when nobody reads any more, so its output goes to a file.
+case $1 in
+  verify) timeout -k 2 "$2" bash "$script" >"$script.out" 2>"$script.err" ;;
+  background) bash "$script" >"$script.out" 2>&1 ;;
+  foreground) timeout -k 2 "$2" bash -c "$typed" "$script" 2>&1 ;;
+  solution) timeout -k 2 "$2" bash -c "$typed" "$script" >"$script.out" 2>&1 ;;
+esac
+code=$?
+[ ! -s "$script.out" ] || tail -c 16384 "$script.out"
+[ ! -s "$script.err" ] || tail -c 16384 "$script.err" >&2
+[ "$1" != verify ] || rm -f "$script" "$script.out" "$script.err"
+exit $code

@@ -1,0 +1,102 @@
+/** Compares what a lesson needs with what its lab has. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { LESSON_NODES } from '@kubelab/lab/core/plan';
+import type { EngineSettings } from '@kubelab/lab/folder/engine-config';
+import { normalizeImage } from '@kubelab/lab/images/reference';
+import { ImageStore } from '@kubelab/lab/images/store';
+import type { OpenLab } from '@kubelab/lab/open';
+import { tryRun } from '@kubelab/lab/run';
+import { needsOf } from './core/needs.ts';
+import { commandsIn } from './core/step-text.ts';
+import { type Lesson, readAssets, readLessonFile } from './lesson.ts';
+import type { Machine } from './machine.ts';
+import { readPageText } from './page-text.ts';
+
+/** The image server makes this image from the programs of its machine. */
+const TOOLBOX = 'localhost/kubelab-toolbox:';
+const IMAGES_MAX = 30;
+const REGISTRY_SECONDS = 3;
+/** The exit codes for a proxy or a host that has no address, refuses, or is silent. */
+const CURL_NO_ANSWER = [5, 6, 7, 28, 35, 56];
+const ASSET_BYTES_READ = 256 << 10;
+
+/** One sentence for each thing that the lesson needs and the lab has not. Throws an error if a file of the lesson cannot be read. */
+export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | undefined): Promise<string[]> {
+  const read = (name: string | undefined) => (name === undefined ? [] : [readLessonFile(lesson, name)]);
+  const { files, missing } = readAssets(lesson);
+  const code = [
+    ...lesson.pages.flatMap((page) =>
+      [page.background, page.foreground, page.verify, page.solution].flatMap(read),
+    ),
+    ...lesson.pages.flatMap((page) => commandsIn(readPageText(lesson, page).whole)),
+    ...files
+      .filter(({ path }) => /\.(sh|ya?ml|json)$/.test(path))
+      .map(({ bytes }) => bytes.toString('utf8', 0, ASSET_BYTES_READ)),
+  ];
+  if (machine === undefined)
+    return [
+      'containers: the nodes of this lab are hollow, so its pods run nothing, and the scripts that prepare and check steps are not run',
+    ];
+  const needs = needsOf(code.join('\n'), lesson.pages.flatMap(({ text }) => read(text)).join('\n'));
+  const usesToolbox = needs.images.some((image) => image.startsWith(TOOLBOX));
+  const images = needs.images.filter((image) => !image.startsWith('localhost')).slice(0, IMAGES_MAX);
+  const [programs, unreachable] = await Promise.all([
+    machine.missing(['bash', ...needs.programs, ...(usesToolbox ? ['busybox'] : [])]),
+    unreachableImages(images, lab, machine),
+  ]);
+  const where =
+    lab.plan.driver === 'netns' ? 'on this machine, whose programs the nodes use' : 'on the nodes';
+  return [
+    ...needs.impossible,
+    ...(programs.length === 0 ? [] : [`${programs.join(', ')}: not installed ${where}`]),
+    ...unreachable.map(
+      (image) => `the image ${image}: its registry does not answer, and "kubelab load" has not loaded it`,
+    ),
+    ...missing.map((pattern) => `the asset ${pattern}: the lesson has no such file`),
+  ];
+}
+
+/** A registry is only asked whether it answers, because lessons name images that do not exist on purpose. */
+async function unreachableImages(
+  images: readonly string[],
+  lab: OpenLab,
+  machine: Machine,
+): Promise<string[]> {
+  const store = new ImageStore(lab.folder.images);
+  const answers = new Map<string, Promise<boolean>>();
+  const verdicts = images.map(async (image) => {
+    if (
+      (await store.find(image)) !== undefined ||
+      (await tryRun(['docker', 'image', 'inspect', image])) !== undefined
+    )
+      return [];
+    const [registry = ''] = normalizeImage(image).split('/');
+    const answer = answers.get(registry) ?? registryAnswers(registry, lab, machine);
+    answers.set(registry, answer);
+    return (await answer) ? [] : [image];
+  });
+  return (await Promise.all(verdicts)).flat();
+}
+
+/** Asks from the node, with the mirrors and proxies of its engine. */
+async function registryAnswers(registry: string, { folder }: OpenLab, machine: Machine): Promise<boolean> {
+  const settings = JSON.parse(
+    await readFile(join(folder.config(LESSON_NODES[0]), 'node.json'), 'utf8'),
+  ) as EngineSettings;
+  const { registryMirrors = [], insecureRegistries = [], env = {} } = settings;
+  if (insecureRegistries.includes(registry)) return true;
+  const urls =
+    registry === 'docker.io' ? [...registryMirrors, 'https://registry-1.docker.io'] : [`https://${registry}`];
+  // The options go by standard input, because a proxy's URL may hold a password.
+  const options = Object.entries({
+    proxy: env.HTTPS_PROXY ?? '',
+    noproxy: env.NO_PROXY ?? '',
+    'max-time': REGISTRY_SECONDS,
+  });
+  const config = options.map(([name, value]) => `${name} = ${JSON.stringify(value)}\n`).join('');
+  const answers = await Promise.all(
+    urls.map((url) => machine.run(['curl', '--head', '--config', '-', '--url', `${url}/v2/`], config)),
+  );
+  return answers.some(({ code }) => !CURL_NO_ANSWER.includes(code));
+}

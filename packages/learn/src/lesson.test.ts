@@ -1,0 +1,192 @@
+import assert from 'node:assert/strict';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { after, test } from 'node:test';
+import { textOf } from '@kubelab/dashboard/lesson';
+import fc from 'fast-check';
+import { elementsOf } from './core/markdown.ts';
+import { NO_PROGRESS, REPORTS, withStep } from './core/progress.ts';
+import { type Page, parseScenario, stepsOf } from './core/scenario.ts';
+import {
+  followingFolder,
+  foldersNamed,
+  lessonFolders,
+  readAssets,
+  readLesson,
+  readLessonFile,
+} from './lesson.ts';
+import { readPageText } from './page-text.ts';
+import { changeProgress, progressFile, readProgress } from './records.ts';
+import { reportOf } from './view.ts';
+
+fc.configureGlobal({ seed: 28 });
+
+const top = realpathSync(mkdtempSync(join(tmpdir(), 'kubelab-lessons-')));
+process.env.KUBELAB_HOME = join(top, 'home');
+after(() => rmSync(top, { recursive: true }));
+
+/** Writes the files into a new folder, and returns the path of its part `course`. */
+function write(files: Readonly<Record<string, string | Buffer | object>>): string {
+  const folder = mkdtempSync(join(top, 'case-'));
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(
+      join(folder, name),
+      typeof content === 'string' || Buffer.isBuffer(content) ? content : JSON.stringify(content),
+    );
+  }
+  return join(folder, 'course');
+}
+
+test('a course has the order of its structure.json, and a folder without one that of its names', () => {
+  const lessons = { 'course/a/index.json': {}, 'course/b/index.json': {}, 'course/c/d/index.json': {} };
+  const names = (folder: string) => lessonFolders(folder).map((each) => basename(each));
+  assert.deepEqual(names(write(lessons)), ['a', 'b', 'd']);
+  const course = write({
+    ...lessons,
+    'course/structure.json': { items: [{ path: 'b' }, { path: 'a' }, { path: '.' }] },
+  });
+  assert.deepEqual(names(course), ['b', 'a']);
+  assert.equal(followingFolder(readLesson(join(course, 'b'))), join(course, 'a'));
+  assert.throws(() => foldersNamed(join(course, 'c/e')), /no lesson and no folder/);
+});
+
+test('files with a byte-order mark, in UTF-16 or with CRLF are read as the clean ones', () => {
+  const index = Buffer.from(
+    '\ufeff{"title":"Ü","details":{"assets":{"host01":[{"file":"a.sh"}]}}}',
+    'utf16le',
+  );
+  const script = '\ufeff#!/bin/sh\r\ntrue\r\n';
+  const lesson = readLesson(
+    write({ 'course/index.json': index, 'course/v.sh': script, 'course/assets/a.sh': script }),
+  );
+  assert.equal(lesson.title, 'Ü');
+  assert.equal(readLessonFile(lesson, 'v.sh'), '#!/bin/sh\ntrue\n');
+  assert.equal(readAssets(lesson).files[0]?.bytes.toString(), '#!/bin/sh\ntrue\n');
+});
+
+test('a mistake in index.json is told with its file and its field, whatever the JSON', () => {
+  const course = write({ 'course/index.json': { details: { steps: [{}, { verify: 7 }] } } });
+  assert.throws(() => readLesson(course), /index\.json: details\.steps\[1\]\.verify is not text/);
+  const value = fc.jsonValue({ maxDepth: 2 });
+  fc.assert(
+    fc.property(fc.record({ intro: value, steps: value, assets: value }, { requiredKeys: [] }), (details) => {
+      try {
+        assert.ok(parseScenario(JSON.stringify({ details }), 'x').pages.length >= 2);
+      } catch (error) {
+        assert.match(String(error), /^Error: details\..* is (not|missing)/s);
+      }
+    }),
+  );
+});
+
+test('assets keep their paths below their target, and get the mode that is asked for', () => {
+  const host01 = [
+    { file: '**/*.yaml', target: '~/' },
+    { file: '../../shared/run', target: '/opt/x', chmod: '+x' },
+    { file: 'none' },
+  ];
+  const course = write({
+    'course/structure.json': {},
+    'course/shared/run': '',
+    'course/a/index.json': { details: { assets: { host01, host02: [{ file: 'b', chmod: '600' }] } } },
+    'course/a/assets/app/web.yaml': '',
+    'course/a/assets/b': '',
+  });
+  const { files, missing } = readAssets(readLesson(join(course, 'a')));
+  assert.deepEqual(
+    files.map(({ nodeIndex, path, mode }) => [nodeIndex, path, mode]),
+    [
+      [0, '/root/app/web.yaml', 0o644],
+      [0, '/opt/x/run', 0o755],
+      [1, '/root/b', 0o600],
+    ],
+  );
+  assert.deepEqual(missing, ['none']);
+});
+
+test('LEARN-4 a script or an asset outside the lesson is refused, also by way of a link', () => {
+  const course = write({
+    secret: 'x',
+    'course/index.json': { details: { assets: { host01: [{ file: '../../secret' }] } } },
+  });
+  symlinkSync('../secret', join(course, 'link'));
+  const lesson = readLesson(course);
+  assert.throws(() => readAssets(lesson), /outside the lesson/);
+  for (const name of ['../secret', 'link'])
+    assert.throws(() => readLessonFile(lesson, name), /outside the lesson/);
+});
+
+test('links show their lines, images come from files alone, and no link runs a script', () => {
+  const text =
+    '[a](../../x.ts#two) [b](../../x.ts#L1) [c](../../x.ts#none) [d](javascript:x) ![e](p.png) ![f](https://example.com/f.png)';
+  const course = write({
+    'x.ts': 'one\n// #region two\ntwo\n// #endregion\n',
+    'course/a/index.json': { details: { intro: { text: 'i.md' } } },
+    'course/a/i.md': text,
+    'course/a/p.png': 'p',
+  });
+  const lesson = readLesson(join(course, 'a'));
+  const { text: nodes, broken } = readPageText(lesson, lesson.pages[0] as Page);
+  assert.deepEqual(
+    elementsOf(nodes, ({ tag }) => tag === 'a' || tag === 'img').map((each) => [
+      each.tag,
+      textOf(each),
+      each.source?.text ?? each.url,
+    ]),
+    [
+      ['a', 'a', 'two'],
+      ['a', 'b', 'one'],
+      ['img', 'e', 'data:image/png;base64,cA=='],
+      ['a', 'f', 'https://example.com/f.png'],
+    ],
+  );
+  assert.deepEqual(broken, ['../../x.ts#none']);
+});
+
+test('LEARN-3 a passed step keeps its record, also when a step is put before it, and the reports show it', () => {
+  const steps = [
+    { title: 'New <&>', text: 'new.md' },
+    { title: 'Old', text: 'old.md' },
+  ];
+  const lesson = { ...readLesson(write({ 'course/index.json': { details: { steps } } })), id: 'pods' };
+  const [old] = stepsOf(parseScenario('{"details":{"steps":[{"text":"old.md"}]}}', ''));
+  const changes = [
+    { usedHint: true },
+    { passedAt: '2026-01-01T00:00:00.000Z', seconds: 65 },
+    { usedSolution: true, seconds: 1 },
+  ];
+  const progress = changes.reduce(
+    (before, change) => withStep(before, 'pods', old as Page, change),
+    NO_PROGRESS,
+  );
+  const reports = [reportOf(lesson, progress)];
+  assert.match(REPORTS.table?.(reports) ?? '', /^pods +1\/2 +1 +0 +1m05s$/m);
+  assert.deepEqual(JSON.parse(REPORTS.json?.(reports) ?? ''), { version: 1, lessons: reports });
+  assert.match(
+    REPORTS.junit?.(reports) ?? '',
+    /name="pods" tests="2" failures="1" time="65">\n.*name="New &#60;&#38;&#62;"(.*\n){5}.*<failure/,
+  );
+});
+
+test('a progress of a newer version, or a damaged one, is refused and left as it is', () => {
+  changeProgress((progress) => progress);
+  assert.deepEqual(readProgress(), NO_PROGRESS);
+  for (const [text, refusal] of [
+    ['{"version":2}', /newer version/],
+    ['{"vers', /is damaged/],
+  ] as const) {
+    writeFileSync(progressFile(), text);
+    assert.throws(() => changeProgress(() => NO_PROGRESS), refusal);
+    assert.equal(readFileSync(progressFile(), 'utf8'), text);
+  }
+});

@@ -1,0 +1,153 @@
+/** Finds lessons in folders, and reads their files. */
+import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, posix, relative, resolve, sep } from 'node:path';
+import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
+import { decodeText } from '@kubelab/component-base/text';
+import { type Asset, parseScenario, parseStructure, type Scenario } from './core/scenario.ts';
+
+/** The checkout, or the installed package. */
+export const ROOT = resolve(import.meta.dirname, '../../..');
+const COURSE = join(ROOT, 'lessons');
+
+const TEXT_BYTES_MAX = 256 << 10;
+const ASSETS_BYTES_MAX = 64 << 20;
+const COURSE_DEPTH_MAX = 4;
+
+export interface Lesson extends Scenario {
+  /** The name of a lesson of kubelab's course, and the folder of any other. */
+  readonly id: string;
+  readonly folder: string;
+}
+
+export interface AssetFile {
+  readonly nodeIndex: number;
+  /** The absolute path in the lab. */
+  readonly path: string;
+  readonly mode: number;
+  readonly bytes: Buffer;
+}
+
+export function readLesson(path: string): Lesson {
+  const folder = realpathSync(path);
+  const id = dirname(folder) === COURSE ? basename(folder) : folder;
+  return {
+    ...parseFile(join(folder, 'index.json'), (text) => parseScenario(text, basename(folder))),
+    id,
+    folder,
+  };
+}
+
+/** The folders of the lessons in this folder: in the order of its `structure.json`, or else by name. */
+export function lessonFolders(folder = COURSE, depth = 0): string[] {
+  if (existsSync(join(folder, 'index.json'))) return [folder];
+  if (depth > COURSE_DEPTH_MAX || statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
+    return [];
+  const structure = join(folder, 'structure.json');
+  const names = existsSync(structure)
+    ? parseFile(structure, parseStructure)
+    : readdirSync(folder)
+        .filter((name) => !/^(\.|node_modules$)/.test(name))
+        .toSorted();
+  return [...new Set(names.flatMap((name) => lessonFolders(join(folder, name), depth + 1)))];
+}
+
+/** The lessons that a word of the command line stands for: one of the course by its name, or those of a folder. */
+export function foldersNamed(word: string): string[] {
+  const names = lessonFolders().map((folder) => basename(folder));
+  if (names.includes(word)) return [join(COURSE, word)];
+  const path = resolve(word);
+  const found = lessonFolders(basename(path) === 'index.json' ? dirname(path) : path);
+  if (found.length > 0) return found;
+  if (existsSync(path))
+    throw new UsageError(`${word} holds no lesson`, 'a lesson is a folder with a file index.json');
+  const near = nearest(word, names);
+  throw new UsageError(
+    `no lesson and no folder "${word}"`,
+    near === undefined ? '"kubelab learn" lists the lessons' : `did you mean ${near}?`,
+  );
+}
+
+/** The folder of the lesson that comes after this one, if it is part of a course. */
+export function followingFolder({ folder }: Lesson): string | undefined {
+  if (!existsSync(join(dirname(folder), 'structure.json'))) return undefined;
+  const all = lessonFolders(dirname(folder));
+  return all.includes(folder) ? all[all.indexOf(folder) + 1] : undefined;
+}
+
+/** A Markdown file or a script that `index.json` names. */
+export function readLessonFile(lesson: Lesson, name: string): string {
+  return readTextFile(ownFile(lesson, join(lesson.folder, name)));
+}
+
+/** The files that the lesson puts into the lab, and the patterns that match none. */
+export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; readonly missing: string[] } {
+  const cwd = join(lesson.folder, 'assets');
+  const files: AssetFile[] = [];
+  const missing: string[] = [];
+  let byteCount = 0;
+  for (const asset of lesson.assets) {
+    // A pattern may lead up from a folder `assets` that does not exist.
+    const [, ups = '', pattern = ''] = /^((?:\.\.\/)*)(.*)$/.exec(asset.file) ?? [];
+    const from = resolve(cwd, ups);
+    const paths = globSync(pattern, { cwd: from })
+      .map((name) => resolve(from, name))
+      .filter(isFile);
+    if (paths.length === 0) missing.push(asset.file);
+    for (const path of paths) {
+      const { size, mode } = statSync(ownFile(lesson, path));
+      byteCount += size;
+      if (byteCount > ASSETS_BYTES_MAX)
+        throw new Error(`the assets of ${lesson.id} are larger than ${ASSETS_BYTES_MAX >> 20} MiB`);
+      const name = path.startsWith(cwd + sep) ? relative(cwd, path) : basename(path);
+      files.push({
+        nodeIndex: asset.nodeIndex,
+        path: posix.resolve('/root', asset.target.replace(/^(~|\$HOME)/, '/root'), name),
+        mode: modeOf(asset, mode),
+        bytes: name.endsWith('.sh') ? Buffer.from(readTextFile(path)) : readFileSync(path),
+      });
+    }
+  }
+  return { files, missing };
+}
+
+export function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile();
+}
+
+/** Whether the file lies below the folder, and in none of its hidden parts. Links are followed. */
+export function isWithin(folder: string, path: string): boolean {
+  return !relative(folder, realpathSync(path))
+    .split(sep)
+    .some((part) => part.startsWith('.'));
+}
+
+/** Text as people save it, with the line ends that bash needs. */
+export function readTextFile(path: string): string {
+  if (statSync(path).size > TEXT_BYTES_MAX)
+    throw new Error(`${path} is larger than ${TEXT_BYTES_MAX >> 10} KiB`);
+  return decodeText(readFileSync(path), path).replaceAll(/\r\n?/g, '\n');
+}
+
+/** LEARN-4: only files of the lesson or of its course get into the lab, from where a script could send them anywhere. */
+function ownFile({ folder }: Lesson, path: string): string {
+  if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} names ${path}, which is no file`);
+  const above = [dirname(folder), dirname(dirname(folder))];
+  const courses = above.filter((each) => existsSync(join(each, 'structure.json')));
+  if (![folder, ...courses].some((each) => isWithin(each, path)))
+    throw new Error(`${path} is hidden, or lies outside the lesson and its course`);
+  return path;
+}
+
+function modeOf({ chmod = '' }: Asset, mode: number): number {
+  if (/^[0-7]{3,4}$/.test(chmod)) return Number.parseInt(chmod, 8) & 0o777;
+  return /\+\w*x/.test(chmod) || (mode & 0o100) !== 0 ? 0o755 : 0o644;
+}
+
+function parseFile<T>(path: string, parse: (text: string) => T): T {
+  const text = readTextFile(path);
+  try {
+    return parse(text);
+  } catch (error) {
+    throw new Error(`${path}: ${errorMessage(error)}`, { cause: error });
+  }
+}

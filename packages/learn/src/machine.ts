@@ -1,0 +1,183 @@
+/** A node as the machine of a lesson: its tools, its files and the scripts that run on it. The folder `inside/` has what runs there. */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { stripVTControlCharacters } from 'node:util';
+import { must } from '@kubelab/component-base';
+import { inside, membersOf } from '@kubelab/lab/core/plan';
+import { CONTAINER_PATHS } from '@kubelab/lab/drivers/docker/containers';
+import type { TerminalOptions } from '@kubelab/lab/drivers/driver';
+import { type OpenLab, requireMember } from '@kubelab/lab/open';
+import { pack } from 'tar-stream';
+import type { AssetFile } from './lesson.ts';
+
+const INSIDE = join(import.meta.dirname, 'inside');
+/** Nothing of the user's environment gets into a lesson. */
+const CLEAN = ['env', '-i', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'];
+/** Where a lesson sees the files of `inside/`. */
+export const KIT = '/run/lesson/kit';
+const OUTPUT_CHARACTERS_MAX = 64 << 10;
+/** A process that a script has left running may hold its output open. */
+const LAST_OUTPUT_MS = 500;
+
+const PROGRAMS: Readonly<Record<string, string>> = {
+  'bin/k': 'exec kubectl "$@"',
+  // The client is spared when the processes of a lesson are ended, because it may be what begins the next one.
+  'bin/kubelab': `exec env -u KUBELAB_LESSON node --no-warnings ${KIT}/client.ts kubelab "$@"`,
+  'bin/ssh': `exec node --no-warnings ${KIT}/client.ts ssh "$@"`,
+  'bin/sudo':
+    'while [ "${1#-}" != "$1" ]; do [ "$1" != -u ] || shift; shift; done\n[ $# = 0 ] || exec env "$@"',
+  'spare/vim': 'exec vi "$@"',
+};
+
+export type ScriptKind = 'verify' | 'background' | 'foreground' | 'solution';
+
+export interface Outcome {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export class Machine {
+  readonly #lab: OpenLab;
+  readonly #node: string;
+  /** The lesson's files are kept with the node's data, so that they survive `stop` and a new image. */
+  readonly #folder: string;
+
+  constructor(lab: OpenLab, node: string) {
+    // The commands of a hollow node would run on the user's machine.
+    if (lab.plan.driver === 'hollow')
+      throw new Error('the nodes of this lab are hollow, so nothing can run on them');
+    this.#lab = lab;
+    this.#node = node;
+    this.#folder = `${lab.plan.driver === 'docker' ? CONTAINER_PATHS.data : lab.folder.data(node)}/lesson`;
+  }
+
+  /** The words that run a script of `inside/` on the node. */
+  kitCommand(script: string, args: readonly string[], options?: TerminalOptions): Promise<readonly string[]> {
+    return this.#onNode(['sh', `${this.#folder}/kit/${script}`, ...args], options);
+  }
+
+  /** Runs a program as the lesson's root. */
+  async run(
+    args: readonly string[],
+    input?: string | Buffer,
+    onOutput?: (text: string) => void,
+  ): Promise<Outcome> {
+    return outcomeOf(await this.kitCommand('enter.sh', args), input, onOutput);
+  }
+
+  /** A script that takes longer than its limit ends with 124. */
+  runScript(
+    kind: ScriptKind,
+    text: string,
+    limitSeconds: number,
+    onOutput?: (text: string) => void,
+  ): Promise<Outcome> {
+    return this.run(['bash', `${KIT}/run.sh`, kind, String(limitSeconds)], text, onOutput);
+  }
+
+  /** Gives the node its tools, and removes what the last lesson has left. `programs` are the machine's own, by their names in the lab. */
+  async renew(programs: Readonly<Record<string, string>>): Promise<void> {
+    const { folder, plan } = this.#lab;
+    const server = `https://${inside(must(membersOf(plan, 'lb')[0], 'a lab has a balancer'), 'rest')}`;
+    const kit = pack();
+    for (const name of readdirSync(INSIDE)) kit.entry({ name }, readFileSync(join(INSIDE, name)));
+    for (const [name, text] of Object.entries(PROGRAMS))
+      kit.entry({ name, mode: 0o755 }, `#!/bin/sh\n${text}\n`);
+    for (const [name, linkname] of Object.entries(programs))
+      kit.entry({ name: `bound/${name}`, type: 'symlink', linkname });
+    kit.entry({ name: 'package.json' }, '{"type":"module"}');
+    kit.entry(
+      { name: 'kubeconfig', mode: 0o600 },
+      readFileSync(folder.kubeconfig, 'utf8').replace(/https:\/\/[^\s"']+/, server),
+    );
+    kit.finalize();
+    const unpack = 'mkdir -p "$0" && tar -xf - -C "$0" && exec sh "$0/renew.sh"';
+    this.#require(
+      await outcomeOf(await this.#onNode(['sh', '-c', unpack, `${this.#folder}/kit`]), await buffer(kit)),
+    );
+  }
+
+  async place(files: readonly AssetFile[]): Promise<void> {
+    if (files.length === 0) return;
+    const archive = pack();
+    for (const { path, mode, bytes } of files) archive.entry({ name: path.slice(1), mode }, bytes);
+    archive.finalize();
+    this.#require(await this.run(['tar', '-xf', '-', '-C', '/'], await buffer(archive)));
+  }
+
+  /** Those of the programs that a lesson cannot call. */
+  async missing(programs: readonly string[]): Promise<string[]> {
+    const { stdout } = this.#require(
+      await this.run([
+        'sh',
+        '-c',
+        'for each; do command -v "$each" >/dev/null || echo "$each"; done',
+        'sh',
+        ...programs,
+      ]),
+    );
+    return stdout.split('\n').filter(Boolean);
+  }
+
+  #onNode(args: readonly string[], options?: TerminalOptions): Promise<readonly string[]> {
+    const lab = this.#lab;
+    return lab.driver.shellCommand(lab, requireMember(lab.plan, this.#node), [...CLEAN, ...args], options);
+  }
+
+  #require(outcome: Outcome): Outcome {
+    if (outcome.code !== 0)
+      throw new Error(`${this.#node} cannot be prepared for the lesson: ${lastLine(outcome.stderr)}`);
+    return outcome;
+  }
+}
+
+/** The process has a session of its own, so that nothing in the lab can open the user's terminal. */
+export function start(
+  [command = '', ...args]: readonly string[],
+  env?: NodeJS.ProcessEnv,
+): ChildProcessWithoutNullStreams {
+  const child = spawn(command, args, { detached: true, env: { ...process.env, ...env } });
+  // A program that has ended reads no more, which its exit code tells.
+  child.stdin.on('error', () => undefined);
+  return child;
+}
+
+/** Resolves with the exit code when the process has ended and its output has been read. */
+export async function ended(child: ChildProcessWithoutNullStreams): Promise<number> {
+  const closed = new Promise((resolve) => child.once('close', resolve));
+  const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
+  await Promise.race([closed, delay(LAST_OUTPUT_MS)]);
+  return code ?? 128 + constants.signals[signal];
+}
+
+/** Output of a script as it can be shown on a terminal or a page. */
+export function printable(text: string): string {
+  return stripVTControlCharacters(text).replaceAll(/(?![\n\t])\p{Cc}/gu, '');
+}
+
+export function lastLine(text: string): string {
+  return printable(text).trim().split('\n').at(-1)?.trim().slice(0, 500) ?? '';
+}
+
+async function outcomeOf(
+  words: readonly string[],
+  input?: string | Buffer,
+  onOutput?: (text: string) => void,
+): Promise<Outcome> {
+  const child = start(words);
+  const texts = { stdout: '', stderr: '' };
+  for (const name of ['stdout', 'stderr'] as const) {
+    child[name].setEncoding('utf8').on('data', (text: string) => {
+      texts[name] = (texts[name] + text).slice(-OUTPUT_CHARACTERS_MAX);
+      onOutput?.(printable(text));
+    });
+  }
+  child.stdin.end(input);
+  return { code: await ended(child), ...texts };
+}

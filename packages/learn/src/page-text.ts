@@ -1,0 +1,118 @@
+/** The texts of a lesson's page, with the files that their links and images lead to. */
+import { readFileSync, statSync } from 'node:fs';
+import { dirname, extname, join, relative, resolve } from 'node:path';
+import { errorMessage } from '@kubelab/component-base';
+import { type TextElement, type TextNode, textOf } from '@kubelab/dashboard/lesson';
+import { mapElements, parseMarkdown } from './core/markdown.ts';
+import type { Page } from './core/scenario.ts';
+import { type Help, helpIn, isHelp } from './core/step-text.ts';
+import { isFile, isWithin, type Lesson, readLessonFile, readTextFile, ROOT } from './lesson.ts';
+
+/** An installed package has no sources, but copies in this folder of those that the course links to. */
+export const PACKED_SOURCES = 'dist/lesson-sources';
+
+const IMAGE_BYTES_MAX = 2 << 20;
+const IMAGE_TYPES: Readonly<Record<string, string>> = {
+  '.png': 'png',
+  '.jpg': 'jpeg',
+  '.jpeg': 'jpeg',
+  '.gif': 'gif',
+  '.webp': 'webp',
+  '.svg': 'svg+xml',
+};
+
+export interface PageText {
+  /** The whole text, as the author wrote it. */
+  readonly whole: readonly TextNode[];
+  /** The same without the hint and the solution. */
+  readonly text: readonly TextNode[];
+  /** These are empty if the page has none. */
+  readonly hint: readonly TextNode[];
+  readonly solution: readonly TextNode[];
+  /** Links and images that lead to no file. */
+  readonly broken: readonly string[];
+}
+
+export function readPageText(lesson: Lesson, page: Page): PageText {
+  const broken: string[] = [];
+  const read = (name: string | undefined) => (name === undefined ? [] : readMarkdown(lesson, name, broken));
+  const whole = read(page.text);
+  // Only a step that is checked and names no file for its help has it taken out of the text.
+  const folded = (['hint', 'solution'] as const).filter(
+    (help) => page.verify !== undefined && page[help] === undefined,
+  );
+  const within = (help: Help) => (folded.includes(help) ? helpIn(whole, help) : []);
+  const script =
+    page.solution === undefined ? undefined : readLessonFile(lesson, page.solution).replace(/^#!.*/, '');
+  return {
+    whole,
+    text: mapElements(whole, (element) => (folded.some((help) => isHelp(element, help)) ? [] : [element])),
+    hint: [...read(page.hint), ...within('hint')],
+    solution:
+      script === undefined ? within('solution') : [{ tag: 'pre', children: [script.trim()], action: 'copy' }],
+    broken,
+  };
+}
+
+function readMarkdown(lesson: Lesson, name: string, broken: string[]): TextNode[] {
+  const text = readLessonFile(lesson, name);
+  const path = join(lesson.folder, name);
+  try {
+    return mapElements(parseMarkdown(text), (element) => withTarget(element, lesson, dirname(path), broken));
+  } catch (error) {
+    throw new Error(`${path}: ${errorMessage(error)}`, { cause: error });
+  }
+}
+
+/** The page loads nothing by itself: an image on the web becomes a link, and what is neither on the web nor a file becomes its text. */
+function withTarget(
+  element: TextElement,
+  lesson: Lesson,
+  from: string,
+  broken: string[],
+): readonly TextNode[] {
+  const { tag, url = '', children } = element;
+  if (tag !== 'a' && tag !== 'img') return [element];
+  if (/^https?:\/\//i.test(url))
+    return [{ tag: 'a', url, children: tag === 'img' && textOf(element) === '' ? [url] : children }];
+  const [name = '', fragment = ''] = url.replaceAll('%20', ' ').split('#');
+  if (name === '' || /^([a-z][\w+.-]*:|\/|%7B)/i.test(name)) return children;
+  const top = resolve(lesson.folder, '../..');
+  const wanted = resolve(from, name);
+  const path = [wanted, join(ROOT, PACKED_SOURCES, relative(ROOT, wanted))].find(
+    (each) => isFile(each) && isWithin(top, each),
+  );
+  const target = path === undefined ? undefined : tag === 'img' ? imageUrl(path) : linesOf(path, fragment);
+  if (target === undefined) {
+    broken.push(url);
+    return children;
+  }
+  return [
+    tag === 'img'
+      ? { tag, children, url: target }
+      : { tag, children, source: { path: relative(top, wanted), text: target } },
+  ];
+}
+
+function imageUrl(path: string): string | undefined {
+  const type = IMAGE_TYPES[extname(path).toLowerCase()];
+  if (type === undefined || statSync(path).size > IMAGE_BYTES_MAX) return undefined;
+  return `data:image/${type};base64,${readFileSync(path, 'base64')}`;
+}
+
+/** The fragment is the name of a region, or lines such as `L10-L20`. A heading of a Markdown file stands for the whole file. */
+function linesOf(path: string, fragment: string): string | undefined {
+  let lines: string[];
+  try {
+    lines = readTextFile(path).trimEnd().split('\n');
+  } catch {
+    // The file is too large to be shown, or is no text.
+    return undefined;
+  }
+  if (fragment === '' || path.endsWith('.md')) return lines.join('\n');
+  const [, first, last = first] = /^L(\d+)(?:-L(\d+))?$/.exec(fragment) ?? [];
+  if (first !== undefined) return lines.slice(Number(first) - 1, Number(last)).join('\n') || undefined;
+  const start = lines.findIndex((line) => line.trimEnd().endsWith(`#region ${fragment}`));
+  const end = lines.findIndex((line, index) => index > start && line.includes('#endregion'));
+  return start < 0 || end < 0 ? undefined : lines.slice(start + 1, end).join('\n');
+}

@@ -1,0 +1,138 @@
+/** Leads a learner through a lesson, and records the progress. The command line and the tutor both use it, and keep nothing in memory. */
+import { realClock, UsageError } from '@kubelab/component-base';
+import type { TextNode } from '@kubelab/dashboard/lesson';
+import type { OpenLab } from '@kubelab/lab/open';
+import { type StepProgress, withStep } from './core/progress.ts';
+import type { Page } from './core/scenario.ts';
+import type { Help } from './core/step-text.ts';
+import { followingFolder, type Lesson, readLesson } from './lesson.ts';
+import { readPageText } from './page-text.ts';
+import { changeProgress, isRunning, type Place, readPlace, readProgress, writePlace } from './records.ts';
+import { askCheck, enterPage, firstMachine, type Host, setStage, type Verdict } from './stage.ts';
+
+/** A background script that takes longer may be one that never ends. */
+const BACKGROUND_WAIT_MS = 30_000;
+
+export interface Current {
+  readonly lesson: Lesson;
+  readonly page: Page;
+  readonly place: Place;
+  readonly state: 'preparing' | 'ready' | 'interrupted';
+}
+
+export function currentOf({ folder }: OpenLab): Current | undefined {
+  const place = readPlace(folder);
+  if (place === undefined) return undefined;
+  const lesson = readLesson(place.folder);
+  // The lesson may have lost steps since it was begun.
+  const pageIndex = Math.min(place.pageIndex, lesson.pages.length - 1);
+  const { preparingPid: pid } = place;
+  const state = pid === undefined ? 'ready' : isRunning(pid) ? 'preparing' : 'interrupted';
+  return { lesson, page: lesson.pages[pageIndex] as Page, place: { ...place, pageIndex }, state };
+}
+
+/** Throws a usage error unless a page is ready for the learner. */
+export function requireCurrent(lab: OpenLab): Current {
+  const current = currentOf(lab);
+  if (current === undefined)
+    throw new UsageError('no lesson has been begun', '"kubelab learn" lists the lessons');
+  requireIdle(lab);
+  if (current.state === 'interrupted')
+    throw new UsageError(
+      'the preparation of this lesson was interrupted',
+      '"kubelab learn again" begins it anew',
+    );
+  return current;
+}
+
+export function requireIdle({ folder }: OpenLab): void {
+  const pid = readPlace(folder)?.preparingPid;
+  if (pid !== undefined && isRunning(pid))
+    throw new Error(`process ${pid} is preparing a lesson in this lab`);
+}
+
+export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<void> {
+  requireIdle(lab);
+  // A progress that cannot be read is to be told before the work, and not at its first success.
+  readProgress();
+  const place = {
+    version: 1,
+    folder: lesson.folder,
+    round: String(realClock.now()),
+    lacks: [],
+    passed: [],
+  } as const;
+  const first = { ...place, pageIndex: 0, shownMs: 0, found: '', helps: [], preparingPid: process.pid };
+  writePlace(lab.folder, first);
+  await turnTo(lab, lesson, { ...first, lacks: await setStage(lab, lesson, host) }, host);
+}
+
+/** Asks the step's check, unless it has been passed. Undefined if the page has none, or the lab cannot run it. */
+export async function check(lab: OpenLab): Promise<Verdict | undefined> {
+  const { lesson, page, place } = requireCurrent(lab);
+  const machine = firstMachine(lab);
+  if (page.verify === undefined || machine === undefined) return undefined;
+  if (place.passed.includes(place.pageIndex)) return { isDone: true, found: place.found };
+  const verdict = await askCheck(machine, lesson, page.verify);
+  const now = currentOf(lab);
+  // The learner may have gone on meanwhile, and a cluster that is being reset passes many a check.
+  if (now?.state !== 'ready' || now.place.round !== place.round || now.place.pageIndex !== place.pageIndex)
+    return verdict;
+  if (now.place.passed.includes(place.pageIndex)) return { isDone: true, found: now.place.found };
+  const found = { ...now.place, found: verdict.found };
+  if (verdict.isDone) writePlace(lab.folder, pass({ ...now, place: found }));
+  else if (verdict.found !== now.place.found) writePlace(lab.folder, found);
+  return verdict;
+}
+
+/** The page's hint or solution, which is empty if it has none. */
+export function help(lab: OpenLab, kind: Help): readonly TextNode[] {
+  const current = requireCurrent(lab);
+  const { lesson, page, place } = current;
+  const text = readPageText(lesson, page)[kind];
+  if (text.length === 0) return text;
+  record(current, kind === 'hint' ? { usedHint: true } : { usedSolution: true });
+  writePlace(lab.folder, { ...place, helps: [...new Set([...place.helps, kind])] });
+  return text;
+}
+
+/** Goes to the next page, or from the last one to the next lesson. Returns what keeps it from that. */
+export async function next(
+  lab: OpenLab,
+  host: Host,
+  { skips }: { readonly skips: boolean },
+): Promise<Verdict | 'end' | undefined> {
+  const verdict = skips ? undefined : await check(lab);
+  if (verdict?.isDone === false) return verdict;
+  const current = requireCurrent(lab);
+  const { lesson, page } = current;
+  if (page.kind === 'finish') {
+    const following = followingFolder(lesson);
+    return following === undefined ? 'end' : begin(lab, readLesson(following), host).then(() => undefined);
+  }
+  const place = page.verify === undefined ? pass(current) : current.place;
+  await turnTo(lab, lesson, { ...place, pageIndex: place.pageIndex + 1 }, host);
+  return undefined;
+}
+
+async function turnTo(lab: OpenLab, lesson: Lesson, place: Place, host: Host): Promise<void> {
+  const fresh = { ...place, found: '', helps: [] };
+  writePlace(lab.folder, { ...fresh, preparingPid: process.pid });
+  const options = { waitMs: BACKGROUND_WAIT_MS, onOutput: (text: string) => host.tell(text) };
+  for (const failure of await enterPage(lab, lesson, lesson.pages[place.pageIndex] as Page, options))
+    host.tell(`The lesson's script ${failure}\n`);
+  writePlace(lab.folder, { ...fresh, preparingPid: undefined, shownMs: realClock.now() });
+}
+
+function pass(current: Current): Place {
+  const { place } = current;
+  record(current, {
+    passedAt: new Date().toISOString(),
+    seconds: Math.max(0, Math.round((realClock.now() - place.shownMs) / 1000)),
+  });
+  return { ...place, passed: [...place.passed, place.pageIndex] };
+}
+
+function record({ lesson, page }: Current, change: StepProgress): void {
+  if (page.kind === 'step') changeProgress((progress) => withStep(progress, lesson.id, page, change));
+}

@@ -1,0 +1,91 @@
+/**
+ * The two files that the command and the tutor share: the learner's progress, and the place in the present lesson. Each change reads and
+ * writes without waiting in between, so that neither process writes back what it read before a check.
+ */
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { decodeText } from '@kubelab/component-base/text';
+import { type LabFolder, labHome } from '@kubelab/lab/folder/folder';
+import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
+
+/** The place in a lesson belongs to the lab's present state, and is deleted with the lab. */
+export interface Place {
+  readonly version: 1;
+  readonly folder: string;
+  readonly round: string;
+  readonly lacks: readonly string[];
+  readonly pageIndex: number;
+  /** The process that is preparing the page. */
+  readonly preparingPid?: number | undefined;
+  readonly shownMs: number;
+  /** The pages that were passed in this round. */
+  readonly passed: readonly number[];
+  /** What the page's last check found, and the help that was asked for on it. */
+  readonly found: string;
+  readonly helps: readonly string[];
+}
+
+/** The progress lies beside the labs' folders, so that `down` leaves it. */
+export function progressFile(): string {
+  return join(labHome(), 'lesson-progress.json');
+}
+
+export function readProgress(path = progressFile()): Progress {
+  const progress = readJson(path, PROGRESS_VERSION) as Progress | undefined;
+  if (progress !== undefined && (typeof progress.lessons !== 'object' || progress.lessons === null))
+    throw damaged(path);
+  return progress ?? NO_PROGRESS;
+}
+
+export function changeProgress(change: (progress: Progress) => Progress): void {
+  writeJson(progressFile(), change(readProgress()));
+}
+
+/** The folder with the player's files in a lab's folder. */
+export function playerFolder(folder: LabFolder): string {
+  return folder.data('lesson');
+}
+
+export function readPlace(folder: LabFolder): Place | undefined {
+  return readJson(join(playerFolder(folder), 'place.json'), 1) as Place | undefined;
+}
+
+export function writePlace(folder: LabFolder, place: Place | undefined): void {
+  const path = join(playerFolder(folder), 'place.json');
+  if (place === undefined) rmSync(path, { force: true });
+  else writeJson(path, place);
+}
+
+export function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    // The process has ended, or is another user's.
+    return false;
+  }
+}
+
+function readJson(path: string, version: number): object | undefined {
+  if (!existsSync(path)) return undefined;
+  const text = decodeText(readFileSync(path), path);
+  let value: { readonly version?: unknown } | null;
+  try {
+    value = JSON.parse(text) as typeof value;
+  } catch {
+    throw damaged(path);
+  }
+  if (value?.version === version) return value;
+  throw typeof value?.version === 'number' && value.version > version
+    ? new Error(`${path} was written by a newer version of kubelab, and is left as it is`)
+    : damaged(path);
+}
+
+function damaged(path: string): Error {
+  return new Error(`${path} is damaged: move it away to begin anew`);
+}
+
+function writeJson(path: string, value: object): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  writeFileSync(`${path}.${process.pid}`, `${JSON.stringify(value, undefined, 2)}\n`, { flush: true });
+  renameSync(`${path}.${process.pid}`, path);
+}

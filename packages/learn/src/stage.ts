@@ -1,0 +1,106 @@
+/** Sets a lab up for a lesson and its pages, and asks their checks. The player and `--verify` share it. */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { LESSON_NODES } from '@kubelab/lab/core/plan';
+import type { OpenLab } from '@kubelab/lab/open';
+import type { Page } from './core/scenario.ts';
+import { lacksOf } from './lacks.ts';
+import { type Lesson, readAssets, readLessonFile } from './lesson.ts';
+import { lastLine, Machine, type Outcome } from './machine.ts';
+import { playerFolder } from './records.ts';
+
+const VERIFY_SECONDS = 30;
+const FOREGROUND_SECONDS = 300;
+/** The exit code of `timeout`. */
+export const TIMED_OUT = 124;
+
+/** What the command line does for a lesson. */
+export interface Host {
+  /** Brings the cluster and its members back to how the lab began. */
+  reset(): Promise<void>;
+  /** The programs of this machine that a node in namespaces is to have, by name. */
+  programs(): Promise<Readonly<Record<string, string>>>;
+  /** Makes `kubelab` and `ssh` work within the lab. */
+  startTutor(): void;
+  /** Shows progress and the output of scripts. */
+  tell(text: string): void;
+}
+
+export interface Verdict {
+  readonly isDone: boolean;
+  readonly found: string;
+}
+
+/** The machine of the terminal and the scripts. A hollow lab has none. */
+export function firstMachine(lab: OpenLab): Machine | undefined {
+  return lab.plan.driver === 'hollow' ? undefined : new Machine(lab, LESSON_NODES[0]);
+}
+
+/** Makes the cluster and the nodes new and gives them the lesson's files. Returns what the lesson needs and the lab has not. */
+export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promise<string[]> {
+  const first = firstMachine(lab);
+  const programs = await host.programs();
+  // The last lesson's processes end before the reset, because they may still write to the cluster.
+  await first?.renew(programs);
+  host.startTutor();
+  const lacks = await lacksOf(lesson, lab, first);
+  if (lacks.length > 0)
+    host.tell(`This lesson needs what the lab has not:\n${lacks.map((lack) => `  - ${lack}\n`).join('')}`);
+  await host.reset();
+  const { files } = readAssets(lesson);
+  if (first === undefined) {
+    const folder = join(playerFolder(lab.folder), 'files');
+    rmSync(folder, { recursive: true, force: true });
+    for (const { path, bytes } of files) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), bytes);
+    }
+    return files.length === 0 ? lacks : [...lacks, `a machine for its files: they are in ${folder}`];
+  }
+  const second = new Machine(lab, LESSON_NODES[1]);
+  await Promise.all([
+    first.place(files.filter(({ nodeIndex }) => nodeIndex === 0)),
+    second.renew(programs).then(() => second.place(files.filter(({ nodeIndex }) => nodeIndex === 1))),
+    lesson.hasOneNode ? first.run(['kubectl', 'cordon', LESSON_NODES[1]]) : undefined,
+  ]);
+  return lacks;
+}
+
+/** Runs the page's scripts, and returns a sentence for each that failed. A background script is left running after the wait. */
+export async function enterPage(
+  lab: OpenLab,
+  lesson: Lesson,
+  page: Page,
+  { waitMs, onOutput }: { readonly waitMs: number; readonly onOutput?: (text: string) => void },
+): Promise<string[]> {
+  const machine = firstMachine(lab);
+  const run = async (kind: 'background' | 'foreground') => {
+    const name = page[kind];
+    if (name === undefined || machine === undefined) return [];
+    const shown = kind === 'foreground' ? onOutput : undefined;
+    const outcome = await machine.runScript(kind, readLessonFile(lesson, name), FOREGROUND_SECONDS, shown);
+    return outcome.code === 0 ? [] : [`${name} ${failureOf(outcome)}`];
+  };
+  const background = run('background');
+  // Its failure is thrown below, unless the wait is over by then.
+  background.catch(() => undefined);
+  const failures = await run('foreground');
+  return [...failures, ...(await Promise.race([background, delay(waitMs, [], { ref: false })]))];
+}
+
+export async function askCheck(machine: Machine, lesson: Lesson, verify: string): Promise<Verdict> {
+  const { code, stdout, stderr } = await machine.runScript(
+    'verify',
+    readLessonFile(lesson, verify),
+    VERIFY_SECONDS,
+  );
+  if (code === TIMED_OUT) return { isDone: false, found: `The check took longer than ${VERIFY_SECONDS} s.` };
+  const silent = code === 0 ? 'The check has passed.' : 'The check has failed, and does not say why.';
+  return { isDone: code === 0, found: lastLine(stdout) || lastLine(stderr) || silent };
+}
+
+export function failureOf({ code, stdout, stderr }: Outcome): string {
+  const said = lastLine(stderr) || lastLine(stdout);
+  return `${code === TIMED_OUT ? 'took too long' : `ended with ${code}`}${said === '' ? '' : `: ${said}`}`;
+}

@@ -1,0 +1,171 @@
+/** What the tutor does for the page and for the commands within the lab. Both send the messages of the page's channel. */
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { errorMessage } from '@kubelab/component-base';
+import { parsePageMessage, STREAMS_MAX } from '@kubelab/dashboard/channel-words';
+import { LESSON_NODES } from '@kubelab/lab/core/plan';
+import type { OpenLab } from '@kubelab/lab/open';
+import { tryRun } from '@kubelab/lab/run';
+import { allowedCommand, isInterruptible } from '../core/allowed.ts';
+import { ended, Machine, start } from '../machine.ts';
+import { WITHIN_LESSON } from './presence.ts';
+import type { ViewFeed } from './view-feed.ts';
+
+export interface Tutor {
+  readonly lab: OpenLab;
+  /** The words that start `kubelab` on this machine. */
+  readonly kubelab: readonly string[];
+  readonly feed: ViewFeed;
+}
+
+/** One end of the tutor's connections: the dashboard, or the relay within the lab. */
+export interface Caller {
+  /** The page gets text. The lab gets bytes, each as one character. */
+  readonly encoding: 'utf8' | 'latin1';
+  /** `end` has the exit code if that is not 0, or a sentence. Resolves when there is room for more. */
+  send(event: {
+    readonly id: number;
+    readonly kind: 'data' | 'error' | 'end';
+    readonly text: string;
+  }): Promise<void>;
+}
+
+interface Call {
+  input?(text: string): void;
+  size?(columns: number, rows: number): void;
+  end(): void;
+}
+
+/** Serves the calls of one connection. */
+export class Calls {
+  readonly #tutor: Tutor;
+  readonly #caller: Caller;
+  readonly #open = new Map<number, Promise<Call | undefined>>();
+
+  constructor(tutor: Tutor, caller: Caller) {
+    this.#tutor = tutor;
+    this.#caller = caller;
+  }
+
+  receive(text: string): void {
+    const message = parsePageMessage(text);
+    if (message === undefined) return;
+    const { id } = message;
+    const call = this.#open.get(id);
+    if (message.op === 'input') void call?.then((open) => open?.input?.(message.text));
+    else if (message.op === 'size') void call?.then((open) => open?.size?.(message.columns, message.rows));
+    else if (message.op === 'end') this.#end(id);
+    else if (call === undefined)
+      this.#open.set(
+        id,
+        this.#begin(id, message.path).catch((error: unknown) => this.#finish(id, errorMessage(error))),
+      );
+  }
+
+  close(): void {
+    for (const id of this.#open.keys()) this.#end(id);
+  }
+
+  #end(id: number): void {
+    void this.#open.get(id)?.then((open) => open?.end());
+    this.#open.delete(id);
+  }
+
+  #finish(id: number, text: string): undefined {
+    if (this.#open.delete(id)) void this.#caller.send({ id, kind: 'end', text });
+  }
+
+  async #begin(id: number, path: string): Promise<Call> {
+    if (this.#open.size >= STREAMS_MAX) throw new Error(`at most ${STREAMS_MAX} commands run at a time`);
+    const { lab, kubelab, feed } = this.#tutor;
+    const { pathname, searchParams: query } = new URL(path, 'http://tutor');
+    switch (pathname) {
+      case '/lesson/view':
+        return { end: feed.subscribe((text) => void this.#caller.send({ id, kind: 'data', text })) };
+      case '/lesson/kubelab': {
+        const words = allowedCommand(query.getAll('word'), lab.plan.name);
+        const child = this.#follow(
+          id,
+          start([...kubelab, ...words], { [WITHIN_LESSON]: '1' }),
+          query.has('quiet'),
+        );
+        child.stdin.end();
+        // The whole group gets the signal, because `logs` runs a further program.
+        return { end: () => void (isInterruptible(words) && signalGroup(child, 'SIGTERM')) };
+      }
+      case '/lesson/shell': {
+        const line = query.get('line') || 'exec bash';
+        const words = await machineOf(lab, query).kitCommand('enter.sh', [
+          'env',
+          'KUBELAB_LESSON=1',
+          'bash',
+          '-c',
+          line,
+        ]);
+        const child = this.#follow(id, start(words));
+        return { input: (text) => this.#write(child, text), end: () => signalGroup(child, 'SIGHUP') };
+      }
+      case '/lesson/terminal':
+        return this.#terminal(id, machineOf(lab, query), query.get('line') ?? '');
+      default:
+        throw new Error(`the tutor has no ${pathname}`);
+    }
+  }
+
+  async #terminal(id: number, machine: Machine, line: string): Promise<Call> {
+    const name = randomBytes(8).toString('hex');
+    const child = this.#follow(id, start(await machine.kitCommand('terminal.sh', [name, 'open', line])));
+    // A terminal whose node has died needs neither a size nor an end.
+    const order = (...words: string[]) =>
+      machine.kitCommand('terminal.sh', [name, ...words]).then(tryRun, () => undefined);
+    let sizing: Promise<unknown> = Promise.resolve();
+    let wanted: readonly string[] = [];
+    return {
+      input: (text) => this.#write(child, text),
+      size(columns, rows) {
+        // A window that is dragged has many sizes, of which only the latest is set.
+        const size = (wanted = [String(columns), String(rows)]);
+        sizing = sizing.then(() => (size === wanted ? order('size', ...size) : undefined));
+      },
+      end: () => void order('end').then(() => child.stdin.end()),
+    };
+  }
+
+  /** An empty text ends the input. */
+  #write({ stdin }: ChildProcessWithoutNullStreams, text: string): void {
+    if (text === '') stdin.end();
+    else stdin.write(text, this.#caller.encoding);
+  }
+
+  /** Sends the process's output and its end to the caller. A quiet call gets only what is written to standard error. */
+  #follow(
+    id: number,
+    child: ChildProcessWithoutNullStreams,
+    isQuiet = false,
+  ): ChildProcessWithoutNullStreams {
+    const pass = async (output: Readable, kind: 'data' | 'error') => {
+      for await (const text of output.setEncoding(this.#caller.encoding) as AsyncIterable<string>)
+        if (this.#open.has(id) && !(isQuiet && kind === 'data')) await this.#caller.send({ id, kind, text });
+    };
+    Promise.all([ended(child), pass(child.stdout, 'data'), pass(child.stderr, 'error')]).then(
+      ([code]) => this.#finish(id, code === 0 ? '' : String(code)),
+      (error: unknown) => this.#finish(id, errorMessage(error)),
+    );
+    return child;
+  }
+}
+
+function machineOf(lab: OpenLab, query: URLSearchParams): Machine {
+  const node = query.get('node') ?? LESSON_NODES[0];
+  if (!LESSON_NODES.some((name) => name === node))
+    throw new Error(`the machines of a lesson are ${LESSON_NODES.join(' and ')}`);
+  return new Machine(lab, node);
+}
+
+function signalGroup(
+  { pid, exitCode, signalCode }: ChildProcessWithoutNullStreams,
+  signal: NodeJS.Signals,
+): void {
+  if (pid !== undefined && exitCode === null && signalCode === null) process.kill(-pid, signal);
+}

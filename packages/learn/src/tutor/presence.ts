@@ -1,0 +1,52 @@
+/** A lab has one tutor. Its file names its process, and is touched while that runs, because a pid is used again after a restart. */
+import { spawn } from 'node:child_process';
+import { mkdirSync, openSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { realClock } from '@kubelab/component-base';
+import { type LabFolder, labHome } from '@kubelab/lab/folder/folder';
+import { isRunning, playerFolder } from '../records.ts';
+
+/** Set for the commands that the tutor runs. Their hints then name commands as they are typed within the lab. */
+export const WITHIN_LESSON = 'KUBELAB_WITHIN_LESSON';
+
+const SILENT_MS_MAX = 30_000;
+
+/** Starts the tutor with these words, unless it runs. */
+export function ensureTutor(folder: LabFolder, [command = '', ...args]: readonly string[]): void {
+  const file = pidFile(folder);
+  const touchedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  if (
+    realClock.now() - touchedMs < SILENT_MS_MAX &&
+    isRunning(Number(readFileSync(file, 'utf8')) || Number.NaN)
+  )
+    return;
+  mkdirSync(playerFolder(folder), { recursive: true });
+  const log = openSync(folder.log('tutor'), 'a', 0o600);
+  const env = {
+    ...process.env,
+    ...(process.env.KUBELAB_HOME === undefined ? {} : { KUBELAB_HOME: resolve(labHome()) }),
+  };
+  const child = spawn(command, args, {
+    detached: true,
+    stdio: ['ignore', log, log],
+    cwd: playerFolder(folder),
+    env,
+  });
+  child.unref();
+  writeFileSync(file, String(child.pid));
+}
+
+/** Returns false if the lab is gone, or has another tutor. */
+export function staysTutor(folder: LabFolder): boolean {
+  try {
+    if (readFileSync(pidFile(folder), 'utf8') !== String(process.pid)) return false;
+    utimesSync(pidFile(folder), new Date(), new Date());
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function pidFile(folder: LabFolder): string {
+  return join(playerFolder(folder), 'tutor.pid');
+}

@@ -1,0 +1,56 @@
+/** Tells pages of every change in the lesson, and asks the step's check while one of them is open. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { errorMessage } from '@kubelab/component-base';
+import type { LessonView } from '@kubelab/dashboard/lesson';
+import type { OpenLab } from '@kubelab/lab/open';
+import { check, currentOf } from '../player.ts';
+import { lessonView } from '../view.ts';
+
+const LOOK_MS = 250;
+const CHECK_PAUSE_MS = 2000;
+
+export class ViewFeed {
+  readonly #lab: OpenLab;
+  readonly #pages = new Set<(view: string) => void>();
+  #stop = new AbortController();
+  #seen: string | undefined;
+
+  constructor(lab: OpenLab) {
+    this.#lab = lab;
+  }
+
+  /** `send` gets a `LessonView` as JSON. Returns the function that ends the subscription. */
+  subscribe(send: (view: string) => void): () => void {
+    this.#pages.add(send);
+    this.#seen = undefined;
+    if (this.#pages.size === 1) {
+      this.#stop = new AbortController();
+      void this.#repeat(LOOK_MS, () => this.#look());
+      // A lesson that is not ready has no check to ask, and the view says why.
+      void this.#repeat(CHECK_PAUSE_MS, () => check(this.#lab).catch(() => undefined));
+    }
+    return () => {
+      if (this.#pages.delete(send) && this.#pages.size === 0) this.#stop.abort();
+    };
+  }
+
+  async #repeat(pauseMs: number, work: () => unknown): Promise<void> {
+    for (const { signal } = this.#stop; !signal.aborted; await delay(pauseMs)) await work();
+  }
+
+  #look(): void {
+    try {
+      const current = currentOf(this.#lab);
+      this.#send(JSON.stringify([current?.place, current?.state]), () => lessonView(this.#lab));
+    } catch (error) {
+      this.#send(errorMessage(error), () => ({ course: [], problem: errorMessage(error) }));
+    }
+  }
+
+  #send(stamp: string, view: () => LessonView): void {
+    if (stamp === this.#seen) return;
+    const text = JSON.stringify(view());
+    this.#seen = stamp;
+    for (const send of this.#pages) send(text);
+  }
+}

@@ -1,0 +1,88 @@
+/** Tells an author whether each check of a lesson is red before the work, refuses a wrong solution, and is green after the right one. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { must } from '@kubelab/component-base';
+import type { OpenLab } from '@kubelab/lab/open';
+import type { Page } from './core/scenario.ts';
+import { commandsIn } from './core/step-text.ts';
+import { type Lesson, readLessonFile } from './lesson.ts';
+import type { Machine } from './machine.ts';
+import { readPageText } from './page-text.ts';
+import { askCheck, enterPage, failureOf, firstMachine, type Host, setStage } from './stage.ts';
+
+const BACKGROUND_WAIT_MS = 120_000;
+const SCRIPT_SECONDS = 180;
+/** A block of a text may be one that runs until it is interrupted, such as `kubectl get -w`. */
+const BLOCK_SECONDS = 60;
+const POLL_MS = 500;
+
+export interface Finding {
+  /** A note is neither good nor bad by itself. */
+  readonly verdict: 'ok' | 'FAILED' | 'note';
+  readonly text: string;
+}
+
+/** Plays the lesson as a learner would, and records no progress. It ends at a step that stays red, as the next ones build on it. */
+export async function* verifyLesson(
+  lab: OpenLab,
+  lesson: Lesson,
+  host: Host,
+  waitMs: number,
+): AsyncGenerator<Page | Finding> {
+  const machine = must(firstMachine(lab), 'the lab has containers');
+  await setStage(lab, lesson, host);
+  for (const page of lesson.pages) {
+    yield page;
+    for (const url of readPageText(lesson, page).broken)
+      yield { verdict: 'FAILED', text: `the link to ${url} leads nowhere` };
+    // The scripts of other authors often end with the code of a command that may fail.
+    for (const text of await enterPage(lab, lesson, page, { waitMs: BACKGROUND_WAIT_MS }))
+      yield { verdict: 'note', text };
+    if (!(yield* verifyPage(machine, lesson, page, waitMs))) return;
+  }
+}
+
+async function* verifyPage(
+  machine: Machine,
+  lesson: Lesson,
+  page: Page,
+  waitMs: number,
+): AsyncGenerator<Finding, boolean> {
+  const { verify, wrong, solution } = page;
+  const expectRed = async (script: string, when: string): Promise<Finding> => {
+    const { isDone, found } = await askCheck(machine, lesson, script);
+    return { verdict: isDone ? 'FAILED' : 'ok', text: `${isDone ? 'green' : 'red'} ${when}: ${found}` };
+  };
+  if (verify !== undefined) yield await expectRed(verify, 'before');
+  if (verify !== undefined && wrong !== undefined) {
+    await machine.runScript('solution', readLessonFile(lesson, wrong), SCRIPT_SECONDS);
+    yield await expectRed(verify, 'after the wrong solution');
+  }
+  const blocks = page.kind === 'step' ? commandsIn(readPageText(lesson, page).whole) : [];
+  const scripts = solution === undefined ? blocks : [readLessonFile(lesson, solution)];
+  for (const script of scripts) {
+    const outcome = await machine.runScript(
+      'solution',
+      script,
+      solution === undefined ? BLOCK_SECONDS : SCRIPT_SECONDS,
+    );
+    if (outcome.code !== 0)
+      yield { verdict: 'note', text: `${solution ?? `"${script.split('\n')[0]}"`} ${failureOf(outcome)}` };
+  }
+  if (verify === undefined) {
+    if (page.kind === 'step') yield { verdict: 'note', text: 'the step has no check' };
+    return true;
+  }
+  if (scripts.length === 0) {
+    yield { verdict: 'FAILED', text: 'the step has no solution: neither a script, nor code in its text' };
+    return false;
+  }
+  for (const untilMs = performance.now() + waitMs; ; await delay(POLL_MS)) {
+    const { isDone, found } = await askCheck(machine, lesson, verify);
+    if (!isDone && performance.now() < untilMs) continue;
+    yield {
+      verdict: isDone ? 'ok' : 'FAILED',
+      text: `${isDone ? 'green' : 'still red'} after the solution: ${found}`,
+    };
+    return isDone;
+  }
+}

@@ -1,0 +1,60 @@
+/** What the page and the command line show of the course and of the present lesson. */
+import type { CourseRow, CurrentLesson, LessonView } from '@kubelab/dashboard/lesson';
+import type { OpenLab } from '@kubelab/lab/open';
+import { type LessonReport, type Progress, stepReport } from './core/progress.ts';
+import { stepsOf } from './core/scenario.ts';
+import type { Help } from './core/step-text.ts';
+import { followingFolder, type Lesson, lessonFolders, readLesson } from './lesson.ts';
+import { readPageText } from './page-text.ts';
+import { type Current, currentOf } from './player.ts';
+import { readProgress } from './records.ts';
+
+export function reportOf(lesson: Lesson, progress: Progress): LessonReport {
+  return {
+    name: lesson.id,
+    title: lesson.title,
+    steps: stepsOf(lesson).map((step) => stepReport(progress, lesson.id, step)),
+  };
+}
+
+export function courseRows(folders: readonly string[]): CourseRow[] {
+  const progress = readProgress();
+  return folders.map(readLesson).map((lesson) => {
+    const { name, title, steps } = reportOf(lesson, progress);
+    const passedCount = steps.filter(({ isPassed }) => isPassed).length;
+    return { name, title, description: lesson.description, stepCount: steps.length, passedCount };
+  });
+}
+
+export function lessonView(lab: OpenLab): LessonView {
+  const current = currentOf(lab);
+  const isHollow = lab.plan.driver === 'hollow';
+  return {
+    course: courseRows(lessonFolders()),
+    ownKubeconfig: isHollow ? lab.folder.kubeconfig : undefined,
+    current: current && currentView(current, isHollow),
+  };
+}
+
+export function currentView({ lesson, page, place, state }: Current, isHollow: boolean): CurrentLesson {
+  const texts = readPageText(lesson, page);
+  const helpOf = (help: Help) =>
+    texts[help].length === 0 ? undefined : place.helps.includes(help) ? texts[help] : [];
+  const following = followingFolder(lesson);
+  return {
+    title: lesson.title,
+    round: place.round,
+    state,
+    lacks: place.lacks,
+    pages: lesson.pages.map(({ title }, index) => ({ title, isPassed: place.passed.includes(index) })),
+    pageIndex: place.pageIndex,
+    text: texts.text,
+    check:
+      page.verify === undefined || isHollow
+        ? undefined
+        : { isDone: place.passed.includes(place.pageIndex), found: place.found },
+    hint: helpOf('hint'),
+    solution: helpOf('solution'),
+    following: following && readLesson(following).title,
+  };
+}

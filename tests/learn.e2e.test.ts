@@ -1,0 +1,159 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, suite, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+import { isRunning } from '../packages/learn/src/records.ts';
+import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
+import { must, ROOT, TestLab } from './support/lab.ts';
+import { lessonsUnavailable } from './support/lessons.ts';
+
+const WAIT_MS = 120_000;
+const browserPath = findBrowser();
+
+/** A scenario as other authors write them: its solution is in its text, and its checks say nothing. */
+function writeScenario(lab: TestLab, name: string, files: Readonly<Record<string, string>>): string {
+  const folder = join(lab.home, 'my scenarios', name);
+  mkdirSync(join(folder, 'assets'), { recursive: true });
+  const details = {
+    intro: { background: 'background.sh', foreground: 'foreground.sh' },
+    steps: [{ title: 'A ConfigMap', text: 'step.md', verify: 'verify.sh' }],
+    assets: { host01: [{ file: 'colour', target: '~/' }] },
+  };
+  const all = {
+    'index.json': JSON.stringify({ title: 'Foreign', details }),
+    'assets/colour': 'blue',
+    'background.sh': 'touch /tmp/finished',
+    'foreground.sh': 'until [ -f /tmp/finished ]; do sleep 0.1; done\r\nexport NAME=settings; echo prepared',
+    'step.md':
+      'Make it.\n<details><summary>Solution</summary>\n\n```\nk create cm $NAME --from-file colour\n```{{exec}}\n</details>',
+    'verify.sh': 'kubectl get configmap settings -o json | jq -e \'.data.colour == "blue"\' >/dev/null',
+    ...files,
+  };
+  for (const [file, text] of Object.entries(all)) writeFileSync(join(folder, file), text);
+  return folder;
+}
+
+suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), timeout: 840_000 }, () => {
+  const lab = new TestLab('learn');
+  const learn = (...words: string[]) =>
+    lab.kubelab(['learn', '--driver', 'netns', ...words], { timeoutMs: 400_000, env: { SECRET: 'x' } });
+  const ok = async (...words: string[]) => must(`learn ${words.join(' ')}`, await learn(...words));
+  const inside = (line: string) => learn('shell', '--', 'bash', '-c', line);
+  after(() => lab.remove());
+
+  test('the checks of two lessons are red before, red after a wrong solution, and green after the right one', async () => {
+    assert.match(
+      await ok('--verify', 'replicas', 'two-writers'),
+      /red after the wrong solution[^]*2 of 2 lessons passed/,
+    );
+  });
+
+  test("--verify takes a foreign scenario's solution from its text, and fails for a check that is green from the start", async () => {
+    const { code, stdout } = await learn(
+      '--verify',
+      writeScenario(lab, 'good', {}),
+      writeScenario(lab, 'idle', { 'verify.sh': 'true' }),
+    );
+    assert.match(
+      stdout,
+      /green after the solution[^]*FAILED .* green before[^]*1 of 2 lessons passed\n.*idle/,
+    );
+    assert.equal(code, 1);
+  });
+
+  test('a learner is told what the lab lacks, is checked and helped, and goes on', async () => {
+    const begun = await learn(
+      writeScenario(lab, 'needy', {
+        'background.sh': 'touch /tmp/finished\nexit\nsystemctl restart kubelet',
+      }),
+    );
+    assert.match(begun.stderr, /needs what the lab has not:\n {2}- systemd[^]*prepared/);
+    assert.doesNotMatch(await ok('next'), /create cm/);
+    assert.match((await learn('check')).stdout, /^Not yet: .*"settings" not found/);
+    assert.equal((await learn('next')).code, 1);
+    assert.match(await ok('solution'), /k create cm/);
+    assert.match(
+      must('check', await inside('k create cm settings --from-file colour && kubelab learn check')),
+      /^Done/m,
+    );
+  });
+
+  test("a lesson has neither the machine's homes, variables and disks, nor the means to change its kernel or other labs", async () => {
+    const facts =
+      'ls -A /home; echo "[$SECRET]"; find /dev -type b; grep -E " /(sys|proc/sys) " /proc/mounts | tail -n 2 | cut -d" " -f4 | cut -c-2';
+    assert.equal(must('facts', await inside(facts)), '[]\nro\nro\n');
+    const [, mask = ''] = /CapBnd:\s*(\w+)/.exec(must('status', await inside('cat /proc/self/status'))) ?? [];
+    const [module, admin, time, mknod] = [16n, 21n, 25n, 27n].map((bit) => (BigInt(`0x${mask}`) >> bit) & 1n);
+    assert.deepEqual([module, admin, time, mknod], [0n, 0n, 0n, 0n]);
+    assert.match((await inside('kubelab status --name other')).stderr, /cannot be used within a lesson/);
+  });
+
+  test('the terminal works without the API, and "again" makes the members, the cluster, the files and the processes new', async () => {
+    const leave = `mkdir /${lab.name}; touch /tmp/left; (sleep 987 >/dev/null 2>&1 &); echo hi | ssh node01 'cat; hostname'`;
+    const broken = await inside(`${leave}; kubelab kill apiserver-1; kubelab status | grep apiserver`);
+    assert.match(must('the faults', broken), /^hi\nnode01\napiserver-1 killed\n +apiserver-1 +down/);
+    assert.ok(!existsSync(`/${lab.name}`));
+    await ok('again');
+    const left = await inside(
+      `ls -d /${lab.name} /tmp/left; grep -l '98[7]' /proc/*/cmdline; k get cm -o name; cat colour`,
+    );
+    assert.equal(left.stdout, 'configmap/kube-root-ca.crt\nblue');
+  });
+
+  test('a lesson is played through the page', {
+    skip: browserPath === undefined && 'no Chromium on PATH',
+  }, async (t) => {
+    const url = /http:\S+key=\S+/.exec(await ok('labels'))?.[0] ?? '';
+    const browser = await launchBrowser(browserPath ?? '');
+    t.after(() => browser.close());
+    const page = await openPage(browser, url);
+    page.setDefaultTimeout(WAIT_MS);
+    const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    const terminal = page.locator('.lesson-dock .xterm-rows');
+    await terminal.getByText('controlplane:').waitFor();
+    await page.locator('.lesson-dock .xterm').click();
+    await page.keyboard.type('k get no node0\t');
+    await terminal.getByText('k get no node01').waitFor();
+    await page.keyboard.press('Enter');
+    await click('Next');
+    await page.locator('[data-verb=Run], .lesson-run').first().click();
+    await terminal.getByText('kubectl').first().waitFor();
+    await click('Hint');
+    await page.locator('.lesson-help').waitFor();
+    const stepCount = await page.locator('.lesson-steps li').count();
+    for (let step = 1; step <= stepCount; step++) {
+      await page.getByText(`Step ${step} of`).waitFor();
+      await page.getByText(/^Not yet: \w/).waitFor();
+      await page.locator('.lesson-dock .xterm').click();
+      await page.keyboard.insertText(
+        readFileSync(join(ROOT, `lessons/labels/step${step}/solution.sh`), 'utf8'),
+      );
+      await page.locator('.lesson-check.tone-ready').waitFor();
+      await click('Next');
+    }
+    await page.getByRole('button', { name: 'Next lesson' }).waitFor();
+    assert.match(await ok('--report'), new RegExp(`^labels +${stepCount}/${stepCount} +1 +0 `, 'm'));
+  });
+
+  test('the tutor ends with the lab, and the progress stays', async () => {
+    const pid = Number(readFileSync(join(lab.folder, 'data/lesson/tutor.pid'), 'utf8'));
+    assert.ok(isRunning(pid));
+    await lab.ok(['down']);
+    await eventually('the tutor has ended', () => Promise.resolve(!isRunning(pid)), WAIT_MS);
+    assert.ok(!existsSync(lab.folder));
+    assert.match(
+      await ok('--report', '--format', 'json', join(lab.home, 'my scenarios/needy')),
+      /"isPassed": true[^]*"usedSolution": true/,
+    );
+  });
+});
+
+test('a lab that was not made for lessons is not reset by one', async (t) => {
+  const lab = new TestLab('work');
+  t.after(() => lab.remove());
+  await lab.ok(['up', '--light']);
+  const { code, stderr } = await lab.kubelab(['learn', 'labels']);
+  assert.match(stderr, /was not made for lessons/);
+  assert.equal(code, 2);
+});
