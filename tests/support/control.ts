@@ -6,15 +6,13 @@ interface ControlledLab {
     readonly name: string;
     readonly state: string;
     readonly isCut: boolean;
+    readonly isLeader?: true;
     readonly store?: { readonly term: number };
   }[];
 }
 
-/** Logs in to a lab's page as a browser does, tries the actions on a member, and undoes them. Returns the way to further actions. */
-export async function checkControl(
-  address: string,
-  member: string,
-): Promise<(operation: string) => Promise<void>> {
+/** Logs in to a lab's page as a browser does. `read` gives the lab as the page sees it. */
+export async function visitPage(address: string) {
   const { origin } = new URL(address);
   const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
   assert.ok(cookie, 'the address gives a cookie');
@@ -24,6 +22,15 @@ export async function checkControl(
     assert.equal(response.status, 200, text);
     return JSON.parse(text) as ControlledLab;
   };
+  return { origin, cookie, read };
+}
+
+/** Tries the page's actions on a member, and undoes them. Returns the way to further actions. */
+export async function checkControl(
+  address: string,
+  member: string,
+): Promise<(operation: string) => Promise<void>> {
+  const { origin, cookie, read } = await visitPage(address);
   const act = async (operation: string) => {
     const url = `${origin}/control/v1/members/${member}/${operation}`;
     const response = await fetch(url, { method: 'POST', headers: { cookie } });

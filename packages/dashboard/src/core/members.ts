@@ -7,7 +7,7 @@ export interface Member {
   readonly store?: StoreStatus;
   /** The path of upstream's program, if the member is not kubelab's own. */
   readonly program?: string;
-  /** Only said of upstream's programs, because their Leases do not name them. */
+  /** Only said of leaders that no Lease names. */
   readonly isLeader?: boolean;
 }
 

@@ -179,6 +179,7 @@ function describe(container: Container, isCut: boolean): ControlledMember {
     kind: kindOf(container.member) ?? 'lb',
     state: states[container.state] ?? 'down',
     ...(container.pid === 0 ? {} : { pid: container.pid }),
+    ...(container.command.includes('--leader-elect=false') ? { isLeader: true } : {}),
     isCut,
   };
 }

@@ -22,7 +22,7 @@ export interface ControlledMember {
   readonly store?: StoreStatus | undefined;
   /** The path of upstream's program, if the member is not kubelab's own. */
   readonly program?: string | undefined;
-  /** Present for upstream's schedulers and controller managers that lead, because their Leases do not name them. */
+  /** Present for leaders that no Lease names: upstream's programs, and those of a light lab, which hold no election. */
   readonly isLeader?: true | undefined;
 }
 
