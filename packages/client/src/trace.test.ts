@@ -33,12 +33,10 @@ async function startController(results: (() => Result)[] = []) {
       name: 'test',
       workers: 2,
       watch: (enqueue) =>
-        informers
-          .of(ConfigMap)
-          .addHandler({
-            onAdd: (map) => enqueue(objectKey(map)),
-            onUpdate: (_, map) => enqueue(objectKey(map)),
-          }),
+        informers.of(ConfigMap).addHandler({
+          onAdd: (map) => enqueue(objectKey(map)),
+          onUpdate: (_, map) => enqueue(objectKey(map)),
+        }),
       async reconcile(key) {
         await clock.sleep(100);
         passes.push(`${key} ${known()}`);

@@ -50,8 +50,14 @@ export function placed(
   { refused, nodes, rules }: Comparison,
   timeMs: number,
 ): Decision {
+  // The chosen node is kept, however far down the list it stands.
+  const chosen = nodes.findIndex(({ name }) => name === node);
+  const kept = <T>(all: readonly T[]) =>
+    chosen < SCORED_MAX
+      ? all.slice(0, SCORED_MAX)
+      : [...all.slice(0, SCORED_MAX - 1), ...all.slice(chosen, chosen + 1)];
   // Stores names instead of nodes, because nodes change and the decision must not.
-  const compared = nodes.slice(0, SCORED_MAX).map(({ name }) => name);
+  const compared = kept(nodes).map(({ name }) => name);
   return {
     info,
     timeMs,
@@ -61,6 +67,6 @@ export function placed(
       .take(NODES_MAX - compared.length)
       .toArray(),
     compared,
-    rules: rules.map(({ plugin, scores }) => ({ plugin, scores: scores.slice(0, SCORED_MAX) })),
+    rules: rules.map(({ plugin, scores }) => ({ plugin, scores: kept(scores) })),
   };
 }

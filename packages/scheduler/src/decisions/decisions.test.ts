@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import type { NodeInfo } from '../core/node-info.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import { answered } from './answer.ts';
-import { DecisionLog, DECISIONS_MAX } from './decision-log.ts';
+import { DecisionLog, DECISIONS_MAX, placed } from './decision-log.ts';
 import type { PlacementTable } from './explain.ts';
 
 const info = (key: string) => ({ key }) as unknown as PodInfo;
@@ -16,6 +17,17 @@ suite('decisions of the scheduler', () => {
     assert.equal(log.get('default/p0')?.node, 'node-1');
     assert.equal(log.get('default/p1'), undefined);
     assert.equal(log.get('default/p2')?.timeMs, 2);
+  });
+
+  test('the chosen node keeps its score, also if more nodes fit than a table shows', () => {
+    const scores = Array.from({ length: 80 }, (_, index) => index);
+    const nodes = scores.map((index) => ({ name: `node-${index}` }) as NodeInfo);
+    const comparison = { refused: new Map(), nodes, rules: [{ plugin: 'Any', scores }] };
+    for (const index of [0, 49, 50, 79]) {
+      const { compared = [], rules } = placed(info('default/web'), `node-${index}`, comparison, 0);
+      assert.equal(compared.length, 50);
+      assert.equal(rules?.[0]?.scores[compared.indexOf(`node-${index}`)], index);
+    }
   });
 
   test('questions become answers, other entries stay, and nothing is written when nobody asked', () => {
