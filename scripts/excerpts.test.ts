@@ -1,17 +1,41 @@
 import assert from 'node:assert/strict';
+import { existsSync, globSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { documentPaths, excerptsOfSources, namesIn, read, woven } from './excerpts.ts';
+import { documentPaths, excerptsOfSources, namesIn, read, ROOT, woven } from './excerpts.ts';
 
 const excerpts = excerptsOfSources();
+
+/** A lesson names a region in a link, `[text](../../packages/…/file.ts#region)`, and the player shows its lines. */
+const lessonLinks = globSync('lessons/**/*.md', { cwd: ROOT }).flatMap((page) =>
+  [...read(page).matchAll(/\]\((\.[^)#]+)(?:#([^)]+))?\)/g)].map(([, link = '', region]) => ({
+    page,
+    path: join(dirname(page), link),
+    region,
+  })),
+);
 
 test('the documents show the code as it is today', () => {
   for (const path of documentPaths())
     assert.equal(read(path), woven(path, read(path), excerpts), `${path} is stale: run "npm run weave"`);
 });
 
-test('every marked region is shown in a document', () => {
-  const shown = new Set(documentPaths().flatMap((path) => namesIn(read(path))));
-  assert.deepEqual(new Set(excerpts.keys()), shown);
+test('every marked region is shown in a document or a lesson', () => {
+  const shown = documentPaths().flatMap((path) => namesIn(read(path)));
+  const linked = lessonLinks.flatMap(({ region }) => region ?? []);
+  assert.deepEqual(new Set(excerpts.keys()), new Set([...shown, ...linked]));
+});
+
+test('every lesson links to code, and each link leads to its file and region', () => {
+  for (const index of globSync('lessons/*/index.json', { cwd: ROOT }))
+    assert.ok(
+      lessonLinks.some(({ page, path }) => dirname(page) === dirname(index) && path.startsWith('packages/')),
+      `${dirname(index)} links to no code`,
+    );
+  const broken = lessonLinks.filter(({ path, region }) =>
+    region === undefined ? !existsSync(join(ROOT, path)) : excerpts.get(region)?.path !== path,
+  );
+  assert.deepEqual(broken, []);
 });
 
 test('the walk through the code has excerpts of 5 to 15 lines', () => {

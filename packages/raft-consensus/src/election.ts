@@ -68,6 +68,7 @@ export function refusesWithinLease(core: Core, message: VoteMessage | PreVoteMes
   );
 }
 
+// #region vote
 export function handleVote(core: Core, message: VoteMessage): void {
   const isFree = core.vote === message.from || (core.vote === undefined && core.leader === undefined);
   const granted = isFree && core.log.isUpToDate(message.lastIndex, message.lastTerm);
@@ -78,6 +79,7 @@ export function handleVote(core: Core, message: VoteMessage): void {
   // Learners answer too: the candidate may already know that a learner was promoted before that learner does.
   answerVote(core, message, 'vote-response', core.term, granted);
 }
+// #endregion
 
 export function handlePreVote(core: Core, message: PreVoteMessage): void {
   const isFree =

@@ -17,6 +17,7 @@ export function readAsLeader(core: Core, context: ReadContext): ReadOutcome {
  * RAFT-9: not before an entry of our own term is committed: until then we may not know what our
  * predecessors committed.
  */
+// #region read-quorum
 export function beginReadRound(core: Core, leading: Leadership): void {
   if (!leading.reads.hasWaiting() || core.log.commit < leading.firstIndex) return;
   leading.reads.begin(core.log.commit);
@@ -25,6 +26,7 @@ export function beginReadRound(core: Core, leading: Leadership): void {
   // A lone voter has confirmed itself.
   if (confirmedRound(core, leading) < leading.reads.round) broadcastHeartbeat(core, leading);
 }
+// #endregion
 
 function confirmedRound(core: Core, { reads, progress }: Leadership): number {
   return quorumIndex(core.conf, (id) => (id === core.id ? reads.round : (progress.get(id)?.ackedRound ?? 0)));

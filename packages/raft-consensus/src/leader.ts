@@ -75,6 +75,7 @@ function withProgress(leading: Leadership, message: Message, handle: (progress: 
   handle(progress);
 }
 
+// #region step-down
 export function tickLeader(core: Core): void {
   core.heartbeatElapsed++;
   core.electionElapsed++;
@@ -89,6 +90,7 @@ export function tickLeader(core: Core): void {
     sendHeartbeats(core, core.leadership());
   }
 }
+// #endregion
 
 /** True if a majority has sent a message since the last call. Also starts the next period. */
 function isQuorumActive(core: Core): boolean {

@@ -56,6 +56,7 @@ export class LabelMatcher {
 export const everything = new LabelMatcher([]);
 export const nothing = new LabelMatcher([], { matchesNothing: true });
 
+// #region label-match
 function meets(requirement: LabelRequirement, labels: Labels | undefined): boolean {
   const value = ownValue(labels, requirement.key);
   switch (requirement.operator) {
@@ -75,6 +76,7 @@ function meets(requirement: LabelRequirement, labels: Labels | undefined): boole
       return comparesAs(requirement.operator, value, requirement.values[0]);
   }
 }
+// #endregion
 
 /** If one of the values is not an integer, the requirement is not met. */
 function comparesAs(operator: 'gt' | 'lt', value: string | undefined, bound: string | undefined): boolean {

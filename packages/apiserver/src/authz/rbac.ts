@@ -62,6 +62,7 @@ export class Rbac implements Authorizer {
     );
   }
 
+  // #region rbac
   authorize(request: AccessRequest): Decision {
     const missing: string[] = [];
     for (const { binding, rules, roleRef } of this.rulesFor(request.user, request.namespace)) {
@@ -73,6 +74,7 @@ export class Rbac implements Authorizer {
     }
     return { allowed: false, reason: missing.length === 0 ? '' : `RBAC: ${aggregateMessages(missing)}` };
   }
+  // #endregion
 
   #exists({ kind, name }: RoleRef, namespace: string): boolean {
     const { roles, clusterRoles } = this.#caches;

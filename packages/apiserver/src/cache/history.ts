@@ -53,6 +53,7 @@ export class History {
     }
   }
 
+  // #region history
   /** All changes after `revision`, oldest first; undefined if some were dropped. */
   since(revision: number): readonly CacheEvent[] | undefined {
     if (revision < this.#floor) return undefined;
@@ -65,6 +66,7 @@ export class History {
     }
     return this.#events.slice(low);
   }
+  // #endregion
 
   #drop(): void {
     const dropped = this.#events[this.#first++];

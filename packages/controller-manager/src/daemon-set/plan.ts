@@ -91,6 +91,7 @@ export function targetNode({ spec }: CachedPod): string | undefined {
 /** `run`: the node needs a daemon · `stay`: an existing one may stay · `never`: there must be none. */
 export type Fit = 'run' | 'stay' | 'never';
 
+// #region daemon-fit
 export function fitOf({ spec: { template } }: CachedDaemonSet, node: CachedNode): Fit {
   const { nodeName = '' } = template.spec;
   if (nodeName !== '' && nodeName !== node.metadata.name) return 'never';
@@ -99,6 +100,7 @@ export function fitOf({ spec: { template } }: CachedDaemonSet, node: CachedNode)
   if (untolerated(node.spec.taints, tolerations, ['NoExecute']) !== undefined) return 'never';
   return untolerated(node.spec.taints, tolerations, ['NoSchedule']) === undefined ? 'run' : 'stay';
 }
+// #endregion
 
 export interface DaemonPlan {
   readonly createOn: readonly string[];

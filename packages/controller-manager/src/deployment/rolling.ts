@@ -40,11 +40,13 @@ export function planRolling(deployment: CachedDeployment, fresh: SetDraft, old: 
 
 function scaleOldDown(deployment: CachedDeployment, fresh: SetDraft, old: readonly SetDraft[]): void {
   if (old.length === 0) return;
+  // #region may-go
   const minAvailable = wantedReplicas(deployment) - rolloutLimits(deployment).maxUnavailable;
   // The new set's pods that are not available yet count against the pods that may be removed.
   const freshUnavailable = fresh.replicas - availableReplicas(fresh);
   const mayGo = totalReplicas([...old, fresh]) - minAvailable - freshUnavailable;
   if (mayGo <= 0) return;
+  // #endregion
 
   const oldestFirst = old.toSorted((a, b) => byCreation(a.set, b.set));
   // Pods that do not work are removed first: that costs no availability, and they could block the rollout.

@@ -118,6 +118,7 @@ function propose<R extends { readonly ratio: number }>(
   of: (metrics: ReadonlyMap<string, number>) => R,
   fullUseOf: (name: string) => number,
 ): { readonly replicas: number; readonly first: R } {
+  // #region autoscale
   const first = of(known);
   const isUp = first.ratio > 1;
   if (missing.length === 0 && !(isUp && unready.length > 0)) {
@@ -126,6 +127,7 @@ function propose<R extends { readonly ratio: number }>(
       : Math.ceil(first.ratio * readyCount);
     return { replicas, first };
   }
+  // #endregion
   const all = new Map(known);
   for (const name of missing) if (first.ratio !== 1) all.set(name, isUp ? 0 : fullUseOf(name));
   if (isUp) for (const name of unready) all.set(name, 0);

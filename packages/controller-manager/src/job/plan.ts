@@ -150,12 +150,14 @@ function newOutcomes(job: CachedJob, target: JobOutcome, isIdle: boolean): JobOu
   return isIdle ? [...first, { type: ENDS[type] ?? type, reason, message }] : first;
 }
 
+// #region job-wanted
 function wantedActive(job: CachedJob, succeeded: number, active: number): number {
   const { parallelism = 1, completions } = job.spec;
   // Without a number of completions, no more pods are started after the first success, and the others run to their end.
   if (completions === undefined) return succeeded > 0 ? active : parallelism;
   return Math.max(0, Math.min(parallelism, completions - succeeded));
 }
+// #endregion
 
 /** Pods whose index is missing, too high or taken are always removed, then those that have made the least progress. */
 function podsToRemove(

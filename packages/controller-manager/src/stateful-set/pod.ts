@@ -67,6 +67,7 @@ export function statefulPod(
   };
 }
 
+// #region claims-of-member
 /** The claims that a member needs. They remain when the member is deleted. */
 export function claimsFor(set: CachedStatefulSet, ordinal: number): NewObject<PersistentVolumeClaim>[] {
   return (set.spec.volumeClaimTemplates ?? []).map((template) => {
@@ -76,3 +77,4 @@ export function claimsFor(set: CachedStatefulSet, ordinal: number): NewObject<Pe
     return { ...claim, metadata: { ...claim.metadata, name, namespace: set.metadata.namespace, labels } };
   });
 }
+// #endregion

@@ -64,6 +64,7 @@ export function chooseUpstream(route: Route, request: RequestFacts, dice: number
   return isForCanary(canary, request, dice) ? canary.upstream : route.upstream;
 }
 
+// #region canary
 function isForCanary(canary: Canary, request: RequestFacts, dice: number): boolean {
   const header = canary.header === undefined ? undefined : request.header(canary.header);
   if (header !== undefined) {
@@ -79,6 +80,7 @@ function isForCanary(canary: Canary, request: RequestFacts, dice: number): boole
   if (cookie === 'never') return false;
   return dice * canary.weightTotal < canary.weight;
 }
+// #endregion
 
 /** The path for the backend, including the query. */
 export function rewritePath(route: Route, path: string, query: string): string {

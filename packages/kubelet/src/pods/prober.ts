@@ -173,6 +173,7 @@ export class Prober implements ProbeResults {
       warn('Unhealthy', 'failed');
       log.debug('probe failed', { pod: podName, container: container.name, kind });
     }
+    // #region probe-verdict
     verdict.inRow = verdict.last === outcome.ok ? verdict.inRow + 1 : 1;
     verdict.last = outcome.ok;
     const threshold = outcome.ok ? (spec.successThreshold ?? 1) : (spec.failureThreshold ?? 3);
@@ -190,6 +191,7 @@ export class Prober implements ProbeResults {
     verdict.sinceMs = undefined;
     verdict.passes = outcome.ok;
     this.#options.workers.kick(uid);
+    // #endregion
     if (kind === 'startup' && outcome.ok) this.#askAtOnce(id, probed);
     return kind === 'readiness' || (kind === 'liveness' && outcome.ok);
   }

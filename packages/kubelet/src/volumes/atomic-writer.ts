@@ -39,12 +39,14 @@ export function writeAtomically(folder: string, payload: Payload, groupId?: numb
   // The number after the present one. If a crash has left such a folder, it is deleted.
   const next = `..data-${Number(current?.split('-')[1] ?? 0) + 1}`;
   rmSync(join(folder, next), { recursive: true, force: true });
+  // #region swap-files
   writePayload(join(folder, next), payload, groupId);
   const newLink = join(folder, '..data_tmp');
   rmSync(newLink, { force: true });
   symlinkSync(next, newLink);
   renameSync(newLink, join(folder, DATA));
   linkNames(folder, payload);
+  // #endregion
   if (current !== undefined) rmSync(join(folder, current), { recursive: true, force: true });
   return true;
 }

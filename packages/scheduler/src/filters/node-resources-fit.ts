@@ -63,6 +63,8 @@ function isFull(node: NodeInfo): boolean {
   return node.podCount + 1 > (node.allocatable['pods'] ?? 0);
 }
 
+// #region lacks
 function lacks(node: NodeInfo, resource: string, amount: number): boolean {
   return amount > 0 && amount > (node.allocatable[resource] ?? 0) - (node.requested[resource] ?? 0);
 }
+// #endregion

@@ -61,6 +61,7 @@ export function differences(comparison: Comparison): Differences {
   const puts: Change[] = [];
   const ending: string[] = [];
   const starting: Change[] = [];
+  // #region differences
   for (const key of new Set([...saved.keys(), ...live.keys()])) {
     const [then, now] = [saved.get(key), live.get(key)];
     if (key.startsWith(EVENTS) || (now !== undefined && isLeftAlone(key, now))) continue;
@@ -75,6 +76,7 @@ export function differences(comparison: Comparison): Differences {
     else if (now !== undefined) deletions.push({ key });
     if (then !== undefined) (isPod ? starting : puts).push({ key, value: anew(key, then, comparison.nodes) });
   }
+  // #endregion
   const part = (changes: readonly Change[], isHolder: boolean) =>
     changes.filter(({ key }) => HOLDS_OTHERS.test(key) === isHolder);
   const writes = [part(deletions, false), part(deletions, true), part(puts, true), part(puts, false)];

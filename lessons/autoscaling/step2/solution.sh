@@ -1,0 +1,3 @@
+#!/bin/bash
+kubectl delete pod customers --ignore-not-found
+kubectl patch hpa shop -p '{"spec": {"behavior": {"scaleDown": {"stabilizationWindowSeconds": 0}}}}'

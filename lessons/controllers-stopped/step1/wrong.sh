@@ -1,0 +1,3 @@
+#!/bin/bash
+# The scheduler only places Pods that exist.
+kubelab stop scheduler-1

@@ -1,0 +1,14 @@
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: render
+spec:
+  template:
+    spec:
+      # The kubelet does not start the container again when it has ended.
+      restartPolicy: Never
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: render
+          image: localhost/kubelab-toolbox:1
+          command: [sh, -c, 'echo "$(date +%T) begins"; sleep 2; echo "$(date +%T) is done"']

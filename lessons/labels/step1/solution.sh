@@ -1,0 +1,2 @@
+#!/bin/bash
+echo 'tier,tier!=db' > answer

@@ -1,0 +1,3 @@
+#!/bin/bash
+# This picks the Pod without a tier too.
+echo 'tier!=db' > answer

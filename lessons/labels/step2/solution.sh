@@ -1,0 +1,2 @@
+#!/bin/bash
+kubectl label pod cedar env=prod emv-

@@ -1,0 +1,3 @@
+#!/bin/bash
+# The misspelt label stays.
+kubectl label pod cedar env=prod

@@ -1,0 +1,3 @@
+#!/bin/bash
+# This misses the Pod without a label env.
+kubectl delete pods -l env=test --wait=false

@@ -1,0 +1,3 @@
+#!/bin/bash
+# This limits the namespace default.
+kubectl create quota pods --hard=pods=2

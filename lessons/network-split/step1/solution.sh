@@ -1,0 +1,3 @@
+#!/bin/bash
+kubelab cut node01
+echo 2 > answer

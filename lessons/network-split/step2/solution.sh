@@ -1,0 +1,2 @@
+#!/bin/bash
+kubelab kill node01

@@ -1,0 +1,3 @@
+#!/bin/bash
+kubelab kill node01
+echo web > answer

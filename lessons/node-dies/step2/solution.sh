@@ -1,0 +1,2 @@
+#!/bin/bash
+kubectl delete pod db-0 --force

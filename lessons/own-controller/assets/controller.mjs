@@ -1,0 +1,38 @@
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+
+const GREETINGS = '/apis/lessons.kubelab.dev/v1/namespaces/default/greetings';
+const CONFIGMAPS = '/api/v1/namespaces/default/configmaps';
+
+// Every Pod finds the API server under this name, and the token of its account in this file.
+async function api(method, path, body) {
+  const token = readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8');
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/apply-patch+yaml' };
+  const answer = await fetch(`https://kubernetes.default.svc${path}`, { method, headers, body });
+  if (!answer.ok && answer.status !== 404) throw new Error(await answer.text());
+  return answer;
+}
+
+// Makes the ConfigMap of this name what its Greeting asks for. The PATCH creates it, or changes it.
+async function reconcile(name) {
+  const greeting = await (await api('GET', `${GREETINGS}/${name}`)).json();
+  if (greeting.kind !== 'Greeting') return; // There is no Greeting of this name.
+  const metadata = { name };
+  const wanted = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { text: 'Hello, nobody!' } };
+  await api('PATCH', `${CONFIGMAPS}/${name}?fieldManager=greeter&force=true`, JSON.stringify(wanted));
+}
+
+// The API server sends a line for each object that exists, and then one for each change.
+async function watch(path) {
+  const { body } = await api('GET', `${path}?watch=true&timeoutSeconds=280`);
+  for await (const line of createInterface(Readable.fromWeb(body))) {
+    const { type, object } = JSON.parse(line);
+    console.log(type, object.kind, object.metadata.name);
+    await reconcile(object.metadata.name);
+  }
+}
+
+// Watches that have timed out begin again. An error ends the program, and the kubelet restarts it.
+const watched = [GREETINGS];
+while (true) await Promise.all(watched.map(watch));

@@ -1,0 +1,3 @@
+#!/bin/bash
+sed -i "s/text: '[^}]*}/text: 'Hello, ' + greeting.spec.who + '!' }/" controller.mjs
+./deploy

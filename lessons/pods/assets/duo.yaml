@@ -1,0 +1,27 @@
+apiVersion: v1
+kind: Pod
+metadata:
+  name: duo
+spec:
+  # When the Pod is deleted, its containers get this long to end. The default is 30.
+  terminationGracePeriodSeconds: 1
+  containers:
+    # A web server for the folder /www, on port 8080.
+    - name: web
+      image: localhost/kubelab-toolbox:1
+      command:
+        - sh
+        - -c
+        - |
+          mkdir -p /www
+          echo "hello from web" > /www/hello.txt
+          exec httpd -f -p 8080 -h /www
+    # Writes the time into /www/time.txt each second. It ends when the file /tmp/stop exists.
+    - name: clock
+      image: localhost/kubelab-toolbox:1
+      command:
+        - sh
+        - -c
+        - |
+          mkdir -p /www
+          until [ -e /tmp/stop ]; do date > /www/time.txt; sleep 1; done

@@ -1,0 +1,11 @@
+#!/bin/bash
+. /opt/lesson/check.sh
+
+pod=$(get pod duo -o json)
+[ -n "$pod" ] || fail "There is no Pod duo."
+for container in web clock; do
+  jq -e --arg name $container '.spec.containers[] | select(.name == $name) | any(.volumeMounts[]?; .mountPath | test("^/www/?$"))' \
+    <<<"$pod" >/dev/null || fail "The container $container has no volume at /www."
+done
+time=$(inside duo -c clock -- timeout 2 wget -q -O - http://localhost:8080/time.txt) || fail "The container web does not serve time.txt."
+echo "The container web serves what clock wrote: $time."

@@ -1,0 +1,6 @@
+#!/bin/bash
+kubectl apply -f web.yaml
+kubectl expose deployment web --port=80 --target-port=8080
+kubectl run client --image=localhost/kubelab-toolbox:1 --overrides='{"spec": {"terminationGracePeriodSeconds": 1}}' -- sleep infinity
+kubectl rollout status deployment/web --timeout=120s
+kubectl wait --for=condition=Ready pod/client --timeout=120s

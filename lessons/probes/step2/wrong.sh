@@ -1,0 +1,3 @@
+#!/bin/bash
+# New Pods work, until the next one breaks.
+kubectl delete pods -l app=web --wait=false

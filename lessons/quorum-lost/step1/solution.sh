@@ -1,0 +1,2 @@
+#!/bin/bash
+kubelab kill etcd-1 etcd-2

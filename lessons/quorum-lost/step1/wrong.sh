@@ -1,0 +1,3 @@
+#!/bin/bash
+# The other two go on.
+kubelab kill etcd-1

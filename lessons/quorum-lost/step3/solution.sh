@@ -1,0 +1,3 @@
+#!/bin/bash
+kubelab start etcd-1
+kubectl create configmap back

@@ -1,0 +1,2 @@
+#!/bin/bash
+kubectl scale deployment/web --replicas=2

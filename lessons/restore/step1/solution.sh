@@ -1,0 +1,3 @@
+#!/bin/bash
+if [ ! -e latecomer-address ]; then kubelab save evening && ./next-morning; fi
+echo order-2 order-4 > answer

@@ -1,0 +1,39 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+spec:
+  replicas: 3
+  strategy:
+    # These are the defaults. maxSurge is rounded up, and maxUnavailable down.
+    rollingUpdate:
+      maxSurge: 25% # how many Pods there may be above replicas
+      maxUnavailable: 25% # how many of the replicas may be missing
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: web
+          image: localhost/kubelab-toolbox:1
+          # A real release changes the image. Here a variable stands in for it: any change of the template has the same effect.
+          env:
+            - {name: VERSION, value: "1"}
+            - {name: PORT, value: "8080"}
+          command: [sh, -c, 'echo "version $VERSION" > /tmp/index.html; exec httpd -f -p $PORT -h /tmp']
+          # A Pod is ready when it answers this request.
+          readinessProbe:
+            httpGet: {path: /, port: 8080}
+            periodSeconds: 1
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+spec:
+  selector: {app: web}
+  ports:
+    - {port: 80, targetPort: 8080}

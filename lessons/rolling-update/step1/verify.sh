@@ -1,0 +1,7 @@
+#!/bin/bash
+. /opt/lesson/check.sh
+
+version=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].env[?(@.name=="VERSION")].value}')
+[ "$version" = 2 ] || fail "The Deployment's template has version ${version:-none}."
+rolled_out web || fail "The update to version 2 is under way."
+echo "All Pods run version 2."

@@ -1,0 +1,9 @@
+#!/bin/bash
+. /opt/lesson/check.sh
+
+port=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].env[?(@.name=="PORT")].value}')
+[ "$port" = 9090 ] || fail "Version 3 has not been rolled out."
+[ -s answer ] || fail "The file answer has no number yet."
+ready=$(get replicasets -o json | jq '[.items[] | select(any(.spec.template.spec.containers[0].env[]; .value == "2")) | .status.readyReplicas] | add')
+[ "$(answer)" = "$ready" ] || fail "The ReplicaSet of version 2 does not have $(head -n 1 answer) ready Pods."
+echo "$ready Pods of version 2 still serve."

@@ -1,0 +1,2 @@
+#!/bin/bash
+kubectl rollout undo deployment/web --to-revision=1

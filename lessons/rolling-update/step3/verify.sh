@@ -1,0 +1,7 @@
+#!/bin/bash
+. /opt/lesson/check.sh
+
+version=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].env[?(@.name=="VERSION")].value}')
+[ "$version" = 1 ] || fail "The Deployment's template has version ${version:-none}."
+rolled_out web || fail "The template has version 1, but not all of its Pods are ready."
+echo "All Pods run version 1 again."

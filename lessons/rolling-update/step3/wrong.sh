@@ -1,0 +1,3 @@
+#!/bin/bash
+# This goes back by one revision only.
+kubectl rollout undo deployment/web

@@ -1,0 +1,2 @@
+#!/bin/bash
+kubectl patch service web -p '{"spec": {"sessionAffinity": "ClientIP", "internalTrafficPolicy": "Cluster"}}'

@@ -1,0 +1,3 @@
+#!/bin/bash
+# In that namespace this means web.other.svc.cluster.local.
+echo web > answer

@@ -1,0 +1,46 @@
+# What the checks of all lessons have in common. A check changes nothing, and prints one line that says what it found.
+
+# Ends the check as "not done yet".
+fail() {
+  echo "$1"
+  exit 1
+}
+
+# Prints nothing for an object that does not exist.
+get() {
+  kubectl get --request-timeout=5s --ignore-not-found "$@"
+}
+
+# inside POD [-c CONTAINER] -- COMMAND
+inside() {
+  timeout 10 kubectl exec "$@" 2>/dev/null
+}
+
+# A JSON array of the Pods that are not being deleted. It takes the flags of "kubectl get".
+live_pods() {
+  kubectl get pods --request-timeout=5s -o json "$@" | jq '[.items[] | select(.metadata.deletionTimestamp == null)]'
+}
+
+# Succeeds if all replicas of this Deployment have its present template, and are ready.
+rolled_out() {
+  kubectl rollout status "deployment/$1" --request-timeout=5s --watch=false | grep -q successfully
+}
+
+# Prints True, False or Unknown.
+node_ready() {
+  get node "$1" -o jsonpath='{.status.conditions[?(@.type=="Ready")].status}'
+}
+
+# A JSON array of the store's members.
+store() {
+  kubelab status --json | jq '.members | map(select(.kind == "etcd"))'
+}
+
+member_state() {
+  kubelab status --json | jq -r --arg name "$1" '.members[] | select(.name == $name).state'
+}
+
+# What the learner has written into the file "answer", without spaces.
+answer() {
+  [ ! -f answer ] || tr -d '[:space:]' < answer
+}

@@ -1,0 +1,16 @@
+#!/bin/bash
+kubectl create namespace house
+mkdir copy
+for thing in door=shut lamp=off window=shut; do
+  kubectl create configmap "${thing%=*}" -n house --from-literal=state="${thing#*=}"
+  echo "${thing#*=}" > "copy/${thing%=*}"
+done
+# Each namespace gets this ConfigMap. It must come before the learner's version, and the label keeps it out of the lists.
+kubectl wait -n house --for=create configmap/kube-root-ca.crt --timeout=60s
+kubectl label configmap -n house door lamp window part-of=house
+kubectl get --raw /api/v1/namespaces/house/configmaps | jq -r .metadata.resourceVersion | tee /var/tmp/first-version > version
+
+visitors=(baker doctor plumber postman teacher)
+echo "${visitors[RANDOM % 5]}" > /var/tmp/visitor
+kubectl patch configmap door -n house -p "{\"data\": {\"state\": \"opened by the $(cat /var/tmp/visitor)\"}}"
+kubectl patch configmap door -n house -p '{"data": {"state": "shut"}}'

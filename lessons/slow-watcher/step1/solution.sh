@@ -1,0 +1,2 @@
+#!/bin/bash
+./changes-since "$(cat version)" | awk '/opened/ {print $NF}' > answer

@@ -1,0 +1,3 @@
+#!/bin/bash
+# A list only has the present state.
+kubectl get configmap door -n house -o jsonpath='{.data.state}' > answer

@@ -1,0 +1,3 @@
+#!/bin/bash
+echo on > copy/lamp
+rm copy/window

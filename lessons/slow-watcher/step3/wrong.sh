@@ -1,0 +1,3 @@
+#!/bin/bash
+# What the list does not mention stays in the copy for ever.
+echo on > copy/lamp

@@ -1,0 +1,7 @@
+#!/bin/bash
+. /opt/lesson/check.sh
+
+count=$(get configmap counter -o jsonpath='{.data.count}')
+! grep -q '^[^#]*del(.metadata.resourceVersion)' add-one || fail "The counter is $count, and add-one still writes without saying which version it has read."
+[ "$count" = 9 ] || fail "The counter is $count. After ./race it should be 9."
+echo "All 9 additions have counted."

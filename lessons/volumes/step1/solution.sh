@@ -1,0 +1,3 @@
+#!/bin/bash
+kubectl exec db-1 -- touch /blue/note
+kubectl delete pod db-1

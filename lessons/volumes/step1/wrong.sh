@@ -1,0 +1,6 @@
+#!/bin/bash
+# An emptyDir goes with its Pod.
+kubectl exec db-1 -- touch /red/note
+kubectl delete pod db-1
+kubectl wait --for=create pod/db-1 --timeout=60s
+kubectl wait --for=condition=Ready pod/db-1 --timeout=120s
