@@ -9,7 +9,8 @@ const CONFIGMAPS = '/api/v1/namespaces/default/configmaps';
 async function api(method, path, body) {
   const token = readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8');
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/apply-patch+yaml' };
-  const answer = await fetch(`https://kubernetes.default.svc${path}`, { method, headers, body });
+  const request = { method, headers, body };
+  const answer = await fetch(`https://kubernetes.default.svc${path}`, request);
   if (!answer.ok && answer.status !== 404) throw new Error(await answer.text());
   return answer;
 }
