@@ -96,7 +96,7 @@ suite('the stopwatch of a fault', () => {
   });
 
   test('a node without pods that come back has nothing to move', () => {
-    const state = { ...before, pods: [daemon], slices: [] };
+    const state = { ...before, pods: [daemon, pod('db-0', 'node-2', 'Running', 'StatefulSet')], slices: [] };
     const watch = advance(
       startStopwatch(fault, state, 0),
       { ...state, nodes: [node('node-2', false, true)] },

@@ -123,7 +123,10 @@ export function startStopwatch(fault: Fault, state: ClusterState, nowMs: number)
   };
 }
 
-/** The pods that a controller will replace on another node. Pods of a DaemonSet are not, as they belong to their node. */
+/**
+ * The pods that a controller will replace on another node. Pods of a DaemonSet are not, as they belong to their node. A StatefulSet waits
+ * until the end of its pod is confirmed, which a silent node never does.
+ */
 function victimsOn(node: string, pods: readonly PodLike[]): Map<string, string> {
   return new Map(
     pods.flatMap((pod) => {
@@ -134,8 +137,7 @@ function victimsOn(node: string, pods: readonly PodLike[]): Map<string, string> 
         pod.status?.phase !== 'Succeeded' &&
         pod.status?.phase !== 'Failed' &&
         owner !== undefined &&
-        owner.kind !== 'DaemonSet' &&
-        owner.kind !== 'Node';
+        !['DaemonSet', 'Node', 'StatefulSet'].includes(owner.kind);
       return comesBack ? [[pod.metadata.uid ?? '', owner.uid] as const] : [];
     }),
   );
