@@ -5,6 +5,7 @@ import { growth } from './growth.ts';
 import { heal } from './heal.ts';
 import { idle } from './idle.ts';
 import { leader } from './leader.ts';
+import { lesson } from './lesson.ts';
 import { light } from './light.ts';
 import { podCpu } from './pod-cpu.ts';
 import { podStart } from './pod-start.ts';
@@ -24,6 +25,7 @@ export const measures: readonly Measure[] = [
   podCpu,
   leader,
   heal,
+  lesson,
   services,
   api,
   trace,

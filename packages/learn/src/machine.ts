@@ -1,7 +1,7 @@
 /** A node as the machine of a lesson: its tools, its files and the scripts that run on it. The folder `inside/` has what runs there. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -20,6 +20,8 @@ const INSIDE = join(import.meta.dirname, 'inside');
 const CLEAN = ['env', '-i', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'];
 /** Where a lesson sees the files of `inside/`. */
 export const KIT = '/run/lesson/kit';
+/** `renew.sh` removes what a lesson has added at these places. */
+const CLEARED = '/{,mnt/,srv/}{*,.*}';
 const OUTPUT_CHARACTERS_MAX = 64 << 10;
 /** A process that a script has left running may hold its output open. */
 const LAST_OUTPUT_MS = 500;
@@ -91,6 +93,7 @@ export class Machine {
       kit.entry({ name, mode: 0o755 }, `#!/bin/sh\n${text}\n`);
     for (const [name, linkname] of Object.entries(programs))
       kit.entry({ name: `bound/${name}`, type: 'symlink', linkname });
+    kit.entry({ name: 'machine-files' }, plan.driver === 'netns' ? globSync(CLEARED).join('\n') : '');
     kit.entry({ name: 'package.json' }, '{"type":"module"}');
     kit.entry(
       { name: 'kubeconfig', mode: 0o600 },

@@ -4,6 +4,8 @@ import { LessonTerminals } from './lesson-terminals.tsx';
 import { LessonText, type Typist } from './lesson-text.tsx';
 import { type Learn, useLearn, useLessonView } from './tutor.ts';
 
+const AGAIN_QUESTION = 'Begin this lesson anew? The cluster and your files in the lab are reset.';
+
 /** The lesson and its terminal, which stay beside whichever part of the page is shown. */
 export function LessonPane() {
   const { view, lost } = useLessonView();
@@ -160,7 +162,7 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
       type="button"
       class={`button ${style}`}
       disabled={waits || (state === 'interrupted' && words[0] !== 'again')}
-      onClick={() => learn.run(...words)}
+      onClick={() => (words[0] !== 'again' || confirm(AGAIN_QUESTION)) && learn.run(...words)}
     >
       {label}
     </button>

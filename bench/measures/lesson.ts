@@ -1,0 +1,28 @@
+import { TestLab } from '../../tests/support/lab.ts';
+import type { Measure } from '../core/measure.ts';
+import { spread } from '../core/stats.ts';
+import { realDriver } from '../support/drivers.ts';
+
+const LESSONS = ['labels', 'replicas', 'services', 'rolling-update', 'configuration', 'labels'];
+const FIGURE_S = 5;
+
+/** The time from the command that begins a lesson until its introduction is shown, in a lab that has the pods of the one before. */
+export const lesson: Measure = {
+  name: 'lesson',
+  summary: 'from one lesson to the next, with the reset and the set-up',
+  async run(context) {
+    const driver = realDriver(context.drivers);
+    if (driver === undefined) return [{ what: 'the next lesson', unit: 's', skipped: 'no driver runs containers' }];
+    const lab = new TestLab('bench');
+    context.defer(() => lab.remove());
+    const samples: number[] = [];
+    for (const name of LESSONS) {
+      const startMs = performance.now();
+      await lab.ok(['learn', name, '--driver', driver], { timeoutMs: 300_000 });
+      samples.push((performance.now() - startMs) / 1000);
+      context.tell(`${name}: ${samples.at(-1)?.toFixed(2)} s`);
+    }
+    // The first lesson has started the lab.
+    return spread(`the next lesson (${driver})`, samples.slice(1), FIGURE_S);
+  },
+};
