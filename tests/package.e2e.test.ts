@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,6 +68,12 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.match(await run(command, ['etcd-lite', '--help']), /^Usage: kubelab etcd-lite/);
     assert.match(await run(command, ['labs']), /no labs/);
     assert.match(await run(command, ['demo', '--print']), /kind: Ingress[^]*front\.mjs: \|[^]*<\/html>/);
+    assert.match(await run(command, ['learn']), /^labels +0\/\d/m);
+    assert.ok(
+      existsSync(
+        join(folder, 'node_modules/kubelab/dist/lesson-sources/packages/api/src/selectors/labels.ts'),
+      ),
+    );
     // A component receives the words after its name.
     await assert.rejects(run(command, ['lb', '--lisen=x']), /unknown flag: --lisen/);
   });

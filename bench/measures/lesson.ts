@@ -12,7 +12,8 @@ export const lesson: Measure = {
   summary: 'from one lesson to the next, with the reset and the set-up',
   async run(context) {
     const driver = realDriver(context.drivers);
-    if (driver === undefined) return [{ what: 'the next lesson', unit: 's', skipped: 'no driver runs containers' }];
+    if (driver === undefined)
+      return [{ what: 'the next lesson', unit: 's', skipped: 'no driver runs containers' }];
     const lab = new TestLab('bench');
     context.defer(() => lab.remove());
     const samples: number[] = [];
