@@ -64,11 +64,8 @@ async function refuse(
   refusals: Refusals,
 ): Promise<boolean> {
   const refusal = await refusals.of(request, response, route, listener);
-  if (refusal === undefined) return false;
-  const { code, headers, text } = refusal;
-  writeHead(response, code, { ...headers, 'content-type': 'text/plain; charset=utf-8' });
-  response.end(`${text}\n`);
-  return true;
+  if (refusal !== undefined) say(response, refusal.code, refusal.text, refusal.headers);
+  return refusal !== undefined;
 }
 
 /** The TLS port for clients that use the published port of plain HTTP. */

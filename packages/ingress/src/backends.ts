@@ -60,21 +60,13 @@ export class Backends {
     );
   }
 
-  service(key: string) {
-    return this.#watched?.informers.of(Service).get(key);
-  }
-
-  slices(key: string) {
-    return this.#watched?.informers.of(EndpointSlice).byIndex(BY_SERVICE, key) ?? [];
-  }
-
-  secret(key: string) {
-    return this.#watched?.informers.of(Secret).get(key);
-  }
-
-  configMap(key: string) {
-    return this.#configMaps?.informers.of(ConfigMap).get(key);
-  }
+  /** What the compilers of routes look up, by `namespace/name`. */
+  readonly sources = {
+    service: (key: string) => this.#watched?.informers.of(Service).get(key),
+    slices: (key: string) => this.#watched?.informers.of(EndpointSlice).byIndex(BY_SERVICE, key) ?? [],
+    secret: (key: string) => this.#watched?.informers.of(Secret).get(key),
+    configMap: (key: string) => this.#configMaps?.informers.of(ConfigMap).get(key),
+  };
 
   #watch(): void {
     const informers = this.#createInformers();

@@ -1,16 +1,13 @@
 import { createHash } from 'node:crypto';
 import { Event, type Ingress, isStatus } from '@kubelab/api';
-import type { DeepReadonly, KubeClient } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger, rfc3339 } from '@kubelab/component-base';
+import type { DeepReadonly } from '@kubelab/client';
+import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import { pathPattern, usesRegex } from './core/annotations.ts';
 import { unservableResource } from './core/compile.ts';
 import { unsupportedIn } from './core/unsupported.ts';
+import type { IngressDeps } from './deps.ts';
 
-export interface IngressEventsDeps {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
-}
+type IngressEventsDeps = Pick<IngressDeps, 'client' | 'clock' | 'log'>;
 
 export interface Notice {
   readonly reason: string;

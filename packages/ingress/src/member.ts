@@ -61,7 +61,7 @@ export const ingress: ComponentOptions<typeof flags> = {
       table: () => routes.table,
       publishedPorts: parsePorts(flags['published-ports']),
       certificate: (host, clientAuthorities) =>
-        certificates.find(host, (key) => backends.secret(key), clientAuthorities),
+        certificates.find(host, backends.sources.secret, clientAuthorities),
       defaultCertificate: {
         cert: await readFile(flags['tls-cert-file'], 'utf8'),
         key: await readFile(flags['tls-private-key-file'], 'utf8'),

@@ -35,8 +35,8 @@ export function headText(
 }
 
 /** Answers with a line of text. */
-export function say(response: Response, code: number, text: string): void {
-  writeHead(response, code, { 'content-type': 'text/plain; charset=utf-8' });
+export function say(response: Response, code: number, text: string, headers: OutgoingHttpHeaders = {}): void {
+  writeHead(response, code, { ...headers, 'content-type': 'text/plain; charset=utf-8' });
   response.end(`${text}\n`);
 }
 

@@ -75,15 +75,11 @@ export class RoutesWatcher {
   }
 
   #compile(): RouteTable {
-    const { backends } = this.#deps;
     return compileRoutes({
       place: this.#deps.place,
       ingresses: this.#ingresses.of(Ingress).list(),
       classes: this.#ingresses.of(IngressClass).list(),
-      service: (key) => backends.service(key),
-      slices: (key) => backends.slices(key),
-      secret: (key) => backends.secret(key),
-      configMap: (key) => backends.configMap(key),
+      ...this.#deps.backends.sources,
     });
   }
 

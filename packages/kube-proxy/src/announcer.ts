@@ -1,17 +1,12 @@
-import { EndpointSlice, isEndpointReady, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
+import { EndpointSlice, isEndpointReady, Node, Service } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
-import type { Clock, Logger } from '@kubelab/component-base';
 import { announcedBy, balancerAddresses } from './core/announce.ts';
+import { type NodeDeps, slicesOf } from './deps.ts';
 import { TableKeeper } from './table-keeper.ts';
 
-export interface AnnouncerDeps {
-  /** The informers that Services use too. */
-  readonly informers: InformerFactory;
+export interface AnnouncerDeps extends NodeDeps {
   /** Creates informers for nodes, which are only watched while there is an address to announce. */
   createInformers(): InformerFactory;
-  readonly nodeName: string;
-  readonly clock: Clock;
-  readonly log: Logger;
   readonly addresses: NodeAddresses;
 }
 
@@ -70,13 +65,9 @@ export class Announcer {
       informers.of(Service).list(),
       ({ metadata }) =>
         new Set(
-          informers
-            .of(EndpointSlice)
-            .byNamespace(metadata.namespace ?? '')
-            .filter((slice) => slice.metadata.labels?.[SERVICE_NAME_LABEL] === metadata.name)
-            .flatMap(({ endpoints }) =>
-              (endpoints ?? []).filter(isEndpointReady).flatMap(({ nodeName: node }) => node ?? []),
-            ),
+          slicesOf(this.#deps, metadata).flatMap(({ endpoints }) =>
+            (endpoints ?? []).filter(isEndpointReady).flatMap(({ nodeName: node }) => node ?? []),
+          ),
         ),
     );
     if (balanced.length === 0) return [];

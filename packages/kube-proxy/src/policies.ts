@@ -1,21 +1,16 @@
-import { EndpointSlice, Namespace, NetworkPolicy, Pod, SERVICE_NAME_LABEL } from '@kubelab/api';
+import { EndpointSlice, Namespace, NetworkPolicy, Pod } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
-import type { Clock, Logger } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { compilePolicies, POLICY_TABLES } from './core/network-policy.ts';
 import { EMPTY, type RuleSet } from './core/ruleset.ts';
+import { type NodeDeps, slicesOf } from './deps.ts';
 import { nftApplier, TableKeeper } from './table-keeper.ts';
 
-export interface PoliciesDeps {
-  /** The informers that Services use too. */
-  readonly informers: InformerFactory;
+export interface PoliciesDeps extends NodeDeps {
   /** Creates separate informers, so that Services do not wait for objects that only policies need. */
   createInformers(): InformerFactory;
-  readonly nodeName: string;
   /** The cluster's IP families. Absent means IPv4. */
   readonly families?: readonly IpFamily[] | undefined;
-  readonly clock: Clock;
-  readonly log: Logger;
   apply(script: string): Promise<void>;
   /** Whether frames between two pods of this node pass the kernel's rules (module br_netfilter). */
   readonly seesBridge: boolean;
@@ -104,7 +99,7 @@ export class Policies {
   }
 
   #compile(family: IpFamily) {
-    const { informers, nodeName, hasIpvs } = this.#deps;
+    const { nodeName, hasIpvs } = this.#deps;
     if (this.#watching === undefined) return EMPTY;
     const pods = this.#watching.informers.of(Pod);
     const namespaces = this.#watching.informers.of(Namespace);
@@ -115,11 +110,9 @@ export class Policies {
       pods: pods.list(),
       namespaces: namespaces.list(),
       nodeName,
-      dnsAddresses: informers
-        .of(EndpointSlice)
-        .byNamespace('kube-system')
-        .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === 'kube-dns')
-        .flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses)),
+      dnsAddresses: slicesOf(this.#deps, { namespace: 'kube-system', name: 'kube-dns' }).flatMap(
+        ({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses),
+      ),
     });
   }
 }

@@ -1,9 +1,9 @@
-import { EndpointSlice, type KubeObject, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
-import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
-import type { Clock, Logger } from '@kubelab/component-base';
+import { EndpointSlice, type KubeObject, Node, Service } from '@kubelab/api';
+import type { DeepReadonly, Informer } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from './core/services.ts';
 import { staleUdp, type UdpFlow } from './core/stale-flows.ts';
+import { type NodeDeps, slicesOf } from './deps.ts';
 import type { RuleReports } from './rule-reports.ts';
 import { TableKeeper } from './table-keeper.ts';
 
@@ -19,14 +19,10 @@ export interface ProxyMode<Rules = unknown> {
   stop?(): void;
 }
 
-export interface ProxyDeps {
-  readonly informers: InformerFactory;
+export interface ProxyDeps extends NodeDeps {
   readonly mode: ProxyMode;
   /** The IP family that this proxy serves. Absent means IPv4. */
   readonly family?: IpFamily | undefined;
-  readonly nodeName: string;
-  readonly clock: Clock;
-  readonly log: Logger;
   /** Called with the current health-check node ports. */
   onHealth?(checks: readonly HealthCheck[]): void;
   readonly reports?: RuleReports | undefined;
@@ -116,11 +112,8 @@ export class Proxy {
 
   async #applied(): Promise<void> {
     this.#report?.(this.#ports ?? [], this.#nextPorts);
-    const slicesOf = ({ metadata: { namespace = '', name } }: DeepReadonly<Service>) =>
-      this.#slices
-        .byNamespace(namespace)
-        .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name);
-    const checks = healthChecks(this.#services.list(), slicesOf, this.#deps.nodeName);
+    const slices = ({ metadata }: DeepReadonly<Service>) => slicesOf(this.#deps, metadata);
+    const checks = healthChecks(this.#services.list(), slices, this.#deps.nodeName);
     this.#deps.onHealth?.(checks);
     await this.#forgetStaleFlows();
   }

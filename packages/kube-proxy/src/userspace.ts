@@ -1,7 +1,8 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
-import { BlockList, connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
-import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
+import type { IpFamily } from '@kubelab/component-base/ip';
+import { isWithin } from './core/ipvs.ts';
 import type { Relay, Relays } from './core/relays.ts';
 import type { Target } from './core/services.ts';
 import { runTool } from './tools.ts';
@@ -186,12 +187,5 @@ function dial({ address, port }: Target): Promise<Socket | undefined> {
 }
 
 function isAllowed({ sourceRanges }: Relay, address: string): boolean {
-  if (sourceRanges === undefined) return true;
-  const allowed = new BlockList();
-  for (const range of sourceRanges) {
-    const [network = '', bits] = range.split('/');
-    const type = ipFamilyOf(network) === 'IPv4' ? 'ipv4' : 'ipv6';
-    allowed.addSubnet(network, Number(bits ?? (type === 'ipv4' ? 32 : 128)), type);
-  }
-  return allowed.check(address, ipFamilyOf(address) === 'IPv4' ? 'ipv4' : 'ipv6');
+  return sourceRanges === undefined || isWithin(sourceRanges, address);
 }

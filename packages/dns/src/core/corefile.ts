@@ -44,7 +44,7 @@ export function parseCorefile(text: string): NamesConfig {
   const notices: string[] = [];
   let cacheSeconds = 0;
   const lines = text.split(/\r?\n/).map((line) => line.replace(/(^|\s)#.*$/, '').trim());
-  for (const server of readBlock(lines, notices)) {
+  for (const server of readBlock(lines)) {
     const zones = server.words.map(domainOf);
     for (const { words, block } of server.block) {
       const [plugin = '', ...args] = words;
@@ -73,7 +73,7 @@ export function parseCorefile(text: string): NamesConfig {
 }
 
 /** Consumes the lines up to the closing brace. */
-function readBlock(lines: string[], notices: string[]): Line[] {
+function readBlock(lines: string[]): Line[] {
   const found: Line[] = [];
   for (let line = lines.shift(); line !== undefined; line = lines.shift()) {
     if (line === '') continue;
@@ -83,7 +83,7 @@ function readBlock(lines: string[], notices: string[]): Line[] {
       .replace(/\{$/, '')
       .split(/[\s,]+/)
       .filter((word) => word !== '');
-    found.push({ words, block: opens ? readBlock(lines, notices) : [] });
+    found.push({ words, block: opens ? readBlock(lines) : [] });
   }
   return found;
 }

@@ -1,6 +1,12 @@
-import { ipFamilyOf } from '@kubelab/component-base/ip';
 import type { Packet } from 'dns-packet';
-import { answerFromZone, type ClusterView, type DnsRecord, reverseName, type ZoneOptions } from './zone.ts';
+import {
+  addressRecords,
+  answerFromZone,
+  type ClusterView,
+  type DnsRecord,
+  reverseName,
+  type ZoneOptions,
+} from './zone.ts';
 
 /** Response codes of RFC 1035 §4.1.1, in the low four bits of the flags. */
 const FORMERR = 1;
@@ -56,15 +62,7 @@ export function answerFromHosts(
   const [question] = query.questions ?? [];
   const addresses = question === undefined ? undefined : hosts(question.name);
   if (question === undefined || addresses === undefined) return undefined;
-  const { name, type } = question;
-  return reply(
-    query,
-    0,
-    addresses.flatMap((data) => {
-      const own = ipFamilyOf(data) === 'IPv4' ? 'A' : 'AAAA';
-      return own === type ? [{ type: own, name, ttl: HOSTS_TTL, data } as const] : [];
-    }),
-  );
+  return reply(query, 0, addressRecords(addresses, question.name, question.type, HOSTS_TTL));
 }
 
 /** The default of CoreDNS for `hosts`. */

@@ -107,7 +107,9 @@ function answerService(
   };
   if (rest.length === 0) return answerAddresses(context);
   if (rest.length === 2 && rest[0]?.startsWith('_') === true && rest[1]?.startsWith('_') === true) {
-    return answerPort(context, rest[0].slice(1), rest[1].slice(1));
+    // The SRV record of a named port: `_http._tcp.web.default.svc…`.
+    const [portName, protocol] = rest.map((label) => label.slice(1));
+    return answerPorts(context, (port) => port.portName === portName && port.protocol === protocol);
   }
   return rest.length === 1 ? answerEndpoint(context, rest[0] ?? '') : UNKNOWN;
 }
@@ -132,7 +134,12 @@ function answerAddresses(context: ServiceContext): ZoneAnswer {
 }
 
 /** Of one family: `A` asks for IPv4, `AAAA` for IPv6. */
-function addressRecords(addresses: readonly string[], name: string, type: string, ttl: number): DnsRecord[] {
+export function addressRecords(
+  addresses: readonly string[],
+  name: string,
+  type: string,
+  ttl: number,
+): DnsRecord[] {
   return addresses.flatMap((data) => {
     const own = recordTypeOf(data);
     return own === type ? [{ type: own, name, ttl, data }] : [];
@@ -145,11 +152,6 @@ function recordTypeOf(address: string): 'A' | 'AAAA' {
 
 function clusterAddresses({ spec }: DeepReadonly<Service>): readonly string[] {
   return spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP]);
-}
-
-/** The SRV record of a named port: `_http._tcp.web.default.svc…`. */
-function answerPort(context: ServiceContext, portName: string, protocol: string): ZoneAnswer {
-  return answerPorts(context, (port) => port.portName === portName && port.protocol === protocol);
 }
 
 /** SRV records of all ports, for the Service's own name. Some programs find their peers this way. */

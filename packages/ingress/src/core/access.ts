@@ -1,5 +1,6 @@
 import type { Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { splitList } from '@kubelab/component-base/ip';
 import { type Annotations, value, wholeNumber } from './annotations.ts';
 import { readHtpasswd } from './htpasswd.ts';
 import type { Access, BasicAuthentication, Rate } from './routes.ts';
@@ -17,12 +18,7 @@ export function accessOf(
 ): Access | undefined {
   if (unsupportedIn(annotations).some(({ closes }) => closes !== 'nothing')) return CLOSED;
   const ranges = (...names: string[]) =>
-    names
-      .map((name) => value(annotations, name))
-      .find((text) => text !== undefined)
-      ?.split(',')
-      .map((text) => text.trim())
-      .filter((text) => text !== '');
+    names.flatMap((name) => value(annotations, name) ?? []).map(splitList)[0];
   const burst = wholeNumber(value(annotations, 'limit-burst-multiplier')) ?? BURST;
   const rate = (name: string, periodMs: number): Rate[] => {
     const count = wholeNumber(value(annotations, name)) ?? 0;

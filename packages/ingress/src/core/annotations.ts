@@ -1,3 +1,5 @@
+import { attempt } from '@kubelab/component-base';
+import { splitList } from '@kubelab/component-base/ip';
 import type { BackendProtocol, Canary, Cors, RouteOptions } from './routes.ts';
 
 /** Annotations of ingress-nginx, which most existing manifests use. */
@@ -60,11 +62,7 @@ export function routeOptions(annotations: Annotations, hasTls: boolean): RouteOp
 /** Pages of other origins that may ask; undefined: the backend decides. */
 export function corsOf(annotations: Annotations): Cors | undefined {
   if (flag(annotations, 'enable-cors') !== true) return undefined;
-  const list = (name: string, usual: string) =>
-    (value(annotations, name) ?? usual)
-      .split(',')
-      .map((text) => text.trim())
-      .filter((text) => text !== '');
+  const list = (name: string, usual: string) => splitList(value(annotations, name) ?? usual);
   return {
     origins: list('cors-allow-origin', '*'),
     allowsCredentials: flag(annotations, 'cors-allow-credentials') !== false,
@@ -102,11 +100,7 @@ export function canaryRule(annotations: Annotations): Omit<Canary, 'upstream'> {
 
 /** Returns undefined for an invalid regular expression. The rule then matches nothing. */
 export function pathPattern(text: string, flags: string): RegExp | undefined {
-  try {
-    return new RegExp(text, flags);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => new RegExp(text, flags));
 }
 
 export function wholeNumber(text: string | undefined): number | undefined {

@@ -1,4 +1,4 @@
-import type { ConfigMap, Ingress, IngressClass, Secret } from '@kubelab/api';
+import type { ConfigMap, Ingress, IngressClass, KubeObject, Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { accessOf, CLOSED } from './access.ts';
 import {
@@ -37,9 +37,7 @@ export interface RouteSources extends ServiceSources {
  *   ROUTE-3  a setting for access that cannot be followed refuses every request that it might have refused
  */
 export function compileRoutes(sources: RouteSources): RouteTable {
-  const ours = sources.ingresses
-    .filter((ingress) => isOurs(ingress, sources.classes))
-    .toSorted((a, b) => ageKey(a).localeCompare(ageKey(b)));
+  const ours = sources.ingresses.filter((ingress) => isOurs(ingress, sources.classes)).toSorted(byAge);
   const hosts = new Map<string, Route[]>();
   const canaries = canariesOf(ours, sources);
   const { regexHosts, closedHosts } = hostSettings(ours);
@@ -94,14 +92,9 @@ export function compileRoutes(sources: RouteSources): RouteTable {
       };
     }
   }
-  for (const [host, routes] of hosts) hosts.set(host, inOrder(routes));
-  for (const [host, routes] of hosts) {
-    if (closedHosts.has(host))
-      hosts.set(
-        host,
-        routes.map((route) => ({ ...route, options: { ...route.options, access: CLOSED } })),
-      );
-  }
+  const closed = (route: Route): Route => ({ ...route, options: { ...route.options, access: CLOSED } });
+  for (const [host, routes] of hosts)
+    hosts.set(host, inOrder(closedHosts.has(host) ? routes.map(closed) : routes));
   const anyHost = hosts.get('') ?? [];
   hosts.delete('');
   return { hosts, anyHost, fallback };
@@ -229,10 +222,14 @@ function placeKey(host: string, path: string): string {
   return `${host.toLowerCase()} ${path}`;
 }
 
-function keyOf({ metadata }: DeepReadonly<Ingress>): string {
+export function keyOf({ metadata }: DeepReadonly<KubeObject>): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`;
 }
 
-function ageKey(ingress: DeepReadonly<Ingress>): string {
-  return `${ingress.metadata.creationTimestamp ?? ''} ${keyOf(ingress)}`;
+/** Sorts older objects first, because they win conflicts. */
+export function byAge(a: DeepReadonly<KubeObject>, b: DeepReadonly<KubeObject>): number {
+  return (
+    (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '') ||
+    keyOf(a).localeCompare(keyOf(b))
+  );
 }

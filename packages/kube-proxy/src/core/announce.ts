@@ -36,7 +36,9 @@ export function announcedBy(
   addresses: readonly BalancerAddress[],
   nodes: readonly DeepReadonly<Node>[],
 ): string[] {
-  const ready = nodes.filter(isReady).map(({ metadata }) => metadata.name);
+  const ready = nodes.flatMap(({ metadata, status }) =>
+    isConditionTrue(status?.conditions, 'Ready') ? [metadata.name] : [],
+  );
   return addresses.flatMap(({ address, nodes: allowed }) => {
     const candidates = ready.filter(
       (name) => allowed === undefined || allowed.size === 0 || allowed.has(name),
@@ -44,10 +46,6 @@ export function announcedBy(
     const [first] = candidates.toSorted((a, b) => weight(address, b).localeCompare(weight(address, a)));
     return first === nodeName ? [address] : [];
   });
-}
-
-function isReady({ status }: DeepReadonly<Node>): boolean {
-  return isConditionTrue(status?.conditions, 'Ready');
 }
 
 function weight(address: string, node: string): string {

@@ -1,6 +1,6 @@
 import { addressOf, type IpvsSettings, isWithin, type VirtualServer } from './ipvs.ts';
 import { filterChains, MASQUERADE, postrouting, wordsOf } from './nftables.ts';
-import type { MapSpec, RuleSet } from './ruleset.ts';
+import { type RuleSet, setOfKeys } from './ruleset.ts';
 
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
 
@@ -18,7 +18,7 @@ export function compileIpvsRules(
   const destination = `${ip} daddr . meta l4proto . th dport`;
   const keyOf = ({ address, service, port }: VirtualServer) => `${address} . ${service.protocol} . ${port}`;
   const setOf = (some: readonly VirtualServer[]) =>
-    set(`${type} . inet_proto . inet_service`, some.map(keyOf));
+    setOfKeys(`${type} . inet_proto . inet_service`, some.map(keyOf));
   const external = servers.filter(({ kind }) => kind !== 'cluster-ip');
   const isElsewhere = ({ service, targets }: VirtualServer) =>
     service.external.length === 0 && targets.length > 0;
@@ -65,12 +65,8 @@ export function compileIpvsRules(
       ['cluster-ips', setOf(servers.filter(({ kind }) => kind === 'cluster-ip'))],
       ['masqueraded', setOf(external.filter(({ service }) => !service.keepsSource))],
       ['no-local-endpoints', setOf(external.filter(isElsewhere))],
-      ['bound-addresses', set(type, [...bound])],
-      ['itself', set(`${type} . ${type}`, endpoints)],
+      ['bound-addresses', setOfKeys(type, [...bound])],
+      ['itself', setOfKeys(`${type} . ${type}`, endpoints)],
     ]),
   };
-}
-
-function set(type: string, keys: readonly string[]): MapSpec {
-  return { kind: 'set', type, elements: new Map(keys.map((key) => [key, ''])) };
 }

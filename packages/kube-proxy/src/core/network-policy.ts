@@ -8,7 +8,7 @@ import {
 import type { DeepReadonly } from '@kubelab/client';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import { shortHash, wordsOf } from './nftables.ts';
-import { EMPTY, type MapSpec, type RuleSet } from './ruleset.ts';
+import { EMPTY, type MapSpec, type RuleSet, setOfKeys } from './ruleset.ts';
 
 export const POLICY_TABLE = 'ip kube-network-policies';
 export const POLICY_TABLES = { IPv4: POLICY_TABLE, IPv6: 'ip6 kube-network-policies' } as const;
@@ -90,9 +90,7 @@ class PolicyCompiler {
       namedPorts: new Map<string, number>(),
     }));
     this.#endpoints = [...pods.flatMap((pod) => endpointOf(pod, nodeName, family)), ...dns, ...ingress];
-    this.#namespaceLabels = new Map(
-      namespaces.map(({ metadata }) => [metadata.name, labelsOf(metadata.labels)]),
-    );
+    this.#namespaceLabels = new Map(namespaces.map(({ metadata }) => [metadata.name, metadata.labels ?? {}]));
     this.#dnsAddresses = dnsAddresses;
   }
 
@@ -128,16 +126,9 @@ class PolicyCompiler {
     const addresses = new Set([...this.#selected.ingress.keys(), ...this.#selected.egress.keys()]);
     this.#sets.set('ingress-pods', { kind: 'map', type: `${this.#type} : verdict`, elements: ingress });
     this.#sets.set('egress-pods', { kind: 'map', type: `${this.#type} : verdict`, elements: egress });
-    this.#sets.set('itself', {
-      kind: 'set',
-      type: `${this.#type} . ${this.#type}`,
-      elements: new Map([...addresses].map((address) => [`${address} . ${address}`, ''])),
-    });
-    this.#sets.set('dns-servers', {
-      kind: 'set',
-      type: this.#type,
-      elements: new Map(this.#dnsAddresses.map((address) => [address, ''])),
-    });
+    const pairs = [...addresses].map((address) => `${address} . ${address}`);
+    this.#sets.set('itself', setOfKeys(`${this.#type} . ${this.#type}`, pairs));
+    this.#sets.set('dns-servers', setOfKeys(this.#type, this.#dnsAddresses));
     const ip = this.#ip;
     const known = ['ct state established,related accept', `${ip} saddr . ${ip} daddr @itself accept`];
     // By these messages neighbours find one another at all, as ARP does it for IPv4.
@@ -224,8 +215,8 @@ class PolicyCompiler {
     const name = `peers-${shortHash(JSON.stringify([peer.namespaceSelector ?? namespace, peer.podSelector ?? {}]))}`;
     if (!this.#sets.has(name)) {
       const isPeer = this.#peerMatcher(namespace, peer);
-      const elements = new Map(this.#endpoints.filter(isPeer).map(({ address }) => [address, '']));
-      this.#sets.set(name, { kind: 'set', type: this.#type, elements });
+      const addresses = this.#endpoints.filter(isPeer).map(({ address }) => address);
+      this.#sets.set(name, setOfKeys(this.#type, addresses));
     }
     return [`${this.#ip} ${field} @${name} `];
   }
@@ -251,13 +242,9 @@ class PolicyCompiler {
     if (!this.#sets.has(name)) {
       const elements = this.#endpoints.flatMap(({ address, namedPorts }) => {
         const number = namedPorts.get(`${kind}/${port}`);
-        return number === undefined ? [] : [[`${address} . ${number}`, ''] as const];
+        return number === undefined ? [] : [`${address} . ${number}`];
       });
-      this.#sets.set(name, {
-        kind: 'set',
-        type: `${this.#type} . inet_service`,
-        elements: new Map(elements),
-      });
+      this.#sets.set(name, setOfKeys(`${this.#type} . inet_service`, elements));
     }
     return `meta l4proto ${kind} ${this.#ip} daddr . th dport @${name} `;
   }
@@ -288,14 +275,10 @@ function endpointOf(pod: DeepReadonly<Pod>, nodeName: string, family: IpFamily):
   return [
     {
       namespace: pod.metadata.namespace ?? '',
-      labels: labelsOf(pod.metadata.labels),
+      labels: pod.metadata.labels ?? {},
       address,
       namedPorts,
       isLocal: pod.spec.nodeName === nodeName,
     },
   ];
-}
-
-function labelsOf(labels: Readonly<Record<string, string | undefined>> | undefined): Labels {
-  return (labels ?? {}) as Labels;
 }

@@ -26,6 +26,10 @@ export function isEmpty({ chains, sets, maps }: RuleSet): boolean {
   return chains.size === 0 && sets.size === 0 && maps.size === 0;
 }
 
+export function setOfKeys(type: string, keys: readonly string[]): MapSpec {
+  return { kind: 'set', type, elements: new Map(keys.map((key) => [key, ''])) };
+}
+
 /** Removes the table if it exists. */
 export function removalScript(table: string): string {
   return `table ${table}\ndelete table ${table}\n`;
@@ -75,10 +79,9 @@ function changes(table: string, before: RuleSet, after: RuleSet): string[] {
     filled.push(...elementChanges(table, name, before.maps.get(name)?.elements, elements));
   for (const name of before.chains.keys()) {
     // All chains are flushed before any is deleted, because deleted chains may refer to each other.
-    if (!after.chains.has(name)) filled.push(`flush chain ${table} ${name}`);
-  }
-  for (const name of before.chains.keys()) {
-    if (!after.chains.has(name)) removed.push(`delete chain ${table} ${name}`);
+    if (after.chains.has(name)) continue;
+    filled.push(`flush chain ${table} ${name}`);
+    removed.push(`delete chain ${table} ${name}`);
   }
   for (const name of before.sets.keys()) {
     if (!after.sets.has(name)) removed.push(`delete set ${table} ${name}`);

@@ -1,5 +1,11 @@
-import { CustomResourceDefinition, type KubeObject, type ResourceType, resourceType } from '@kubelab/api';
-import type { DeepReadonly, InformerFactory } from '@kubelab/client';
+import {
+  CustomResourceDefinition,
+  isConditionTrue,
+  type KubeObject,
+  type ResourceType,
+  resourceType,
+} from '@kubelab/api';
+import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import { watch, type Watched } from '../../watch.ts';
 import { GROUP } from './core/types.ts';
 
@@ -16,22 +22,16 @@ export interface OptionalKindOptions {
 /** A kind of the Gateway API that a cluster may have or not, in one of several versions: it is watched while it is served. */
 export class OptionalKind<T extends KubeObject> {
   readonly #options: OptionalKindOptions;
-  readonly #definition: { readonly fieldSelector: string };
-  #definitions: InformerFactory | undefined;
+  #definition: Informer<CustomResourceDefinition> | undefined;
   #watched: (Watched & { readonly type: ResourceType<T> }) | undefined;
 
   constructor(options: OptionalKindOptions) {
     this.#options = options;
-    this.#definition = { fieldSelector: `metadata.name=${options.plural}.${GROUP}` };
   }
 
   start(signal: AbortSignal): void {
     const definitions = this.#options.createInformers();
-    this.#definitions = definitions;
-    const seen = () => this.#follow();
-    definitions
-      .filtered(CustomResourceDefinition, this.#definition)
-      .addHandler({ onAdd: seen, onUpdate: seen, onDelete: seen });
+    this.#definition = followDefinition(definitions, this.#options.plural, (served) => this.#follow(served));
     definitions.start(signal);
     // A definition that is missing causes no event.
     definitions.waitForSync(signal).then(this.#options.onChange, () => undefined);
@@ -49,18 +49,12 @@ export class OptionalKind<T extends KubeObject> {
 
   /** Whether what is missing is really not there. */
   get isComplete(): boolean {
-    if (this.#definitions?.filtered(CustomResourceDefinition, this.#definition).hasSynced() !== true)
-      return false;
+    if (this.#definition?.hasSynced() !== true) return false;
     return this.#watched === undefined || this.#watched.informers.of(this.#watched.type).hasSynced();
   }
 
-  #follow(): void {
-    const [definition] = this.#definitions?.filtered(CustomResourceDefinition, this.#definition).list() ?? [];
-    const isServed = definition?.status?.conditions?.some(
-      ({ type, status }) => type === 'Established' && status === 'True',
-    );
-    const served = (definition?.spec.versions ?? []).filter((each) => each.served).map(({ name }) => name);
-    const version = isServed === true ? VERSIONS.find((name) => served.includes(name)) : undefined;
+  #follow(served: readonly string[] = []): void {
+    const version = VERSIONS.find((name) => served.includes(name));
     if (version === this.#watched?.type.version) return;
     this.#stop();
     if (version !== undefined) this.#watch(version);
@@ -77,4 +71,22 @@ export class OptionalKind<T extends KubeObject> {
     this.#watched?.stop.abort();
     this.#watched = undefined;
   }
+}
+
+/** Tells `onChange` the versions in which a kind of the Gateway API is served, or undefined if its definition is not established. */
+export function followDefinition(
+  informers: InformerFactory,
+  plural: string,
+  onChange: (served: readonly string[] | undefined) => void,
+): Informer<CustomResourceDefinition> {
+  const informer = informers.filtered(CustomResourceDefinition, {
+    fieldSelector: `metadata.name=${plural}.${GROUP}`,
+  });
+  const seen = () => {
+    const [definition] = informer.list();
+    const served = definition?.spec.versions.filter((each) => each.served).map(({ name }) => name);
+    onChange(isConditionTrue(definition?.status?.conditions, 'Established') ? served : undefined);
+  };
+  informer.addHandler({ onAdd: seen, onUpdate: seen, onDelete: seen });
+  return informer;
 }

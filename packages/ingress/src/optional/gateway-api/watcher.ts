@@ -1,17 +1,12 @@
-import {
-  CustomResourceDefinition,
-  isStatus,
-  type KubeObject,
-  Namespace,
-  type ResourceType,
-} from '@kubelab/api';
+import { isStatus, type KubeObject, Namespace, type ResourceType } from '@kubelab/api';
 import type { DeepReadonly, InformerFactory } from '@kubelab/client';
 import { errorMessage, rfc3339, type Timer } from '@kubelab/component-base';
+import { keyOf } from '../../core/compile.ts';
 import type { IngressDeps } from '../../deps.ts';
 import { watch, type Watched } from '../../watch.ts';
 import { compileGateways, type GatewayPlan, type ServedListener } from './core/compile.ts';
-import { GATEWAY_CONTROLLER, isOurClass, keyOf } from './core/sources.ts';
-import { OptionalKind } from './optional-kind.ts';
+import { GATEWAY_CONTROLLER, isOurClass } from './core/sources.ts';
+import { followDefinition, OptionalKind } from './optional-kind.ts';
 import { classStatus, isSame, keepTimes } from './core/status.ts';
 import {
   type BackendTlsPolicy,
@@ -28,7 +23,6 @@ import {
 
 /** Listeners cannot use the ports of the node's own processes: DNS, the kubelet, kube-proxy and this one. */
 const NODE_PORTS: ReadonlySet<number> = new Set([53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256]);
-const CLASS_DEFINITION = 'gatewayclasses.gateway.networking.k8s.io';
 /** The processes of all nodes notice a missing status. After this delay the first one writes it for all. */
 const STATUS_DELAY_MS = 500;
 const EMPTY: GatewayPlan = {
@@ -81,10 +75,9 @@ export class GatewayWatcher {
       listenerSets: watched('ListenerSet', 'listenersets'),
     };
     deps.backends.addListener(() => this.#changed());
-    const seen = () => this.#definitionChanged();
-    this.#definitions
-      .filtered(CustomResourceDefinition, { fieldSelector: `metadata.name=${CLASS_DEFINITION}` })
-      .addHandler({ onAdd: seen, onUpdate: seen, onDelete: seen });
+    followDefinition(this.#definitions, 'gatewayclasses', (served) =>
+      this.#definitionChanged(served !== undefined),
+    );
   }
 
   start(): void {
@@ -107,16 +100,9 @@ export class GatewayWatcher {
     if (this.#gateways !== undefined && !this.#deps.signal.aborted) this.#lookSoon();
   }
 
-  #definitionChanged(): void {
-    const [definition] = this.#definitions
-      .filtered(CustomResourceDefinition, { fieldSelector: `metadata.name=${CLASS_DEFINITION}` })
-      .list();
-    const isServed = definition?.status?.conditions?.some(
-      ({ type, status }) => type === 'Established' && status === 'True',
-    );
-    if (isServed === true && this.#gateways === undefined)
-      this.#gateways = this.#watch([GatewayClass, Gateway]);
-    if (isServed !== true && this.#gateways !== undefined) {
+  #definitionChanged(isServed: boolean): void {
+    if (isServed && this.#gateways === undefined) this.#gateways = this.#watch([GatewayClass, Gateway]);
+    if (!isServed && this.#gateways !== undefined) {
       this.#gateways.stop.abort();
       this.#gateways = undefined;
       this.#changed();
@@ -168,10 +154,7 @@ export class GatewayWatcher {
         const namespace = routes.of(Namespace).get(name);
         return namespace && (namespace.metadata.labels ?? {});
       },
-      service: (key) => backends.service(key),
-      slices: (key) => backends.slices(key),
-      secret: (key) => backends.secret(key),
-      configMap: (key) => backends.configMap(key),
+      ...backends.sources,
       isTaken: (port) => NODE_PORTS.has(port),
       addresses: flags['publish-status-address'],
     });

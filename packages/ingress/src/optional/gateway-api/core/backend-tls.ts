@@ -1,14 +1,17 @@
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { byAge, keyOf } from '../../../core/compile.ts';
 import type { BackendTls } from '../../../core/routes.ts';
-import { authoritiesIn, byAge, GATEWAY_CONTROLLER, type GatewaySources, keyOf } from './sources.ts';
+import { authoritiesIn, GATEWAY_CONTROLLER, type GatewaySources } from './sources.ts';
 import {
   condition,
   type BackendTlsPolicy,
   type Condition,
   GROUP,
+  observed,
   type ParentReference,
   type PolicyAncestorStatus,
+  resolvedCondition,
 } from './types.ts';
 
 /** The settings of a BackendTLSPolicy, and the errors in it. */
@@ -66,10 +69,7 @@ export class BackendTlsPolicies {
         [...gateways.values()].map((ancestorRef) => ({
           ancestorRef,
           controllerName: GATEWAY_CONTROLLER,
-          conditions: conditions.map((each) => ({
-            ...each,
-            observedGeneration: policy.metadata.generation ?? 0,
-          })),
+          conditions: conditions.map((each) => observed(each, policy)),
         })),
       ]),
     );
@@ -109,10 +109,7 @@ export class BackendTlsPolicies {
     return {
       policy,
       tls: { hostname, names, authorities: authorities.length === 0 ? undefined : authorities.join('\n') },
-      conditions: [
-        condition('Accepted', true, 'Accepted', 'The policy is followed'),
-        condition('ResolvedRefs', true, 'ResolvedRefs', 'All references are resolved'),
-      ],
+      conditions: [condition('Accepted', true, 'Accepted', 'The policy is followed'), resolvedCondition([])],
     };
   }
 }

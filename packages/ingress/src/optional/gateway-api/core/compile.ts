@@ -1,25 +1,25 @@
-import { type KubeObject, labelSelectorMatcher } from '@kubelab/api';
+import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { byAge, keyOf } from '../../../core/compile.ts';
 import type { Route, WeightedBackend } from '../../../core/routes.ts';
 import { type BackendSources, BackendTlsPolicies } from './backend-tls.ts';
 import { tlsConditions } from './frontend-tls.ts';
 import { compareHosts, intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
 import { type JudgedListener, judgeListeners, type ListenerOwner, ownerKind } from './listeners.ts';
-import { parentOf, setConditions, takesSet } from './listener-sets.ts';
-import { type CompiledRoute, compileRoute } from './routes.ts';
-import { compileStream } from './stream-routes.ts';
-import { byAge, GATEWAY_CONTROLLER, type GatewaySources, isOurClass, keyOf } from './sources.ts';
+import { setConditions } from './listener-sets.ts';
+import { type CompiledRoute, compileRoute, compileStream } from './routes.ts';
+import { GATEWAY_CONTROLLER, type GatewaySources, isOurClass, takesFrom } from './sources.ts';
 import {
   condition,
   isPassthrough,
-  type Condition,
   type Gateway,
   type GatewayStatus,
   GROUP,
   type HttpRoute,
   type ListenerSet,
   type ListenerStatus,
+  observed,
   type ParentReference,
   type PolicyAncestorStatus,
   type RouteKind,
@@ -108,8 +108,11 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
   const sets = (sources.listenerSets ?? []).toSorted(byAge);
   const setsOf = new Map(
     gateways.map((gateway) => {
-      const own = sets.filter((set) => parentOf(set) === keyOf(gateway));
-      return [keyOf(gateway), { own, taken: own.filter((set) => takesSet(gateway, set, sources)) }];
+      const own = sets.filter((set) => parentKey(set, set.spec.parentRef) === `Gateway/${keyOf(gateway)}`);
+      const allowed = gateway.spec.allowedListeners?.namespaces ?? {};
+      const isTaken = ({ metadata }: DeepReadonly<ListenerSet>) =>
+        takesFrom(metadata.namespace ?? '', gateway.metadata.namespace, allowed, sources);
+      return [keyOf(gateway), { own, taken: own.filter(isTaken) }];
     }),
   );
   const all = gateways.flatMap((gateway) =>
@@ -230,12 +233,8 @@ function allows(
   sources: GatewaySources,
 ): boolean {
   if (!supportedKinds.some(({ kind }) => kind === routeKind)) return false;
-  const { from = 'Same', selector } = listener.allowedRoutes?.namespaces ?? {};
-  const namespace = route.metadata.namespace ?? '';
-  if (from === 'All') return true;
-  if (from === 'Same') return namespace === owner.metadata.namespace;
-  const labels = sources.namespaceLabels(namespace);
-  return from === 'Selector' && labels !== undefined && labelSelectorMatcher(selector).matches(labels);
+  const { from = 'Same', ...allowed } = listener.allowedRoutes?.namespaces ?? {};
+  return takesFrom(route.metadata.namespace ?? '', owner.metadata.namespace, { from, ...allowed }, sources);
 }
 
 function serve(
@@ -344,11 +343,4 @@ function listenerStatuses(
     ).size,
     conditions: each.conditions.map((one) => observed(one, each.owner)),
   }));
-}
-
-function observed(
-  each: Condition,
-  { metadata }: { readonly metadata: { readonly generation?: number | undefined } },
-): Condition {
-  return { ...each, observedGeneration: metadata.generation ?? 0 };
 }

@@ -1,7 +1,8 @@
 import type { Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { keyOf } from '../../../core/compile.ts';
 import { clientCheckOf } from './frontend-tls.ts';
-import { type GatewaySources, isGranted, keyOf } from './sources.ts';
+import { type GatewaySources, isGranted } from './sources.ts';
 import {
   type Condition,
   condition,
@@ -10,6 +11,7 @@ import {
   GROUP,
   type Listener,
   type ListenerSet,
+  resolvedCondition,
   type RouteKind,
 } from './types.ts';
 
@@ -189,9 +191,7 @@ function judgeReferences(
       fail('InvalidCertificateRef', `Secret ${key} does not exist or holds no certificate`);
     else certificates.push(key);
   }
-  const resolved =
-    failures[0] ?? condition('ResolvedRefs', true, 'ResolvedRefs', 'All references are resolved');
-  return { supportedKinds, certificates, resolved };
+  return { supportedKinds, certificates, resolved: resolvedCondition(failures) };
 }
 
 function isCertificate(data: DeepReadonly<Secret>['data']): boolean {

@@ -1,5 +1,7 @@
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { pathPattern } from '../../../core/annotations.ts';
+import { keyOf } from '../../../core/compile.ts';
 import type {
   HeaderChange,
   HttpRules,
@@ -13,7 +15,7 @@ import type {
 } from '../../../core/routes.ts';
 import { targetsOf } from '../../../core/services.ts';
 import type { BackendSources } from './backend-tls.ts';
-import { isGranted, keyOf } from './sources.ts';
+import { isGranted } from './sources.ts';
 import {
   condition,
   type BackendReference,
@@ -25,7 +27,9 @@ import {
   type HttpRule,
   type ParentReference,
   type PathModifier,
+  resolvedCondition,
   type RouteKind,
+  type StreamRoute,
   type TextMatch,
 } from './types.ts';
 
@@ -95,8 +99,27 @@ export function compileRoute(
   };
 }
 
-export function resolvedCondition(failures: readonly Condition[]): Condition {
-  return failures[0] ?? condition('ResolvedRefs', true, 'ResolvedRefs', 'All references are resolved');
+/**
+ * The backends of a TLSRoute, TCPRoute or UDPRoute, which see connections instead of requests. Only the first rule is used, because
+ * such rules have no conditions to distinguish them.
+ */
+export function compileStream(
+  kind: RouteKind,
+  route: DeepReadonly<StreamRoute>,
+  sources: BackendSources,
+): { backends: WeightedBackend[]; resolved: Condition } {
+  const failures: Condition[] = [];
+  const backends = (route.spec.rules[0]?.backendRefs ?? []).map((reference): WeightedBackend => {
+    const found = findUpstream(kind, route, reference, sources);
+    if ('failure' in found) failures.push(found.failure);
+    return {
+      upstream: 'upstream' in found ? found.upstream : undefined,
+      weight: reference.weight ?? 1,
+      requestHeaders: [],
+      responseHeaders: [],
+    };
+  });
+  return { backends, resolved: resolvedCondition(failures) };
 }
 
 /** The upstream is empty, because backends of the Gateway API are chosen by weight. */
@@ -177,11 +200,7 @@ const NEVER = /(?!)/;
 
 /** A regular expression has to match the whole value. */
 function pattern(text: string): RegExp | undefined {
-  try {
-    return new RegExp(`^(?:${text})$`);
-  } catch {
-    return undefined;
-  }
+  return pathPattern(`^(?:${text})$`, '');
 }
 
 function pathMatch({ path }: DeepReadonly<HttpMatch>): PathMatch | undefined {

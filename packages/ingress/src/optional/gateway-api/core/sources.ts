@@ -1,8 +1,10 @@
 import { X509Certificate } from 'node:crypto';
-import type { ConfigMap, KubeObject, Secret } from '@kubelab/api';
+import { type ConfigMap, labelSelectorMatcher, type Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { attempt } from '@kubelab/component-base';
 import type { ServiceSources } from '../../../core/services.ts';
 import {
+  type AllowedNamespaces,
   type BackendTlsPolicy,
   type Gateway,
   type GatewayClass,
@@ -72,21 +74,18 @@ export function isGranted(
 /** The certificates in `ca.crt` of a ConfigMap; undefined if it has none. */
 export function authoritiesIn(sources: GatewaySources, key: string): string | undefined {
   const text = sources.configMap?.(key)?.data?.['ca.crt'] ?? '';
-  try {
-    return new X509Certificate(text).subject === undefined ? undefined : text;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => new X509Certificate(text).subject) === undefined ? undefined : text;
 }
 
-export function keyOf({ metadata }: DeepReadonly<KubeObject>): string {
-  return `${metadata.namespace ?? ''}/${metadata.name}`;
-}
-
-/** Sorts older objects first, because they win conflicts. */
-export function byAge(a: DeepReadonly<KubeObject>, b: DeepReadonly<KubeObject>): number {
-  return (
-    (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '') ||
-    keyOf(a).localeCompare(keyOf(b))
-  );
+/** Whether an object in the namespace `own` takes routes or listeners from `namespace`. */
+export function takesFrom(
+  namespace: string,
+  own: string | undefined,
+  { from, selector }: AllowedNamespaces,
+  sources: Pick<GatewaySources, 'namespaceLabels'>,
+): boolean {
+  if (from === 'All') return true;
+  if (from === 'Same') return namespace === own;
+  const labels = sources.namespaceLabels(namespace);
+  return from === 'Selector' && labels !== undefined && labelSelectorMatcher(selector).matches(labels);
 }

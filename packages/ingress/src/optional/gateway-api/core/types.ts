@@ -225,6 +225,15 @@ export function condition(type: string, isTrue: boolean, reason: string, message
   return { type, status: isTrue ? 'True' : 'False', reason, message };
 }
 
+export function resolvedCondition(failures: readonly Condition[]): Condition {
+  return failures[0] ?? condition('ResolvedRefs', true, 'ResolvedRefs', 'All references are resolved');
+}
+
+/** The condition as one that was judged by this generation of the object. */
+export function observed(each: Condition, { metadata }: DeepReadonly<KubeObject>): Condition {
+  return { ...each, observedGeneration: metadata.generation ?? 0 };
+}
+
 /** The backend decrypts the connection. */
 export function isPassthrough({ protocol, tls }: Listener): boolean {
   return protocol === 'TLS' && tls?.mode === 'Passthrough';

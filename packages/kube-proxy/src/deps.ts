@@ -1,0 +1,22 @@
+import { type DeepReadonly, EndpointSlice, SERVICE_NAME_LABEL } from '@kubelab/api';
+import type { InformerFactory } from '@kubelab/client';
+import type { Clock, Logger } from '@kubelab/component-base';
+
+/** What the proxy, the announcer and the policies are given alike. */
+export interface NodeDeps {
+  /** The informers that they share, of Services and EndpointSlices. */
+  readonly informers: InformerFactory;
+  readonly nodeName: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+export function slicesOf(
+  { informers }: NodeDeps,
+  { namespace = '', name }: { readonly namespace?: string | undefined; readonly name: string },
+): DeepReadonly<EndpointSlice>[] {
+  return informers
+    .of(EndpointSlice)
+    .byNamespace(namespace)
+    .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name);
+}
