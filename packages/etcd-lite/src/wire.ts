@@ -20,6 +20,7 @@ import type {
   PutRequest,
   TxnRequest,
 } from '@kubelab/rpc/etcd';
+import type { ConfState } from 'raft-consensus';
 import type { MemberRecord } from './core/members/replicated-members.ts';
 
 /** The messages of `proto/raft.proto`, as the codecs give them. */
@@ -65,12 +66,7 @@ export interface AuthChange {
   readonly roleRevokePermission: AuthRoleRevokePermissionRequest | null;
 }
 
-export interface MemberAttributes {
-  readonly raftId: string;
-  readonly name: string;
-  readonly clientUrls: readonly string[];
-  readonly incarnation: string;
-}
+export type MemberAttributes = Pick<MemberRecord, 'raftId' | 'name' | 'clientUrls' | 'incarnation'>;
 
 /** A member's answer to members that start without data. */
 export interface ClusterDescription {
@@ -83,11 +79,7 @@ export interface ClusterDescription {
   readonly removedMembers: readonly string[];
 }
 
-export interface JoinRequest {
-  readonly raftId: string;
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-}
+export type JoinRequest = Pick<MemberRecord, 'raftId' | 'name' | 'peerUrls'>;
 
 export interface JoinResponse {
   readonly raftId: string;
@@ -103,18 +95,10 @@ export interface WireEntry {
   readonly data: Uint8Array;
 }
 
-export interface WireConfState {
-  readonly voters: readonly string[];
-  readonly learners: readonly string[];
-  readonly votersOutgoing: readonly string[];
-  readonly learnersNext: readonly string[];
-  readonly autoLeave: boolean;
-}
-
 export interface WireSnapshotMetadata {
   readonly index: number;
   readonly term: number;
-  readonly conf: WireConfState | null;
+  readonly conf: ConfState | null;
 }
 
 export interface WireMessage {

@@ -1,23 +1,17 @@
 /** Candidates and pre-candidates: count the answers, and yield to a leader of the same term (Raft §5.2). */
 import type { Core } from './core.ts';
 import { learnCommit, recordVote } from './election.ts';
-import { handleAppend, handleCommit, handleHeartbeat, handleSnapshot } from './follower.ts';
+import { stepFollower } from './follower.ts';
 import type { Message, PreVoteResponseMessage, VoteResponseMessage } from './messages.ts';
 
 export function stepCandidate(core: Core, message: Message): void {
   switch (message.type) {
     case 'append':
-      core.becomeFollower(message.term, message.from);
-      return handleAppend(core, message);
     case 'heartbeat':
-      core.becomeFollower(message.term, message.from);
-      return handleHeartbeat(core, message);
     case 'commit':
-      core.becomeFollower(message.term, message.from);
-      return handleCommit(core, message);
     case 'snapshot':
       core.becomeFollower(message.term, message.from);
-      return handleSnapshot(core, message);
+      return stepFollower(core, message);
     case 'pre-vote-response':
     case 'vote-response':
       return handleAnswer(core, message);

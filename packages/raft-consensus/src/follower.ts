@@ -40,7 +40,7 @@ function onLeaderMessage(core: Core, message: Message): void {
   core.leader = message.from;
 }
 
-export function handleAppend(core: Core, message: AppendMessage): void {
+function handleAppend(core: Core, message: AppendMessage): void {
   const { log } = core;
   const { prevIndex, prevTerm, entries, commit } = message;
   if (prevIndex < log.commit) {
@@ -54,7 +54,7 @@ export function handleAppend(core: Core, message: AppendMessage): void {
   acknowledge(core, message, matchIndex);
 }
 
-function acknowledge(core: Core, { from: to }: Message, index: number): void {
+export function acknowledge(core: Core, { from: to }: Message, index: number): void {
   const { id: from, term } = core;
   core.send({ type: 'append-response', from, to, term, index, reject: false, hintIndex: 0, hintTerm: 0 });
 }
@@ -79,19 +79,19 @@ function reject(core: Core, message: AppendMessage): void {
   });
 }
 
-export function handleHeartbeat(core: Core, message: HeartbeatMessage): void {
+function handleHeartbeat(core: Core, message: HeartbeatMessage): void {
   // The leader never names more than it knows to match here (RAFT-5 checks it).
   core.log.commitTo(message.commit);
   const { id: from, term } = core;
   core.send({ type: 'heartbeat-response', from, to: message.from, term, round: message.round });
 }
 
-export function handleCommit(core: Core, message: CommitMessage): void {
+function handleCommit(core: Core, message: CommitMessage): void {
   // As with heartbeats, the leader only names an index up to which this log is known to match.
   core.log.commitTo(message.commit);
 }
 
-export function handleSnapshot(core: Core, message: SnapshotMessage): void {
+function handleSnapshot(core: Core, message: SnapshotMessage): void {
   const { log } = core;
   const { index, term, conf } = message.snapshot.metadata;
   // A snapshot whose configuration lacks this member is not meant for it. The exception is a member that is just

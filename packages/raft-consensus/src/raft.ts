@@ -15,7 +15,7 @@ import {
   tickElection,
   tryCampaign,
 } from './election.ts';
-import { stepFollower } from './follower.ts';
+import { acknowledge, stepFollower } from './follower.ts';
 import { proposeAsLeader, stepLeader, tickLeader } from './leader.ts';
 import { confChanged } from './leader-conf.ts';
 import { readAsLeader } from './leader-reads.ts';
@@ -263,22 +263,11 @@ function acceptsLaterTerm(core: Core, message: Message): boolean {
  * without learning of the present term.
  */
 function answerStale(core: Core, message: Message): void {
-  const { id: from, term } = core;
-  const to = message.from;
   if (message.type === 'append' || message.type === 'heartbeat') {
     // With the lease or the pre-vote on, this member's campaigns do not reach a leader of a lower term. This answer
     // does, and the leader steps down.
     if (!core.config.checkQuorum && !core.config.preVote) return;
-    core.send({
-      type: 'append-response',
-      from,
-      to,
-      term,
-      index: 0,
-      reject: false,
-      hintIndex: 0,
-      hintTerm: 0,
-    });
+    acknowledge(core, message, 0);
   }
   if (message.type === 'pre-vote') refusePreVote(core, message);
 }

@@ -1,10 +1,8 @@
 import net from 'node:net';
-import nodeTls, { type SecureContext } from 'node:tls';
+import nodeTls from 'node:tls';
+import { oncePer } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
-import { type ClientTls, hostPort, isSecure } from './tls.ts';
-
-/** Reading certificates and keys costs more than an attempt to reach a server that is not there yet. */
-const contexts = new WeakMap<ClientTls, SecureContext>();
+import { type ClientTls, hostPort, isSecure, pem } from './tls.ts';
 
 /** Opens a connection to the host of `url`, or to the socket `unix:///path`. With TLS, `protocol` is offered by ALPN. */
 export function connectSocket(url: string, given: ClientTls | undefined, protocol: string): net.Socket {
@@ -24,14 +22,7 @@ export function connectSocket(url: string, given: ClientTls | undefined, protoco
   });
 }
 
-function contextOf(tls: ClientTls): SecureContext {
-  const context =
-    contexts.get(tls) ??
-    nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) });
-  contexts.set(tls, context);
-  return context;
-}
-
-function pem(value: string | Uint8Array | undefined): string | Buffer | undefined {
-  return value === undefined || typeof value === 'string' ? value : Buffer.from(value);
-}
+/** Reading certificates and keys costs more than an attempt to reach a server that is not there yet. */
+const contextOf = oncePer((tls: ClientTls) =>
+  nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) }),
+);

@@ -29,4 +29,4 @@ export {
   UnsentError,
 } from './status.ts';
 export { type ClientTls, hostPort, isSecure, type ServerTls } from './tls.ts';
-export { type Codec, EMPTY_BYTES, type Init, type Int64, int64, WireForm } from './wire.ts';
+export { asBuffer, type Codec, EMPTY_BYTES, type Init, type Int64, int64, WireForm } from './wire.ts';

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { must } from '@kubelab/component-base';
+import { must, oncePer } from '@kubelab/component-base';
 import protobuf from 'protobufjs';
 import { acceptWireForm, type Codec, codecOf, useWireDefaults } from './wire.ts';
 
@@ -31,7 +31,6 @@ export interface Proto {
 /** The definitions are the same for all members of a process, and what several files import is loaded once. */
 const root = newRoot();
 const loaded = new Map<string, Proto>();
-const codecs = new Map<protobuf.Type, Codec<unknown>>();
 /** Types whose codecs were already adapted to kubelab's field types. */
 const prepared = new Set<protobuf.Type>();
 
@@ -43,7 +42,7 @@ export function loadProto(name: string): Proto {
   const proto: Proto = {
     // The caller states the interface that belongs to the message's name.
     message: <T>(message: string) => codecFor(root.lookupType(message)) as Codec<T>,
-    service: (service) => serviceDefinition(root.lookupService(service), codecFor),
+    service: (service) => serviceDefinition(root.lookupService(service)),
   };
   loaded.set(name, proto);
   return proto;
@@ -62,44 +61,27 @@ function newRoot(): protobuf.Root {
   return made;
 }
 
-function codecFor(type: protobuf.Type): Codec<unknown> {
-  const known = codecs.get(type);
-  if (known !== undefined) return known;
-  eachMessage(type, new Set(), prepare);
-  const made = codecOf<unknown>(type);
-  codecs.set(type, made);
-  return made;
-}
+const codecFor = oncePer((type: protobuf.Type): Codec<unknown> => {
+  prepare(type);
+  return codecOf<unknown>(type);
+});
 
 function prepare(type: protobuf.Type): void {
   if (prepared.has(type)) return;
   prepared.add(type);
   useWireDefaults(type);
   if (type.fullName === '.mvccpb.KeyValue') acceptWireForm(type);
-}
-
-function eachMessage(
-  type: protobuf.Type,
-  seen: Set<protobuf.Type>,
-  visit: (type: protobuf.Type) => void,
-): void {
-  if (seen.has(type)) return;
-  seen.add(type);
-  visit(type);
   for (const field of type.fieldsArray) {
     const { resolvedType } = field.resolve();
-    if (resolvedType instanceof protobuf.Type) eachMessage(resolvedType, seen, visit);
+    if (resolvedType instanceof protobuf.Type) prepare(resolvedType);
   }
 }
 
-function serviceDefinition(
-  service: protobuf.Service,
-  codec: (type: protobuf.Type) => Codec<unknown>,
-): ServiceDefinition {
+function serviceDefinition(service: protobuf.Service): ServiceDefinition {
   const methods = service.methodsArray.map((method) => {
     method.resolve();
-    const request = codec(must(method.resolvedRequestType, `request type of ${method.fullName}`));
-    const response = codec(must(method.resolvedResponseType, `response type of ${method.fullName}`));
+    const request = codecFor(must(method.resolvedRequestType, `request type of ${method.fullName}`));
+    const response = codecFor(must(method.resolvedResponseType, `response type of ${method.fullName}`));
     return [
       method.name,
       {

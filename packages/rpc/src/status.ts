@@ -1,3 +1,5 @@
+import { errorMessage } from '@kubelab/component-base';
+
 /** gRPC's status codes by name. */
 export const StatusCode = {
   OK: 0,
@@ -57,7 +59,5 @@ export function rpcErrorFrom(error: unknown): RpcError {
     const details = 'details' in error && typeof error.details === 'string' ? error.details : error.message;
     return new RpcError(error.code, details, { cause: error });
   }
-  return new RpcError(StatusCode.UNKNOWN, error instanceof Error ? error.message : String(error), {
-    cause: error,
-  });
+  return new RpcError(StatusCode.UNKNOWN, errorMessage(error), { cause: error });
 }

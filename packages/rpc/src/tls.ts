@@ -49,3 +49,7 @@ export function hostPort(url: string): string {
   if (port !== '') return host;
   return `${hostname}:${SECURE_SCHEMES.has(protocol) ? 443 : 80}`;
 }
+
+export function pem(value: string | Uint8Array | undefined): string | Buffer | undefined {
+  return value === undefined || typeof value === 'string' ? value : Buffer.from(value);
+}

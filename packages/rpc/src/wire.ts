@@ -167,6 +167,6 @@ export function useWireDefaults(type: protobuf.Type): void {
 
 const LONG_TYPES = new Set(['int64', 'uint64']);
 
-function asBuffer(bytes: Uint8Array): Buffer {
+export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

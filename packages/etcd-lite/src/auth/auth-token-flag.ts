@@ -1,5 +1,4 @@
 import { type Clock, type Random, UsageError } from '@kubelab/component-base';
-import { EtcdError } from '../core/errors.ts';
 import { jwtOptions } from './jwt-keys.ts';
 import { JwtTokens } from './jwt-tokens.ts';
 import { SimpleTokens } from './simple-tokens.ts';
@@ -14,11 +13,7 @@ export function tokenProvider(
   const options = optionsOf(pairs);
   if (kind === 'simple') return new SimpleTokens({ clock, random, ttlMs });
   if (kind === 'jwt') return new JwtTokens({ clock, ...jwtOptions(options) });
-  if (kind === '') {
-    return noTokens(() => {
-      throw new EtcdError('authFailed');
-    });
-  }
+  if (kind === '') return noTokens;
   throw new UsageError(`--auth-token=${flag}: want simple or jwt,…`);
 }
 

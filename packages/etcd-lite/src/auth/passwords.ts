@@ -24,15 +24,10 @@ const WAITING_MAX = 256;
 /** The thread takes some megabytes, so it is ended after this time without work. */
 const IDLE_MS = 10_000;
 
-interface Waiter {
-  resolve(answer: string | boolean): void;
-  reject(error: unknown): void;
-}
-
 /** Runs bcrypt in a thread of its own, one password at a time, so that heartbeats and other clients' requests do not have to wait. */
 export class BcryptPasswords implements Passwords {
   readonly #options: BcryptOptions;
-  readonly #waiters = new Map<number, Waiter>();
+  readonly #waiters = new Map<number, PromiseWithResolvers<string | boolean>>();
   #worker: Worker | undefined;
   #idle: Timer | undefined;
   #lastId = 0;
@@ -57,16 +52,15 @@ export class BcryptPasswords implements Passwords {
     this.#end(new EtcdError('stopped'));
   }
 
-  #ask(password: string, against: string | number): Promise<string | boolean> {
-    return new Promise((resolve, reject) => {
-      if (this.#waiters.size >= WAITING_MAX) throw new EtcdError('tooManyRequests');
-      this.#idle?.cancel();
-      this.#worker ??= this.#start();
-      this.#lastId += 1;
-      this.#waiters.set(this.#lastId, { resolve, reject });
-      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread is no window
-      this.#worker.postMessage({ id: this.#lastId, password, against } satisfies PasswordJob);
-    });
+  async #ask(password: string, against: string | number): Promise<string | boolean> {
+    if (this.#waiters.size >= WAITING_MAX) throw new EtcdError('tooManyRequests');
+    this.#idle?.cancel();
+    this.#worker ??= this.#start();
+    const answer = Promise.withResolvers<string | boolean>();
+    this.#waiters.set(++this.#lastId, answer);
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread is no window
+    this.#worker.postMessage({ id: this.#lastId, password, against } satisfies PasswordJob);
+    return answer.promise;
   }
 
   #start(): Worker {

@@ -1,3 +1,4 @@
+import { EtcdError } from '../core/errors.ts';
 import type { AuthInfo } from '../wire.ts';
 
 /**
@@ -21,14 +22,12 @@ export interface TokenProvider {
 }
 
 /** `--auth-token=''`: no tokens are issued, so only certificates identify a user. */
-export function noTokens(refuse: () => never): TokenProvider {
-  return {
-    newPrefix: () => '',
-    issue: refuse,
-    identify: () => Promise.resolve(undefined),
-    entryOf: () => undefined,
-    assigned: () => undefined,
-    forgetUser: () => undefined,
-    forgetAll: () => undefined,
-  };
-}
+export const noTokens: TokenProvider = {
+  newPrefix: () => '',
+  issue: () => Promise.reject(new EtcdError('authFailed')),
+  identify: () => Promise.resolve(undefined),
+  entryOf: () => undefined,
+  assigned: () => undefined,
+  forgetUser: () => undefined,
+  forgetAll: () => undefined,
+};

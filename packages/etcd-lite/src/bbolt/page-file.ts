@@ -1,4 +1,5 @@
 import type { DiskFile } from '@kubelab/component-base';
+import { asBuffer } from '@kubelab/rpc';
 import {
   decodeMeta,
   META_BYTES,
@@ -151,8 +152,4 @@ function pageSizes(): number[] {
   const sizes: number[] = [];
   for (let size = PAGE_BYTES_MIN; size <= PAGE_BYTES_MAX; size *= 2) sizes.push(size);
   return sizes;
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

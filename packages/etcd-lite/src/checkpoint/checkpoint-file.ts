@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Disk, DiskFile } from '@kubelab/component-base';
-import type { Init } from '@kubelab/rpc';
+import { asBuffer, type Init } from '@kubelab/rpc';
 import type { KeyVersion } from '../core/mvcc/key-version.ts';
 import { encodeFrame, FRAME_HEADER_BYTES, frameAt, frameLength } from '../wal/frame.ts';
 import { FrameBuffer } from '../wal/frame-buffer.ts';
@@ -151,8 +151,4 @@ export async function* readCheckpoint(
   } finally {
     await file.close();
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

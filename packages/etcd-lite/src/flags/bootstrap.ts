@@ -29,16 +29,22 @@ export async function checkBootstrap(
   if (advertised.join() === expected.join()) return;
   const [a, b] = [await resolved(advertised, resolve), await resolved(expected, resolve)];
   if (a.join() === b.join()) return;
-  const named = (urls: readonly string[]): string => urls.map((url) => `${flags.name}=${url}`).join(',');
-  const unadvertised = expected.filter((url) => !advertised.includes(url));
-  if (unadvertised.length > 0) {
-    const from = `--initial-advertise-peer-urls=${advertised.join(',')}`;
-    throw new ConfigError(`--initial-cluster has ${named(unadvertised)} but missing from ${from}`);
-  }
+  throw new ConfigError(advertisingProblem(flags.name, expected, advertised));
+}
+
+/** How a member's advertised peer URLs differ from those in --initial-cluster: etcd's `advertiseMatchesCluster`, without the DNS. */
+export function advertisingProblem(
+  name: string,
+  expected: readonly string[],
+  advertised: readonly string[],
+): string | undefined {
+  const named = (urls: readonly string[]): string => urls.map((url) => `${name}=${url}`).join(',');
+  const missing = expected.filter((url) => !advertised.includes(url));
+  if (missing.length > 0)
+    return `--initial-cluster has ${named(missing)} but missing from --initial-advertise-peer-urls=${advertised.join(',')}`;
   const unknown = advertised.filter((url) => !expected.includes(url));
-  throw new ConfigError(
-    `--initial-advertise-peer-urls has ${unknown.join(',')} but missing from --initial-cluster=${named(expected)}`,
-  );
+  if (unknown.length === 0) return undefined;
+  return `--initial-advertise-peer-urls has ${unknown.join(',')} but missing from --initial-cluster=${named(expected)}`;
 }
 
 /** Replaces host names by addresses. A name that cannot be resolved stays. */

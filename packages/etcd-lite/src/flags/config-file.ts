@@ -37,12 +37,11 @@ export async function readConfigFile(
   // Loaded only if there is a file, because the parser takes half a megabyte.
   const { parseAllDocuments } = await import('yaml');
   // Go's parser only reads the first document. A file that ends with "---" has a second, empty one.
-  const first = (all: string): unknown => {
-    const document = parseAllDocuments(all)[0];
+  const content = readYaml(path, () => {
+    const document = parseAllDocuments(text)[0];
     if (document?.errors[0] !== undefined) throw document.errors[0];
     return document?.toJS();
-  };
-  const content = readYaml(first, path, text);
+  });
   const given: Given = new Map();
   const notices: Notice[] = [];
   for (const [key, value] of flatten(path, content)) {
@@ -61,10 +60,10 @@ export async function readConfigFile(
   return { given, notices };
 }
 
-function readYaml(parse: (text: string) => unknown, path: string, text: string): object {
+function readYaml(path: string, parse: () => unknown): object {
   let content: unknown;
   try {
-    content = parse(text) ?? {};
+    content = parse() ?? {};
   } catch (error) {
     throw new ConfigError(`${path}: ${(error as Error).message}`);
   }

@@ -2,7 +2,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { AlarmType } from '@kubelab/rpc/etcd';
 import { EtcdError } from '../core/errors.ts';
 import type { Member } from '../shell/member.ts';
-import { type HttpHandler, type HttpResponse, plainError, refuseMethod } from './message.ts';
+import { type HttpHandler, type HttpResponse, onlyGet, plainError } from './message.ts';
 
 /** The parts of a member that health checks read. */
 export interface Probed {
@@ -55,9 +55,7 @@ export class HealthCounts {
  * `?exclude=NOSPACE` ignores an alarm.
  */
 export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler {
-  return async (request) => {
-    const refusal = refuseMethod(request, 'GET');
-    if (refusal !== undefined) return refusal;
+  return onlyGet(async (request) => {
     const reason = await healthProblem(
       member,
       new Set(request.query.getAll('exclude')),
@@ -68,7 +66,7 @@ export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler
     const body = JSON.stringify({ health: String(reason === ''), reason });
     if (reason !== '') return plainError(503, body);
     return { status: 200, headers: { 'content-type': 'text/plain; charset=utf-8' }, body };
-  };
+  });
 }
 
 /** Returns an empty text if the member is healthy. */
@@ -119,11 +117,8 @@ export function checkHandlers(
 ): (readonly [path: string, handler: HttpHandler])[] {
   return Object.entries(CHECKS).flatMap(([type, checks]) => {
     const names = Object.keys(checks);
-    const handler =
-      (only: readonly string[], mayExclude: boolean): HttpHandler =>
-      async (request) => {
-        const refusal = refuseMethod(request, 'GET');
-        if (refusal !== undefined) return refusal;
+    const handler = (only: readonly string[], mayExclude: boolean): HttpHandler =>
+      onlyGet(async (request) => {
         const excluded = new Set(mayExclude ? request.query.getAll('exclude') : []);
         const lines: string[] = [];
         let isHealthy = true;
@@ -134,7 +129,7 @@ export function checkHandlers(
           isHealthy &&= problem === undefined;
         }
         return isHealthy ? healthy(lines, request.query.has('verbose')) : plainError(503, lines.join(''));
-      };
+      });
     return [
       [`/${type}`, handler(names, true)],
       ...names.map((name) => [`/${type}/${name}`, handler([name], false)] as const),

@@ -3,7 +3,7 @@ import type { Entry } from 'raft-consensus';
 import { revisionFinder } from '../core/made-revision.ts';
 import type { Member } from '../shell/member.ts';
 import { type InternalRequest, internalRequestCodec } from '../wire.ts';
-import { type HttpHandler, refuseMethod } from './message.ts';
+import { type HttpHandler, onlyGet } from './message.ts';
 
 /** Number of log entries shown. */
 const ENTRIES_MAX = 30;
@@ -17,9 +17,7 @@ const SEARCHED_ENTRIES_MAX = 10_000;
  */
 export function logViewHandler(member: Pick<Member, 'raft' | 'machine' | 'applied'>): HttpHandler {
   const { raft } = member;
-  return (request) => {
-    const refusal = refuseMethod(request, 'GET');
-    if (refusal !== undefined) return refusal;
+  return onlyGet((request) => {
     const { id, role, isLearner, term, vote, leader, commit, applied, lastIndex } = raft.status();
     const entries = raft.lastEntries(ENTRIES_MAX).map(describeEntry);
     const since = Number(request.query.get('since'));
@@ -39,7 +37,7 @@ export function logViewHandler(member: Pick<Member, 'raft' | 'machine' | 'applie
         revisions: since > 0 ? entriesOfRevisions(member, since) : undefined,
       }),
     };
-  };
+  });
 }
 
 /** `[index, term]` by revision, as far as the entries are still in memory and the revisions are not compacted. */

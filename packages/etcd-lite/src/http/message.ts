@@ -33,9 +33,9 @@ export function plainError(status: number, text: string): HttpResponse {
   };
 }
 
-/** Returns undefined if the method is allowed. */
-export function refuseMethod(request: HttpRequest, allowed: string): HttpResponse | undefined {
-  if (request.method === allowed) return undefined;
+/** Serves GET by `handler`, and refuses all other methods. */
+export function onlyGet(handler: HttpHandler): HttpHandler {
   const refusal = plainError(405, 'Method Not Allowed');
-  return { ...refusal, headers: { ...refusal.headers, allow: allowed } };
+  const headers = { ...refusal.headers, allow: 'GET' };
+  return (request) => (request.method === 'GET' ? handler(request) : { ...refusal, headers });
 }

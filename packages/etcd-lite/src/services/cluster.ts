@@ -19,7 +19,7 @@ import {
 import { isUrl } from '../flags/urls.ts';
 import type { Member } from '../shell/member.ts';
 import { newMemberId } from '../shell/membership/initial-cluster.ts';
-import { headerWithoutRevision } from './header.ts';
+import { header } from './header.ts';
 
 /** etcd's Cluster service. */
 export function clusterService(member: Member) {
@@ -47,9 +47,8 @@ export function clusterService(member: Member) {
     );
     const { raftId, isLearner } = added;
     return {
-      header: headerWithoutRevision(member),
+      ...listed(members),
       member: { ID: memberIdOf(raftId), peerURLs: peerUrls, isLearner: isLearner || request.replaces !== 0 },
-      members: members.map(infoOf),
     };
   }
 
@@ -76,8 +75,9 @@ export function clusterService(member: Member) {
     return listed(member.clusterView.members.all());
   }
 
+  /** As in etcd, answers about members carry no revision. */
   function listed(members: readonly MemberRecord[]): Init<MemberListResponse> {
-    return { header: headerWithoutRevision(member), members: members.map(infoOf) };
+    return { header: header(member, 0), members: members.map(infoOf) };
   }
 
   return { add, remove, update, promote, list };

@@ -12,11 +12,6 @@ export function header(member: Member, revision?: number): ResponseHeader {
   };
 }
 
-/** As in etcd, answers about members carry no revision. */
-export function headerWithoutRevision(member: Member): ResponseHeader {
-  return header(member, 0);
-}
-
 /** Completes the header of an applied request's response. */
 export function withHeader(member: Member, response: object): { header: ResponseHeader } {
   const revision = (response as { header?: { revision?: number } }).header?.revision;

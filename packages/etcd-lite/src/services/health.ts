@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { RpcError, type ServerStream, StatusCode } from '@kubelab/rpc';
 import { type HealthCheckRequest, type HealthCheckResponse, ServingStatus } from '@kubelab/rpc/etcd';
 
@@ -15,9 +16,5 @@ export async function watchHealth(
   stream: ServerStream<unknown, HealthCheckResponse>,
 ): Promise<void> {
   stream.write({ status: service === '' ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN });
-  const { signal } = stream;
-  await new Promise<void>((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+  if (!stream.signal.aborted) await once(stream.signal, 'abort');
 }

@@ -36,19 +36,12 @@ export class LeaseExpiry {
   #timer: Timer | undefined;
   #timerDueMs = Number.POSITIVE_INFINITY;
   #checkpointTimer: Timer | undefined;
-  #renewedCount = 0;
-  #expiredCount = 0;
+  /** Number of renewals, and of leases found expired, while this member led. */
+  renewedCount = 0;
+  expiredCount = 0;
 
   constructor(options: LeaseExpiryOptions) {
     this.#options = options;
-  }
-
-  /** Number of renewals, and of leases found expired, while this member led. */
-  get renewedCount(): number {
-    return this.#renewedCount;
-  }
-  get expiredCount(): number {
-    return this.#expiredCount;
   }
 
   /** To be called when this member has become the leader. `extraMs` is added to make up for the time without a leader. */
@@ -91,7 +84,7 @@ export class LeaseExpiry {
     const expiryMs = this.#expiryMs.get(id);
     const nowMs = this.#options.clock.monotonic();
     if (lease === undefined || expiryMs === undefined || expiryMs <= nowMs) return 0;
-    this.#renewedCount++;
+    this.renewedCount++;
     this.#expiryMs.set(id, nowMs + lease.ttl * 1000);
     if (lease.remainingTtl > 0) void this.#writeCheckpoint([{ ID: id, remainingTtl: 0 }]);
     return lease.ttl;
@@ -136,7 +129,7 @@ export class LeaseExpiry {
       const isStillExpired = (id: LeaseId): boolean => (this.#expiryMs.get(id) ?? nowMs + 1) <= nowMs;
       const now = expired.filter(isStillExpired).slice(0, REVOKES_AT_ONCE_MAX);
       await Promise.all(now.map((id) => this.#options.revoke(id)));
-      this.#expiredCount += now.length;
+      this.expiredCount += now.length;
       this.#schedule();
     } catch (err) {
       this.#options.log.warn('revoking expired leases failed', { err });

@@ -176,7 +176,7 @@ async function aloneFrom(started: Started, log: Logger): Promise<Started> {
 }
 
 /** A folder only survives a crash if its name is durable in the folder above. */
-async function makeDurableFolder(disk: Disk, path: string): Promise<void> {
+export async function makeDurableFolder(disk: Disk, path: string): Promise<void> {
   await disk.makeFolder(path);
   await disk.syncFolder(dirname(path));
 }

@@ -6,7 +6,8 @@ import type { Logger } from '@kubelab/component-base';
  * certificates for each handshake. While the files cannot be read or do not fit together (a new certificate but still the old key), the
  * previous content stays valid.
  */
-export function freshFiles<T>(paths: readonly string[], read: () => T, log: Logger): () => T {
+export function freshFiles<T>(given: readonly (string | undefined)[], read: () => T, log: Logger): () => T {
+  const paths = given.filter((path) => path !== undefined);
   let last = read();
   let seen = stampsOf(paths);
   return () => {

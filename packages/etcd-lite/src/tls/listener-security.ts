@@ -164,11 +164,7 @@ function serverTls(files: Files, flags: EtcdFlags, log: Logger): ServerTls | und
     requireUsable({ ...security, ca: security.clientCa }, [cert, key]);
     return security;
   };
-  const current = freshFiles(
-    [cert, key, ca, crl].filter((path) => path !== undefined),
-    read,
-    log,
-  );
+  const current = freshFiles([cert, key, ca, crl], read, log);
   return { ...current(), current };
 }
 
@@ -185,11 +181,7 @@ function outgoingTls({ cert, key, ca }: Files, log: Logger, isMade: boolean): Cl
     requireUsable(security, [cert, key, ca]);
     return security;
   };
-  const current = freshFiles(
-    [cert, key, ca].filter((path) => path !== undefined),
-    read,
-    log,
-  );
+  const current = freshFiles([cert, key, ca], read, log);
   return { ...current(), current };
 }
 

@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Disk, Logger, Random } from '@kubelab/component-base';
 import { confOf } from 'raft-consensus';
 import { ReplicatedMembers } from '../core/members/replicated-members.ts';
@@ -9,6 +9,7 @@ import { openSnapshot, SnapshotRefusedError } from '../schema/snapshot-file.ts';
 import { foundingOf, writeFounding } from '../shell/membership/founding.ts';
 import { type InitialCluster, restoredClusterId } from '../shell/membership/initial-cluster.ts';
 import { Checkpointer } from '../shell/replication/checkpointer.ts';
+import { makeDurableFolder } from '../shell/start-up.ts';
 
 /**
  * The position from which the log of a restored member continues. It differs from that of a new cluster, so that the two cannot be
@@ -74,10 +75,7 @@ export async function writeMember(
   const members = new ReplicatedMembers(founding.members);
   const folder = join(dataDir, 'member');
   const snapFolder = join(folder, 'snap');
-  for (const made of [dataDir, folder, snapFolder]) {
-    await disk.makeFolder(made);
-    await disk.syncFolder(dirname(made));
-  }
+  for (const made of [dataDir, folder, snapFolder]) await makeDurableFolder(disk, made);
   // The member's identity is written first: without its checkpoint, a restored member refuses to start.
   await writeFounding(disk, folder, founding);
   const metadata = { ...RESTORED, conf: confOf(cluster.members.map(({ raftId }) => raftId)) };

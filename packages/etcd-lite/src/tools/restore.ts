@@ -1,5 +1,6 @@
 import { createLogger, realDisk, realRandom, UsageError } from '@kubelab/component-base';
-import { type InitialMember, parseInitialCluster } from '../shell/membership/initial-cluster.ts';
+import { advertisingProblem } from '../flags/bootstrap.ts';
+import { parseInitialCluster } from '../shell/membership/initial-cluster.ts';
 import { toolArguments } from './arguments.ts';
 import { restoreSnapshot } from './restore-snapshot.ts';
 
@@ -65,7 +66,8 @@ export async function restore(argv: readonly string[]): Promise<void> {
   if (flags['wal-dir'] !== undefined)
     throw new UsageError('--wal-dir is not offered', 'the log is in the data directory');
   const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
-  requireAdvertised(cluster.self, flags['initial-advertise-peer-urls']);
+  const problem = advertisingProblem(flags.name, cluster.self.peerUrls, flags['initial-advertise-peer-urls']);
+  if (problem !== undefined) throw new UsageError(problem);
   await restoreSnapshot({
     disk: realDisk,
     log: createLogger('etcd-lite'),
@@ -76,20 +78,4 @@ export async function restore(argv: readonly string[]): Promise<void> {
     skipHashCheck: flags['skip-hash-check'],
     bumpRevision,
   });
-}
-
-/** etcd's `advertiseMatchesCluster`, but without asking the DNS whether two names belong to the same host. */
-function requireAdvertised({ name, peerUrls }: InitialMember, advertised: readonly string[]): void {
-  const missing = peerUrls.filter((url) => !advertised.includes(url)).map((url) => `${name}=${url}`);
-  if (missing.length > 0) {
-    throw new UsageError(
-      `--initial-cluster has ${missing.join(',')} but missing from --initial-advertise-peer-urls=${advertised.join(',')}`,
-    );
-  }
-  const extra = advertised.filter((url) => !peerUrls.includes(url));
-  if (extra.length === 0) return;
-  const known = peerUrls.map((url) => `${name}=${url}`).join(',');
-  throw new UsageError(
-    `--initial-advertise-peer-urls has ${extra.join(',')} but missing from --initial-cluster=${known}`,
-  );
 }

@@ -1,7 +1,7 @@
 import { unreachable } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import type { ConfState, Entry, HardState, Message, MessageType, SnapshotMetadata } from 'raft-consensus';
-import type { WalRecord, WireConfState, WireEntry, WireMessage, WireSnapshotMetadata } from '../wire.ts';
+import type { WalRecord, WireEntry, WireMessage, WireSnapshotMetadata } from '../wire.ts';
 
 export function entryToWire({ term, index, type, data }: Entry): WireEntry {
   return { term, index, isConfChange: type === 'conf-change', data };
@@ -15,7 +15,7 @@ export function hardStateToWire({ term, vote, commit }: HardState): NonNullable<
   return { term, vote: vote ?? '', commit };
 }
 
-export function confFromWire(conf: WireConfState | null): ConfState {
+export function confFromWire(conf: ConfState | null): ConfState {
   return {
     voters: conf?.voters ?? [],
     learners: conf?.learners ?? [],

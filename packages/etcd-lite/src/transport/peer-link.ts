@@ -7,22 +7,20 @@ import { DATA_LOST_TEXT, REMOVED_TEXT } from './caller.ts';
 import type { Incarnations, PeerQuestion } from './peer-types.ts';
 
 export interface PeerLinkOptions {
-  /** Raft id of the other member, and of this one. */
-  readonly to: string;
-  readonly from: string;
-  /** The URLs at which the other member may be reached, most likely first. */
-  readonly urls: readonly string[];
+  /** The Raft id of this member. */
+  readonly self: string;
   readonly clusterId: string;
   readonly tls: ClientTls | undefined;
   readonly log: Logger;
   readonly clock: Clock;
-  /** Called when the stream breaks: messages that were sent lately are probably lost. */
-  readonly onBroken: () => void;
-  /** Called when the other member answers that this one was removed from the cluster. */
+  /** Called when a stream breaks: messages that were sent lately are probably lost. */
+  readonly onUnreachable: (id: string) => void;
+  /** Called when another member answers that this one was removed from the cluster. */
   readonly onRemoved: () => void;
   readonly incarnations: Incarnations;
-  /** The present URLs of this member, which the other member needs to answer. */
+  /** The present URLs of this member, which the other members need to answer. */
   readonly selfUrls: () => readonly string[];
+  /** Called when another member knows an earlier incarnation of this one, which had more data. */
   readonly onDataLossDetected: () => void;
 }
 
@@ -45,6 +43,7 @@ const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 export class PeerLink {
   /** Round-trip times of pings, in seconds. */
   readonly roundTrips = Histogram.exponential(0.0001, 2, 16);
+  readonly #to: string;
   readonly #options: PeerLinkOptions;
   #urls: readonly string[];
   #url: string;
@@ -57,12 +56,15 @@ export class PeerLink {
   #activeSinceMs: number | undefined;
   /** Bytes sent on streams that have ended. */
   #sentBytes = 0;
-  #sendFailures = 0;
+  /** Number of batches that were dropped. */
+  sendFailures = 0;
 
-  constructor(options: PeerLinkOptions) {
+  /** `urls` are those at which the member `to` may be reached, most likely first. */
+  constructor(to: string, urls: readonly string[], options: PeerLinkOptions) {
+    this.#to = to;
     this.#options = options;
-    this.#urls = options.urls;
-    this.#url = nextOf(options.urls, '');
+    this.#urls = urls;
+    this.#url = nextOf(urls, '');
     this.#open();
   }
 
@@ -74,20 +76,16 @@ export class PeerLink {
   get sentBytes(): number {
     return this.#sentBytes + (this.#stream?.sentBytes ?? 0);
   }
-  /** Number of batches that were dropped. */
-  get sendFailures(): number {
-    return this.#sendFailures;
-  }
 
   /** The headers that identify this member, and the member that it expects. */
   get #metadata(): Readonly<Record<string, string>> {
-    const { from, to, clusterId, incarnations, selfUrls } = this.#options;
-    const ids = { 'raft-id': from, 'cluster-id': clusterId, 'raft-id-to': to };
+    const { self, clusterId, incarnations, selfUrls } = this.#options;
+    const ids = { 'raft-id': self, 'cluster-id': clusterId, 'raft-id-to': this.#to };
     return {
       ...ids,
       'raft-urls': selfUrls().join(),
       'raft-life': incarnations.own,
-      'raft-life-to': incarnations.of(to),
+      'raft-life-to': incarnations.of(this.#to),
     };
   }
 
@@ -96,8 +94,8 @@ export class PeerLink {
     if (stream !== undefined && stream.bufferedBytes <= BUFFERED_BYTES_MAX) {
       return stream.write(raftMessagesCodec.encodeFrame({ messages }));
     }
-    this.#sendFailures++;
-    this.#options.onBroken();
+    this.sendFailures++;
+    this.#options.onUnreachable(this.#to);
   }
 
   async ask<T>(question: PeerQuestion, request: object, timeoutMs: number): Promise<T> {
@@ -148,7 +146,7 @@ export class PeerLink {
       headers: this.#metadata,
       keepaliveTimeMs: KEEPALIVE_TIME_MS,
       onOpen: () => {
-        if (this.#failureCount > 0) this.#options.log.info('peer connected', { peer: this.#options.to });
+        if (this.#failureCount > 0) this.#options.log.info('peer connected', { peer: this.#to });
         this.#failureCount = 0;
         this.#activeSinceMs ??= this.#options.clock.monotonic();
       },
@@ -164,9 +162,8 @@ export class PeerLink {
     this.#activeSinceMs = undefined;
     if (says(err, REMOVED_TEXT)) this.#options.onRemoved();
     if (says(err, DATA_LOST_TEXT)) this.#options.onDataLossDetected();
-    if (this.#failureCount === 0)
-      this.#options.log.info('peer connection lost', { peer: this.#options.to, err });
-    this.#options.onBroken();
+    if (this.#failureCount === 0) this.#options.log.info('peer connection lost', { peer: this.#to, err });
+    this.#options.onUnreachable(this.#to);
     this.#url = nextOf(this.#urls, this.#url);
     const pauseMs = Math.min(RECONNECT_MAX_MS, RECONNECT_MIN_MS * 2 ** Math.min(10, this.#failureCount++));
     this.#retryTimer = this.#options.clock.setTimer(pauseMs, () => this.#open());

@@ -39,7 +39,7 @@ export class PeerStreams {
   async #acceptStream(upgrade: Upgrade): Promise<void> {
     const options = await this.#peerListener.member;
     if (upgrade.socket.destroyed) return;
-    const from = callerOf({ header: (name) => first(upgrade.request.headers[name]) }, options);
+    const from = callerOf({ header: (name) => upgrade.request.headers[name]?.toString() }, options);
     // An old stream may arrive after its successor. The successor is then closed too, and the member opens a new one.
     this.#forget(from);
     const stream = acceptMessages(upgrade, {
@@ -65,8 +65,4 @@ export class PeerStreams {
     this.#streams.get(raftId)?.destroy();
     this.#streams.delete(raftId);
   }
-}
-
-function first(value: string | readonly string[] | undefined): string | undefined {
-  return typeof value === 'object' ? value[0] : value;
 }

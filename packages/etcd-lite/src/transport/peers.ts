@@ -1,12 +1,12 @@
 import { once } from 'node:events';
-import type { Clock, Disk, Logger } from '@kubelab/component-base';
-import type { ClientTls, Init } from '@kubelab/rpc';
+import type { Disk } from '@kubelab/component-base';
+import type { Init } from '@kubelab/rpc';
 import type { Message, SnapshotMessage, SnapshotMetadata } from 'raft-consensus';
 import { EtcdError } from '../core/errors.ts';
 import type { SnapshotChunk, WireMessage } from '../wire.ts';
 import { messageToWire } from './message-codec.ts';
-import { PeerLink, type SnapshotStream } from './peer-link.ts';
-import type { Incarnations, PeerQuestion } from './peer-types.ts';
+import { PeerLink, type PeerLinkOptions, type SnapshotStream } from './peer-link.ts';
+import type { PeerQuestion } from './peer-types.ts';
 
 /** The newest checkpoint, which is sent to a member that is far behind. */
 export interface SnapshotSource {
@@ -14,26 +14,13 @@ export interface SnapshotSource {
   readonly metadata: SnapshotMetadata;
 }
 
-export interface PeersOptions {
-  readonly self: string;
+export interface PeersOptions extends PeerLinkOptions {
   /** Raft id → peer URLs, without this member. */
   readonly peers: PeerUrls;
-  readonly clusterId: string;
-  readonly tls: ClientTls | undefined;
-  readonly log: Logger;
-  readonly clock: Clock;
   readonly disk: Disk;
   /** Writes a new checkpoint if the log in memory no longer follows the newest one. */
   readonly newestSnapshot: () => Promise<SnapshotSource | undefined>;
-  readonly onUnreachable: (id: string) => void;
   readonly onSnapshotSent: (id: string, ok: boolean) => void;
-  /** Called when another member answers that this one was removed from the cluster. */
-  readonly onRemoved: () => void;
-  readonly incarnations: Incarnations;
-  /** The present URLs of this member, which the other members need to answer. */
-  readonly selfUrls: () => readonly string[];
-  /** Called when another member knows an earlier incarnation of this one, which had more data. */
-  readonly onDataLossDetected: () => void;
 }
 
 /** Raft id → the URLs at which that member may be reached, most likely first. */
@@ -77,26 +64,9 @@ export class Peers implements PeerTransport {
     }
     for (const [to, urls] of peers) {
       const link = this.#links.get(to);
-      if (link === undefined) this.#links.set(to, this.#link(to, urls));
+      if (link === undefined) this.#links.set(to, new PeerLink(to, urls, this.#options));
       else link.setUrls(urls);
     }
-  }
-
-  #link(to: string, urls: readonly string[]): PeerLink {
-    const {
-      self: from,
-      clusterId,
-      tls,
-      log,
-      clock,
-      onRemoved,
-      incarnations,
-      onDataLossDetected,
-      selfUrls,
-    } = this.#options;
-    const onBroken = (): void => this.#options.onUnreachable(to);
-    const ends = { to, from, urls, clusterId, incarnations, selfUrls };
-    return new PeerLink({ ...ends, tls, log, clock, onBroken, onRemoved, onDataLossDetected });
   }
 
   traffic = (): ReadonlyMap<string, PeerTraffic> => this.#links;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Disk } from '@kubelab/component-base';
-import { EMPTY_BYTES } from '@kubelab/rpc';
+import { asBuffer, EMPTY_BYTES } from '@kubelab/rpc';
 import { keepBytes } from '../core/keep-bytes.ts';
 import { type WalRecord, type WireEntry, type WireSnapshotMetadata, walRecordCodec } from '../wire.ts';
 import { frameAt, isZero } from './frame.ts';
@@ -109,8 +109,4 @@ class Collector implements WalContents {
       this.entries.push({ term: entry.term, index: entry.index, isConfChange: entry.isConfChange, data });
     }
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

@@ -51,7 +51,8 @@ export class Wal {
   #isClosing = false;
   /** Called when the disk has become full, and when there is room again. */
   onFull: (isFull: boolean) => void = () => undefined;
-  #writtenBytes = 0;
+  /** Bytes written since this process started. */
+  writtenBytes = 0;
 
   private constructor(options: WalOptions, file: DiskFile, tail: Omit<WalTail, 'isTorn'>) {
     this.#options = options;
@@ -93,11 +94,6 @@ export class Wal {
   /** Size of the log on disk. */
   get bytes(): number {
     return this.#segments.length * this.#segmentBytes;
-  }
-
-  /** Bytes written since this process started. */
-  get writtenBytes(): number {
-    return this.#writtenBytes;
   }
 
   get isFull(): boolean {
@@ -166,24 +162,22 @@ export class Wal {
   #write({ bytes, checksum }: Frame, mayBlock: boolean): Promise<void> | undefined {
     const at = this.#offset;
     this.#offset += bytes.length;
-    this.#writtenBytes += bytes.length;
+    this.writtenBytes += bytes.length;
     this.#checksum = checksum;
     try {
-      return this.#writeAt(at, bytes, mayBlock)?.catch((error: unknown) => this.#rewrite(at, bytes, error));
+      return this.#file
+        .writeSynced(at, bytes, mayBlock)
+        ?.catch((error: unknown) => this.#rewrite(at, bytes, error));
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       return this.#rewrite(at, bytes, error);
     }
   }
 
-  #writeAt(at: number, bytes: Uint8Array, mayBlock: boolean): Promise<void> | undefined {
-    return this.#file.writeSynced(at, bytes, mayBlock);
-  }
-
   /** Writes the whole record again as soon as there is room; the first attempt does not count. */
   async #rewrite(at: number, bytes: Uint8Array, error: unknown): Promise<void> {
     if (!isDiskFull(error)) throw error;
-    await this.#waitingForRoom(() => this.#withRoom(async () => this.#writeAt(at, bytes, false)));
+    await this.#waitingForRoom(() => this.#withRoom(async () => this.#file.writeSynced(at, bytes, false)));
   }
 
   async #waitingForRoom(write: () => Promise<void>): Promise<void> {

@@ -76,15 +76,15 @@ export abstract class Call implements CallInfo, MessageReceiver {
   }
 
   get clientCertificate(): X509Certificate | undefined {
-    return this.connection.clientCertificate;
+    return this.connection.identity.certificate;
   }
 
   get clientCommonName(): string | undefined {
-    return this.connection.clientCommonName;
+    return this.connection.identity.commonName;
   }
 
   get peer(): string {
-    return this.connection.peer;
+    return this.connection.identity.peer;
   }
 
   get signal(): AbortSignal {

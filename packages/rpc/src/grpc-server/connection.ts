@@ -1,4 +1,3 @@
-import type { X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
 import {
   constants,
@@ -42,7 +41,7 @@ const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
 export class Connection {
   readonly options: ConnectionOptions;
   readonly #session: ServerHttp2Session;
-  readonly #identity: Identity;
+  readonly identity: Identity;
   readonly #pings: PingGuard;
   #callCount = 0;
   #unreadBytes = 0;
@@ -56,7 +55,7 @@ export class Connection {
   constructor(session: ServerHttp2Session, options: ConnectionOptions, serve: Serve) {
     this.options = options;
     this.#session = session;
-    this.#identity = identityOf(session.socket);
+    this.identity = identityOf(session.socket);
     this.#pings = new PingGuard(options.pingTimeMinMs);
     replaceStreamTables(session);
     session.on('error', ignore);
@@ -69,18 +68,6 @@ export class Connection {
       stream.on('error', ignore);
       this.whenRead(() => serve(this, stream, headers, rawHeaders));
     });
-  }
-
-  get peer(): string {
-    return this.#identity.peer;
-  }
-
-  get clientCertificate(): X509Certificate | undefined {
-    return this.#identity.certificate;
-  }
-
-  get clientCommonName(): string | undefined {
-    return this.#identity.commonName;
   }
 
   /** Runs `run` now, or once the client has read enough of its answers. */

@@ -1,6 +1,6 @@
 import net from 'node:net';
 import tls from 'node:tls';
-import type { ServerTls } from '../tls.ts';
+import { pem, type ServerTls } from '../tls.ts';
 import { FirstFrames, type Verdict } from './first-frames.ts';
 
 export interface ListenerOptions {
@@ -93,59 +93,53 @@ export class Listener {
     const protocol = 'alpnProtocol' in socket ? socket.alpnProtocol : null;
     if (protocol === 'h2') return this.#options.onHttp2(socket);
     if (protocol === 'http/1.1') return this.#options.onHttp1(socket);
-    this.#silent.add(socket);
-    const timer = setTimeout(() => socket.destroy(), this.#options.handshakeTimeoutMs);
     let start: Buffer = Buffer.alloc(0);
-    const look = (): void => {
-      const piece = socket.read() as Buffer | null;
-      if (piece === null) return;
+    const look = (piece: Buffer): void => {
       start = Buffer.concat([start, piece]);
       const length = Math.min(start.length, PREFACE.length);
       const isHttp2 = start.compare(PREFACE, 0, length, 0, length) === 0;
       // The rest of the preface is still to come.
       if (isHttp2 && length < PREFACE.length) return;
-      socket.off('readable', look);
-      socket.off('close', forget);
-      forget();
+      stop();
       if (isHttp2) return this.#meet(socket, start.subarray(PREFACE.length));
       socket.unshift(start);
       if (this.#options.allowHttp1) this.#options.onHttp1(socket);
       else socket.destroy();
     };
-    const forget = (): void => {
-      clearTimeout(timer);
-      this.#silent.delete(socket);
-    };
-    socket.on('readable', look);
-    socket.on('close', forget);
+    const stop = this.#hear(socket, look, () => socket.destroy());
   }
 
   /** Hands a plain-text HTTP/2 connection on, once its first headers have been checked. `said` is what followed the preface. */
   #meet(socket: net.Socket, said: Buffer): void {
     const frames = new FirstFrames();
-    const look = (): void => {
-      const piece = socket.read() as Buffer | null;
-      if (piece !== null) act(frames.next(piece));
-    };
-    const forget = (): void => {
-      clearTimeout(timer);
-      this.#silent.delete(socket);
-    };
     const act = (verdict: Verdict): void => {
       if (verdict.kind === 'wait') return;
       if (verdict.kind === 'greet') return void socket.write(verdict.bytes);
-      socket.off('readable', look);
-      socket.off('close', forget);
-      forget();
+      stop();
       if (verdict.kind === 'refuse') return void socket.destroy();
       socket.unshift(Buffer.concat([PREFACE, verdict.bytes]));
       this.#options.onHttp2(socket);
     };
-    this.#silent.add(socket);
-    const timer = setTimeout(() => act(frames.end()), this.#options.handshakeTimeoutMs);
-    socket.on('readable', look);
-    socket.on('close', forget);
+    const look = (piece: Buffer): void => act(frames.next(piece));
+    const stop = this.#hear(socket, look, () => act(frames.end()));
     act(frames.next(said));
+  }
+
+  /** Gives `take` what a new client sends, until the function that is returned is called. The client has the time of a handshake. */
+  #hear(socket: net.Socket, take: (piece: Buffer) => void, onTimeout: () => void): () => void {
+    const timer = setTimeout(onTimeout, this.#options.handshakeTimeoutMs);
+    const look = (): void => {
+      const piece = socket.read() as Buffer | null;
+      if (piece !== null) take(piece);
+    };
+    const stop = (): void => {
+      clearTimeout(timer);
+      this.#silent.delete(socket);
+      socket.off('readable', look).off('close', stop);
+    };
+    this.#silent.add(socket);
+    socket.on('readable', look).on('close', stop);
+    return stop;
   }
 }
 
@@ -156,14 +150,10 @@ export function contextOf(security: ServerTls): tls.SecureContextOptions {
     key: pem(key),
     minVersion,
     maxVersion,
-    ...(clientCa === undefined ? {} : { ca: pem(clientCa) }),
-    ...(crl === undefined ? {} : { crl: pem(crl) }),
+    ca: pem(clientCa),
+    crl: pem(crl),
     ...(ciphers === undefined ? {} : { ciphers }),
   };
-}
-
-function pem(value: string | Uint8Array): string | Buffer {
-  return typeof value === 'string' ? value : Buffer.from(value);
 }
 
 function ignore(): void {}

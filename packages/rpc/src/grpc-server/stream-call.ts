@@ -37,7 +37,7 @@ export class StreamCall extends Call implements ServerStream<unknown, unknown> {
   override begin(): void {
     super.begin();
     const method = this.#method;
-    if (method.kind === 'bidi') this.#settle(() => method.handler(this));
+    if (method.kind === 'bidi') void this.#settle(() => method.handler(this));
   }
 
   // ---- ServerStream ----
@@ -82,7 +82,7 @@ export class StreamCall extends Call implements ServerStream<unknown, unknown> {
     if (method.kind === 'serverStream') {
       if (this.#hasEnded) return;
       this.#end();
-      this.#settle(() => method.handler(request, this));
+      void this.#settle(() => method.handler(request, this));
       return;
     }
     if (this.#listener !== undefined) {
@@ -121,16 +121,12 @@ export class StreamCall extends Call implements ServerStream<unknown, unknown> {
     this.#wakeReader = undefined;
   }
 
-  #settle(run: () => Promise<void>): void {
-    const settled = async (): Promise<void> => {
-      try {
-        await run();
-      } catch (error) {
-        this.fail(error);
-        return;
-      }
-      this.succeed();
-    };
-    void settled();
+  async #settle(run: () => Promise<void>): Promise<void> {
+    try {
+      await run();
+    } catch (error) {
+      return this.fail(error);
+    }
+    this.succeed();
   }
 }

@@ -1,7 +1,7 @@
-import { must } from '@kubelab/component-base';
+import { must, oncePer } from '@kubelab/component-base';
 import protobuf from 'protobufjs';
 import { loadRoot } from '../proto.ts';
-import { type Codec, codecOf, type Int64, int64, useWireDefaults } from '../wire.ts';
+import { codecOf, type Int64, int64, useWireDefaults } from '../wire.ts';
 import { bytesFrom } from './go-base64.ts';
 import { JsonNumber, type JsonObject, type JsonValue, readJson } from './go-json.ts';
 
@@ -32,14 +32,7 @@ export interface MethodJson {
 /** `name` refers to `proto/<name>.proto`. */
 export function protoJson(name: string): ProtoJson {
   const root = loadRoot(name);
-  const codecs = new Map<protobuf.Type, Codec<Fields>>();
-  const codec = (type: protobuf.Type): Codec<Fields> => {
-    const known = codecs.get(type);
-    if (known !== undefined) return known;
-    const made = codecOf<Fields>(type);
-    codecs.set(type, made);
-    return made;
-  };
+  const codec = oncePer(codecOf<Fields>);
   for (const type of typesOf(root)) useWireDefaults(type);
   return {
     method(service, methodName) {

@@ -1,4 +1,5 @@
 import type { Operation } from '../clients/operation.ts';
+import { covers, type Keys } from '../clients/rich-request.ts';
 import type { Change } from './revisions.ts';
 import { deletionsOf } from './rich-order.ts';
 import { require } from './violation.ts';
@@ -14,7 +15,7 @@ export class LeasePromises {
   readonly #knownMs = new Map<number, number>();
 
   /** Ranges that clients have asked to delete. A key that vanishes there may have been deleted. */
-  readonly #deletions = new Map<string, { readonly key: string; readonly end: string | undefined }>();
+  readonly #deletions = new Map<string, Keys>();
 
   /** A requested revocation may take effect from now on. */
   asked({ request, invokedMs }: Operation): void {
@@ -52,10 +53,7 @@ export class LeasePromises {
   /** To be called when a change has been applied for the first time. */
   applied({ key, value, revision, previous }: Change, nowMs: number): void {
     if (value !== undefined || previous === undefined || previous.lease === 0) return;
-    const isDeleted = this.#deletions
-      .values()
-      .some((range) => (range.end === undefined ? key === range.key : key >= range.key && key < range.end));
-    if (isDeleted) return;
+    if (this.#deletions.values().some((range) => covers(range, key))) return;
     const { lease } = previous;
     const untilMs = Math.min(this.#untilMs.get(lease) ?? 0, this.#revokedMs.get(lease) ?? Infinity);
     require(nowMs >= untilMs, 'lease-early', () =>

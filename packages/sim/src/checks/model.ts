@@ -1,4 +1,13 @@
-import type { CompareSpec, OpSpec, PutSpec, RangeSpec, TxnSpec } from '../clients/rich-request.ts';
+import { compareText } from '@kubelab/component-base/text';
+import {
+  type CompareSpec,
+  covers,
+  type Keys,
+  type OpSpec,
+  type PutSpec,
+  type RangeSpec,
+  type TxnSpec,
+} from '../clients/rich-request.ts';
 import type { Revisions, ReportedChange } from './revisions.ts';
 
 /** The effect and the answer that a request should have. */
@@ -124,12 +133,13 @@ class World {
 
   #found(start: string, end: string | undefined): Kv[] {
     const before = this.#at({ key: start, end }, this.#base).filter(({ key }) => !this.#written.has(key));
-    const isIn = (key: string): boolean => (end === undefined ? key === start : key >= start && key < end);
-    const written = [...this.#written].flatMap(([key, kv]) => (kv !== undefined && isIn(key) ? [kv] : []));
+    const written = [...this.#written].flatMap(([key, kv]) =>
+      kv !== undefined && covers({ key: start, end }, key) ? [kv] : [],
+    );
     return [...before, ...written].toSorted((a, b) => (a.key < b.key ? -1 : 1));
   }
 
-  #at({ key, end }: { key: string; end: string | undefined }, revision: number): Kv[] {
+  #at({ key, end }: Keys, revision: number): Kv[] {
     return this.#revisions
       .range(key, end, revision)
       .flatMap((change) => (change.value === undefined ? [] : [{ ...change, value: change.value }]));
@@ -140,8 +150,7 @@ function orderBy(target: RangeSpec['target'], a: Kv, b: Kv): number {
   if (target === 'version') return a.version - b.version;
   if (target === 'create') return a.createRevision - b.createRevision;
   if (target === 'mod') return a.revision - b.revision;
-  const [x, y] = target === 'key' ? [a.key, b.key] : [a.value, b.value];
-  return x < y ? -1 : x > y ? 1 : 0;
+  return compareText(a[target], b[target]);
 }
 
 function textOfKv({ key, value, revision, createRevision, version, lease }: Kv): string {

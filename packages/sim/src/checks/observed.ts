@@ -25,21 +25,17 @@ export class Observed {
     }
     this.#looked.set(running, store.revision);
     const { log, start } = store.changesSince(Math.max(from, store.compactRevision));
-    const byRevision = new Map<number, ReportedChange[]>();
-    for (const version of log.slice(start)) {
-      const reported: ReportedChange = {
+    const changes = log.slice(start).map(
+      (version): ReportedChange => ({
         key: version.history.text,
         value: version.version === 0 ? undefined : Buffer.from(version.value).toString('latin1'),
         revision: version.modRevision,
         createRevision: version.createRevision,
         version: version.version,
         lease: Number(version.lease),
-      };
-      const list = byRevision.get(version.modRevision);
-      if (list === undefined) byRevision.set(version.modRevision, [reported]);
-      else list.push(reported);
-    }
-    for (const [revision, reported] of byRevision) {
+      }),
+    );
+    for (const [revision, reported] of Map.groupBy(changes, (change) => change.revision)) {
       // After a restart, a member only has the remaining keys of the compacted revision, so its report may be incomplete.
       if (revision === store.compactRevision && this.#revisions.has(revision)) continue;
       if (!this.#revisions.report(name, revision, reported)) continue;

@@ -1,3 +1,4 @@
+import { covers } from '../clients/rich-request.ts';
 import { require } from './violation.ts';
 
 /** One change of one key, with the previous state of the key. */
@@ -82,10 +83,7 @@ export class Revisions {
   changes(start: string, end: string | undefined, from: number, to: number): Change[] {
     const found: Change[] = [];
     for (let revision = from; revision <= to; revision++) {
-      const wanted = this.at(revision).filter(({ key }) =>
-        end === undefined ? key === start : key >= start && key < end,
-      );
-      found.push(...wanted);
+      found.push(...this.at(revision).filter(({ key }) => covers({ key: start, end }, key)));
     }
     return found;
   }

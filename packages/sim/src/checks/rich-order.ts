@@ -1,5 +1,5 @@
 import { describeRequest, type Operation } from '../clients/operation.ts';
-import { type PutSpec, type TxnSpec, writesOf } from '../clients/rich-request.ts';
+import { type Keys, type PutSpec, type TxnSpec, writesOf } from '../clients/rich-request.ts';
 import { runRange, runTxn } from './model.ts';
 import { describeChanges, type Revisions } from './revisions.ts';
 import { require } from './violation.ts';
@@ -41,10 +41,13 @@ export function valuesOf(request: Operation['request']): string[] {
   return writesOf(request.txn).flatMap((spec) => (spec.op === 'put' && !spec.keepsValue ? [spec.value] : []));
 }
 
+/** The revision of a request that was not answered, if one of its values was written. */
+export function placeByValues(request: Operation['request'], revisions: Revisions): number | undefined {
+  return valuesOf(request).flatMap((value) => revisions.revisionOf(value) ?? [])[0];
+}
+
 /** The ranges that the request deletes or may delete. */
-export function deletionsOf(
-  request: Operation['request'],
-): { readonly key: string; readonly end: string | undefined }[] {
+export function deletionsOf(request: Operation['request']): readonly Keys[] {
   if (request.type === 'delete') return [request];
   if (request.type !== 'txn') return [];
   return writesOf(request.txn).flatMap((spec) => (spec.op === 'delete' ? [spec] : []));
@@ -52,11 +55,7 @@ export function deletionsOf(
 
 function checkTxn({ request, outcome, answer }: Operation, txn: TxnSpec, revisions: Revisions): void {
   const isKnown = outcome === 'ok' && answer !== undefined;
-  const placed = isKnown
-    ? answer.revision
-    : valuesOf(request)
-        .map((value) => revisions.revisionOf(value))
-        .find((revision) => revision !== undefined);
+  const placed = isKnown ? answer.revision : placeByValues(request, revisions);
   if (placed === undefined) return;
   const hasWritten = !isKnown || answer.hasWritten === true;
   const model = runTxn(revisions, hasWritten ? placed - 1 : placed, txn);

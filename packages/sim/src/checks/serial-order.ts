@@ -1,8 +1,8 @@
 import { describeRequest, type Operation, type Seen } from '../clients/operation.ts';
-import type { TxnSpec } from '../clients/rich-request.ts';
+import { covers, type TxnSpec } from '../clients/rich-request.ts';
 import { checkRefusals } from './refusals.ts';
 import type { Change, Revisions } from './revisions.ts';
-import { checkRich, deletionsOf, valuesOf } from './rich-order.ts';
+import { checkRich, deletionsOf, placeByValues, valuesOf } from './rich-order.ts';
 import { require } from './violation.ts';
 
 /**
@@ -111,11 +111,10 @@ function checkCauses(operations: readonly Operation[], revisions: Revisions): vo
         value !== undefined
           ? written.has(value)
           : previous?.lease !== 0 ||
-            deletions.some(({ range, outcome, answer }) => {
-              const covers =
-                range.end === undefined ? key === range.key : key >= range.key && key < range.end;
-              return covers && (outcome !== 'ok' || answer?.revision === revision);
-            });
+            deletions.some(
+              ({ range, outcome, answer }) =>
+                covers(range, key) && (outcome !== 'ok' || answer?.revision === revision),
+            );
       require(isCaused, 'no-cause', () => `revision ${revision} changes ${key}, and nobody asked for it`);
     }
   }
@@ -136,10 +135,7 @@ const PLACELESS: ReadonlySet<Operation['request']['type']> = new Set([
 /** The position of an operation in the order; undefined if it cannot be determined. */
 function placeOf({ outcome, answer, request }: Operation, revisions: Revisions): number | undefined {
   if (PLACELESS.has(request.type)) return undefined;
-  if (outcome === 'ok') return answer?.revision;
-  return valuesOf(request)
-    .map((value) => revisions.revisionOf(value))
-    .find((revision) => revision !== undefined);
+  return outcome === 'ok' ? answer?.revision : placeByValues(request, revisions);
 }
 
 function isWrite({ request, answer, outcome }: Operation, revisions: Revisions): boolean {

@@ -1,5 +1,5 @@
 import type { Operation } from '../clients/operation.ts';
-import { writesOf } from '../clients/rich-request.ts';
+import { covers, writesOf } from '../clients/rich-request.ts';
 import { require } from './violation.ts';
 
 /** One operation on one key. `end` is infinite without an answer, because the operation may take effect at any time, or never. */
@@ -112,11 +112,7 @@ function valuesByRevision(operations: readonly Operation[]): Map<string, string>
 function stepsOf(operation: Operation, key: string, valueOf: ReadonlyMap<string, string>): Step[] {
   const { request, outcome, answer, invokedMs, returnedMs } = operation;
   if (outcome === 'refused' || !('key' in request)) return [];
-  const isCovered =
-    'end' in request && request.end !== undefined
-      ? key >= request.key && key < request.end
-      : key === request.key;
-  if (!isCovered) return [];
+  if (!covers({ end: undefined, ...request }, key)) return [];
   const isKnown = outcome === 'ok';
   const step = (text: string, apply: Step['apply']): Step[] => [
     { start: invokedMs, end: isKnown ? returnedMs : Infinity, isOptional: !isKnown, apply, text },

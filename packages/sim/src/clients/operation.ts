@@ -1,4 +1,4 @@
-import { describeRich, type RichRequest } from './rich-request.ts';
+import { describeKeys, describeRich, type RichRequest } from './rich-request.ts';
 
 /** A request of a client. Keys and values are text, and every value is written by one request only. */
 export type Request =
@@ -56,15 +56,13 @@ export interface Operation {
 }
 
 export function describeRequest(request: Request | RichRequest): string {
-  const range = (key: string, end: string | undefined): string =>
-    end === undefined ? key : `${key}..${end}`;
   switch (request.type) {
     case 'put':
       return `put ${request.key} ${request.value}${request.lease === 0 ? '' : ` lease ${request.lease}`}`;
     case 'delete':
-      return `delete ${range(request.key, request.end)}`;
+      return `delete ${describeKeys(request)}`;
     case 'get':
-      return `get ${range(request.key, request.end)}${request.serializable ? ' serializable' : ''}`;
+      return `get ${describeKeys(request)}${request.serializable ? ' serializable' : ''}`;
     case 'cas':
       return `cas ${request.key} ${request.expected} ${request.value}`;
     case 'grant':

@@ -103,8 +103,6 @@ export function describeRich(request: RichRequest): string {
 }
 
 function describeOp(spec: OpSpec): string {
-  const range = ({ key, end }: { key: string; end: string | undefined }): string =>
-    end === undefined ? key : `${key}..${end}`;
   switch (spec.op) {
     case 'put': {
       const value = spec.keepsValue ? '(same value)' : spec.value;
@@ -112,15 +110,29 @@ function describeOp(spec: OpSpec): string {
       return `put ${spec.key} ${value}${lease}`;
     }
     case 'delete':
-      return `delete ${range(spec)}`;
+      return `delete ${describeKeys(spec)}`;
     case 'range':
-      return `range ${range(spec)}${spec.revision === 0 ? '' : ` at ${spec.revision}`}`;
+      return `range ${describeKeys(spec)}${spec.revision === 0 ? '' : ` at ${spec.revision}`}`;
     default: {
       const compare = spec.compare.map(
-        (each) => `${each.target} ${range(each)} ${each.result} ${each.operand}`,
+        (each) => `${each.target} ${describeKeys(each)} ${each.result} ${each.operand}`,
       );
       const [then, otherwise] = [spec.success, spec.failure].map((ops) => ops.map(describeOp).join('; '));
       return `if ${compare.join(', ')} { ${then} } else { ${otherwise} }`;
     }
   }
+}
+
+/** One key, or with `end` all from `key` up to it. */
+export interface Keys {
+  readonly key: string;
+  readonly end: string | undefined;
+}
+
+export function covers({ key, end }: Keys, other: string): boolean {
+  return end === undefined ? other === key : other >= key && other < end;
+}
+
+export function describeKeys({ key, end }: Keys): string {
+  return end === undefined ? key : `${key}..${end}`;
 }

@@ -1,6 +1,7 @@
 import type { Revisions, ReportedChange } from '../checks/revisions.ts';
 import { require } from '../checks/violation.ts';
 import type { Received } from '../clients/received.ts';
+import { covers } from '../clients/rich-request.ts';
 
 /**
  * The history of the store as its members report it. Each member is watched from the first revision on, across its restarts. All reports
@@ -43,7 +44,11 @@ export class ReportedHistory {
     let last = 0;
     for (const revisions of this.#byMember.values())
       for (const [revision, reported] of revisions)
-        if (revision > last && revision <= max && reported.some(({ key }) => isIn(key, start, end)))
+        if (
+          revision > last &&
+          revision <= max &&
+          reported.some(({ key }) => covers({ key: start, end }, key))
+        )
           last = revision;
     return last;
   }
@@ -59,8 +64,4 @@ export class ReportedHistory {
       require(into.last === revision, 'state-machine', () => `no member tells of revision ${revision}`);
     }
   }
-}
-
-function isIn(key: string, start: string, end: string | undefined): boolean {
-  return end === undefined ? key === start : key >= start && key < end;
 }

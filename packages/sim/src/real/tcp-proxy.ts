@@ -1,5 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { type Clock, realClock } from '@kubelab/component-base';
+import { realClock } from '@kubelab/component-base';
 
 /**
  * The condition of a connection. `blackhole`: bytes stay where they are until the condition ends, as on a network where TCP retransmits in
@@ -74,7 +74,6 @@ class Pair {
   readonly #near: Socket;
   readonly #far: Socket;
   readonly #linkStateOf: (way: Way) => LinkState;
-  readonly #clock: Clock = realClock;
 
   constructor(near: Socket, far: Socket, linkStateOf: (way: Way) => LinkState) {
     this.#near = near;
@@ -110,7 +109,7 @@ class Pair {
       from.pause();
       to.once('drain', () => this.update());
     };
-    const line = new Line(this.#clock, () => this.#linkStateOf(way));
+    const line = new Line(() => this.#linkStateOf(way));
     from.on('data', (bytes: Buffer) => line.add(() => write(bytes)));
     from.on('end', () => line.add(() => to.end()));
   }
@@ -118,27 +117,25 @@ class Pair {
 
 /** Bytes on their way in one direction. Their order is kept even if the delay changes. */
 class Line {
-  readonly #clock: Clock;
   readonly #linkState: () => LinkState;
   readonly #waiting: { readonly dueMs: number; readonly fn: () => void }[] = [];
 
-  constructor(clock: Clock, linkState: () => LinkState) {
-    this.#clock = clock;
+  constructor(linkState: () => LinkState) {
     this.#linkState = linkState;
   }
 
   add(fn: () => void): void {
     const linkState = this.#linkState();
     const delayMs = linkState.type === 'delay' ? linkState.delayMs : 0;
-    this.#waiting.push({ dueMs: this.#clock.monotonic() + delayMs, fn });
+    this.#waiting.push({ dueMs: realClock.monotonic() + delayMs, fn });
     if (this.#waiting.length === 1) this.#pump();
   }
 
   #pump(): void {
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
-      const restMs = first.dueMs - this.#clock.monotonic();
+      const restMs = first.dueMs - realClock.monotonic();
       if (restMs > 0) {
-        this.#clock.setTimer(restMs, () => this.#pump());
+        realClock.setTimer(restMs, () => this.#pump());
         return;
       }
       this.#waiting.shift();

@@ -36,9 +36,7 @@ export class Inode {
   resize(length: number): void {
     for (let sector = Math.floor(length / SECTOR_BYTES); sector * SECTOR_BYTES < this.size; sector++)
       this.#dirty.add(sector);
-    const next = Buffer.alloc(length);
-    this.#cache.copy(next, 0, 0, length);
-    this.#cache = next;
+    this.#cache = resized(this.#cache, length);
   }
 
   /** Starts a sync of a range. The returned function makes the content durable as it was at the start. */

@@ -1,4 +1,4 @@
-import type { Random } from '@kubelab/component-base';
+import { errorMessage, type Random } from '@kubelab/component-base';
 import {
   EtcdError,
   messageFromWire,
@@ -300,7 +300,7 @@ interface Way {
 /** The network only transports the code and the text of an error. */
 function wireError(err: unknown): RpcError {
   if (err instanceof RpcError) return new RpcError(err.code, err.details);
-  return new RpcError(StatusCode.UNKNOWN, err instanceof Error ? err.message : String(err));
+  return new RpcError(StatusCode.UNKNOWN, errorMessage(err));
 }
 
 const KEEPALIVE_MS = 3000;

@@ -1,5 +1,5 @@
 import { assert } from '@kubelab/component-base';
-import type { Permission } from '@kubelab/rpc/etcd';
+import { type Permission, textOf } from '@kubelab/rpc/etcd';
 import type { StoredAuth } from '../../wire.ts';
 import { EtcdError } from '../errors.ts';
 import { keyRange } from '../mvcc/keys.ts';
@@ -215,10 +215,6 @@ export class AuthStore {
     assert(this.#revision >= 1, 'AUTH-1', `auth revision ${this.#revision}`);
     assert(!this.#enabled || this.hasRole(ROOT, ROOT), 'AUTH-2', 'auth is on without a root');
   }
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString();
 }
 
 function ownPermission({ permType, key, rangeEnd }: Permission): Permission {

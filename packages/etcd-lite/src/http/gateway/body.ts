@@ -50,7 +50,7 @@ export class JsonBody {
   }
 }
 
-function asStatus<T>(read: () => T): T {
+export function asStatus<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

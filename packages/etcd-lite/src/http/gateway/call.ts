@@ -56,9 +56,7 @@ export class GatewayStream extends GatewayCall implements ServerStream<unknown, 
     const { signal } = this;
     this.ended = new Promise((resolve) => {
       const end = (): void => {
-        this.#isOver = true;
-        this.#wake();
-        this.#taken();
+        this.finish();
         resolve();
       };
       if (signal.aborted) end();

@@ -1,8 +1,9 @@
+import { oncePer } from '@kubelab/component-base';
 import { RpcError, rpcErrorFrom, StatusCode } from '@kubelab/rpc';
 import { goString, type MethodJson, type ProtoJson, protoJson } from '@kubelab/rpc/json';
 import { type HttpHandler, type HttpRequest, type HttpResponse, plainError } from '../message.ts';
 import type { Rpc, RpcTable } from '../rpc-table.ts';
-import { JsonBody } from './body.ts';
+import { asStatus, JsonBody } from './body.ts';
 import { GatewayCall, GatewayStream } from './call.ts';
 import { httpStatusOf } from './http-status.ts';
 import { GATEWAY_ROUTES, type GatewayRoute } from './routes.ts';
@@ -24,7 +25,11 @@ export interface GatewayOptions {
  * one `{"error":…}` if it fails.
  */
 export function gateway(rpcs: Pick<RpcTable, 'get'>, { requestBytesMax }: GatewayOptions): HttpHandler {
-  const mappings = new Mappings();
+  // The protos are read at the first request, since most members never get one.
+  let proto: ProtoJson | undefined;
+  const jsonOf = oncePer(({ service, method }: GatewayRoute) =>
+    (proto ??= protoJson('etcd-services')).method(service, method),
+  );
   return async (request) => {
     const route = GATEWAY_ROUTES.get(request.path.replace(/^\/v3(beta)?\//, ''));
     if (route === undefined) return plainError(404, 'Not Found');
@@ -35,7 +40,7 @@ export function gateway(rpcs: Pick<RpcTable, 'get'>, { requestBytesMax }: Gatewa
       const text = `unknown method ${route.method} for service ${route.service}`;
       return failed(new RpcError(StatusCode.UNIMPLEMENTED, text));
     }
-    const json = mappings.of(route);
+    const json = jsonOf(route);
     const body = new JsonBody(request.body, 2 * requestBytesMax);
     try {
       if (rpc.kind === 'unary') return await unary(rpc, json, { path, request, body });
@@ -99,13 +104,7 @@ async function streamed(
 
 /** @throws RpcError */
 function decoded(rpc: Rpc, json: MethodJson, value: Parameters<MethodJson['requestFromJson']>[0]): unknown {
-  let bytes: Buffer;
-  try {
-    bytes = json.requestFromJson(value);
-  } catch (error) {
-    throw new RpcError(StatusCode.INVALID_ARGUMENT, (error as Error).message, { cause: error });
-  }
-  return rpc.decode(bytes);
+  return rpc.decode(asStatus(() => json.requestFromJson(value)));
 }
 
 function failed({ code, details }: RpcError): HttpResponse {
@@ -119,19 +118,4 @@ function streamError({ code, details }: RpcError): string {
   const status = goString(STATUS_CODES[http] ?? '');
   const codes = `"grpc_code":${code},"http_code":${http}`;
   return `{"error":{${codes},"message":${goString(details)},"http_status":${status}}}`;
-}
-
-/** The JSON mapping of each method, made on first use, so that the proto files are only read for the first request. */
-class Mappings {
-  #proto: ProtoJson | undefined;
-  readonly #methods = new Map<GatewayRoute, MethodJson>();
-
-  of(route: GatewayRoute): MethodJson {
-    const known = this.#methods.get(route);
-    if (known !== undefined) return known;
-    this.#proto ??= protoJson('etcd-services');
-    const made = this.#proto.method(route.service, route.method);
-    this.#methods.set(route, made);
-    return made;
-  }
 }

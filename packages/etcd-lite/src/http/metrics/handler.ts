@@ -1,5 +1,5 @@
 import type { Metric, Registry } from 'prom-client';
-import { type HttpHandler, refuseMethod } from '../message.ts';
+import { type HttpHandler, onlyGet } from '../message.ts';
 import type { Family } from './family.ts';
 import type { MetricsSource } from './source.ts';
 import { serverFamilies } from './server-families.ts';
@@ -8,13 +8,11 @@ import { storeFamilies } from './store-families.ts';
 /** `/metrics`: etcd's names for what etcd counts too, and Node's own metrics. */
 export function metricsHandler(source: MetricsSource): HttpHandler {
   let registry: Promise<Registry> | undefined;
-  return async (request) => {
-    const refusal = refuseMethod(request, 'GET');
-    if (refusal !== undefined) return refusal;
+  return onlyGet(async () => {
     registry ??= makeRegistry([...serverFamilies(source), ...storeFamilies(source)]);
     const made = await registry;
     return { status: 200, headers: { 'content-type': made.contentType }, body: await made.metrics() };
-  };
+  });
 }
 
 /** Loads the library at the first scrape, because it takes memory that members without a Prometheus do not need. */

@@ -32,11 +32,6 @@ export interface Changed {
 
 const SEEN_TIMEOUT_MS = 1000;
 
-interface Waiter {
-  resolve(): void;
-  reject(error: Error): void;
-}
-
 /**
  * Changes of the cluster's members. Any member accepts them, the leader checks them one after the other, and all
  * members apply them in the order of the log.
@@ -45,7 +40,7 @@ interface Waiter {
  */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
-  readonly #waiters = new Map<number, Waiter>();
+  readonly #waiters = new Map<number, PromiseWithResolvers<void>>();
   #nextId: number;
   #last: Promise<unknown> = Promise.resolve();
   #isStopped = false;
@@ -154,9 +149,10 @@ export class MemberChanges {
     clusterView.members.check(change);
     const id = this.#nextId++;
     const conf = confChangeOf({ change, proposer: clusterView.raftId, id });
-    const applied = new Promise<void>((resolve, reject) => this.#waiters.set(id, { resolve, reject }));
+    const applied = Promise.withResolvers<void>();
+    this.#waiters.set(id, applied);
     // The promise may reject before it is awaited.
-    applied.catch(() => undefined);
+    applied.promise.catch(() => undefined);
     const timer = clock.setTimer(Math.max(1, untilMs - clock.monotonic()), () => {
       this.#waiters.get(id)?.reject(new EtcdError('timeout'));
       this.#waiters.delete(id);
@@ -172,7 +168,7 @@ export class MemberChanges {
         if (clock.monotonic() > untilMs) throw new EtcdError('timeout');
         await clock.sleep(heartbeatMs);
       }
-      await applied;
+      await applied.promise;
     } finally {
       timer.cancel();
       this.#waiters.delete(id);

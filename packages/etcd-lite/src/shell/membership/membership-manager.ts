@@ -2,7 +2,7 @@ import type { Clock, Logger } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import type { Raft } from 'raft-consensus';
 import { EtcdError } from '../../core/errors.ts';
-import { type MemberChange, type ReplicatedMembers } from '../../core/members/replicated-members.ts';
+import type { MemberChange, ReplicatedMembers } from '../../core/members/replicated-members.ts';
 import { REMOVED_TEXT } from '../../transport/caller.ts';
 import type { PeerTransport } from '../../transport/peers.ts';
 import type { Incarnations, PeerServiceOptions } from '../../transport/peer-types.ts';
@@ -113,19 +113,7 @@ export class MembershipManager {
   }
 
   /** The RPCs that this class provides for the other members. */
-  get service(): Pick<
-    PeerServiceOptions,
-    | 'clusterId'
-    | 'raftId'
-    | 'describe'
-    | 'join'
-    | 'changeMembers'
-    | 'isRemoved'
-    | 'onStreams'
-    | 'incarnations'
-    | 'onDataLossDetected'
-    | 'onMet'
-  > {
+  get service() {
     const { clusterView, changes } = this;
     return {
       clusterId: String(clusterView.clusterId),
@@ -144,7 +132,7 @@ export class MembershipManager {
       onStreams: (forget) => {
         this.#forgetStreams = forget;
       },
-    };
+    } satisfies Partial<PeerServiceOptions>;
   }
 
   /** The incarnation of this member, and those that the cluster knows of the others. */

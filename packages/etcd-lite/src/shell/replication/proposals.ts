@@ -44,7 +44,8 @@ export class Proposals {
   readonly #waiters = new ChurnMap<number, Waiter>();
   #nextId: number;
   #timer: Timer | undefined;
-  #failedCount = 0;
+  /** Number of requests that timed out. */
+  failedCount = 0;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -54,10 +55,6 @@ export class Proposals {
   /** Number of requests in progress. */
   get pendingCount(): number {
     return this.#waiters.size;
-  }
-  /** Number of requests that timed out. */
-  get failedCount(): number {
-    return this.#failedCount;
   }
 
   /**
@@ -154,7 +151,7 @@ export class Proposals {
       for (const waiter of this.#waiters.values()) {
         if (waiter.deadlineMs > nowMs) break;
         this.#waiters.delete(waiter.id);
-        this.#failedCount++;
+        this.failedCount++;
         waiter.reject(new EtcdError(waiter.term === undefined ? 'timeoutLeaderFail' : 'timeout'));
       }
       this.#startTimer();

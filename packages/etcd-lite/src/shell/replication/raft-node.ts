@@ -85,17 +85,13 @@ export class RaftNode {
   #tickTimer: Timer | undefined;
   #isLeader = false;
   #leader: string | undefined;
-  #lateHeartbeats = 0;
+  /** Ticks that ran more than one interval late while this member led: a sign of a starved process. */
+  lateHeartbeats = 0;
 
   constructor(options: RaftNodeOptions) {
     this.#options = options;
     this.#rounds = new Rounds(() => this.#round(), options.spinWait);
     this.#tick();
-  }
-
-  /** Ticks that ran more than one interval late while this member led: a sign of a starved process. */
-  get lateHeartbeats(): number {
-    return this.#lateHeartbeats;
   }
 
   /** Takes messages from other members. */
@@ -130,7 +126,7 @@ export class RaftNode {
     const { raft, clock, tickMs } = this.#options;
     const dueMs = clock.monotonic() + tickMs;
     this.#tickTimer = clock.setTimer(tickMs, () => {
-      if (this.#isLeader && clock.monotonic() - dueMs > tickMs) this.#lateHeartbeats++;
+      if (this.#isLeader && clock.monotonic() - dueMs > tickMs) this.lateHeartbeats++;
       this.#tick();
       raft.tick();
       if (raft.hasReady()) this.wake();

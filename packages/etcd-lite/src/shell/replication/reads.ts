@@ -37,21 +37,14 @@ export class LinearizableReads {
   #confirmed: { index: number; batch: Batch }[] = [];
   #contextCount: number;
   #timer: Timer | undefined;
-  #slowCount = 0;
-  #failedCount = 0;
+  /** Number of read-index requests that were repeated. */
+  slowCount = 0;
+  /** Number of read-index requests that were given up. */
+  failedCount = 0;
 
   constructor(options: ReadsOptions) {
     this.#options = options;
     this.#contextCount = options.firstContext;
-  }
-
-  /** Number of read-index requests that were repeated. */
-  get slowCount(): number {
-    return this.#slowCount;
-  }
-  /** Number of read-index requests that were given up. */
-  get failedCount(): number {
-    return this.#failedCount;
   }
 
   /** Resolves when local state may be read. */
@@ -127,10 +120,10 @@ export class LinearizableReads {
       for (const batch of [...this.#asked.values()]) {
         if (nowMs >= batch.deadlineMs) {
           this.#asked.delete(batch.context);
-          this.#failedCount++;
+          this.failedCount++;
           for (const reject of batch.rejects) reject(new EtcdError('timeout'));
         } else if (nowMs - batch.askedMs >= RETRY_MS) {
-          this.#slowCount++;
+          this.slowCount++;
           this.#ask(batch);
         }
       }
