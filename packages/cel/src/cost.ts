@@ -1,6 +1,6 @@
 import { childrenOf } from './check/checker.ts';
 import type { CallNode, ComprehensionNode, Expression } from './syntax/ast.ts';
-import { type CelType, isOptional } from './types.ts';
+import { type CelType, DYN, isOptional } from './types.ts';
 
 /**
  * The cost of a step in cel-go's units (one takes about 50 ns there). The same formulas are used with the actual sizes of values during
@@ -131,7 +131,7 @@ function estimate(node: Expression, locals: Locals): Estimate {
     case 'literal':
       return { cost: 0, size: typeof node.value === 'string' ? node.value.length : 1 };
     case 'identifier':
-      return { ...(locals.get(node.name) ?? { declared: node.type ?? UNKNOWN }), cost: COST.name };
+      return { ...(locals.get(node.name) ?? { declared: node.type ?? DYN }), cost: COST.name };
     case 'select': {
       if (node.qualifiedName !== undefined)
         return { cost: COST.name, ...(node.type && { declared: node.type }) };
@@ -240,7 +240,6 @@ function isComputed(range: Expression): boolean {
   return range.kind !== 'identifier' && range.kind !== 'select';
 }
 
-const UNKNOWN: CelType = { kind: 'dyn', name: 'dyn', params: [] };
 const SCALARS = new Set(['bool', 'double', 'duration', 'int', 'timestamp', 'uint', 'null', 'type']);
 
 function sizeOf({ size, declared }: Estimate, type: CelType | undefined): number {

@@ -1,4 +1,4 @@
-import { check, namesVariable } from './check/checker.ts';
+import { check, namesVariable, type Scope } from './check/checker.ts';
 import { estimateCost } from './cost.ts';
 import { CompileError } from './errors.ts';
 import { Run, type Step, toSteps } from './evaluate.ts';
@@ -34,17 +34,14 @@ export interface Evaluation {
 
 /** Compiles expressions that use Kubernetes' libraries and the given variables. */
 export class Environment {
-  readonly #variables: ReadonlyMap<string, CelType>;
-  readonly #functions: ReadonlyMap<string, readonly Overload[]>;
-  readonly #structType: ((name: string) => CelType | undefined) | undefined;
+  readonly #scope: Scope;
 
   constructor({ variables, functions = [], structType }: EnvironmentOptions) {
-    this.#variables = new Map(Object.entries(variables));
-    this.#structType = structType;
-    this.#functions =
+    const all =
       functions.length === 0
         ? FUNCTIONS
         : new Map([...FUNCTIONS, ...Map.groupBy(functions, ({ name }) => name)]);
+    this.#scope = { variables: new Map(Object.entries(variables)), functions: all, structType };
   }
 
   /** Throws a CompileError, whose message is the text that upstream prints after `compilation failed: `. */
@@ -56,13 +53,9 @@ export class Environment {
       if (err instanceof SyntaxIssue) throw new CompileError(source, [err]);
       throw err;
     }
-    const issues = check(root, {
-      variables: this.#variables,
-      functions: this.#functions,
-      ...(this.#structType === undefined ? {} : { structType: this.#structType }),
-    });
+    const issues = check(root, this.#scope);
     if (issues.length > 0) throw new CompileError(source, issues);
-    return new Program(source, root, this.#variables.get('self'));
+    return new Program(source, root, this.#scope.variables.get('self'));
   }
 }
 

@@ -1,3 +1,4 @@
+import { childrenOf } from './check/checker.ts';
 import { callCost, COST, formulaOf } from './cost.ts';
 import { CostLimitError, EvaluationError } from './errors.ts';
 import { accepts, type Overload } from './functions/declare.ts';
@@ -122,8 +123,8 @@ function select({ operand, field, isTest }: SelectNode, places: Places): Step {
 }
 
 function call(node: CallNode, places: Places): Step {
-  const { name, target, isNamespaced } = node;
-  const operands = target === undefined || isNamespaced === true ? node.args : [target, ...node.args];
+  const { name } = node;
+  const operands = childrenOf(node);
   const steps = operands.map((operand) => toSteps(operand, places));
   const [a, b, c] = steps;
   if (a !== undefined && b !== undefined) {

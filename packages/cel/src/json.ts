@@ -1,4 +1,5 @@
 import { EvaluationError } from './errors.ts';
+import { isReserved } from './syntax/lexer.ts';
 import { parseDuration, parseTimestamp, formatDuration, formatTimestamp } from './time.ts';
 import { type CelType, DYN } from './types.ts';
 import {
@@ -113,7 +114,7 @@ export function toJson(value: CelValue): unknown {
   if (value === null || typeof value !== 'object') return value;
   if (isList(value)) return value.map(toJson);
   if (value instanceof CelMap) {
-    return Object.fromEntries(value.keys().map((key) => [textOfKey(key), toJson(value.find(key) ?? null)]));
+    return Object.fromEntries(value.keys().map((key) => [showValue(key), toJson(value.find(key) ?? null)]));
   }
   if (value instanceof CelStruct) {
     return Object.fromEntries(
@@ -130,14 +131,8 @@ export function toJson(value: CelValue): unknown {
   );
 }
 
-const textOfKey = (key: CelValue): string => showValue(key);
-
-const KEYWORDS = new Set(
-  (
-    'true false null in as break const continue else for function if import let loop package namespace return ' +
-    'var void while'
-  ).split(' '),
-);
+const isKeyword = (word: string): boolean =>
+  isReserved(word) || ['true', 'false', 'null', 'in'].includes(word);
 const SPELLINGS: Readonly<Record<string, string>> = {
   __: '__underscores__',
   '.': '__dot__',
@@ -148,14 +143,14 @@ const SPELLINGS: Readonly<Record<string, string>> = {
 /** The name of a property as it is written in an expression, or undefined if it cannot be written. */
 export function escapeField(name: string): string | undefined {
   if (!/^[A-Za-z_./-][\w./-]*$/.test(name)) return undefined;
-  if (KEYWORDS.has(name)) return `__${name}__`;
+  if (isKeyword(name)) return `__${name}__`;
   return name.replaceAll(/__|[./-]/g, (part) => SPELLINGS[part] ?? part);
 }
 
 export function unescapeField(field: string): string {
   if (!field.includes('__')) return field;
   return field.replaceAll(/__([^_]+)__/g, (whole, word: string) => {
-    if (KEYWORDS.has(word)) return word;
+    if (isKeyword(word)) return word;
     return Object.entries(SPELLINGS).find(([, spelling]) => spelling === whole)?.[0] ?? whole;
   });
 }

@@ -38,7 +38,7 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
   const pki = `${flags['config-dir']}/pki`;
   const images = flags['images-endpoint'];
   const bootstrap = flags['bootstrap-kubeconfig'];
-  const words: Record<string, string | number> = {
+  const words: Record<string, string | number | undefined> = {
     kubeconfig: `${flags['config-dir']}/kubelet.conf`,
     master: flags.master,
     'hostname-override': flags.name,
@@ -64,12 +64,11 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'node-status-update-frequency': `${flags['node-status-update-frequency']}ms`,
     'manage-network': String(flags.runtime !== 'hollow'),
     'pod-manifest-path': `${flags.runtime === 'hollow' ? flags['data-dir'] : ''}${MANIFESTS}`,
+    'removed-pod-logs-max': flags['removed-pod-logs-max'],
   };
-  const keptLogs = flags['removed-pod-logs-max'];
-  if (keptLogs !== undefined) words['removed-pod-logs-max'] = keptLogs;
   const gates = flags['feature-gates'];
   if (gates.length > 0) words['feature-gates'] = gates.join(',');
-  if (flags['pod-cidr'] !== undefined) words['pod-cidr'] = flags['pod-cidr'];
+  words['pod-cidr'] = flags['pod-cidr'];
   // Otherwise the node would show the machine's own logs.
   if (flags.runtime === 'hollow') words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
   else {
@@ -148,9 +147,7 @@ export function ingressCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'tls-cert-file': `${pki}/ingress.crt`,
     'tls-private-key-file': `${pki}/ingress.key`,
     'publish-status-address': 'localhost',
-    ...(flags['published-web-ports'] === undefined
-      ? {}
-      : { 'published-ports': flags['published-web-ports'] }),
+    'published-ports': flags['published-web-ports'],
   };
   return { name: 'ingress', args: ['ingress', ...flagWords(words)] };
 }
@@ -162,7 +159,6 @@ export function dockerdCommand(
   env: Readonly<Record<string, string>> = {},
   mtu = 1500,
 ): ChildCommand {
-  const parent = flags['cgroup-parent'];
   const words = {
     'config-file': DAEMON_CONFIG,
     host: 'unix:///run/docker.sock',
@@ -178,7 +174,7 @@ export function dockerdCommand(
     'userland-proxy': 'false',
     'exec-opt': 'native.cgroupdriver=cgroupfs',
     'log-level': 'warn',
-    ...(parent === undefined ? {} : { 'cgroup-parent': parent }),
+    'cgroup-parent': flags['cgroup-parent'],
   };
   return { name: 'dockerd', program: 'dockerd', args: flagWords(words), env };
 }
@@ -200,6 +196,6 @@ export function bridgeAddress(podCidr: string): string {
   return `${addressAt(network, 1)}/${network.prefixBits}`;
 }
 
-function flagWords(flags: Readonly<Record<string, string | number>>): string[] {
-  return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+function flagWords(flags: Readonly<Record<string, string | number | undefined>>): string[] {
+  return Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`));
 }

@@ -18,15 +18,9 @@ export function detachedSignature(content: string, id: string, secret: string): 
 
 /** Whether the holder of this token's secret has signed the content. */
 export function isSignedBy(content: string, signature: string, id: string, secret: string): boolean {
-  const [given, wanted] = [signature, detachedSignature(content, id, secret)].map((text) =>
-    Buffer.from(text),
-  );
-  return (
-    given !== undefined &&
-    wanted !== undefined &&
-    given.length === wanted.length &&
-    timingSafeEqual(given, wanted)
-  );
+  const given = Buffer.from(signature);
+  const wanted = Buffer.from(detachedSignature(content, id, secret));
+  return given.length === wanted.length && timingSafeEqual(given, wanted);
 }
 
 /** `sha256:<hex>` of the CA's public key, in the form of kubeadm's `--discovery-token-ca-cert-hash`. */

@@ -1,3 +1,5 @@
+import { attempt } from '@kubelab/component-base';
+
 /**
  * The channel sub-protocols of remote commands (exec, attach). Every binary WebSocket message begins with one byte for the channel,
  * followed by the payload. v5 adds the close message to v4, by which a client can end stdin and still read the output. Upstream:
@@ -46,16 +48,12 @@ export interface TerminalSize {
 
 /** Parses `{"Width":80,"Height":24}`. Returns undefined for anything else, because an invalid size must not end the session. */
 export function parseResize(payload: Uint8Array): TerminalSize | undefined {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(payload).toString('utf8'));
-    if (typeof value !== 'object' || value === null || !('Width' in value) || !('Height' in value)) {
-      return undefined;
-    }
-    const { Width: width, Height: height } = value;
-    const valid = [width, height].every((side) => Number.isInteger(side) && Number(side) >= 0);
-    return valid ? { width: Number(width), height: Number(height) } : undefined;
-  } catch {
-    // Invalid JSON is treated like an invalid size.
+  // Invalid JSON is treated like an invalid size.
+  const value = attempt((): unknown => JSON.parse(Buffer.from(payload).toString('utf8')));
+  if (typeof value !== 'object' || value === null || !('Width' in value) || !('Height' in value)) {
     return undefined;
   }
+  const { Width: width, Height: height } = value;
+  const valid = [width, height].every((side) => Number.isInteger(side) && Number(side) >= 0);
+  return valid ? { width: Number(width), height: Number(height) } : undefined;
 }

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { splitList } from '@kubelab/component-base/ip';
 
 /** Whether the upgrade is to a WebSocket. */
 export function isWebSocketUpgrade(request: IncomingMessage): boolean {
@@ -11,11 +12,7 @@ export function isSpdyUpgrade(request: IncomingMessage): boolean {
 
 /** The values of a list header, which may have several lines. */
 export function headerList(header: string | readonly string[] | undefined): string[] {
-  return [header ?? []]
-    .flat()
-    .flatMap((line) => line.split(','))
-    .map((word) => word.trim())
-    .filter((word) => word !== '');
+  return [header ?? []].flat().flatMap(splitList);
 }
 
 /** The header in which clients of exec, attach and port-forward name the protocol for the streams of an SPDY connection. */

@@ -14,6 +14,7 @@ import {
   BYTES,
   type CelType,
   DOUBLE,
+  DURATION,
   DYN,
   ERROR,
   formatType,
@@ -27,11 +28,12 @@ import {
   opaque,
   optionalOf,
   STRING,
+  TIMESTAMP,
   typeOf,
   UINT,
   unwrapOptional,
 } from '../types.ts';
-import { Uint } from '../values.ts';
+import { typeOfValue } from '../values.ts';
 import { Bindings, moreGeneral } from './unify.ts';
 
 /** The names that an expression may use. */
@@ -39,7 +41,7 @@ export interface Scope {
   readonly variables: ReadonlyMap<string, CelType>;
   readonly functions: ReadonlyMap<string, readonly Overload[]>;
   /** Returns the type that a literal such as `Object.spec{…}` names, or undefined. */
-  readonly structType?: (name: string) => CelType | undefined;
+  readonly structType?: ((name: string) => CelType | undefined) | undefined;
 }
 
 /** Determines the type of every node and the matching overloads of every call. Returns the errors in the expression. */
@@ -81,7 +83,7 @@ class Checker {
   #typeOf(node: Expression): CelType {
     switch (node.kind) {
       case 'literal':
-        return literalType(node.value);
+        return typeOfValue(node.value);
       case 'identifier':
         return this.#variable(node.name) ?? this.#fail(node, undeclared(node.name));
       case 'select':
@@ -306,23 +308,10 @@ const TYPE_NAMES: ReadonlyMap<string, CelType> = new Map<string, CelType>([
   ['list', listOf(DYN)],
   ['map', mapOf(DYN, DYN)],
   ['type', typeOf()],
-  ['google.protobuf.Timestamp', { kind: 'timestamp', name: 'timestamp', params: [] }],
-  ['google.protobuf.Duration', { kind: 'duration', name: 'duration', params: [] }],
+  ['google.protobuf.Timestamp', TIMESTAMP],
+  ['google.protobuf.Duration', DURATION],
   ...['net.IP', 'net.CIDR'].map((name): [string, CelType] => [name, opaque(name)]),
 ]);
-
-function literalType(value: unknown): CelType {
-  if (value === null) return NULL;
-  if (value instanceof Uint) return UINT;
-  if (value instanceof Uint8Array) return BYTES;
-  const types: Readonly<Record<string, CelType>> = {
-    boolean: BOOL,
-    bigint: INT,
-    number: DOUBLE,
-    string: STRING,
-  };
-  return types[typeof value] ?? DYN;
-}
 
 /** `a.b.c`, if the node only consists of names. */
 function qualifiedName(node: Expression): string | undefined {

@@ -1,4 +1,4 @@
-import { isQuantity, type ParsedQuantity, parseQuantity } from '@kubelab/api';
+import { isQuantity, parseQuantity } from '@kubelab/api';
 import { EvaluationError } from '../errors.ts';
 import { opaque } from '../types.ts';
 import { Opaque } from '../values.ts';
@@ -20,13 +20,11 @@ class Quantity extends Opaque {
 }
 
 function parse(text: string): Quantity {
-  let parsed: ParsedQuantity;
   try {
-    parsed = parseQuantity(text);
+    return new Quantity(parseQuantity(text).nanos);
   } catch (err) {
     throw new EvaluationError(err instanceof Error ? err.message : String(err));
   }
-  return new Quantity(parsed.nanos);
 }
 
 const isInteger = ({ nanos }: Quantity): boolean =>

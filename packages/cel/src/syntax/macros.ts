@@ -188,7 +188,7 @@ const single = (value: Expression, position: number): Expression => ({
   position,
   items: [{ value, isOptional: false }],
 });
-const call = (name: string, position: number, ...args: Expression[]): Expression => ({
+export const call = (name: string, position: number, ...args: Expression[]): Expression => ({
   kind: 'call',
   position,
   name,

@@ -1,6 +1,6 @@
-import type { CallNode, Expression, ListNode, MapNode, StructNode } from './ast.ts';
+import type { Expression, ListNode, MapNode, StructNode } from './ast.ts';
 import { isReserved, SyntaxIssue, type Token, tokenize } from './lexer.ts';
-import { expandMacro } from './macros.ts';
+import { call, expandMacro } from './macros.ts';
 
 /** Limit for the nesting of expressions (cel-go's default). */
 const DEPTH_MAX = 250;
@@ -82,7 +82,7 @@ class Parser {
     if (mark === undefined) return condition;
     const yes = this.#binary(0);
     this.#expect(':');
-    return call('_?_:_', mark.position, [condition, yes, this.#expression()]);
+    return call('_?_:_', mark.position, condition, yes, this.#expression());
   }
 
   #binary(level: number): Expression {
@@ -93,7 +93,7 @@ class Parser {
       const operator = this.#takeIf(...operators);
       if (operator === undefined) return left;
       const name = operator.text === 'in' ? '@in' : `_${operator.text}_`;
-      left = call(name, operator.position, [left, this.#binary(level + 1)]);
+      left = call(name, operator.position, left, this.#binary(level + 1));
     }
   }
 
@@ -111,7 +111,7 @@ class Parser {
     ) {
       return { kind: 'literal', position: operator.position, value: -(operand.value as bigint) };
     }
-    return call(operator.text === '!' ? '!_' : '-_', operator.position, [operand]);
+    return call(operator.text === '!' ? '!_' : '-_', operator.position, operand);
   }
 
   #member(): Expression {
@@ -123,7 +123,7 @@ class Parser {
       if (text.startsWith('[')) {
         const index = this.#expression();
         this.#expect(']');
-        operand = call(text === '[' ? '_[_]' : '_[?_]', position, [operand, index]);
+        operand = call(text === '[' ? '_[_]' : '_[?_]', position, operand, index);
         continue;
       }
       const name = this.#take();
@@ -132,10 +132,11 @@ class Parser {
         throw new SyntaxIssue(name.position, `no viable alternative at input '.${name.text}'`);
       }
       if (text === '.?') {
-        operand = call('_?._', position, [
-          operand,
-          { kind: 'literal', position: name.position, value: name.text },
-        ]);
+        operand = call('_?._', position, operand, {
+          kind: 'literal',
+          position: name.position,
+          value: name.text,
+        });
         continue;
       }
       const open = this.#takeIf('(');
@@ -212,51 +213,43 @@ class Parser {
     return name;
   }
 
-  #list(position: number, startsOptional = false): ListNode {
-    const items: { value: Expression; isOptional: boolean }[] = [];
-    let isOptional = startsOptional;
-    while (startsOptional || this.#takeIf(']') === undefined) {
-      isOptional ||= this.#takeIf('?') !== undefined;
-      items.push({ value: this.#expression(), isOptional });
-      isOptional = false;
-      startsOptional = false;
+  /** Reads up to `closing`. Commas part the items, and one may follow the last; a `?` makes an item optional. */
+  #items<T>(closing: string, read: (isOptional: boolean) => T, startsOptional = false): T[] {
+    const items: T[] = [];
+    for (let isMarked = startsOptional; isMarked || this.#takeIf(closing) === undefined; isMarked = false) {
+      items.push(read(isMarked || this.#takeIf('?') !== undefined));
       if (this.#takeIf(',') !== undefined) continue;
-      this.#expect(']');
+      this.#expect(closing);
       break;
     }
+    return items;
+  }
+
+  #list(position: number, startsOptional = false): ListNode {
+    const items = this.#items(
+      ']',
+      (isOptional) => ({ value: this.#expression(), isOptional }),
+      startsOptional,
+    );
     return { kind: 'list', position, items };
   }
 
   #map(position: number): MapNode {
-    const entries: { key: Expression; value: Expression; isOptional: boolean }[] = [];
-    while (this.#takeIf('}') === undefined) {
-      const isOptional = this.#takeIf('?') !== undefined;
+    const entries = this.#items('}', (isOptional) => {
       const key = this.#expression();
       this.#expect(':');
-      entries.push({ key, value: this.#expression(), isOptional });
-      if (this.#takeIf(',') !== undefined) continue;
-      this.#expect('}');
-      break;
-    }
+      return { key, value: this.#expression(), isOptional };
+    });
     return { kind: 'map', position, entries };
   }
 
   #struct(name: string, position: number): StructNode {
-    const fields: StructNode['fields'][number][] = [];
-    while (this.#takeIf('}') === undefined) {
-      const isOptional = this.#takeIf('?') !== undefined;
+    const fields = this.#items('}', (isOptional) => {
       const field = this.#take();
       if (field.kind !== 'identifier' && field.kind !== 'quoted-identifier') throw this.#unexpected(field);
       const colon = this.#expect(':');
-      fields.push({ position: colon.position, name: field.text, value: this.#expression(), isOptional });
-      if (this.#takeIf(',') !== undefined) continue;
-      this.#expect('}');
-      break;
-    }
+      return { position: colon.position, name: field.text, value: this.#expression(), isOptional };
+    });
     return { kind: 'struct', position, name, fields };
   }
-}
-
-function call(name: string, position: number, args: Expression[]): CallNode {
-  return { kind: 'call', position, name, args };
 }

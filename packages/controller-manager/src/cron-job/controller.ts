@@ -8,7 +8,7 @@
  */
 import { CronJob, type CronJobStatus, isStatus, Job, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
-import { errorMessage, rfc3339 } from '@kubelab/component-base';
+import { attempt, errorMessage, rfc3339 } from '@kubelab/component-base';
 import { compareText } from '@kubelab/component-base/text';
 import { type Cached, timeMs } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
@@ -153,9 +153,5 @@ export function cronJobController({ client, informers, events, clock }: Controll
 }
 
 function isTimeZone(timeZone: string): boolean {
-  try {
-    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone !== '';
-  } catch {
-    return false;
-  }
+  return attempt(() => new Intl.DateTimeFormat('en', { timeZone })) !== undefined;
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
-import type { Clock, Logger } from '@kubelab/component-base';
+import { attempt, type Clock, type Logger } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import {
   hostPortsOf,
@@ -132,11 +132,8 @@ export class NodeNetwork {
 
 /** Loads the kernel module, because an engine only does that when it needs it itself. */
 function isBridgeFiltered(): boolean {
-  try {
-    return readFileSync('/proc/sys/net/bridge/bridge-nf-call-iptables', 'utf8').trim() === '1';
-  } catch {
-    return false; // the kernel module is not available
-  }
+  // Without the kernel module there is no such file.
+  return attempt(() => readFileSync('/proc/sys/net/bridge/bridge-nf-call-iptables', 'utf8'))?.trim() === '1';
 }
 
 async function readRouteTable(): Promise<string> {

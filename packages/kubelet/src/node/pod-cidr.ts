@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { replaceFile } from '../files.ts';
 
@@ -35,10 +36,6 @@ function areNetworks(text: string): boolean {
 }
 
 function readCidr(path: string): string | undefined {
-  try {
-    const text = readFileSync(path, 'utf8').trim();
-    return areNetworks(text) ? text : undefined;
-  } catch {
-    return undefined; // the first start
-  }
+  const text = attempt(() => readFileSync(path, 'utf8').trim()); // there is none at the first start
+  return text !== undefined && areNetworks(text) ? text : undefined;
 }

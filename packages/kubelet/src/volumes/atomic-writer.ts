@@ -12,6 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 
 export interface ProjectedFile {
   readonly content: Uint8Array;
@@ -57,11 +58,7 @@ function checkPath(path: string): void {
 }
 
 function currentFolder(folder: string): string | undefined {
-  try {
-    return readlinkSync(join(folder, DATA));
-  } catch {
-    return undefined; // the first write
-  }
+  return attempt(() => readlinkSync(join(folder, DATA))); // there is none before the first write
 }
 
 function isSame(folder: string, payload: Payload): boolean {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 import type { ContainerStats, InterfaceStats } from '../types.ts';
 import { cgroupFolders, UNIFIED } from './cgroup-folders.ts';
 
@@ -125,10 +126,6 @@ function readIn(folder: string | undefined, file: string): string | undefined {
 }
 
 function read(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8').trim();
-  } catch {
-    // The process has ended, or this hierarchy is not mounted here.
-    return undefined;
-  }
+  // The process may have ended, or this hierarchy is not mounted here.
+  return attempt(() => readFileSync(path, 'utf8').trim());
 }
