@@ -1,5 +1,6 @@
 import type { Plane } from './plane.ts';
-import { cpuMs, PODS, SERVERS, settledCpuMs, TEMPLATE, type Trial } from './trial.ts';
+import { TEMPLATE } from '../support/pod-template.ts';
+import { cpuMs, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 
 /** All controllers run, and no scheduler. Their start is not counted: they have made the pod of another Deployment before. */
 export const deployment: Trial = {

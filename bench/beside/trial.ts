@@ -3,6 +3,7 @@ import { cpuNanoseconds } from '@kubelab/component-base/processes';
 import type { Part } from '@kubelab/lab/core/upstream';
 import type { Unit } from '../core/measure.ts';
 import { sum } from '../core/stats.ts';
+import { TEMPLATE } from '../support/pod-template.ts';
 import { rssMegabytes } from '../support/usage.ts';
 import type { Plane } from './plane.ts';
 
@@ -60,21 +61,6 @@ export async function byWorkers(count: number, work: (i: number) => Promise<unkn
   };
   await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, worker));
 }
-
-export const TEMPLATE = {
-  metadata: { labels: { app: 'bench' } },
-  spec: {
-    containers: [
-      {
-        name: 'web',
-        image: 'bench:1',
-        env: [{ name: 'PORT', value: '8080' }],
-        ports: [{ containerPort: 8080 }],
-        resources: { requests: { cpu: '10m', memory: '16Mi' } },
-      },
-    ],
-  },
-};
 
 export function createPod({ wire }: Plane, name: string): Promise<unknown> {
   const metadata = { ...TEMPLATE.metadata, name };

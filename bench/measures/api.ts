@@ -6,6 +6,7 @@ import { startLab } from '../support/bench-lab.ts';
 import { cpuNanoseconds } from '@kubelab/component-base/processes';
 import { rssMegabytes } from '../support/usage.ts';
 import { inBatches } from '../support/batches.ts';
+import { TEMPLATE } from '../support/pod-template.ts';
 
 const PODS = 1000;
 const WARM_UP = 1000;
@@ -94,19 +95,8 @@ async function memoryRows(client: KubeClient, pid: number): Promise<Row[]> {
 
 function pod(namespace: string, name: string): NewObject<Pod> {
   return {
-    metadata: { name, namespace, labels: { app: 'bench' } },
-    spec: {
-      schedulerName: SCHEDULER,
-      containers: [
-        {
-          name: 'web',
-          image: 'bench:1',
-          env: [{ name: 'PORT', value: '8080' }],
-          ports: [{ containerPort: 8080 }],
-          resources: { requests: { cpu: '10m', memory: '16Mi' } },
-        },
-      ],
-    },
+    metadata: { name, namespace, ...TEMPLATE.metadata },
+    spec: { schedulerName: SCHEDULER, ...TEMPLATE.spec },
   };
 }
 
