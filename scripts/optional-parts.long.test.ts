@@ -14,7 +14,10 @@ function removePart(folder: string): void {
   const naming = lines.find((line) => line.includes(`'./${basename(folder)}/part.ts'`));
   assert.ok(naming !== undefined, `${list} does not name ${basename(folder)}`);
   const imported = /^import \{ (\w+) \}/.exec(naming)?.[1];
-  writeFileSync(list, lines.filter((line) => line !== naming && !line.startsWith(`  ${imported},`)).join('\n'));
+  writeFileSync(
+    list,
+    lines.filter((line) => line !== naming && !line.startsWith(`  ${imported},`)).join('\n'),
+  );
   rmSync(folder, { recursive: true });
 }
 

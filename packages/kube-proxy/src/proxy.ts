@@ -1,4 +1,4 @@
-import { EndpointSlice, type KubeObject, Node, Service } from '@kubelab/api';
+import { EndpointSlice, type KubeObject, Node, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from './core/services.ts';

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { Service } from '@kubelab/api';
 import type { DeepReadonly, InformerFactory } from '@kubelab/client';
@@ -25,10 +26,7 @@ export function watchSctp(
 
 /** Pods need sockets of the protocol, and the rules need to follow its connections. */
 async function sctpProblem(): Promise<string | undefined> {
-  const canFollow = await readFile('/proc/sys/net/netfilter/nf_conntrack_sctp_timeout_established').then(
-    () => true,
-    () => false,
-  );
+  const canFollow = existsSync('/proc/sys/net/netfilter/nf_conntrack_sctp_timeout_established');
   if (!canFollow) return 'the kernel does not track SCTP connections (CONFIG_NF_CT_PROTO_SCTP)';
   // The kernel loads the module with the first socket, where there is one.
   await runTool('modprobe', ['sctp']).catch(() => undefined);

@@ -1,8 +1,7 @@
 /** `matchPolicy: Equivalent`: a write as another version, or another group, of the same resource shows it. */
 import type { KubeObject } from '@kubelab/api';
-import type { ServedResource } from '@kubelab/api/server';
+import { applyDefaults, conformObject, type ServedResource } from '@kubelab/api/server';
 import { oncePer } from '@kubelab/component-base';
-import { changeTo } from './mutation.ts';
 import type { Attributes } from './plugin.ts';
 
 /** Resources are grouped by the place where their objects are stored: those with the same place are versions of each other. */
@@ -48,4 +47,15 @@ async function converted(
   const copy = structuredClone(object);
   const stored = from.conversion === undefined ? copy : await from.conversion.toStored(copy);
   return to.conversion === undefined ? stored : (await to.conversion.fromStored([stored]))[0];
+}
+
+/** Applies the result of a webhook or policy to the object in place, in the canonical form of its kind and with defaults. */
+function changeTo({ object, resource, subresource }: Attributes, patched: KubeObject): void {
+  if (object === undefined) return;
+  const view = resource.subresources.find(({ name }) => name === subresource);
+  const isOwnKind = view?.schema === undefined || view.schema === resource.schema;
+  const shaped = isOwnKind ? conformObject(resource, patched).object : patched;
+  if (isOwnKind) applyDefaults(resource, shaped);
+  for (const key of Object.keys(object)) delete (object as unknown as Record<string, unknown>)[key];
+  Object.assign(object, shaped);
 }

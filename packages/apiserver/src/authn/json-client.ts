@@ -3,6 +3,7 @@ import { Agent, request as httpsRequest } from 'node:https';
 import type { Clock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
 import { parse } from '../parse-yaml.ts';
+import { readAnswer } from '../read-answer.ts';
 
 /** The URL and credentials of a token or authorization webhook, from a kubeconfig's current context. */
 export interface Remote {
@@ -102,49 +103,31 @@ export class JsonClient {
   }
 
   /** Like `ask`, for any text as the response. */
-  send(timeoutMs: number, body?: unknown, url = this.#remote.url): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const text = body === undefined ? undefined : JSON.stringify(body);
-      const options = {
-        method: text === undefined ? 'GET' : 'POST',
-        headers: {
-          accept: 'application/json',
-          ...(text === undefined ? {} : { 'content-type': 'application/json' }),
-          ...(this.#remote.token === undefined ? {} : { authorization: `Bearer ${this.#remote.token}` }),
-        },
-        signal: AbortSignal.timeout(timeoutMs),
-        maxHeaderSize: HEADER_BYTES_MAX,
-      };
-      const request = url.startsWith('http:')
+  async send(timeoutMs: number, body?: unknown, url = this.#remote.url): Promise<string> {
+    const text = body === undefined ? undefined : JSON.stringify(body);
+    const options = {
+      method: text === undefined ? 'GET' : 'POST',
+      headers: {
+        accept: 'application/json',
+        ...(text === undefined ? {} : { 'content-type': 'application/json' }),
+        ...(this.#remote.token === undefined ? {} : { authorization: `Bearer ${this.#remote.token}` }),
+      },
+      signal: AbortSignal.timeout(timeoutMs),
+      maxHeaderSize: HEADER_BYTES_MAX,
+    };
+    const open = () =>
+      url.startsWith('http:')
         ? http.request(url, options)
         : httpsRequest(url, { ...options, agent: this.#agent });
-      request.once('error', (error: NodeJS.ErrnoException) => {
-        // The other side has closed a kept connection just as it was used again.
-        const wasClosed = request.reusedSocket && error.code === 'ECONNRESET' && !options.signal.aborted;
-        if (wasClosed) resolve(this.send(timeoutMs, body, url));
-        else reject(error);
-      });
-      request.once('response', (response) => {
-        const chunks: Buffer[] = [];
-        let length = 0;
-        response.on('data', (chunk: Buffer) => {
-          length += chunk.length;
-          if (length > ANSWER_BYTES_MAX) request.destroy(new Error('the answer is too large'));
-          else chunks.push(chunk);
-        });
-        response.once('error', reject);
-        response.once('end', () => {
-          const code = response.statusCode ?? 0;
-          if (code < 200 || code > 299) {
-            const isPassing = PASSING_CODES.has(code) || response.headers['retry-after'] !== undefined;
-            reject(new (isPassing ? PassingError : Error)(`unexpected status ${code}`));
-            return;
-          }
-          resolve(Buffer.concat(chunks).toString());
-        });
-      });
-      request.end(text);
-    });
+    const limits = {
+      signal: options.signal,
+      bytesMax: ANSWER_BYTES_MAX,
+      tooLarge: 'the answer is too large',
+    };
+    const [{ statusCode: code = 0, headers }, answer] = await readAnswer(() => open().end(text), limits);
+    if (code >= 200 && code <= 299) return answer;
+    const isPassing = PASSING_CODES.has(code) || headers['retry-after'] !== undefined;
+    throw new (isPassing ? PassingError : Error)(`unexpected status ${code}`);
   }
 
   close(): void {

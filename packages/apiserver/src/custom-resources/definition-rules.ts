@@ -1,6 +1,6 @@
 /** The rules for CustomResourceDefinitions: fields that the server sets, and validation. */
-import type { CustomResourceDefinition } from '@kubelab/api';
-import type { KindRules } from '@kubelab/api/server';
+import { CustomResourceDefinition, qualifiedResource } from '@kubelab/api';
+import type { KindRules, ServedResource } from '@kubelab/api/server';
 import { CLEANUP_FINALIZER, withCondition } from './conditions.ts';
 import { isKnownFormat } from './formats.ts';
 import type { Schema } from './schema.ts';
@@ -64,4 +64,16 @@ function rememberStorage(crd: CustomResourceDefinition): void {
   const stored = crd.status?.storedVersions ?? [];
   if (storage !== undefined && !stored.includes(storage))
     crd.status = { ...crd.status, storedVersions: [...stored, storage] };
+}
+
+/** Completes the rules of CustomResourceDefinitions. They are here because they need CEL. */
+export function withOwnRules(
+  resources: readonly ServedResource[],
+  now: () => string,
+): readonly ServedResource[] {
+  return resources.map((resource) =>
+    qualifiedResource(resource) === qualifiedResource(CustomResourceDefinition)
+      ? { ...resource, rules: { ...resource.rules, ...definitionRules(now) } }
+      : resource,
+  );
 }

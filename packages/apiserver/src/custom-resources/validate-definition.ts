@@ -24,7 +24,8 @@ import { APPROVAL_ANNOTATION, approvalOf } from './approval.ts';
 import { isEstablished } from './conditions.ts';
 import type { Schema } from './schema.ts';
 import { schemaAt } from './schema-places.ts';
-import { validateSchema } from './validate-schema.ts';
+import { validateRules } from './validate-rules.ts';
+import { validateStructure } from './validate-structure.ts';
 
 type Version = CustomResourceDefinitionVersion;
 
@@ -313,4 +314,13 @@ function* approvalErrors(crd: CustomResourceDefinition, old: CustomResourceDefin
   if (approval.reason === 'MissingAnnotation') yield required(field, approval.message);
   if (approval.reason === 'InvalidAnnotation')
     yield invalid(field, crd.metadata.annotations?.[APPROVAL_ANNOTATION], approval.message);
+}
+
+/**
+ * Checks whether a schema may define a custom resource: it must be structural, with valid defaults, and with rules that compile and do not
+ * cost too much.
+ */
+function validateSchema(schema: Schema, path: string): FieldError[] {
+  const errors = validateStructure(schema, path);
+  return errors.length > 0 ? errors : validateRules(schema, path);
 }

@@ -1,7 +1,7 @@
 import { Event, Pod } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import type { Context } from '../context.ts';
-import { withOwnRules } from '../custom-resources/own-rules.ts';
+import { withOwnRules } from '../custom-resources/definition-rules.ts';
 import { Served } from '../custom-resources/served.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import { METRICS_RESOURCES } from '../metrics-api/kinds.ts';

@@ -111,7 +111,9 @@ function answerService(
     const [portName, protocol] = rest.map((label) => label.slice(1));
     return answerPorts(context, (port) => port.portName === portName && port.protocol === protocol);
   }
-  return rest.length === 1 ? answerEndpoint(context, rest[0] ?? '') : UNKNOWN;
+  // One endpoint, by its host name or by its address with dashes: `web-0.web.default.svc…`.
+  const named = rest.length === 1 ? endpointsOf(context).filter(({ label }) => label === rest[0]) : [];
+  return answerEndpoints(context, named);
 }
 
 interface ServiceContext {
@@ -126,10 +128,7 @@ interface ServiceContext {
 function answerAddresses(context: ServiceContext): ZoneAnswer {
   const { service, name, type, options } = context;
   if (type === 'SRV') return answerPorts(context);
-  if (isHeadless(service)) {
-    const addresses = [...new Set(endpointsOf(context).map(({ address }) => address))];
-    return addresses.length === 0 ? UNKNOWN : records(addressRecords(addresses, name, type, options.ttl));
-  }
+  if (isHeadless(service)) return answerEndpoints(context, endpointsOf(context));
   return records(addressRecords(clusterAddresses(service), name, type, options.ttl));
 }
 
@@ -197,12 +196,10 @@ function answerPorts(
   );
 }
 
-/** One endpoint of a Service, by its host name or by its address with dashes: `web-0.web.default.svc…`. */
-function answerEndpoint(context: ServiceContext, label: string): ZoneAnswer {
+/** A name without a ready endpoint does not exist. */
+function answerEndpoints(context: ServiceContext, endpoints: readonly NamedEndpoint[]): ZoneAnswer {
   const { name, type, options } = context;
-  const addresses = [
-    ...new Set(endpointsOf(context).flatMap((each) => (each.label === label ? [each.address] : []))),
-  ];
+  const addresses = [...new Set(endpoints.map(({ address }) => address))];
   return addresses.length === 0 ? UNKNOWN : records(addressRecords(addresses, name, type, options.ttl));
 }
 

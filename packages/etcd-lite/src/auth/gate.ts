@@ -39,6 +39,8 @@ export interface GatedMember {
 
 type Body = Omit<Init<InternalRequest>, 'proposer' | 'id' | 'term'>;
 
+export const NO_PASSWORD_TEXT = 'auth: authentication failed, password was given for no password user';
+
 /**
  * Identifies the user of a request and attaches the name to what is proposed. Whether the user may do it is decided
  * later: in `apply`, or where local state is read.
@@ -126,12 +128,7 @@ export class AuthGate {
       if (!this.isEnabled) throw new EtcdError('authNotEnabled');
       const user = this.store.user(name);
       if (user === undefined) throw new EtcdError('authFailed');
-      if (user.noPassword) {
-        throw new RpcError(
-          StatusCode.UNKNOWN,
-          'auth: authentication failed, password was given for no password user',
-        );
-      }
+      if (user.noPassword) throw new RpcError(StatusCode.UNKNOWN, NO_PASSWORD_TEXT);
       const { revision } = this.store;
       if (!(await passwords.matches(password, user.passwordHash))) {
         this.#member.options.log.warn('a wrong password', { user: name });

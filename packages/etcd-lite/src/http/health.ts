@@ -78,12 +78,8 @@ async function healthProblem(
   const alarm = member.alarms.map(alarmName).find((name) => !excluded.has(name));
   if (alarm !== undefined) return `ALARM ${alarm}`;
   if (!serializable && !member.hasLeader) return 'RAFT NO LEADER';
-  try {
-    await member.read({ serializable });
-    return '';
-  } catch (error) {
-    return `RANGE ERROR:${errorMessage(error)}`;
-  }
+  const problem = await run(() => member.read({ serializable }), member);
+  return problem === undefined ? '' : `RANGE ERROR:${problem}`;
 }
 
 function alarmName(alarm: number): string {

@@ -14,6 +14,7 @@ import {
   type AuthUserListResponse,
   PermissionType,
 } from '@kubelab/rpc/etcd';
+import { NO_PASSWORD_TEXT } from '../auth/gate.ts';
 import { type Credentials, POLICY } from '../auth/index.ts';
 import { ROOT } from '../core/auth/auth-store.ts';
 import { checkRoot } from '../core/auth/check-access.ts';
@@ -63,10 +64,8 @@ export function authService(member: Member) {
     { name, password, hashedPassword }: AuthUserChangePasswordRequest,
     call?: Call,
   ): Promise<Init<AuthResponse>> {
-    if (password === '' && !isBase64(hashedPassword)) {
-      const text = 'auth: authentication failed, password was given for no password user';
-      throw new RpcError(StatusCode.UNKNOWN, text);
-    }
+    if (password === '' && !isBase64(hashedPassword))
+      throw new RpcError(StatusCode.UNKNOWN, NO_PASSWORD_TEXT);
     const ready = password === '' ? hashedPassword : await hash(password, call);
     return propose({ userChangePassword: { name, hashedPassword: ready } }, call);
   }

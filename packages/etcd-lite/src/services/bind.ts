@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import type { CallInfo, GrpcServer, Init, ServerStream, UnaryHandler } from '@kubelab/rpc';
 import {
   type DowngradeRequest,
@@ -9,7 +10,6 @@ import {
 } from '@kubelab/rpc/etcd';
 import { EtcdError } from '../core/errors.ts';
 import type { Member } from '../shell/member.ts';
-import { apiVersionGuard } from './api-version.ts';
 import { authGuard, authService } from './auth.ts';
 import { clusterService } from './cluster.ts';
 import { downgrade } from './downgrade.ts';
@@ -144,3 +144,10 @@ function leaderLost(member: Member, { ended }: WatchStream): Promise<never> {
 function needsLeader(call: CallInfo): boolean {
   return call.header('hasleader') === 'true';
 }
+
+/** Refuses client versions that are not valid text, because etcd counts its clients by version. Headers arrive as latin1. */
+const apiVersionGuard: Guard = (_request, call) => {
+  const version = call.header('client-api-version');
+  if (version !== undefined && !isUtf8(Buffer.from(version, 'latin1')))
+    throw new EtcdError('invalidClientApiVersion');
+};

@@ -1,5 +1,6 @@
 import { access, constants, mkdir, stat } from 'node:fs/promises';
 import { createServer } from 'node:net';
+import { listen } from '@kubelab/component-base';
 import { ConfigError } from '../flags/config-error.ts';
 
 /**
@@ -22,15 +23,14 @@ export async function takeDataFolder(dataDir: string): Promise<() => void> {
   if (process.platform !== 'linux') return () => undefined;
   const { dev, ino } = await stat(dataDir, { bigint: true });
   const lock = createServer((socket) => void socket.destroy()).unref();
-  await new Promise<void>((resolve, reject) => {
-    lock.once('error', ({ code, message }: NodeJS.ErrnoException) => {
+  await listen(lock, { path: `\0kubelab-etcd-lite-${dev}-${ino}` }).catch(
+    ({ code, message }: NodeJS.ErrnoException) => {
       const why =
         code === 'EADDRINUSE'
           ? 'another process on this machine uses it: end that one first, or give this member a folder of its own'
           : message;
-      reject(new ConfigError(`cannot use --data-dir ${dataDir}: ${why}`));
-    });
-    lock.listen(`\0kubelab-etcd-lite-${dev}-${ino}`, resolve);
-  });
+      throw new ConfigError(`cannot use --data-dir ${dataDir}: ${why}`);
+    },
+  );
   return () => void lock.close();
 }

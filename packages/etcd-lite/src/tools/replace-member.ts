@@ -3,6 +3,7 @@ import { must, realClock, silentLogger, UsageError } from '@kubelab/component-ba
 import { type ClientTls, RpcError } from '@kubelab/rpc';
 import { EtcdClient } from '@kubelab/rpc/client';
 import type { Member, MemberAddResponse } from '@kubelab/rpc/etcd';
+import { raftIdOf } from '../core/members/replicated-members.ts';
 import { toolArguments } from './arguments.ts';
 
 const USAGE = {
@@ -77,7 +78,7 @@ export async function replaceMember(argv: readonly string[]): Promise<void> {
     const { ID } = must(added.member, 'the new member');
     const clientUrls = flags['client-urls'] ?? old.clientURLs;
     say(
-      `member ${hex(old.ID)} (${old.name}) is removed; ${hex(ID)} (${newName}) is added as a learner. Start it with:\n`,
+      `member ${raftIdOf(old.ID)} (${old.name}) is removed; ${raftIdOf(ID)} (${newName}) is added as a learner. Start it with:\n`,
     );
     say(startCommand(newName, peerURLs, clientUrls, added.members));
     if (flags.wait > 0) await untilVoter(client, ID, flags.wait);
@@ -87,7 +88,9 @@ export async function replaceMember(argv: readonly string[]): Promise<void> {
 }
 
 function oldMember(members: readonly Member[], name: string | undefined, id: string | undefined): Member {
-  const found = members.filter((member) => (id === undefined ? member.name === name : hex(member.ID) === id));
+  const found = members.filter((member) =>
+    id === undefined ? member.name === name : raftIdOf(member.ID) === id,
+  );
   const [old] = found;
   if (old === undefined) throw new Error(`there is no member ${name ?? id}`);
   if (found.length > 1) throw new Error(`several members are named ${name}: say which by --id`);
@@ -158,7 +161,7 @@ async function untilVoter(client: EtcdClient, id: Member['ID'], waitMs: number):
   while (realClock.monotonic() < untilMs) {
     const { members } = await client.memberList();
     const added = members.find(({ ID }) => ID === id);
-    if (added === undefined) throw new Error(`member ${hex(id)} was removed meanwhile`);
+    if (added === undefined) throw new Error(`member ${raftIdOf(id)} was removed meanwhile`);
     if (!added.isLearner) return say(`${added.name} votes: the cluster is whole again`);
     await realClock.sleep(RETRY_MS);
   }
@@ -171,10 +174,6 @@ async function tlsFrom(ca?: string, cert?: string, key?: string): Promise<Client
   if (ca === undefined) return undefined;
   if (cert === undefined || key === undefined) return { ca: await readFile(ca) };
   return { ca: await readFile(ca), cert: await readFile(cert), key: await readFile(key) };
-}
-
-function hex(id: Member['ID']): string {
-  return id.toString(16);
 }
 
 function say(text: string): void {

@@ -156,9 +156,7 @@ export interface HeaderChange {
   readonly value: string;
 }
 
-export type PathChange =
-  | { readonly type: 'full'; readonly path: string }
-  | { readonly type: 'prefix'; readonly path: string };
+export type PathChange = { readonly type: 'full' | 'prefix'; readonly path: string };
 
 export interface Redirect {
   readonly scheme?: string | undefined;

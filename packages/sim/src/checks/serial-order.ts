@@ -36,7 +36,7 @@ function checkAnswer(operation: Operation, revisions: Revisions): void {
     same('content', answer.found, revisions.range(request.key, request.end, revision));
   if (request.type === 'put') {
     require(isPutOf(changes, request), 'lost-write', wrong('the revision holds something else'));
-    same('previous', answer.previous, before(request.key, undefined, revision, revisions));
+    same('previous', answer.previous, revisions.range(request.key, undefined, revision - 1));
   }
   if (request.type === 'cas') {
     const at = answer.succeeded === true ? revision - 1 : revision;
@@ -54,7 +54,7 @@ function checkAnswer(operation: Operation, revisions: Revisions): void {
       same('content', [], revisions.range(request.key, request.end, revision));
       return;
     }
-    same('previous', deleted, before(request.key, request.end, revision, revisions));
+    same('previous', deleted, revisions.range(request.key, request.end, revision - 1));
     const keys = changes.filter(({ value }) => value === undefined).map(({ key }) => key);
     require(keys.join() === deleted.map(({ key }) => key).join(), 'lost-write', wrong(
       `it deleted ${keys.join()}`,
@@ -160,10 +160,6 @@ function isEmpty({ success, failure }: TxnSpec): boolean {
 
 function isPutOf(changes: readonly Change[], { key, value }: { key: string; value: string }): boolean {
   return changes.length === 1 && changes[0]?.key === key && changes[0].value === value;
-}
-
-function before(key: string, end: string | undefined, revision: number, revisions: Revisions): Change[] {
-  return revisions.range(key, end, revision - 1);
 }
 
 function textOf(kvs: readonly (Seen | Change)[]): string {

@@ -139,6 +139,7 @@ export function txnRequest(request: Init<TxnRequest>): TxnRequest {
 }
 
 const txnCodec = loadProto('etcd').message<TxnRequest>('etcdserverpb.TxnRequest');
+const rangeCodec = loadProto('etcd').message<RangeRequest>('etcdserverpb.RangeRequest');
 
 function modRevisionIs(key: string, modRevision: number): Init<Compare> {
   return { result: CompareResult.EQUAL, target: CompareTarget.MOD, key: bytesOf(key), modRevision };
@@ -156,21 +157,9 @@ function putRequest(key: string, value: string, lease: number) {
 }
 
 function rangeRequest(key: string, end: string | undefined, serializable: boolean): RangeRequest {
-  return {
-    key: bytesOf(key),
-    rangeEnd: bytesOf(end ?? ''),
-    limit: 0,
-    revision: 0,
-    sortOrder: 0,
-    sortTarget: 0,
-    serializable,
-    keysOnly: false,
-    countOnly: false,
-    minModRevision: 0,
-    maxModRevision: 0,
-    minCreateRevision: 0,
-    maxCreateRevision: 0,
-  };
+  return rangeCodec.decode(
+    rangeCodec.encode({ key: bytesOf(key), rangeEnd: bytesOf(end ?? ''), serializable }),
+  );
 }
 
 export function revisionOf({

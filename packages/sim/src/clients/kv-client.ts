@@ -6,6 +6,7 @@ import type { Timeline } from '../world/timeline.ts';
 import { call, isRefusal, storeOf } from './call.ts';
 import {
   type Answer,
+  begun,
   describeRequest,
   type Operation,
   type Outcome,
@@ -71,15 +72,7 @@ export class KvClient {
 
   ask(node: SimNode, request: Request | RichRequest): Operation {
     const { timeline, random, operations, network, lossRate, isOver } = this.#world;
-    const invokedMs = timeline.nowMs;
-    const operation: Operation = {
-      client: this.#number,
-      request,
-      invokedMs,
-      returnedMs: Infinity,
-      outcome: 'pending',
-      answer: undefined,
-    };
+    const operation = begun(this.#number, request, timeline.nowMs);
     operations.push(operation);
     this.#world.onAsk(operation);
     const note = `c${this.#number} ${describeRequest(request)}`;

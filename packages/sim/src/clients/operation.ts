@@ -55,6 +55,10 @@ export interface Operation {
   reason?: string;
 }
 
+export function begun(client: number, request: Operation['request'], invokedMs: number): Operation {
+  return { client, request, invokedMs, returnedMs: Infinity, outcome: 'pending', answer: undefined };
+}
+
 export function describeRequest(request: Request | RichRequest): string {
   switch (request.type) {
     case 'put':

@@ -68,10 +68,7 @@ function checkWatches({ watches, last, compactedMax }: Observations, revisions: 
   let eventCount = 0;
   for (const { range, log } of watches) {
     const check = new WatchCheck({
-      name: range.name,
-      start: range.start,
-      end: range.end,
-      hasPrevKv: range.hasPrevKv,
+      ...range,
       next: range.from,
       revisions,
       compactedMax: () => compactedMax,

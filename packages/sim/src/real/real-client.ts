@@ -2,7 +2,7 @@ import type { Clock, Random } from '@kubelab/component-base';
 import { isRpcError, StatusCode } from '@kubelab/rpc';
 import type { EtcdClient } from '@kubelab/rpc/client';
 import { call, type Store } from '../clients/call.ts';
-import type { Operation, Request, Shared } from '../clients/operation.ts';
+import { begun, type Operation, type Request, type Shared } from '../clients/operation.ts';
 import { type RequestSettings, Requests } from '../clients/requests.ts';
 import { callRich, isRichAsked, type RichAsked, readsBefore } from './rich-real.ts';
 
@@ -77,14 +77,7 @@ export class RealClient {
 
   async ask(member: EtcdClient, request: Request | RichAsked): Promise<Operation> {
     const { clock, operations, number, shared } = this.#options;
-    const operation: Operation = {
-      client: number,
-      request,
-      invokedMs: clock.monotonic(),
-      returnedMs: Infinity,
-      outcome: 'pending',
-      answer: undefined,
-    };
+    const operation = begun(number, request, clock.monotonic());
     operations.push(operation);
     try {
       operation.answer = isRichAsked(request)
@@ -108,15 +101,14 @@ export class RealClient {
 
 /** Adapts a connection to the interface of the requests. Every call has a time limit. */
 function connection(client: EtcdClient, clock: Clock): Store {
-  const patience = PATIENCE;
   return {
-    put: (request) => client.put(request, patience),
-    deleteRange: (request) => client.deleteRange(request, patience),
-    range: (request) => client.range(request, patience),
-    txn: (request) => client.txn(request, patience),
-    compact: (request) => client.compact(request, patience),
-    leaseGrant: (request) => client.leaseGrant(request, patience),
-    leaseRevoke: (request) => client.leaseRevoke(request, patience),
+    put: (request) => client.put(request, PATIENCE),
+    deleteRange: (request) => client.deleteRange(request, PATIENCE),
+    range: (request) => client.range(request, PATIENCE),
+    txn: (request) => client.txn(request, PATIENCE),
+    compact: (request) => client.compact(request, PATIENCE),
+    leaseGrant: (request) => client.leaseGrant(request, PATIENCE),
+    leaseRevoke: (request) => client.leaseRevoke(request, PATIENCE),
     leaseKeepAlive: (id) => within(clock, client.leaseKeepAlive(id)),
   };
 }

@@ -2,6 +2,7 @@ import { type Agent, request as httpsRequest } from 'node:https';
 import type { WebhookClientConfig } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
+import { readAnswer } from '../../read-answer.ts';
 import { SERVICE_PORT_DEFAULT } from './client-config.ts';
 import { responseError } from './response-error.ts';
 import { type DialService, ServiceAgent, TrustingAgent } from '../../services/service-agent.ts';
@@ -61,45 +62,17 @@ export class WebhookClient {
     this.#agents.clear();
   }
 
-  #send(url: URL, config: WebhookClientConfig, body: string, signal: AbortSignal): Promise<Answer> {
-    return new Promise((resolve, reject) => {
-      const headers = {
-        'content-type': 'application/json',
-        accept: 'application/json',
-        'content-length': Buffer.byteLength(body),
-      };
-      const request = httpsRequest(url, {
-        method: 'POST',
-        agent: this.#agentFor(config),
-        headers,
-        signal,
-        maxHeaderSize: HEADER_BYTES_MAX,
-      });
-      request.once('error', (error: NodeJS.ErrnoException) => {
-        // The webhook has closed a kept connection just as it was used again.
-        const wasClosed = request.reusedSocket && error.code === 'ECONNRESET' && !signal.aborted;
-        if (wasClosed) resolve(this.#send(url, config, body, signal));
-        else reject(error);
-      });
-      request.once('response', (response) => {
-        const chunks: Buffer[] = [];
-        let length = 0;
-        response.on('data', (chunk: Buffer) => {
-          length += chunk.length;
-          if (length > ANSWER_BYTES_MAX) request.destroy(new Error('http: response body too large'));
-          else chunks.push(chunk);
-        });
-        response.once('error', reject);
-        response.once('end', () =>
-          resolve({
-            code: response.statusCode ?? 0,
-            contentType: response.headers['content-type'] ?? '',
-            text: Buffer.concat(chunks).toString(),
-          }),
-        );
-      });
-      request.end(body);
-    });
+  async #send(url: URL, config: WebhookClientConfig, body: string, signal: AbortSignal): Promise<Answer> {
+    const headers = {
+      'content-type': 'application/json',
+      accept: 'application/json',
+      'content-length': Buffer.byteLength(body),
+    };
+    const options = { method: 'POST', headers, signal, maxHeaderSize: HEADER_BYTES_MAX };
+    const send = () => httpsRequest(url, { ...options, agent: this.#agentFor(config) }).end(body);
+    const limits = { signal, bytesMax: ANSWER_BYTES_MAX, tooLarge: 'http: response body too large' };
+    const [response, text] = await readAnswer(send, limits);
+    return { code: response.statusCode ?? 0, contentType: response.headers['content-type'] ?? '', text };
   }
 
   #agentFor({ service, caBundle, url }: WebhookClientConfig): Agent {

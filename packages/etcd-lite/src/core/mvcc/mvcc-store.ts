@@ -342,10 +342,6 @@ export class MvccTxn {
   get revision(): number {
     return this.#changes.length > 0 ? this.#revision : this.#revision - 1;
   }
-  /** The revision that the transaction's writes get. */
-  get writeRevision(): number {
-    return this.#revision;
-  }
   get changes(): readonly KeyVersion[] {
     return this.#changes;
   }

@@ -43,7 +43,8 @@ export class WatchHub {
   readonly #syncedKeys = new Map<string, Set<Watcher>>();
   readonly #syncedRanges = new Set<Watcher>();
   readonly #unsynced = new Set<Watcher>();
-  #eventCount = 0;
+  /** Number of events delivered so far. */
+  eventCount = 0;
 
   constructor(store: () => MvccStore) {
     this.#store = store;
@@ -56,10 +57,6 @@ export class WatchHub {
   /** Number of watchers that are behind. */
   get slowCount(): number {
     return this.#unsynced.size;
-  }
-  /** Number of events delivered so far. */
-  get eventCount(): number {
-    return this.#eventCount;
   }
 
   add(watcher: Watcher): void {
@@ -96,7 +93,7 @@ export class WatchHub {
     for (const [watcher, matching] of interested) {
       if (watcher.sink.isWritable()) {
         watcher.nextRevision = revision + 1;
-        this.#eventCount += matching.length;
+        this.eventCount += matching.length;
         watcher.sink.events(watcher, eventsOf(watcher, matching), revision);
       } else {
         watcher.nextRevision = revision;
@@ -131,7 +128,7 @@ export class WatchHub {
       this.#unsynced.delete(watcher);
       this.#setSynced(watcher);
     }
-    this.#eventCount += matching.length;
+    this.eventCount += matching.length;
     if (matching.length > 0) watcher.sink.events(watcher, eventsOf(watcher, matching), store.revision);
     return !isDone;
   }

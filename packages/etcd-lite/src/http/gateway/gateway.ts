@@ -5,12 +5,32 @@ import { type HttpHandler, type HttpRequest, type HttpResponse, plainError } fro
 import type { Rpc, RpcTable } from '../rpc-table.ts';
 import { asStatus, JsonBody } from './body.ts';
 import { GatewayCall, GatewayStream } from './call.ts';
-import { httpStatusOf } from './http-status.ts';
 import { GATEWAY_ROUTES, type GatewayRoute } from './routes.ts';
 
 const JSON_HEADERS = { 'content-type': 'application/json' };
 /** etcd's gateway also forwards the content type of its gRPC server's answer. */
 const OK_HEADERS = { ...JSON_HEADERS, 'grpc-metadata-content-type': 'application/grpc' };
+
+/** HTTP statuses for gRPC codes, as in the grpc-gateway of etcd 3.4. */
+const HTTP_STATUS: Readonly<Record<number, number>> = {
+  [StatusCode.OK]: 200,
+  [StatusCode.CANCELLED]: 408,
+  [StatusCode.UNKNOWN]: 500,
+  [StatusCode.INVALID_ARGUMENT]: 400,
+  [StatusCode.DEADLINE_EXCEEDED]: 504,
+  [StatusCode.NOT_FOUND]: 404,
+  [StatusCode.ALREADY_EXISTS]: 409,
+  [StatusCode.PERMISSION_DENIED]: 403,
+  [StatusCode.UNAUTHENTICATED]: 401,
+  [StatusCode.RESOURCE_EXHAUSTED]: 429,
+  [StatusCode.FAILED_PRECONDITION]: 412,
+  [StatusCode.ABORTED]: 409,
+  [StatusCode.OUT_OF_RANGE]: 400,
+  [StatusCode.UNIMPLEMENTED]: 501,
+  [StatusCode.INTERNAL]: 500,
+  [StatusCode.UNAVAILABLE]: 503,
+  [StatusCode.DATA_LOSS]: 500,
+};
 
 /** `GrpcServer` says why this is not an `import`. */
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
@@ -110,11 +130,11 @@ function decoded(rpc: Rpc, json: MethodJson, value: Parameters<MethodJson['reque
 function failed({ code, details }: RpcError): HttpResponse {
   const text = goString(details);
   const body = `{"error":${text},"message":${text},"code":${code}}`;
-  return { status: httpStatusOf(code), headers: JSON_HEADERS, body };
+  return { status: HTTP_STATUS[code] ?? 500, headers: JSON_HEADERS, body };
 }
 
 function streamError({ code, details }: RpcError): string {
-  const http = httpStatusOf(code);
+  const http = HTTP_STATUS[code] ?? 500;
   const status = goString(STATUS_CODES[http] ?? '');
   const codes = `"grpc_code":${code},"http_code":${http}`;
   return `{"error":{${codes},"message":${goString(details)},"http_status":${status}}}`;

@@ -21,7 +21,7 @@ export class Leadership {
   #isLeader = false;
   #term = 0;
   /** Number of times that a different leader became known. */
-  #changes = 0;
+  changes = 0;
   #lostTimer: Timer | undefined;
   #lost = new AbortController();
 
@@ -38,9 +38,6 @@ export class Leadership {
   get term(): number {
     return this.#term;
   }
-  get changes(): number {
-    return this.#changes;
-  }
   /**
    * Aborted when there has been no leader for three election timeouts; a new one after that has a new signal.
    */
@@ -51,7 +48,7 @@ export class Leadership {
   changed({ role, leader }: SoftState): void {
     const { clock, electionMs, log } = this.#options;
     this.#term = this.#options.term();
-    if (leader !== undefined && leader !== this.#leader) this.#changes++;
+    if (leader !== undefined && leader !== this.#leader) this.changes++;
     this.#leader = leader;
     this.#isLeader = role === 'leader';
     log.info('leadership', { role, leader, term: this.#term });
