@@ -119,9 +119,6 @@ const LIST_TYPES = [
   'application/vnd.kubernetes.protobuf;stream=watch',
 ];
 
-/** Upstream's document says that deleting these returns the object, as it does for the kinds whose rules have `answersWithObject`. */
-const RETURNED_WHEN_DELETED = new Set(['DeviceTaintRule', 'ResourcePoolStatusRequest']);
-
 /** What the operations of one path have in common. */
 interface Place {
   readonly resource: ServedResource;
@@ -246,8 +243,7 @@ function replyOf(action: string, { schema, resource, subresource }: Place): Json
 }
 
 const returnsDeleted = (resource: ServedResource): boolean =>
-  !isCustom(resource) &&
-  (resource.rules.deletion?.answersWithObject === true || RETURNED_WHEN_DELETED.has(resource.kind));
+  !isCustom(resource) && resource.rules.deletion?.answersWithObject === true;
 
 function contentOf(types: readonly string[], schema: Json): Json {
   return { content: Object.fromEntries(types.map((type) => [type, { schema }])) };

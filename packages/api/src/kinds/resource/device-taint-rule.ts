@@ -11,6 +11,7 @@ const CONDITIONS_MAX = 8;
 export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   desiredState: ({ spec }) => spec,
   stampTaints: stampTaint,
+  deletion: { answersWithObject: true },
   subresources: { status: check.keepMetadata },
   validate: validateDeviceTaintRule,
   validateStatus: validateTaintRuleStatus,

@@ -10,6 +10,7 @@ import * as check from './checks.ts';
 const POOLS_MAX = 1000;
 
 export const resourcePoolStatusRequestRules: KindRules<ResourcePoolStatusRequest> = {
+  deletion: { answersWithObject: true },
   subresources: { status: check.keepMetadata },
   validate: validatePoolStatusRequest,
   // A request is answered once.
