@@ -23,7 +23,7 @@ const RANGE = '/etcdserverpb.KV/Range';
 const SETTINGS = rawFrame(FrameType.SETTINGS, 0, 0);
 
 describe('a gRPC server lives on', () => {
-  const { server, events } = echoServer({ receiveBytesMax: 100_000, handshakeTimeoutMs: 200 });
+  const { server, events } = echoServer({ receiveBytesMax: 100_000, handshakeTimeoutMs: 2000 });
   let port: number;
   before(async () => {
     port = await server.listen('127.0.0.1:0');
@@ -49,10 +49,8 @@ describe('a gRPC server lives on', () => {
     await hangsUpOn(Buffer.from('hello, is this telnet?\r\n'));
     await hangsUpOn(Buffer.alloc(100_000, 0xff));
     await hangsUpOn(PREFACE, Buffer.alloc(1000, 0xff));
-    await hangsUpOn();
-    await hangsUpOn(PREFACE.subarray(0, 10));
-    // The client begins like Go's, but then does not acknowledge the server's SETTINGS.
-    await hangsUpOn(PREFACE, SETTINGS);
+    // The last client begins like Go's, but then does not acknowledge the server's SETTINGS.
+    await Promise.all([hangsUpOn(), hangsUpOn(PREFACE.subarray(0, 10)), hangsUpOn(PREFACE, SETTINGS)]);
   });
 
   test('after frames that break the protocol', async () => {
