@@ -9,7 +9,8 @@ export type Operation = (typeof OPERATIONS)[number];
 export interface LoggedFault {
   /** Milliseconds since 1970. */
   readonly atMs: number;
-  readonly operation: Operation;
+  /** A reset names no members, and brings all back. */
+  readonly operation: Operation | 'reset';
   readonly members: readonly string[];
 }
 
@@ -21,13 +22,13 @@ const BYTES_MAX = 1024 * 1024;
 /** Does the work, and logs it with the time of its start if it succeeds. A log that cannot be written does not make the work fail. */
 export async function logFault(
   images: string,
-  operation: Operation,
+  operation: LoggedFault['operation'],
   members: readonly { readonly name: string }[],
-  work: () => Promise<unknown>,
+  work?: () => Promise<unknown>,
 ): Promise<void> {
   const fault: LoggedFault = { atMs: Date.now(), operation, members: members.map(({ name }) => name) };
-  await work();
-  if (members.length > 0)
+  await work?.();
+  if (members.length > 0 || operation === 'reset')
     await append(join(images, FILE), `${JSON.stringify(fault)}\n`).catch(() => undefined);
 }
 
@@ -42,6 +43,6 @@ async function append(path: string, line: string): Promise<void> {
 /** The oldest first. Lines that are not whole are passed over. */
 export async function loggedFaults(images: string): Promise<LoggedFault[]> {
   const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
-  const lines = text.match(/^\{"atMs":\d+,"operation":"\w+","members":\["[\w.-]+"(,"[\w.-]+")*\]\}$/gm) ?? [];
+  const lines = text.match(/^\{"atMs":\d+,"operation":"\w+","members":\[("[\w.-]+"(,"[\w.-]+")*)?\]\}$/gm) ?? [];
   return lines.map((line) => JSON.parse(line) as LoggedFault).sort((a, b) => a.atMs - b.atMs);
 }

@@ -22,7 +22,7 @@ export interface StoreStatus {
 export type Operation = 'kill' | 'pause' | 'resume' | 'start' | 'stop' | 'cut' | 'reconnect';
 
 /** The description of each fault for the stopwatch. Operations without an entry are not faults. */
-export const FAULTS: Partial<Record<Operation, string>> = {
+export const FAULTS: Partial<Record<Operation | 'reset', string>> = {
   kill: 'killed',
   stop: 'stopped',
   pause: 'paused',

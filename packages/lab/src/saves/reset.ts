@@ -1,6 +1,8 @@
+import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease, Pod } from '@kubelab/api';
 import type { MemberKind } from '../core/plan.ts';
+import { logFault } from '../fault-log.ts';
 import { changedVolumes, type DigestsByPlace, restoreFiles } from './claim-files.ts';
 import {
   type Differences,
@@ -86,6 +88,7 @@ export class Reset {
 
   async run(): Promise<ResetOutcome> {
     const { site, saved, revived, restartsPods } = this.#options;
+    await logFault(dirname(site.saves.path), 'reset', []);
     this.#nodes = new Set(Object.keys(await site.nodes()));
     // The containers of a node that was down have ended, whatever the store still says.
     const wereDown = new Set(revived.flatMap(({ name, wasDown }) => (wasDown ? [name] : [])));

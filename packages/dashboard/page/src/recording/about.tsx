@@ -9,6 +9,7 @@ const DONE = { ...FAULTS, start: 'started', resume: 'resumed', reconnect: 'recon
 const NAMES_MAX = 3;
 
 export function faultText({ members, operation }: RecordedFault): string {
+  if (operation === 'reset') return 'the lab was reset';
   const more = members.length > NAMES_MAX ? ` and ${members.length - NAMES_MAX} more` : '';
   return `${members.slice(0, NAMES_MAX).join(', ')}${more} ${DONE[operation]}`;
 }

@@ -7,9 +7,9 @@ import { fieldOf, isFields } from './delta.ts';
 
 export const LEFT_OUT = '(left out)';
 
-/** Names of fields, variables, flags and headers whose values are credentials. */
+/** Names of fields, variables, flags and headers whose values are credentials. etcd's cluster token is only a name. */
 const WORDS =
-  'pass(?:word|wd|phrase)|token|secret|credentials?|authorization|(?:api|access|private|secret)[._-]?key|key-data';
+  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|private|secret)[._-]?key|key-data';
 const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');
 const SECRET_VARIABLE = /_(?:KEY|PASS|PWD)$/;
 const QUOTED = String.raw`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`;

@@ -32,6 +32,8 @@ export function pathText(path: readonly string[]): string {
   return path.join('.').replaceAll('.[', '[');
 }
 
+const ENTRY_AGE_MS_MAX = 3000;
+
 interface Manager {
   readonly manager?: string;
   readonly subresource?: string;
@@ -41,11 +43,12 @@ interface Manager {
 
 /**
  * The field manager that made the write, as the managed fields tell. Their times have whole seconds, so a manager that writes twice in a
- * second is known by owning a changed field. Deletions and bindings leave no entry, and give undefined.
+ * second is known by owning a changed field. Deletions and bindings leave no entry, and a reset brings old ones back: they give undefined.
  */
 export function managerOf(
   before: RecordedObject | undefined,
   after: RecordedObject | undefined,
+  timeMs: number,
 ): string | undefined {
   const managersOf = (object?: RecordedObject) =>
     (fieldOf(object?.metadata, 'managedFields') ?? []) as readonly Manager[];
@@ -57,7 +60,8 @@ export function managerOf(
   const changed = differences(before, after).filter((difference) => difference.after !== undefined);
   const owners = managersOf(after).filter(({ fieldsV1 }) => changed.some(({ path }) => owns(fieldsV1, path)));
   const found = renewed.length > 0 ? renewed : owners;
-  return found.toSorted((a, b) => (a.time ?? '').localeCompare(b.time ?? '')).at(-1)?.manager;
+  const newest = found.toSorted((a, b) => (a.time ?? '').localeCompare(b.time ?? '')).at(-1);
+  return timeMs - Date.parse(newest?.time ?? '') < ENTRY_AGE_MS_MAX ? newest?.manager : undefined;
 }
 
 /** The keys of a list's elements are not known here, so any element counts. */

@@ -66,7 +66,8 @@ export type Cell = string | number | boolean | null | readonly [before: string, 
 
 export interface RecordedFault {
   readonly atMs: number;
-  readonly operation: Operation;
+  /** A reset names no members, and brings all back. */
+  readonly operation: Operation | 'reset';
   readonly members: readonly string[];
 }
 

@@ -10,7 +10,7 @@ import { type History, idOf, type RecordedObject, type Recording, type Version }
 /** A version that is no deletion. */
 export type Present = Version & { readonly object: RecordedObject };
 
-const EFFECTS: Readonly<Record<Operation, Partial<Member>>> = {
+const EFFECTS: Readonly<Record<Operation | 'reset', Partial<Member>>> = {
   kill: { state: 'down' },
   stop: { state: 'down' },
   pause: { state: 'paused' },
@@ -18,6 +18,7 @@ const EFFECTS: Readonly<Record<Operation, Partial<Member>>> = {
   resume: { state: 'running' },
   cut: { isCut: true },
   reconnect: { isCut: false },
+  reset: { state: 'running', isCut: false },
 };
 
 export class Replay {
@@ -83,7 +84,7 @@ export class Replay {
 
   writerOf(write: Version): string | undefined {
     if (!this.#writers.has(write))
-      this.#writers.set(write, managerOf(this.before(write)?.object, write.object));
+      this.#writers.set(write, managerOf(this.before(write)?.object, write.object, write.timeMs));
     return this.#writers.get(write);
   }
 
@@ -101,7 +102,7 @@ export class Replay {
     return this.recording.members.map(({ name, kind }) => {
       const member: Member = { name, kind, state: 'running', isCut: false };
       for (const { members, operation } of faults)
-        if (members.includes(name)) Object.assign(member, EFFECTS[operation]);
+        if (members.includes(name) || operation === 'reset') Object.assign(member, EFFECTS[operation]);
       return member;
     });
   }
