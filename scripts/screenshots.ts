@@ -1,15 +1,19 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { decodeRecording, packRecording, recordingTemplate, unpackedText } from '@kubelab/dashboard/recording';
 import type { Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from '../tests/support/browser.ts';
-import { TestLab } from '../tests/support/lab.ts';
+import { ROOT, TestLab } from '../tests/support/lab.ts';
 
 /**
  * `npm run screenshots` makes the two pictures of the README from a lab of its own: the board of a healthy cluster, and ten seconds after a
- * node was killed. Hollow nodes are enough, because the page looks the same.
+ * node was killed. It then records that lab. Hollow nodes are enough, because the page looks the same.
  */
 const TARGET = resolve(import.meta.dirname, '../docs/images');
+const RECORDING = resolve(import.meta.dirname, '../docs/node-death.html');
+const RECORDING_BYTES_MAX = 700_000;
 const SIZE = { width: 1280, height: 760 };
 const AFTER_KILL_MS = 10_000;
 
@@ -35,9 +39,24 @@ try {
   await page.click('[data-node=node-2] >> text=Kill');
   await delay(AFTER_KILL_MS);
   await take(page, 'board-after-kill.png');
+  await record();
 } finally {
   await browser.close();
   await lab.remove();
+}
+
+/** The recording is committed, so it must not tell of the machine on which it was made. */
+async function record(): Promise<void> {
+  const file = join(lab.home, 'run.html');
+  await lab.ok(['record', file]);
+  const text = unpackedText(await readFile(file, 'utf8'))
+    .replaceAll(lab.home, '~/.kubelab')
+    .replaceAll(process.execPath, 'node')
+    .replaceAll(ROOT, '~/kubelab')
+    .replaceAll(`${homedir()}/`, '~/')
+    .replaceAll(/("(?:kernelVersion|osImage|bootID|machineID|systemUUID)":\[?)"[^"]*"/g, '$1""');
+  await writeFile(RECORDING, packRecording(await recordingTemplate(), decodeRecording(text), RECORDING_BYTES_MAX).html);
+  process.stdout.write(`${RECORDING}\n`);
 }
 
 async function take(page: Page, name: string): Promise<void> {

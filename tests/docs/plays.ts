@@ -44,6 +44,7 @@ export const PLAYS: readonly Play[] = [
   { page: 'docs/troubleshooting.md', lab: 'usual' },
   { page: 'docs/demo.md', lab: 'usual', after: './kubelab demo --remove' },
   { page: 'docs/dashboard.md', lab: 'usual' },
+  { page: 'docs/recording.md', lab: 'usual', after: 'test -s run.html && test -s small.html' },
   { page: 'docs/trace.md', lab: 'usual', after: 'kubectl delete deployment,service shop' },
   {
     page: 'docs/kubectl.md',

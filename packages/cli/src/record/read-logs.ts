@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isMemberPod, type Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import { lastLines, type RecordedLog } from '@kubelab/dashboard/recording';
+import { lastLines, LEFT_OUT, type RecordedLog } from '@kubelab/dashboard/recording';
 import type { OpenLab } from '@kubelab/lab/open';
 import type { RemovedLog } from '../commands/all-logs.ts';
 import { joinCriLines } from '../core/merge-lines.ts';
@@ -35,7 +35,8 @@ export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<Re
   const logs = new Map<string, string>();
   await eachOf(commands, async ({ name, words }) => {
     const { text, isOk } = await outputOf(words, lengthMax);
-    if (isOk) logs.set(name, text);
+    // The dashboard logs its address, whose key would let a reader into the lab.
+    if (isOk) logs.set(name, text.replaceAll(/(?<=\/\?key=)[\w.%-]+/g, LEFT_OUT));
     else tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'it was not given in time'}`);
   });
   const found = commands.flatMap(({ name }) =>
