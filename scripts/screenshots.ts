@@ -2,7 +2,12 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { decodeRecording, packRecording, recordingTemplate, unpackedText } from '@kubelab/dashboard/recording';
+import {
+  decodeRecording,
+  packRecording,
+  recordingTemplate,
+  unpackedText,
+} from '@kubelab/dashboard/recording';
 import type { Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from '../tests/support/browser.ts';
 import { ROOT, TestLab } from '../tests/support/lab.ts';
@@ -55,7 +60,10 @@ async function record(): Promise<void> {
     .replaceAll(ROOT, '~/kubelab')
     .replaceAll(`${homedir()}/`, '~/')
     .replaceAll(/("(?:kernelVersion|osImage|bootID|machineID|systemUUID)":\[?)"[^"]*"/g, '$1""');
-  await writeFile(RECORDING, packRecording(await recordingTemplate(), decodeRecording(text), RECORDING_BYTES_MAX).html);
+  await writeFile(
+    RECORDING,
+    packRecording(await recordingTemplate(), decodeRecording(text), RECORDING_BYTES_MAX).html,
+  );
   process.stdout.write(`${RECORDING}\n`);
 }
 

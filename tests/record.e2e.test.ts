@@ -93,12 +93,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       resource: 'widgets',
       kind: 'Widget',
     };
-    await client.patch(
-      type,
-      { namespace: 'default', name: 'one' },
-      { text: HOSTILE },
-      { type: 'merge', fieldManager: 'my-operator' },
-    );
+    await client.patch(type, { namespace: 'default', name: 'one' }, { text: HOSTILE }, { type: 'merge' });
   }
 
   before(async () => {
@@ -194,7 +189,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       }
     });
 
-    test('it says why, who wrote what, what the scheduler thought, what was logged and what is missing', async () => {
+    test('it says why, who wrote what, what it caused, what the scheduler thought, what was logged and what is missing', async () => {
       await sees('.explanation', 'needs the Secret absent');
       const pod = must(recording.placements.find(({ node }) => node === 'node-1')?.pod);
       await go(`#/objects/-/v1/pods/${pod}?tab=why`);
@@ -202,7 +197,12 @@ suite('a recording', { timeout: 900_000 }, () => {
       await go(`#/objects/-/v1/pods/${pod}`);
       await sees('.events', 'Scheduled');
       await go('#/objects/example.com/v1/widgets/default/one?tab=changes');
-      await sees('.writes li', /changed by .*my-operator.*text "plain"/);
+      await sees('.writes li', /changed by test \(kubernetes-admin\).*text "plain"/);
+      await go('#/objects/apps/v1/deployments/default/web?tab=trace');
+      await sees('.waterfall li', 'replicaset controller');
+      await go('#/changes');
+      await page.getByLabel('Filter by text').fill('pod scheduler');
+      await sees('.writes li', /changed by scheduler.*spec\.nodeName/);
       await go('#/logs?of=etcd-1');
       await sees('[role=log]', 'serving clients');
       await go('#/recording');

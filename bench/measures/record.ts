@@ -13,9 +13,10 @@ const PODS_OF_NODE = 34;
 export const record: Measure = {
   name: 'record',
   summary: `the recording of ten minutes in which 100 pods are started and replaced ${ROLLOUTS} times`,
-  async run({ defer, pods = 100 }) {
+  async run(context) {
+    const { pods = 100 } = context;
     const lab = new TestLab('record');
-    defer(() => lab.remove());
+    context.defer(() => lab.remove());
     const kubectl = (...words: string[]) => lab.ok(['kubectl', '--', ...words], { timeoutMs: 900_000 });
     await lab.ok(['up', '--light', '--timings=lab', `--nodes=${Math.ceil(pods / PODS_OF_NODE)}`]);
     await kubectl('create', 'deployment', 'web', '--image=web:0', `--replicas=${pods}`);
@@ -29,13 +30,18 @@ export const record: Measure = {
       const startMs = performance.now();
       // The usual limit would hide a file that is too large.
       await lab.ok(['record', file, '--max-size=200M'], { timeoutMs: 900_000 });
-      return { startMs, seconds: (performance.now() - startMs) / 1000, megabytes: (await stat(file)).size / 1e6 };
+      return {
+        startMs,
+        seconds: (performance.now() - startMs) / 1000,
+        megabytes: (await stat(file)).size / 1e6,
+      };
     };
     // The first recording builds the page.
     const first = await measure();
     await delay(REST_SECONDS * 1000);
     const second = await measure();
-    const growth = ((second.megabytes - first.megabytes) * RUN_SECONDS * 1000) / (second.startMs - first.startMs);
+    const growth =
+      ((second.megabytes - first.megabytes) * RUN_SECONDS * 1000) / (second.startMs - first.startMs);
     const stated = pods === 100 ? { atMost: 10 } : {};
     return [
       { what: `the file after the rollouts of ${pods} pods`, unit: 'MB', value: first.megabytes },

@@ -3,9 +3,18 @@ import { readFile } from 'node:fs/promises';
 import { build, type InlineConfig, type Rolldown } from 'vite';
 import { DATA_START, RECORDING_HEAD } from '../src/server/recording-file.ts';
 
+/** The packages of which every recording has a copy. Their licences ask to go with it. */
+const PACKAGES = [
+  'preact',
+  'yaml',
+  '@fontsource-variable/hanken-grotesk',
+  '@fontsource-variable/jetbrains-mono',
+];
+
 /** The page as one file, with its script, styles and fonts in it, and an empty place for a recording. */
 export async function buildTemplate(config: InlineConfig): Promise<string> {
-  const handler = (html: string) => html.replace('src/main.tsx', 'src/recording/main.tsx');
+  // A file that is linked as an icon would not be inlined for the script either.
+  const handler = (html: string) => html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({
     ...config,
     plugins: [{ name: 'recording-entry', transformIndexHtml: { order: 'pre', handler } }],
@@ -30,6 +39,10 @@ export async function buildTemplate(config: InlineConfig): Promise<string> {
   const hash = (text: string) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
   const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; font-src data:; img-src data:`;
   const icon = await readFile(new URL('src/icon.svg', import.meta.url), 'base64');
+  const licences = PACKAGES.map(
+    async (name) =>
+      `${name}\n\n${await readFile(new URL('LICENSE', import.meta.resolve(`${name}/package.json`)), 'utf8')}`,
+  );
   return [
     RECORDING_HEAD,
     '<html lang="en"><head><meta charset="utf-8">',
@@ -38,6 +51,7 @@ export async function buildTemplate(config: InlineConfig): Promise<string> {
     `<title>kubelab</title><link rel="icon" href="data:image/svg+xml;base64,${icon}">`,
     `<style>${style}</style></head>`,
     '<body><div id="page"></div><noscript>This recording of a lab needs JavaScript.</noscript>',
+    `<script type="text/plain">\n${(await Promise.all(licences)).join('\n').replaceAll('\r', '')}</script>`,
     `<script type="module">${script}</script>`,
     `${DATA_START}</script></body></html>\n`,
   ].join('\n');

@@ -43,6 +43,7 @@ async function append(path: string, line: string): Promise<void> {
 /** The oldest first. Lines that are not whole are passed over. */
 export async function loggedFaults(images: string): Promise<LoggedFault[]> {
   const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
-  const lines = text.match(/^\{"atMs":\d+,"operation":"\w+","members":\[("[\w.-]+"(,"[\w.-]+")*)?\]\}$/gm) ?? [];
+  const lines =
+    text.match(/^\{"atMs":\d+,"operation":"\w+","members":\[("[\w.-]+"(,"[\w.-]+")*)?\]\}$/gm) ?? [];
   return lines.map((line) => JSON.parse(line) as LoggedFault).sort((a, b) => a.atMs - b.atMs);
 }

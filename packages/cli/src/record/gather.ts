@@ -15,16 +15,18 @@ import type { OpenLab } from '@kubelab/lab/open';
 import { storeOfFolder, StoreReader } from '@kubelab/supervisor/control/store-status';
 import { adminClient } from '../cluster/clients.ts';
 import { boardOf } from '../cluster/question-board.ts';
+import { readTraces } from '../trace/read-traces.ts';
 import { finishHistory, readHistory } from './read-history.ts';
 import { memberLogs, podLogs } from './read-logs.ts';
 import { openStore } from './store-source.ts';
 
 const NO_HISTORY: History = { first: 1, last: 1, kinds: [], versions: [] };
+const NO_TRACES: Recording['traces'] = { steps: [], missing: [], cursor: '' };
 /** The scheduler keeps no more tables than this. */
 const TABLES_MAX = 1000;
 /** This many tables of 100 nodes fit into the ConfigMap through which they come. */
 const TABLES_AT_ONCE = 25;
-const TABLES_MS = 30_000;
+const ANSWER_MS = 30_000;
 
 export async function gatherRecording(
   lab: OpenLab,
@@ -67,7 +69,19 @@ export async function gatherRecording(
     return [...new Map(own.map((version) => [idOf(version), version])).values()];
   };
 
-  // 3. What only running members know.
+  // 3. What only running members know. An API server has its traces without the store.
+  const traces = await attempt('The traces', NO_TRACES, async () => {
+    if (countUp('apiserver') === 0) throw new Error('no API server can be reached');
+    return await inTime(readTraces(lab));
+  });
+  missing.push(...traces.missing);
+  const steps = traces.steps.filter(({ revision = 0 }) => revision <= history.last);
+  const writtenMs = new Map(
+    steps.map(({ revision = 0, atMs, admitMs = 0, storeMs = 0 }) => [
+      revision,
+      Math.round(atMs + admitMs + storeMs),
+    ]),
+  );
   const pods = lastOf('pods').filter(({ object }) => object === undefined || !isMemberPod(object as Pod));
   const newest = pods.toSorted((a, b) => b.revision - a.revision).map(({ key }) => key);
   const placements = await attempt("The scheduler's tables", [], () =>
@@ -116,9 +130,10 @@ export async function gatherRecording(
       };
     }),
     raft,
-    history: finishHistory(history, cleaner, new Map()),
+    history: finishHistory(history, cleaner, writtenMs),
     faults,
     placements: cleaner.clean(placements),
+    traces: cleaner.clean({ ...traces, steps }),
     logs,
     missing: cleaner.clean(missing),
   };
@@ -172,7 +187,11 @@ async function tablesOf(lab: OpenLab, pods: readonly string[], hasScheduler: boo
       );
     return tables;
   };
-  const tables = await Promise.race([ask(), delay(TABLES_MS, undefined, { ref: false })]);
-  if (tables === undefined) throw new Error('the scheduler takes too long');
-  return tables;
+  return await inTime(ask());
+}
+
+async function inTime<T extends object>(asked: Promise<T>): Promise<T> {
+  const answer = await Promise.race([asked, delay(ANSWER_MS, undefined, { ref: false })]);
+  if (answer === undefined) throw new Error(`they were not given within ${ANSWER_MS / 1000} s`);
+  return answer;
 }

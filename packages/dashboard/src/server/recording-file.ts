@@ -54,12 +54,18 @@ export function packRecording(
 
 /** Shortens the larger of history and logs, by half at most, so that neither goes wholly for the other. Undefined if nothing can go. */
 function shortened(recording: Recording, share: number, logShare: number): Recording | undefined {
-  const { history, logs } = recording;
+  const { history, logs, traces } = recording;
   const hasWrites = history.versions.some(({ revision }) => revision > history.first);
   const hasLogs = logs.some(({ text }) => text !== '');
   const kept = Math.max(0.5, share);
   if (hasLogs && (logShare > 0.5 || !hasWrites)) return { ...recording, logs: newestLogs(logs, kept) };
-  return hasWrites ? { ...recording, history: newestHistory(history, kept) } : undefined;
+  if (!hasWrites) return undefined;
+  const shorter = newestHistory(history, kept);
+  const fromMs = shorter.versions.find(({ revision }) => revision > shorter.first)?.timeMs ?? Infinity;
+  const steps = traces.steps.filter(({ revision, atMs }) =>
+    revision === undefined ? atMs >= fromMs : revision > shorter.first,
+  );
+  return { ...recording, history: shorter, traces: { ...traces, steps } };
 }
 
 function whatWent(whole: Recording, { history, logs }: Recording, bytesMax: number): string[] {
@@ -67,7 +73,7 @@ function whatWent(whole: Recording, { history, logs }: Recording, bytesMax: numb
   const cutCount = logs.filter(({ text }, index) => text !== whole.logs[index]?.text).length;
   return [
     ...(history.first > whole.history.first
-      ? [`The revisions before ${history.first} were dropped ${why}.`]
+      ? [`The revisions before ${history.first} were dropped with their traces, ${why}.`]
       : []),
     ...(cutCount > 0 ? [`The oldest lines of ${cutCount} of the logs were dropped ${why}.`] : []),
   ];

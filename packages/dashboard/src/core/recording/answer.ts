@@ -32,8 +32,9 @@ export function refusal(code: number, message: string): RecordedAnswer {
   return { code, body: { kind: 'Status', message } };
 }
 
-function ofLab({ recording: { lab, driver, members, raft } }: Replay, path: string): unknown {
+function ofLab({ recording: { lab, driver, members, raft, traces } }: Replay, path: string): unknown {
   if (path === '/session') return { lab, hasToken: false, hasControl: false };
+  if (path === '/traces') return traces;
   if (path === '/control/v1/lab') return { name: lab, driver, members };
   return fieldOf(raft, /^\/control\/v1\/members\/([^/]+)\/log$/.exec(path)?.[1] ?? '');
 }

@@ -2,6 +2,7 @@
 import type { Member, Operation } from '../members.ts';
 import type { Meta } from '../objects.ts';
 import type { PlacementTable } from '../placement.ts';
+import type { TraceData } from '../trace/data.ts';
 import { type Delta, deltaOf, withDelta } from './delta.ts';
 
 export const FORMAT_VERSION = 1;
@@ -18,6 +19,7 @@ export interface Recording {
   readonly history: History;
   readonly faults: readonly RecordedFault[];
   readonly placements: readonly PlacementTable[];
+  readonly traces: TraceData;
   readonly logs: readonly RecordedLog[];
   /** One sentence for each thing that could not be read, or was dropped for its size. */
   readonly missing: readonly string[];

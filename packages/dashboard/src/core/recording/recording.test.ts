@@ -44,6 +44,7 @@ function recordingOf(
     history,
     faults: [],
     placements: [],
+    traces: { steps: [], missing: [], cursor: '' },
     logs: [],
     missing: [],
     ...rest,
@@ -144,7 +145,11 @@ suite('a recording', () => {
 
   test('a difference names the elements of lists, and the manager that owns what has changed', () => {
     const managedFields = [
-      { manager: 'kubelet', time: '1970-01-01T00:00:01Z', fieldsV1: { 'f:list': { 'k:{"type":"B"}': { 'f:is': {} } } } },
+      {
+        manager: 'kubelet',
+        time: '1970-01-01T00:00:01Z',
+        fieldsV1: { 'f:list': { 'k:{"type":"B"}': { 'f:is': {} } } },
+      },
       { manager: 'kubectl', time: '1970-01-01T00:00:02Z', fieldsV1: { 'f:spec': {} } },
     ];
     const before = { metadata: { name: 'a', managedFields }, list: [{ type: 'A' }, { type: 'B', is: 0 }] };
@@ -153,7 +158,10 @@ suite('a recording', () => {
       differences(before, after).map(({ path }) => pathText(path)),
       ['list[B].is'],
     );
-    assert.deepEqual([managerOf(before, after, 2000), managerOf(before, undefined, 2000), managerOf(before, after, 60_000)], ['kubelet', undefined, undefined]);
+    assert.deepEqual(
+      [managerOf(before, after, 2000), managerOf(before, undefined, 2000), managerOf(before, after, 60_000)],
+      ['kubelet', undefined, undefined],
+    );
   });
 
   test('past its size the oldest writes and lines go, and the file says so', () => {

@@ -33,7 +33,9 @@ export function stopwatchAfter(replay: Replay, { atMs, operation, members: [memb
   let watch = startStopwatch({ member, what: FAULTS[operation] ?? '', isNode: true }, clusterAt(atMs), atMs);
   const states: { fromMs: number; watch: Stopwatch }[] = [{ fromMs: atMs, watch }];
   // Once the node is back or the lab is reset, new pods are no recovery from this fault.
-  const next = replay.recording.faults.find((later) => later.atMs > atMs && (later.operation === 'reset' || later.members.includes(member)));
+  const next = replay.recording.faults.find(
+    (later) => later.atMs > atMs && (later.operation === 'reset' || later.members.includes(member)),
+  );
   const endMs = Math.min(replay.endMs, atMs + GIVE_UP_MS, next?.atMs ?? Infinity);
   for (let nowMs = atMs; nowMs < endMs && !watch.isOver; ) {
     nowMs = Math.min(nowMs + STEP_MS, endMs);

@@ -4,6 +4,8 @@
  *   REC-2  at each revision a recording lists the objects that the API listed at exactly that revision
  */
 import type { Member, Operation } from '../members.ts';
+import type { Step } from '../trace/data.ts';
+import { actorOf } from '../trace/words.ts';
 import { differences, managerOf } from './differences.ts';
 import { type History, idOf, type RecordedObject, type Recording, type Version } from './format.ts';
 
@@ -32,6 +34,7 @@ export class Replay {
   /** For each kind, the versions of each of its objects, in the order of their keys. */
   readonly #byKind: ReadonlyMap<number | undefined, readonly (readonly Version[])[]>;
   readonly #objects = new WeakMap<Version, RecordedObject>();
+  readonly #steps: ReadonlyMap<number | undefined, Step>;
   readonly #writers = new WeakMap<Version, string | undefined>();
 
   constructor(recording: Recording) {
@@ -39,6 +42,7 @@ export class Replay {
     this.recording = recording;
     this.history = history;
     this.writes = history.versions.filter(({ revision }) => revision > history.first);
+    this.#steps = new Map(recording.traces.steps.map((step) => [step.revision, step]));
     this.#byObject = Map.groupBy(history.versions, idOf);
     const sorted = [...this.#byObject].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, versions]) => versions);
     this.#byKind = Map.groupBy(sorted, (versions) => versions[0]?.kind);
@@ -83,6 +87,8 @@ export class Replay {
   }
 
   writerOf(write: Version): string | undefined {
+    const step = this.#steps.get(write.revision);
+    if (step !== undefined) return actorOf(step);
     if (!this.#writers.has(write))
       this.#writers.set(write, managerOf(this.before(write)?.object, write.object, write.timeMs));
     return this.#writers.get(write);
