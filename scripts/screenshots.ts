@@ -2,6 +2,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Node } from '@kubelab/api';
 import {
   decodeRecording,
   packRecording,
@@ -54,12 +55,20 @@ try {
 async function record(): Promise<void> {
   const file = join(lab.home, 'run.html');
   await lab.ok(['record', file]);
-  const text = unpackedText(await readFile(file, 'utf8'))
-    .replaceAll(lab.home, '~/.kubelab')
-    .replaceAll(process.execPath, 'node')
-    .replaceAll(ROOT, '~/kubelab')
-    .replaceAll(`${homedir()}/`, '~/')
-    .replaceAll(/("(?:kernelVersion|osImage|bootID|machineID|systemUUID)":\[?)"[^"]*"/g, '$1""');
+  const { nodeInfo } = (await lab.json<Node>(['get', 'node/node-1'])).status ?? {};
+  const standIns = [
+    [lab.home, '~/.kubelab'],
+    [process.execPath, 'node'],
+    [ROOT, '~/kubelab'],
+    [`${homedir()}/`, '~/'],
+    [nodeInfo?.kernelVersion, '6.0.0'],
+    [nodeInfo?.osImage, 'Linux'],
+  ] as const;
+  let text = unpackedText(await readFile(file, 'utf8')).replaceAll(
+    /("(?:bootID|machineID|systemUUID)":\[?)"[^"]*"/g,
+    '$1""',
+  );
+  for (const [own, standIn] of standIns) if (own) text = text.replaceAll(own, standIn);
   await writeFile(
     RECORDING,
     packRecording(await recordingTemplate(), decodeRecording(text), RECORDING_BYTES_MAX).html,

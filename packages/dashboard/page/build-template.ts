@@ -14,7 +14,8 @@ const PACKAGES = [
 /** The page as one file, with its script, styles and fonts in it, and an empty place for a recording. */
 export async function buildTemplate(config: InlineConfig): Promise<string> {
   // A file that is linked as an icon would not be inlined for the script either.
-  const handler = (html: string) => html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
+  const handler = (html: string) =>
+    html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({
     ...config,
     plugins: [{ name: 'recording-entry', transformIndexHtml: { order: 'pre', handler } }],
@@ -24,8 +25,8 @@ export async function buildTemplate(config: InlineConfig): Promise<string> {
       cssCodeSplit: false,
       modulePreload: false,
       chunkSizeWarningLimit: 900,
-      // Terminals and curves need a lab that runs, and their libraries are larger than all the rest.
-      rolldownOptions: { external: /^(@xterm\/|uplot)/, output: { codeSplitting: false } },
+      // Terminals, curves and lessons need a lab that runs, and their libraries are larger than all the rest.
+      rolldownOptions: { external: /^(@xterm\/|uplot|\.\/lesson-pane)/, output: { codeSplitting: false } },
     },
   })) as Rolldown.RolldownOutput;
   const textOf = (ending: string) =>
