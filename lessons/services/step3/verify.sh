@@ -3,6 +3,7 @@
 
 [ -s answer ] || fail "The file answer has no name yet."
 name=$(answer)
+name=${name#http://}
 case $name in
   web.default) ;;
   web.default.svc | web.default.svc.cluster.local | web.default.svc.cluster.local.) fail "$name works, but there is a shorter name." ;;
