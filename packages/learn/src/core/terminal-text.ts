@@ -3,6 +3,7 @@ import { type TextElement, type TextNode, textOf } from '@kubelab/dashboard/less
 import { elementsOf } from './markdown.ts';
 
 const BLOCKS = /^(blockquote|dd|details|dl|dt|h\d|hr|li|ol|p|pre|summary|table|ul)$/;
+const SOURCE_LINES_MAX = 30;
 
 export function terminalText(nodes: readonly TextNode[], columns: number): string {
   const parts: string[] = [];
@@ -43,7 +44,9 @@ function block(element: TextElement, columns: number): string {
       return terminalText(children, columns - 2).replaceAll(/^/gm, '| ');
     case 'table':
       return table(
-        within(/^tr$/).map((row) => within(/^t[dh]$/, row.children).map((cell) => inline(cell).trim())),
+        within(/^tr$/).map((row) =>
+          within(/^t[dh]$/, row.children).map((cell) => inline(cell).trim().replaceAll(KEPT_SPACE, ' ')),
+        ),
       );
     case 'ol':
     case 'ul':
@@ -61,6 +64,11 @@ function block(element: TextElement, columns: number): string {
         .join('\n');
     default: {
       const text = terminalText(children, columns);
+      // A terminal cannot open a link, so a paragraph that is one link to a few lines of code has them below it.
+      const [only] = tag === 'p' && children.length === 1 ? within(/^a$/) : [];
+      const code = only?.source?.text;
+      if (code !== undefined && code.split('\n').length <= SOURCE_LINES_MAX)
+        return `${text}\n\n${block({ tag: 'pre', children: [code] }, columns)}`;
       return /^h\d$/.test(tag) ? `${text}\n${'-'.repeat(Math.min(text.length, columns))}` : text;
     }
   }

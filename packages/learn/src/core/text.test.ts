@@ -90,11 +90,21 @@ test('a text that is nested without end is refused', () => {
 
 test('a terminal gets wrapped prose, whole commands, lists and tables', () => {
   const text =
-    '## Look\nOne two three four `k get pods -o wide` five.\n\n```\nk get nodes --show-labels -o wide\n```\n\n3. a\n4. b\n\n|x|y|\n|-|-|\n|long|z|';
+    '## Look\nOne two three four `k get pods -o wide` five.\n\n```\nk get nodes --show-labels -o wide\n```\n\n3. a\n4. b\n\n|x|y|\n|-|-|\n|long|`a b`|';
   assert.equal(
     terminalText(parseMarkdown(text), 24),
-    'Look\n----\n\nOne two three four\n`k get pods -o wide`\nfive.\n\n    k get nodes --show-labels -o wide\n\n3. a\n4. b\n\nx      y\nlong   z',
+    'Look\n----\n\nOne two three four\n`k get pods -o wide`\nfive.\n\n    k get nodes --show-labels -o wide\n\n3. a\n4. b\n\nx      y\nlong   `a b`',
   );
+});
+
+test('a terminal gets the few lines of code that a paragraph links to, and only the path of many', () => {
+  const shown = (text: string) =>
+    terminalText(
+      [{ tag: 'p', children: [{ tag: 'a', children: ['a.ts'], source: { path: 'a.ts', text } }] }],
+      40,
+    );
+  assert.equal(shown('one\ntwo'), 'a.ts\n\n    one\n    two');
+  assert.equal(shown('line\n'.repeat(40)), 'a.ts');
 });
 
 test("a step's commands are its marked code and the shell blocks of its solution, and not those of its tip", () => {
