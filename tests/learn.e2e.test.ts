@@ -27,7 +27,7 @@ function writeScenario(lab: TestLab, name: string, files: Readonly<Record<string
     'foreground.sh': 'until [ -f /tmp/finished ]; do sleep 0.1; done\r\nexport NAME=settings; echo prepared',
     'step.md':
       'Make it.\n<details><summary>Solution</summary>\n\n```\nk create cm $NAME --from-file colour\n```{{exec}}\n</details>',
-    'verify.sh': 'kubectl get configmap settings -o json | jq -e \'.data.colour == "blue"\' >/dev/null',
+    'verify.sh': '[ "$(kubectl get configmap settings -o json | jq -r .data.colour)" = blue ]',
     ...files,
   };
   for (const [file, text] of Object.entries(all)) writeFileSync(join(folder, file), text);
@@ -126,7 +126,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
       await page.getByText(`Step ${step} of`).waitFor();
       await page.getByText(/^Not yet: \w/).waitFor();
       await page.locator('.lesson-dock .xterm').click();
-      await page.keyboard.insertText(
+      await page.keyboard.type(
         readFileSync(join(ROOT, `lessons/labels/step${step}/solution.sh`), 'utf8'),
       );
       await page.locator('.lesson-check.tone-ready').waitFor();
