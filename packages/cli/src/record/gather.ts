@@ -161,7 +161,7 @@ interface RaftView {
 
 async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<Record<string, RaftView>> {
   const reader = new StoreReader(() => storeOfFolder(lab));
-  const ask = (name: string) => reader.get(name, '/debug/raft') as Promise<RaftView>;
+  const ask = (name: string) => reader.log(name, 0) as Promise<RaftView>;
   // The reader is made for a page that asks again, and gives up soon.
   const asked = members.map(async ({ name }) => [name, await ask(name).catch(() => ask(name))] as const);
   return Object.fromEntries(

@@ -16,6 +16,8 @@ const REFUSALS: Readonly<Record<number, string>> = {
 
 interface StoreMember {
   readonly name: string;
+  readonly kind: string;
+  readonly state: string;
   readonly store?: { readonly appliedIndex: number };
 }
 
@@ -87,7 +89,9 @@ async function raftEntries(
   const get = async <T>(path: string) => (await json(await control.send('GET', path))) as T;
   const { members } = await get<{ members: StoreMember[] }>('/v1/lab');
   const appliedOf = ({ store }: StoreMember) => store?.appliedIndex ?? 0;
-  const [best] = members.filter(appliedOf).toSorted((a, b) => appliedOf(b) - appliedOf(a));
+  const [best] = members
+    .filter(({ kind, state }) => kind === 'etcd' && state === 'running')
+    .toSorted((a, b) => appliedOf(b) - appliedOf(a));
   if (best === undefined) return undefined;
   return (await get<{ revisions?: Record<number, Step['raft']> }>(`/v1/members/${best.name}/log/${since}`))
     .revisions;

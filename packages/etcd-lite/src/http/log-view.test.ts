@@ -19,7 +19,9 @@ test('each revision is found at the entry that made it, among refused transactio
     const modRevision = random.int(5) === 0 ? 1 : (versions.get(name) ?? 0);
     const isDeletion = random.int(4) === 0;
     const success = [
-      isDeletion ? { requestDeleteRange: { key } } : { requestPut: { key, value: Buffer.from(`${count}`) } },
+      isDeletion
+        ? { requestDeleteRange: { key } }
+        : { requestPut: { key, value: Buffer.from(`${count}`.repeat(1500)) } },
     ];
     const request = {
       txn: {
@@ -38,12 +40,13 @@ test('each revision is found at the entry that made it, among refused transactio
     if (copy !== undefined && random.int(3) === 0) await member.propose(copy);
     if (random.int(10) === 0) await member.propose({ put: { key: Buffer.from('/other'), value: key } });
   }
-  assert.deepEqual(entriesOfRevisions(member, 1), wanted);
+  assert.ok(member.raft.status().firstIndex > 100, 'the first entries are only on the disk');
+  assert.deepEqual(await entriesOfRevisions(member, 1), wanted);
   const since = (revision: number) =>
     Object.fromEntries(Object.entries(wanted).filter(([each]) => Number(each) >= revision));
   for (const revision of [100, 150, 200])
-    assert.deepEqual(entriesOfRevisions(member, revision), since(revision));
+    assert.deepEqual(await entriesOfRevisions(member, revision), since(revision));
   await member.propose({ compaction: { revision: 120 } });
   await member.swept();
-  assert.deepEqual(entriesOfRevisions(member, 1), since(121));
+  assert.deepEqual(await entriesOfRevisions(member, 1), since(121));
 });

@@ -10,14 +10,19 @@ const ENTRIES_MAX = 30;
 const KEYS_MAX = 10;
 /** Other requests wait while the log is searched. */
 const SEARCHED_ENTRIES_MAX = 10_000;
+/** Not every entry makes a revision, so twice as many are searched, and these. */
+const SPARE_ENTRIES = 500;
+const SEARCHED_DISK_BYTES_MAX = 24 * 1024 * 1024;
+
+type Viewed = Pick<Member, 'raft' | 'machine' | 'applied' | 'parts'>;
 
 /**
  * `GET /debug/raft` shows the state of this member's Raft, and what the last entries of its log do: operations and keys, never values.
  * Meant for people, like etcd's other `/debug/` paths. With `?since=REVISION` it also tells which entries have made the revisions since.
  */
-export function logViewHandler(member: Pick<Member, 'raft' | 'machine' | 'applied'>): HttpHandler {
+export function logViewHandler(member: Viewed): HttpHandler {
   const { raft } = member;
-  return onlyGet((request) => {
+  return onlyGet(async (request) => {
     const { id, role, isLearner, term, vote, leader, commit, applied, lastIndex } = raft.status();
     const entries = raft.lastEntries(ENTRIES_MAX).map(describeEntry);
     const since = Number(request.query.get('since'));
@@ -34,29 +39,41 @@ export function logViewHandler(member: Pick<Member, 'raft' | 'machine' | 'applie
         applied,
         lastIndex,
         entries,
-        revisions: since > 0 ? entriesOfRevisions(member, since) : undefined,
+        revisions: since > 0 ? await entriesOfRevisions(member, since) : undefined,
       }),
     };
   });
 }
 
-/** `[index, term]` by revision, as far as the entries are still in memory and the revisions are not compacted. */
-export function entriesOfRevisions(
-  { raft, machine, applied }: Pick<Member, 'raft' | 'machine' | 'applied'>,
+/** `[index, term]` by revision, as far as the log still has the entries and the revisions are not compacted. */
+export async function entriesOfRevisions(
+  member: Viewed,
   since: number,
-): Record<number, readonly [number, number]> {
-  const revisionOf = revisionFinder(machine.store, since - 1);
+): Promise<Record<number, readonly [number, number]>> {
+  const entries = await entriesSince(member, since);
+  const revisionOf = revisionFinder(member.machine.store, since);
   const found: Record<number, readonly [number, number]> = {};
-  for (const { index, term, type, data } of raft.lastEntries(SEARCHED_ENTRIES_MAX).toReversed()) {
-    if (index > applied || type !== 'normal' || data.length === 0) continue;
+  for (const { index, term, data } of entries) {
+    if (index > member.applied || data.length === 0) continue;
     const request = internalRequestCodec.decode(data);
     const revision = request.txn === null || request.term !== term ? undefined : revisionOf(request.txn); // SM-3
-    if (revision === undefined) continue;
-    if (revision >= since) found[revision] = [index, term];
-    // An entry for an older revision may also be a copy that came late and was refused.
-    else if (since in found) break;
+    if (revision !== undefined) found[revision] ??= [index, term];
   }
   return found;
+}
+
+/** The requests of the log, oldest first, far enough back for a revision. The older ones may only be on the disk. */
+async function entriesSince({ raft, machine, applied, parts: { wal } }: Viewed, since: number) {
+  const count = Math.min(2 * (machine.store.revision - since) + SPARE_ENTRIES, SEARCHED_ENTRIES_MAX);
+  const kept = raft.lastEntries(Math.max(count, 1));
+  const first = kept[0]?.index ?? applied + 1;
+  const after = Math.max(applied - count, 0);
+  const isShort = first > after + 1 && wal.bytes <= SEARCHED_DISK_BYTES_MAX;
+  const written = isShort ? await wal.read(after).catch(() => []) : [];
+  return [
+    ...written.filter(({ index, isConfChange }) => index < first && !isConfChange),
+    ...kept.filter(({ type }) => type === 'normal'),
+  ];
 }
 
 interface EntryView {

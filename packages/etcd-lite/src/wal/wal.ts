@@ -96,6 +96,12 @@ export class Wal {
     return this.#segments.length * this.#segmentBytes;
   }
 
+  /** Reads the entries after an index from the disk again, for people who look into the past. May throw while the log is written. */
+  async read(after: number): Promise<WalContents['entries']> {
+    const found = await readWal(this.#options.disk, this.#options.folder, this.#segmentBytes, after);
+    return found?.contents.entries ?? [];
+  }
+
   get isFull(): boolean {
     return this.#isFull;
   }

@@ -40,7 +40,7 @@ export function containerLab(images: string): LabControl {
       ].map((each) => (each.state === 'running' ? { ...each, store: stores.get(each.name) } : each));
       return { name: lab, driver: 'docker', members, lastFault: await lastFault(images) };
     },
-    log: (member, since) => store.get(member, `/debug/raft?since=${since}`),
+    log: (member, since) => store.log(member, since),
     async podLog(podName) {
       const containers = await list(await ownLab());
       const found = memberOfPod(containers.map(shownMember), podName);

@@ -7,6 +7,8 @@ import type { StoreStatus } from './serve.ts';
 
 /** A member that takes longer to answer is shown without its status. */
 const ANSWER_MS = 700;
+/** It has to search its log for the revisions of a trace. */
+const SEARCH_MS = 5000;
 
 /** etcd's JSON gateway sends numbers as text and leaves out zeros. */
 interface StatusJson {
@@ -53,9 +55,9 @@ export class StoreReader {
     );
   }
 
-  /** Reads a member's report on its Raft state and the end of its log. */
-  get(name: string, path: string): Promise<unknown> {
-    return this.#ask(name, path, undefined);
+  /** Reads a member's report on its Raft state and the end of its log, and unless `since` is 0 the entries of the revisions since. */
+  log(name: string, since: number): Promise<unknown> {
+    return this.#ask(name, `/debug/raft?since=${since}`, undefined, since > 0 ? SEARCH_MS : ANSWER_MS);
   }
 
   #connect(): Promise<StoreAccess & { readonly agent: Agent }> {
@@ -75,7 +77,7 @@ export class StoreReader {
     return this.#access;
   }
 
-  async #ask(name: string, path: string, body: unknown): Promise<unknown> {
+  async #ask(name: string, path: string, body: unknown, timeout = ANSWER_MS): Promise<unknown> {
     const { urls, agent } = await this.#connect();
     const base = urls.get(name);
     if (base === undefined) throw new Error(`no store member "${name}"`);
@@ -84,7 +86,7 @@ export class StoreReader {
     return new Promise((resolve, reject) => {
       const outgoing = request(
         url,
-        { method: body === undefined ? 'GET' : 'POST', agent, headers, timeout: ANSWER_MS },
+        { method: body === undefined ? 'GET' : 'POST', agent, headers, timeout },
         (response) => {
           let text = '';
           response.setEncoding('utf8').on('data', (part: string) => (text += part));

@@ -55,7 +55,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
     async log(member, since) {
       requireOwnPart((await openFolder(folder)).plan, 'etcd', 'store shows its log');
       store ??= new StoreReader(async () => storeOfFolder(await openFolder(folder)));
-      return store.get(member, `/debug/raft?since=${since}`);
+      return store.log(member, since);
     },
     async podLog(podName) {
       const { plan } = await openFolder(folder);

@@ -92,6 +92,7 @@ function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Wr
   const spans = new Map<string, Span>();
   // A controller's writes of one pass name the same watch event, and work is sent again if its write was refused.
   const add = (span: Span) => spans.has(span.id) || spans.set(span.id, span);
+  const refusalCounts = new Map<string, number>();
   for (const [step, cause] of effects) {
     const parent = idOf(cause);
     const actor = actorOf(step);
@@ -124,10 +125,17 @@ function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Wr
         error,
       });
     }
-    if (step.verb !== 'report')
-      for (const span of spansOfWrite(step, idOf(step), parent, writes.inferenceOf(step))) add(span);
+    if (step.verb === 'report') continue;
+    // A controller repeats a refused request for ever, so the first one stands for all.
+    const id =
+      step.refusal === undefined ? idOf(step) : `${parent} ${actor} ${writeWords(step).text} ${step.refusal}`;
+    if (step.refusal !== undefined) refusalCounts.set(id, (refusalCounts.get(id) ?? 0) + 1);
+    for (const span of spansOfWrite(step, id, parent, writes.inferenceOf(step))) add(span);
   }
-  return [...spans.values()];
+  return [...spans.values()].map((span) => {
+    const count = refusalCounts.get(span.id) ?? 1;
+    return count === 1 ? span : { ...span, error: `${span.error}, ${count} times` };
+  });
 }
 
 function spansOfWrite(step: Step, id: string, parent: string | undefined, inferred?: Inference): Span[] {
@@ -202,7 +210,7 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes): string
     );
   if (members.some(({ verb, raft }) => verb !== UNKNOWN && raft === undefined))
     notes.push(
-      "Raft indexes are missing: the store is not kubelab's own, was not reached, or no longer has those entries in memory.",
+      "Raft indexes are missing: the store is not kubelab's own, was not reached, or no longer has those entries.",
     );
   const silent = new Set(
     members.filter((write) => write !== root && writes.inferenceOf(write) !== undefined).map(actorOf),
@@ -215,8 +223,8 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes): string
   return notes;
 }
 
-function idOf({ revision, server, atMs, name }: Step): string {
-  return revision === undefined ? `${server} ${atMs} ${name}` : String(revision);
+function idOf({ revision }: Step): string {
+  return String(revision);
 }
 
 function endOf({ atMs, admitMs = 0, storeMs = 0 }: Step): number {

@@ -78,7 +78,7 @@ test('the tree shows who did what and when, and users’ text stays on its line'
       refusal: '403 Forbidden',
     }),
   ];
-  const trace = traceOf(steps, 'pod/web');
+  const trace = traceOf([...steps, ...steps.slice(-1)], 'pod/web');
   assert.ok(trace !== undefined);
   assert.deepEqual(renderTrace(trace, false).split('\n'), [
     'Revision 10 of 1970-01-01 00:00:01 UTC has caused 1 write within 31 ms.',
@@ -90,7 +90,7 @@ test('the tree shows who did what and when, and users’ text stays on its line'
     '  3.0 ms   2.0 ms  ├ kubelet on node-1 gets it by its watch',
     '   15 ms   4.0 ms  ├ kubelet on node-1 gets the image web:1 ✗ no such ␛[2Jimage',
     '   20 ms   3.0 ms  └ kubelet on node-1 writes the status of pod/web: Pending (revision 12, Raft 17)',
-    '   30 ms   1.0 ms    └ replicaset controller asks to create a pod ✗ refused: 403 Forbidden',
+    '   30 ms   1.0 ms    └ replicaset controller asks to create a pod ✗ refused: 403 Forbidden, 2 times',
     '',
   ]);
   assert.match(renderTrace(trace, true), /commits Raft index 17 .* \[packages\/etcd-lite\//);
