@@ -16,6 +16,7 @@ import { readPageText } from './page-text.ts';
 /** The image server makes this image from the programs of its machine. */
 const TOOLBOX = 'localhost/kubelab-toolbox:';
 const IMAGES_MAX = 30;
+const HOSTS_MAX = 10;
 const REGISTRY_SECONDS = 3;
 /** The exit codes for a proxy or a host that has no address, refuses, or is silent. */
 const CURL_NO_ANSWER = [5, 6, 7, 28, 35, 56];
@@ -29,7 +30,7 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
     ...lesson.pages.flatMap((page) =>
       [page.background, page.foreground, page.verify, page.solution].flatMap(read),
     ),
-    ...lesson.pages.flatMap((page) => commandsIn(readPageText(lesson, page).whole)),
+    ...lesson.pages.flatMap((page) => commandsIn(readPageText(lesson, page).whole, page.kind)),
     ...files
       .filter(({ path }) => /\.(sh|ya?ml|json)$/.test(path))
       .map(({ bytes }) => bytes.toString('utf8', 0, ASSET_BYTES_READ)),
@@ -41,9 +42,11 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
   const needs = needsOf(code.join('\n'), lesson.pages.flatMap(({ text }) => read(text)).join('\n'));
   const usesToolbox = needs.images.some((image) => image.startsWith(TOOLBOX));
   const images = needs.images.filter((image) => !image.startsWith('localhost')).slice(0, IMAGES_MAX);
-  const [programs, unreachable] = await Promise.all([
+  const hosts = needs.hosts.slice(0, HOSTS_MAX);
+  const [programs, unreachable, answers] = await Promise.all([
     machine.missing(['bash', ...needs.programs, ...(usesToolbox ? ['busybox'] : [])]),
     unreachableImages(images, lab, machine),
+    Promise.all(hosts.map((host) => hostAnswers(host, machine))),
   ]);
   const where =
     lab.plan.driver === 'netns' ? 'on this machine, whose programs the nodes use' : 'on the nodes';
@@ -53,6 +56,9 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
     ...unreachable.map(
       (image) => `the image ${image}: its registry does not answer, and "kubelab load" has not loaded it`,
     ),
+    ...hosts
+      .filter((_, index) => answers[index] === false)
+      .map((host) => `the internet: it downloads from ${host}, which does not answer`),
     ...missing.map((pattern) => `the asset ${pattern}: the lesson has no such file`),
   ];
 }
@@ -77,6 +83,18 @@ async function unreachableImages(
     return (await answer) ? [] : [image];
   });
   return (await Promise.all(verdicts)).flat();
+}
+
+/** Asks from the node as the lesson's scripts would, which get no proxy. */
+async function hostAnswers(host: string, machine: Machine): Promise<boolean> {
+  const { code } = await machine.run([
+    'curl',
+    '--head',
+    '--max-time',
+    String(REGISTRY_SECONDS),
+    `https://${host}/`,
+  ]);
+  return !CURL_NO_ANSWER.includes(code);
 }
 
 /** Asks from the node, with the mirrors and proxies of its engine. */

@@ -6,6 +6,8 @@ export interface Needs {
   /** Programs that the lesson calls and does not install. */
   readonly programs: readonly string[];
   readonly images: readonly string[];
+  /** The hosts that it downloads from. */
+  readonly hosts: readonly string[];
 }
 
 /** Matches these programs where a command begins. */
@@ -31,16 +33,32 @@ const IMPOSSIBLE: readonly (readonly [RegExp, string])[] = [
     /\{\{TRAFFIC_|\/etc\/killercoda\/host/g,
     'Killercoda\'s links to ports: "kubelab open svc/NAME" opens a Service',
   ],
+  [/\b172\.30\.[12]\.2\b/g, "Killercoda's addresses of the nodes: a lab has others"],
 ];
 
 const PROGRAMS = called(
   'apt|apt-get|crictl|curl|docker|etcdctl|etcdutl|git|go|helm|jq|kustomize|make|nano|openssl|pip3?|podman|python3?|scp|unzip|vim?|wget|yq',
 );
-const IMAGE = /(?:\bimage"?:[ \t]*|--image[= ])["']?([a-z0-9][\w./:@-]{0,200})(?=["'\s,}]|$)/g;
+/** An image stands in a manifest, behind `--image`, in `kubectl set image`, or in a variable that is named for it. */
+const BEFORE_IMAGE = [
+  /\bimage"?:[ \t]*/,
+  /--image[= ]/,
+  /\bset image [^=\n]{1,200}(?<! --[\w-]{1,30})=/,
+  /^[ \t]*(?:export )?(?:\w{1,30}_)?(?:IMAGE|IMG)(?:_\w{1,30})?=/,
+].map(({ source }) => source);
+const IMAGE_NAME = /["']?([a-z0-9][\w./:@-]{0,200})(?=["'\s,}]|$)/;
+const IMAGE = new RegExp(`(?:${BEFORE_IMAGE.join('|')})${IMAGE_NAME.source}`, 'gm');
+/** A URL without a path is mostly that of a server which the lesson itself has set up. */
+const DOWNLOAD =
+  /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] ['"]?)https:\/\/([\w.-]{1,100}\.(?!local\b|svc\b)[a-z]{2,10})\/\w/g;
+const PACKAGE_HOSTS: readonly (readonly [RegExp, string])[] = [
+  [called('apt(?:-get)?(?=(?: -\\S+){0,5} (?:install|update))'), 'deb.debian.org'],
+  [called('pip3?(?= install)'), 'pypi.org'],
+];
 
 /** `code` is all that may be run or applied, and `prose` the lesson's Markdown. */
 export function needsOf(code: string, prose: string): Needs {
-  const commands = code.replaceAll(/^[ \t]*#.*$/gm, '');
+  const commands = code.replaceAll(/^[ \t]*#.*$/gm, '').replaceAll('\\\n', ' ');
   const found = (pattern: RegExp, text: string) => [
     ...new Set(Array.from(text.matchAll(pattern), ([all, name]) => name ?? all)),
   ];
@@ -48,13 +66,14 @@ export function needsOf(code: string, prose: string): Needs {
     .split(/[\n;&|]/)
     .filter((command) => /\binstall\b|\b(curl|wget)\b.*https:/.test(command));
   const links = prose.includes('{{TRAFFIC_') ? '{{TRAFFIC_' : '';
+  const matching = (table: typeof IMPOSSIBLE) =>
+    table.flatMap(([pattern, what]) => (found(pattern, `${commands}\n${links}`).length > 0 ? [what] : []));
   return {
-    impossible: IMPOSSIBLE.flatMap(([pattern, what]) =>
-      found(pattern, `${commands}\n${links}`).length > 0 ? [what] : [],
-    ),
+    impossible: matching(IMPOSSIBLE),
     programs: found(PROGRAMS, commands).filter(
       (name) => /^(apt|curl|wget|helm|pip|go)/.test(name) || !installs.some((line) => line.includes(name)),
     ),
     images: found(IMAGE, commands),
+    hosts: [...found(DOWNLOAD, commands), ...matching(PACKAGE_HOSTS)],
   };
 }

@@ -1,6 +1,7 @@
 /** Finds the hint, the solution and the commands in the text of a step that names no files for them. Pure. */
 import { type TextElement, type TextNode, textOf } from '@kubelab/dashboard/lesson';
 import { elementsOf } from './markdown.ts';
+import type { Page } from './scenario.ts';
 
 export type Help = 'hint' | 'solution';
 
@@ -8,7 +9,9 @@ const SUMMARIES: Readonly<Record<Help, RegExp>> = {
   solution: /solution|soluci[oó]n|solu[cç][aã]o|l[oö]sung|answer/i,
   hint: /hint|\btip/i,
 };
-const SHELL = /^(|plain|text|bash|sh|shell|zsh|console)$/;
+const SHELL = /^(bash|sh|shell|zsh|console)$/;
+/** Outside a solution, such blocks mostly show output. */
+const PLAIN = /^(|plain|text)$/;
 
 /** Whether this is a folded part of the text whose summary announces that kind of help. */
 export function isHelp(element: TextElement, help: Help): boolean {
@@ -24,25 +27,46 @@ export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
     .filter((node) => typeof node === 'string' || node.tag !== 'summary');
 }
 
-/** What a learner runs who follows the text: code that is marked `{{exec}}`, and the shell blocks of a solution that marks none. */
-export function commandsIn(text: readonly TextNode[]): string[] {
-  return elementsOf(text, (each) => isRun(each) || isHelp(each, 'solution') || isHelp(each, 'hint')).flatMap(
-    (element) => {
-      if (isRun(element)) return [textOf(element)];
-      if (isHelp(element, 'hint')) return [];
-      const marked = elementsOf(element.children, isRun);
-      const blocks = marked.length > 0 ? marked : elementsOf(element.children, isShellBlock);
-      return blocks.map((block) => textOf(block).replaceAll(/^\$ /gm, ''));
-    },
-  );
+/**
+ * What a learner runs who follows the text: code that is marked `{{exec}}`, and the blocks of a solution that marks none.
+ * A step that marks nothing outside its folded parts is followed block by block. Hints are never followed.
+ */
+export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step'): string[] {
+  const isFolded = ({ tag }: TextElement) => tag === 'details';
+  const isUnmarked =
+    kind === 'step' && !elementsOf(text, (each) => isRun(each) || isFolded(each)).some(isRun);
+  const isTaken = (each: TextElement) =>
+    isRun(each) ||
+    isHelp(each, 'solution') ||
+    isHelp(each, 'hint') ||
+    (isUnmarked && (isFolded(each) || isBlock(each)));
+  return elementsOf(text, isTaken).flatMap((element) => {
+    if (isRun(element)) return [textOf(element)];
+    if (isHelp(element, 'hint')) return [];
+    const marked = elementsOf(element.children, isRun);
+    if (marked.length > 0) return marked.map(withoutPrompts);
+    return elementsOf([element], isBlock).flatMap((block) => {
+      const { language = '' } = block;
+      if (isManifest(textOf(block))) return [`kubectl apply -f - <<'MANIFEST'\n${textOf(block)}\nMANIFEST`];
+      const isShell = SHELL.test(language) || (isHelp(element, 'solution') && PLAIN.test(language));
+      return isShell ? [withoutPrompts(block)] : [];
+    });
+  });
+}
+
+function isBlock({ tag }: TextElement): boolean {
+  return tag === 'pre';
 }
 
 function isRun({ action }: TextElement): boolean {
   return action === 'exec' || action === 'interrupt';
 }
 
-function isShellBlock(element: TextElement): boolean {
-  return (
-    element.tag === 'pre' && SHELL.test(element.language ?? '') && !/^\s*apiVersion:/.test(textOf(element))
-  );
+function isManifest(code: string): boolean {
+  const lines = code.split('\n').filter((line) => !/^(\s*#|\s*$|---)/.test(line));
+  return /^\s*(apiVersion|kind):/.test(lines[0] ?? '');
+}
+
+function withoutPrompts(block: TextElement): string {
+  return textOf(block).replaceAll(/^\$ /gm, '');
 }

@@ -112,7 +112,7 @@ test("a step's commands are its marked code and the shell blocks of its solution
     [
       '`first`{{exec}} `copied`',
       '<details><summary>Tip</summary>\n<br>\n```\ntip\n```{{exec}}\n</details>',
-      '<details><summary>Show the solution</summary>\n```bash\n$ second\n```\n```yaml\na: b\n```\n```\napiVersion: v1\n```\n</details>',
+      '<details><summary>Show the solution</summary>\n```bash\n$ second\n```\n```yaml\na: b\n```\n</details>',
       '<details><summary>Solution</summary>\n\n```\noutput\n```\n```plain\nthird\n```{{exec}}\n</details>',
     ].join('\n\n'),
   );
@@ -136,4 +136,41 @@ test('what a lesson needs is read from its commands, and not from comments or ar
   );
   assert.deepEqual(programs, ['apt-get', 'python3']);
   assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);
+});
+
+test('a step that marks no code is followed block by block, and its manifests are applied', () => {
+  const blocks = [
+    '```bash\nfirst\n```\n```\nits output\n```',
+    '```yaml\n# A note\nkind: Namespace\n```\n```yaml\nreplicas: 2\n```',
+    '<details><summary>Hint</summary>\n```sh\nhinted\n```\n</details>',
+    '<details><summary>With one command</summary>\n```sh\nsecond\n```\n</details>',
+    '<details><summary>Solution</summary>\n```sh\nthird\n```{{exec}}\n</details>',
+  ].join('\n\n');
+  const applied = "kubectl apply -f - <<'MANIFEST'\n# A note\nkind: Namespace\nMANIFEST";
+  assert.deepEqual(commandsIn(parseMarkdown(blocks)), ['first', applied, 'second', 'third']);
+  assert.deepEqual(commandsIn(parseMarkdown(`\`marked\`{{exec}}\n\n${blocks}`)), ['marked', 'third']);
+  assert.deepEqual(commandsIn(parseMarkdown(blocks), 'finish'), ['third']);
+});
+
+test('an image is also found in a variable that is named for it, and in "set image"', () => {
+  const code = [
+    'OLD_IMAGE="shop:1"\nexport IMG=shop:2\nIMAGE=$(cat name)\nIMAGES_SEEN=3',
+    'kubectl -n a set image deploy/shop \\\n  web=shop:3',
+    'kubectl set image deploy/shop --namespace=a',
+  ];
+  assert.deepEqual(needsOf(code.join('\n'), '').images, ['shop:1', 'shop:2', 'shop:3']);
+});
+
+test("downloads and Killercoda's addresses are needs, and links and servers within the cluster are not", () => {
+  const code = [
+    'kubectl apply --server-side -n a -f https://one.example/all.yaml',
+    'curl -fsSL \\\n  "https://two.example/get.sh" | sh',
+    'apt-get -y install tree',
+    'echo "see https://three.example/docs"; kubectl annotate pod a docs=https://three.example/docs',
+    'curl -k https://shop.example/; curl https://web.default.svc/a https://web.cluster.local/a',
+  ];
+  const { hosts, impossible } = needsOf(code.join('\n'), '');
+  assert.deepEqual(hosts, ['one.example', 'two.example', 'deb.debian.org']);
+  assert.deepEqual(impossible, []);
+  assert.match(needsOf('ping 172.30.2.2', '').impossible.join(), /addresses of the nodes/);
 });
