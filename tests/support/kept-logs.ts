@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { afterEach } from 'node:test';
 
 interface EndingLab {
   readonly name: string;
@@ -11,6 +12,14 @@ interface EndingLab {
 
 const KUBELAB = resolve(import.meta.dirname, '../../kubelab');
 const TIMEOUT_MS = 180_000;
+
+/** Whether a test of this process has failed so far. Its exit code only tells at the end. */
+let hasFailed = false;
+// Scripts use labs too, and a hook would turn them into test runs.
+if (process.argv[1]?.endsWith('.test.ts') === true)
+  afterEach((t) => {
+    hasFailed ||= 'error' in t && Boolean(t.error);
+  });
 
 /** A new folder for what is kept of a lab that is about to be removed. It stays, and is named, only if a test of this file fails. */
 export function folderForLogs(lab: string): string {
@@ -42,14 +51,13 @@ export async function keepForFailure(lab: EndingLab): Promise<void> {
   };
   const namesIn = (part: string) =>
     existsSync(join(lab.folder, part)) ? readdirSync(join(lab.folder, part)) : [];
-  const hasProcesses = namesIn('logs').length > 0;
-  if (hasProcesses) link(['logs'], kept);
-  if (!hasProcesses || process.exitCode) {
+  if (namesIn('logs').length > 0) link(['logs'], kept);
+  const stores = namesIn('data').filter((name) => name.startsWith('etcd-'));
+  if (stores.length === 0 || hasFailed) {
     await lab.kubelab(['record', recording], { timeoutMs: TIMEOUT_MS });
     return;
   }
   link(['lab.json', 'logs', 'images', 'pki'], join(home, lab.name));
-  const stores = namesIn('data').filter((name) => name.startsWith('etcd-'));
   link(
     stores.map((name) => join('data', name)),
     join(home, lab.name, 'data'),

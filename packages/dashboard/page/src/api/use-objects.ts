@@ -28,7 +28,7 @@ export function useObjects<T extends KubeObject>(path: string | undefined): Obje
       });
     if (list.isLoaded) look();
     return list.subscribe(look);
-  }, [path, at]);
+  }, [path, at?.revision]);
   return path === undefined ? NOTHING : objects;
 }
 

@@ -1,6 +1,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Version } from '../../../src/core/recording/format.ts';
 import type { Replay } from '../../../src/core/recording/replay.ts';
+import type { KubeObject } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { Changes } from '../time/changes.tsx';
@@ -28,6 +29,12 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
     return () => clearInterval(timer);
   }, [isPlaying]);
   const writes = useMemo(() => replay.writes.filter((write) => !replay.isHeartbeat(write)), []);
+  const marks = useMemo(() => {
+    const events = writes
+      .filter(({ kind }) => history.kinds[kind]?.kind === 'Event')
+      .flatMap(({ object }) => object ?? []);
+    return <Marks startMs={startMs} spanMs={spanMs} recorded={events as KubeObject[]} />;
+  }, []);
   const step = (label: string, sign: string, to: Version | undefined) => (
     <button
       type="button"
@@ -51,7 +58,7 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
           {isPlaying ? 'Pause' : 'Play'}
         </button>
         <div class="time-track">
-          <Marks startMs={startMs} spanMs={spanMs} />
+          {marks}
           <div class="time-faults">
             {recording.faults
               .filter(({ atMs }) => atMs >= startMs)

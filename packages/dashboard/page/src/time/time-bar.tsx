@@ -133,13 +133,21 @@ export function clock(timeMs: number): string {
 const MARKS_MAX = 300;
 
 /** A mark for each of the cluster's important events. */
-export function Marks({ startMs, spanMs }: { startMs: number; spanMs: number }) {
-  const { items } = useObjects<EventObject>('/api/v1/events');
+export function Marks({
+  startMs,
+  spanMs,
+  recorded,
+}: {
+  startMs: number;
+  spanMs: number;
+  recorded?: readonly EventObject[];
+}) {
+  const { items } = useObjects<EventObject>(recorded === undefined ? '/api/v1/events' : undefined);
   const seen = useRef<readonly EventObject[]>([]);
   // The marks are always those of the live cluster, whatever moment the page shows.
   if (moment.value === undefined) seen.current = items;
   const marks = new Map<number, boolean>();
-  for (const event of seen.current.slice(-MARKS_MAX * 4)) {
+  for (const event of recorded ?? seen.current.slice(-MARKS_MAX * 4)) {
     const share = (Date.parse(eventTime(event)) - startMs) / spanMs;
     if (!MARKED.test(event.reason ?? '') || !(share >= 0 && share <= 1)) continue;
     const place = Math.round(share * MARKS_MAX);

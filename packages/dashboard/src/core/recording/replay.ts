@@ -104,11 +104,14 @@ export class Replay {
 
   /** The members as the faults had left them at that time. Their roles in the store are known for the end only. */
   membersAt(timeMs: number): Member[] {
-    const faults = this.recording.faults.filter(({ atMs }) => atMs <= timeMs);
-    return this.recording.members.map(({ name, kind }) => {
+    return this.recording.members.map(({ name, kind, state, isCut }) => {
+      const own = this.recording.faults.filter(
+        ({ members, operation }) => members.includes(name) || operation === 'reset',
+      );
       const member: Member = { name, kind, state: 'running', isCut: false };
-      for (const { members, operation } of faults)
-        if (members.includes(name) || operation === 'reset') Object.assign(member, EFFECTS[operation]);
+      // A backup and a folder of Compose bring faults of an earlier lab with them, so the end says whether old ones have lasted.
+      if (own.length > 0 && own.every(({ atMs }) => atMs < this.startMs)) return { ...member, state, isCut };
+      for (const { atMs, operation } of own) if (atMs <= timeMs) Object.assign(member, EFFECTS[operation]);
       return member;
     });
   }
