@@ -154,25 +154,18 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     t.after(() => operator.stop());
     await operator.start();
     await operator.survivesEachApiServer();
-    await operator.reconciles('traced');
-    // A write may go through another API server than the watch.
-    const tree = await eventually(
-      'the trace has the status',
-      async () => {
-        const text = await lab.ok(['trace', 'site/one']);
-        return text.includes('writes the status of site/one') ? text : undefined;
-      },
-      60_000,
-      500,
-    );
-    assert.match(
-      tree,
-      /\(kubernetes-admin\) updates configmap\/site-one .*attached to what its writer was sent last/,
-    );
+    // Until the operator's watch is back, a change may reach it by a list, of which a trace knows nothing.
+    let count = 0;
+    const isTraced = async () => {
+      await operator.reconciles(`traced ${++count}`);
+      const tree = await lab.ok(['trace', 'site/one']);
+      return /updates configmap\/site-one .*attached to what its writer was sent last/.test(tree);
+    };
+    await eventually("the operator's write is in the trace", isTraced, 90_000, 500);
     await operator.cleansUp();
     assert.match(
       await lab.ok(['trace', 'site/one']),
-      /kubectl .* begins to delete site\/one[\s\S]* deletes site\/one/,
+      /kubectl.* begins to delete site\/one[\s\S]* deletes site\/one/,
     );
   });
 

@@ -89,7 +89,7 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
     await lab.kubectlOk(['patch', 'deployment/web', '-p', JSON.stringify(patch)]);
     await lab.kubectlOk(['rollout', 'status', 'deployment/web', '--timeout=90s']);
     const steps = [
-      /kubectl \(kubernetes-admin\) updates deployment\/web/,
+      /kubectl\S* \(kubernetes-admin\) updates deployment\/web/,
       /apiserver-1 takes the request through authorization, admission/,
       /store commits Raft index \d+ of term \d+/,
       /deployment controller gets it by its watch/,

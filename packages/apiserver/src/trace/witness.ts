@@ -27,7 +27,9 @@ export function isTraced(
 ): boolean {
   if (verb === 'watch')
     return (
-      served.rules.isCustom === true && request.omitsManagedFields !== true && agentOf(request) !== 'kubectl'
+      served.rules.isCustom === true &&
+      request.omitsManagedFields !== true &&
+      agentOf(request)?.startsWith('kubectl') !== true
     );
   return WRITES.has(verb) && !LEFT_OUT.has(`${group}/${resource}`);
 }
