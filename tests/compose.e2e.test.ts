@@ -15,6 +15,7 @@ import { checkControl } from './support/control.ts';
 import { folderForLogs } from './support/kept-logs.ts';
 import { execute, installedKubectls, type LabStatusJson, must, ownName, ROOT } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
+import { checkReset } from './support/reset-steps.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Runs `docker compose up` once, in a fresh clone with the line ends of Windows. Compose builds the image there, with BuildKit. */
@@ -231,6 +232,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await kubelab('load', 'web.tar', '--as', 'loaded:1');
     assert.match(await kubelab('docker', 'node-1', '--', 'images'), /loaded/);
   });
+
+  test('a save has the files of claims, the command and the page go back, and a full store is made anew', () =>
+    checkReset({ kubelab, kubectl }, folder));
 
   test('commands cause faults in this lab and mend them', async () => {
     await kubelab('pause', 'scheduler-2');

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { eventually } from '@kubelab/component-base/testing';
 import type { Browser, Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
@@ -209,6 +210,40 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
       return sorted(names) === sorted(items.map(({ metadata }) => `default/${metadata.name}`));
     });
     await page.click('text=Live');
+  });
+
+  test('"Save" makes a save, and "Go back here" brings the objects of an earlier moment back', async () => {
+    const uids = async () =>
+      sorted(
+        (await pods()).flatMap(({ metadata }) =>
+          metadata.deletionTimestamp === undefined ? metadata.uid : [],
+        ),
+      );
+    await soon('one pod is left', async () => (await pods()).length === 1);
+    const before = await uids();
+    const savedMs = Date.now();
+    await page.getByRole('button', { name: 'Save', exact: true }).click();
+    for (const [name, answer] of [
+      ['<b>No', '"<b>No" is no name for a save'],
+      ['by-page', 'Saved as by-page'],
+    ] as const) {
+      await page.getByLabel('Keep all objects').fill(name);
+      await page.getByRole('button', { name: 'Keep' }).click();
+      await page.getByText(answer).waitFor();
+    }
+    assert.match(await lab.ok(['saves']), /^by-page /m);
+    // The time bar has steps of whole seconds, and finds a moment by the nodes' Leases.
+    await delay(Math.max(0, savedMs + 4000 - Date.now()));
+    await lab.kubectlOk(['delete', 'deployment/web']);
+    await page.click('text=Live');
+    const bar = page.getByLabel('Moment to look at');
+    const secondsAgo = Math.round((Date.now() - savedMs) / 1000) - 2;
+    await bar.fill(String(Number(await bar.getAttribute('max')) - 1000 * secondsAgo));
+    await page.getByRole('button', { name: 'Go back here' }).click();
+    await page.getByText('The files of claims cannot be restored').waitFor();
+    await page.getByRole('button', { name: 'Go back', exact: true }).click();
+    await page.getByText('The objects are as they were at revision').waitFor();
+    assert.equal(await uids(), before);
   });
 
   test('a node without its cable is given up, and is back when the cable is', async (t) => {

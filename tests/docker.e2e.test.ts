@@ -9,6 +9,7 @@ import { checkKubectlOfImage } from './support/kubectl-command.ts';
 import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { namesIn, recordLab } from './support/recording.ts';
+import { checkReset } from './support/reset-steps.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** A small lab of the `docker` driver: members are containers, and nodes have engines of their own inside. */
@@ -143,6 +144,11 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
       );
     assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
   });
+  test('a save has the files of claims, the command and the page go back, and a full store is made anew', () =>
+    checkReset(
+      { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
+      lab.home,
+    ));
 
   test('a paused member stands still until it is resumed', async () => {
     await lab.ok(['pause', 'scheduler-1']);

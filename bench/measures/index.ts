@@ -11,6 +11,7 @@ import { podCpu } from './pod-cpu.ts';
 import { podStart } from './pod-start.ts';
 import { ready } from './ready.ts';
 import { record } from './record.ts';
+import { reset } from './reset.ts';
 import { services } from './services.ts';
 import { store } from './store.ts';
 import { thousand } from './thousand.ts';
@@ -27,6 +28,7 @@ export const measures: readonly Measure[] = [
   leader,
   heal,
   lesson,
+  reset,
   services,
   record,
   api,

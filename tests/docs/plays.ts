@@ -73,6 +73,7 @@ export const PLAYS: readonly Play[] = [
   { page: 'docs/nodes.md', lab: 'usual', from: /logs --all/, until: /--node-cpu/ },
   { page: 'docs/joining.md', lab: 'usual', after: `${READY} node/node-4` },
   { page: 'docs/upstream.md', lab: 'usual', from: /--apiserver-arg/ },
+  { page: 'docs/saves.md', lab: 'usual', after: `${AVAILABLE} deployment/web` },
   {
     page: 'docs/backup.md',
     lab: 'usual',

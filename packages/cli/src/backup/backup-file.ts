@@ -50,6 +50,7 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
     const words = [
       '--create',
       ...(isGnuTar() ? EXACT.create : []),
+      '--exclude=images/saves/.lock',
       '--file',
       '-',
       ...own,

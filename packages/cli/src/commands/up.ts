@@ -4,6 +4,7 @@ import { UsageError } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { apiAddress, type DriverName, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
 import { extendPlan, type LabRequest, planLab } from '@kubelab/lab/core/planning';
+import { isUpstream } from '@kubelab/lab/core/upstream';
 import { driverOf } from '@kubelab/lab/drivers/index';
 import { logFault } from '@kubelab/lab/fault-log';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
@@ -143,7 +144,7 @@ export const up = defineCommand({
     const next = { version: 1, plan, down: [] } as const;
     const down = plan.members.filter((member) => state?.down.includes(member.name));
     await logFault(folder.images, 'start', down, () => folder.create(next));
-    if (isNew) await new SaveFolder(folder.images).setFirstDue(true);
+    if (isNew && !isUpstream(plan, 'apiserver')) await new SaveFolder(folder.images).setFirstDue(true);
     const lab = { folder, state: next, plan, driver: await driverOf(plan.driver) };
     if (state !== undefined) {
       await stopChangedParts(lab, state.plan);

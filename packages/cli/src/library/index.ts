@@ -31,11 +31,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
   const name = options.name ?? `test-${randomBytes(4).toString('hex')}`;
   const home = options.home ?? (await mkdtemp(join(tmpdir(), 'kubelab-')));
   const env = { KUBELAB_HOME: home };
-  const kubelab = (...words: readonly string[]) => {
-    const separator = words.indexOf('--');
-    const own = separator < 0 ? words.length : separator;
-    return run([...words.slice(0, own), '--name', name, ...words.slice(own)], env);
-  };
+  const kubelab = (...words: readonly string[]) => run(words.toSpliced(1, 0, '--name', name), env);
   const entry = { env, record: options.record && resolvePath(options.record) };
   let isEnding = false;
   const down = async (): Promise<void> => {

@@ -79,7 +79,7 @@ export async function faultOfStore(lab: OpenLab, store: StoreGateway): Promise<s
  * Kills the members that write to the store, and gives the store's members new data with the saved objects. The caller starts them again.
  * Pods and nodes stay as the old store has them, so that the reset which follows ends the pods that differ and no others. Returns false if
  * no member could tell them.
- * RENEW-1: the new store's revisions lie beyond all that a client may have seen, and those before count as compacted.
+ * The new store's revisions lie beyond all that a client may have seen, and those before count as compacted.
  */
 export async function renewStore(
   lab: OpenLab,

@@ -11,6 +11,8 @@ export interface ControlOptions {
 }
 
 const ANSWER_MS = 60_000;
+/** "Go back here" waits for members to start and for pods to end. */
+const ACTION_MS = 300_000;
 
 /** A client of the service that kills, pauses and cuts off members of this lab. */
 export class Control {
@@ -27,8 +29,9 @@ export class Control {
     const { ca, cert, key } = this.#options;
     const agent = (this.#agent ??= new (https().Agent)({ keepAlive: true, ca, cert, key }));
     const { hostname: host, port } = this.#url;
+    const timeout = method === 'GET' ? ANSWER_MS : ACTION_MS;
     return new Promise((resolve, reject) => {
-      const outgoing = https().request({ host, port, method, path, agent, timeout: ANSWER_MS }, resolve);
+      const outgoing = https().request({ host, port, method, path, agent, timeout }, resolve);
       outgoing.once('timeout', () => outgoing.destroy(new Error('the control service does not answer')));
       outgoing.once('error', reject);
       outgoing.end();

@@ -162,6 +162,8 @@ suite('the dashboard server', () => {
         await ask('members/etcd-1/log/'),
         await ask('members/etcd-1/kill', 'POST'),
       ];
+      for (const path of ['saves/one', 'back/7'])
+        assert.equal((await ask(path, 'POST')).status, codes[3], `${token} ${path}`);
       assert.deepEqual(
         answers.map(({ status }) => status),
         codes,

@@ -33,7 +33,8 @@ async function ask(identity: string, method: string, url: string): Promise<numbe
 suite('control service', () => {
   test('CTRL-1 nobody but the dashboard is served', async () => {
     for (const identity of ['', 'system:node:node-1', 'kubernetes-admin'])
-      assert.equal(await ask(identity, 'POST', '/v1/members/node-1/kill'), 403);
+      for (const path of ['/v1/members/node-1/kill', '/v1/saves/one', '/v1/back/7'])
+        assert.equal(await ask(identity, 'POST', path), 403);
     assert.deepEqual(done, []);
   });
 

@@ -6,6 +6,7 @@ import { useObjects } from '../api/use-objects.ts';
 import { type EventObject, eventTime } from '../objects/events.tsx';
 import { Changes } from './changes.tsx';
 import { findMoment } from './find-moment.ts';
+import { Saving } from './saving.tsx';
 
 const SPANS_MIN = [5, 15, 30, 60] as const;
 const KEY = 'kubelab-history-minutes';
@@ -22,6 +23,7 @@ export function TimeBar() {
   const [wantedMs, setWanted] = useState<number | undefined>();
   const [note, setNote] = useState('');
   const [isComparing, setComparing] = useState(false);
+  const [isAsking, setAsking] = useState(false);
   const pending = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
   useEffect(() => {
     // The bar does not move on while the past is shown.
@@ -37,6 +39,7 @@ export function TimeBar() {
   const goTo = (timeMs: number) => {
     clearTimeout(pending.current);
     setNote('');
+    setAsking(false);
     if (timeMs >= nowMs - 1000) {
       live();
       return;
@@ -62,12 +65,19 @@ export function TimeBar() {
     setNow(Date.now());
     setNote('');
     setComparing(false);
+    setAsking(false);
     moment.set(undefined);
+  };
+  const answered = (done: string) => {
+    if (done !== '') live();
+    setAsking(false);
+    setNote(done);
   };
   const isPast = at !== undefined || wantedMs !== undefined;
   return (
     <footer class={`time${isPast ? ' is-past' : ''}`} aria-label="Time">
       {isComparing && at !== undefined && <Changes at={at} onClose={() => setComparing(false)} />}
+      {isAsking && <Saving at={at} onClose={answered} />}
       {note !== '' && <p class="time-note">{note}</p>}
       <div class="time-row">
         <button
@@ -105,6 +115,15 @@ export function TimeBar() {
             What changed since
           </button>
         )}
+        <button
+          type="button"
+          class="button"
+          aria-expanded={isAsking}
+          disabled={wantedMs !== undefined}
+          onClick={() => setAsking(!isAsking)}
+        >
+          {isPast ? 'Go back here' : 'Save'}
+        </button>
         <select
           class="field"
           aria-label="How far the bar goes back"

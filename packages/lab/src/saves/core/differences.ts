@@ -132,7 +132,12 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
   const merged = saved && live && withReports(key, saved, live, nodes);
   if (merged === undefined) return [{ key, value: then.value }];
   const value = valueOf(merged);
-  return isDeepStrictEqual(objectOf({ value }), live) ? [] : [{ key, value, ifRevision: now.revision }];
+  // Each report leaves its time in the managed fields.
+  const [wanted, found] = [objectOf({ value }), live].map((one) => ({
+    ...one,
+    metadata: { ...one?.metadata, managedFields: [] },
+  }));
+  return isDeepStrictEqual(wanted, found) ? [] : [{ key, value, ifRevision: now.revision }];
 }
 
 /** The saved object with the parts of the live one that a running process reports. Undefined if it has none. RESET-2 */
@@ -165,9 +170,13 @@ function followsPods({ kind, metadata: { labels = {} } }: KubeObject): boolean {
   );
 }
 
-const OF_DEAD_NODES = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']);
+const OF_DEAD_NODES = new Set([
+  'node.kubernetes.io/not-ready',
+  'node.kubernetes.io/unreachable',
+  'kubelab.dev/stopping',
+]);
 
-/** All nodes of the lab run after a reset, so none gets a taint back that would evict its pods. */
+/** All nodes of the lab run after a reset, so none gets a taint back that says otherwise. */
 function alive(node: Node, nodes: ReadonlySet<string>): Node {
   const taints = node.spec?.taints?.filter(({ key }) => !OF_DEAD_NODES.has(key));
   if (!nodes.has(node.metadata.name) || taints?.length === node.spec?.taints?.length) return node;

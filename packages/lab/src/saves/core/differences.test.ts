@@ -1,0 +1,156 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Comparison, differences, keysOf, podsUsing } from './differences.ts';
+import { objectOf, type Objects, toSave, valueOf } from './objects.ts';
+
+const [POD, NODE, MAP] = ['/registry/pods/a/web', '/registry/minions/node-1', '/registry/configmaps/a/web'];
+
+const objects = (table: Record<string, object | string>): Objects =>
+  new Map(
+    Object.entries(table).map(([key, one]) => [
+      key,
+      { value: typeof one === 'string' ? btoa(one) : valueOf(one), revision: 7 },
+    ]),
+  );
+
+const metadata = { name: 'web', namespace: 'a', uid: '1' };
+const status = {
+  phase: 'Running',
+  podIP: '10.0.0.2',
+  conditions: [{ type: 'Ready', status: 'True' }],
+  containerStatuses: [{ restartCount: 0 }],
+};
+const pod = { metadata, spec: { nodeName: 'node-1', containers: [{ name: 'web', image: 'web:1' }] }, status };
+
+function compare(
+  saved: Record<string, object | string>,
+  live: Record<string, object | string>,
+  more: Partial<Comparison> = {},
+) {
+  const sets = { nodes: new Set(['node-1']), restart: new Set<string>(), created: new Set<string>() };
+  return differences({ saved: objects(saved), live: objects(live), ...sets, ...more });
+}
+
+const written = (found: ReturnType<typeof compare>) =>
+  found.writes
+    .flat()
+    .map(({ key, value }) => [key, value === undefined ? 'deleted' : (objectOf({ value }) ?? atob(value))]);
+
+test('RESET-1 another object of the same name is deleted first, and a namespace comes before what is in it', () => {
+  const namespace = { metadata: { name: 'a', uid: '3' } };
+  const found = compare(
+    { [MAP]: { metadata }, '/registry/namespaces/a': namespace },
+    { '/registry/namespaces/b': namespace, [MAP]: { metadata: { ...metadata, uid: '2' } } },
+  );
+  assert.deepEqual(written(found), [
+    [MAP, 'deleted'],
+    ['/registry/namespaces/b', 'deleted'],
+    ['/registry/namespaces/a', namespace],
+    [MAP, { metadata }],
+  ]);
+});
+
+test('RESET-2 a pod whose labels or address have changed goes on, and keeps the status that its kubelet wrote', () => {
+  const moved = { ...pod, status: { ...status, podIP: '10.0.0.3' } };
+  assert.deepEqual(keysOf(compare({ [POD]: pod }, { [POD]: moved })), []);
+  const found = compare(
+    { [POD]: pod },
+    { [POD]: { ...moved, metadata: { ...metadata, labels: { a: 'b' } } } },
+  );
+  assert.deepEqual(
+    [written(found), found.ending, found.writes.flat()[0]?.ifRevision],
+    [[[POD, moved]], [], 7],
+  );
+});
+
+test('a pod whose containers are no longer those of the save ends, and is created as if it had just been bound', () => {
+  const changes = {
+    'another uid': { ...pod, metadata: { ...metadata, uid: '2' } },
+    'being deleted': { ...pod, metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } },
+    'another image': { ...pod, spec: { ...pod.spec, containers: [{ name: 'web', image: 'web:2' }] } },
+    ended: { ...pod, status: { ...status, phase: 'Succeeded' } },
+    'not Ready': { ...pod, status: { ...status, conditions: [] } },
+    restarted: { ...pod, status: { ...status, containerStatuses: [{ restartCount: 1 }] } },
+    'no object': 'rubbish',
+    'no spec': { metadata },
+  };
+  for (const [what, live] of Object.entries(changes)) {
+    const { ending, starting } = compare({ [POD]: pod }, { [POD]: live });
+    const created = starting.map(({ value = '' }) => objectOf({ value }));
+    assert.deepEqual(
+      [ending, created],
+      [[POD], [{ ...pod, status: { phase: 'Pending', conditions: [] } }]],
+      what,
+    );
+  }
+});
+
+test('a pod that this reset has created may end, and one that was being deleted may go', () => {
+  const created = new Set([POD]);
+  assert.deepEqual(
+    keysOf(compare({ [POD]: pod }, { [POD]: { ...pod, status: { phase: 'Succeeded' } } }, { created })),
+    [],
+  );
+  assert.deepEqual(
+    keysOf(
+      compare({ [POD]: { ...pod, metadata: { ...metadata, deletionTimestamp: 'then' } } }, {}, { created }),
+    ),
+    [],
+  );
+  assert.deepEqual(keysOf(compare({ [POD]: pod }, {}, { created })), [POD]);
+});
+
+test('RESET-2 conditions of nodes, holders of Leases, mirror pods and the taints of dead nodes do not go back', () => {
+  const node = (ready: string, spec: object, gpus: string) => ({
+    metadata: { name: 'node-1', uid: '4' },
+    spec,
+    status: { capacity: { gpus }, conditions: [{ type: 'Ready', status: ready }] },
+  });
+  const taints = [{ key: 'node.kubernetes.io/unreachable' }, { key: 'own' }];
+  const lease = (holderIdentity: string) => ({ metadata, spec: { holderIdentity } });
+  const found = compare(
+    { [NODE]: node('Unknown', { taints }, '1'), '/registry/leases/a/web': lease('old') },
+    {
+      [NODE]: node('True', { unschedulable: true }, '2'),
+      '/registry/leases/a/web': lease('new'),
+      '/registry/leases/kube-node-lease/node-1': lease('node-1'),
+      [POD]: { ...pod, metadata: { ...metadata, annotations: { 'kubernetes.io/config.mirror': '' } } },
+    },
+  );
+  assert.deepEqual(
+    [written(found), found.ending],
+    [[[NODE, node('True', { taints: [{ key: 'own' }] }, '1')]], []],
+  );
+});
+
+test('an encrypted value goes back byte for byte, but encrypted pods cannot be saved', () => {
+  assert.deepEqual(written(compare({ [MAP]: 'k8s:enc:one' }, { [MAP]: 'k8s:enc:two' })), [
+    [MAP, 'k8s:enc:one'],
+  ]);
+  assert.throws(
+    () => toSave(objects({ [POD]: 'k8s:enc:one' })),
+    /has \/registry\/pods\/a\/web encrypted or in protobuf/,
+  );
+});
+
+test('the users of a volume are found by their claims, also by those of ephemeral volumes', () => {
+  const volumeOf = (handle: string, name: string) => ({
+    metadata,
+    spec: { csi: { volumeHandle: handle }, claimRef: { namespace: 'a', name } },
+  });
+  const using = (volume: object) => ({
+    ...pod,
+    spec: { ...pod.spec, volumes: [{ name: 'files', ...volume }] },
+  });
+  const saved = objects({
+    '/registry/persistentvolumes/one': volumeOf('pvc-1', 'data'),
+    '/registry/persistentvolumes/two': volumeOf('pvc-2', 'web-files'),
+    [`${POD}1`]: using({ persistentVolumeClaim: { claimName: 'data' } }),
+    [`${POD}2`]: using({ ephemeral: {} }),
+    [`${POD}3`]: using({ emptyDir: {} }),
+  });
+  assert.deepEqual(
+    ['pvc-1', 'pvc-2'].map((handle) => podsUsing(saved, new Set([handle]))),
+    [[`${POD}1`], [`${POD}2`]],
+  );
+});

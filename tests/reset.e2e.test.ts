@@ -1,0 +1,195 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { eventually } from '@kubelab/component-base/testing';
+import { KubeConfig, type KubernetesObject, makeInformer } from '@kubernetes/client-node';
+import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from './support/damage.ts';
+import { ROOT, TestLab } from './support/lab.ts';
+import { APPS, CORE, DEFINITIONS, definitionOf, SavedLab, TABS, WAIT_MS } from './support/saved-lab.ts';
+
+const DAMAGE = { ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS } satisfies Record<string, Damage>;
+/** Each kind of damage occurs once. `reset.long.test.ts` mixes them by chance. */
+const ROUNDS: readonly (readonly (keyof typeof DAMAGE)[])[] = [
+  ['scaled', 'ConfigMap replaced', 'Secret changed', 'pod labelled'],
+  ['Deployment deleted', 'owner deleted', 'pod failed', 'member paused'],
+  ['definition deleted', 'definition added', 'port taken'],
+  ['rolled out', 'finalizers that nobody removes', 'a webhook refuses everything'],
+  ['pod placed', 'claim deleted', 'RBAC wiped'],
+  ['namespace deleted', 'member killed'],
+  ['node tainted', 'pod deleted', 'member cut off'],
+  ['ConfigMap replaced', 'scaled', 'store full'],
+  ['Node deleted', 'no quorum'],
+  ['ConfigMap replaced', 'definition deleted', 'scaled', "the store's files destroyed"],
+];
+
+suite('saves and resets', { timeout: 900_000 }, () => {
+  const lab = new SavedLab('reset');
+  let firstReady: Record<string, object>;
+  let saved: Record<string, object>;
+  const reset = async (what: string) => {
+    const { code, stderr } = await lab.kubelab(['reset', 'shop'], { timeoutMs: 2 * WAIT_MS });
+    assert.equal(code, 0, `${what}: ${stderr}`);
+    await lab.assertContents(saved, what);
+    return stderr;
+  };
+  const versions = async (path: string) =>
+    (await lab.list(path)).map(({ metadata }) => `${metadata.uid} ${metadata.resourceVersion}`).toSorted();
+
+  before(async () => {
+    await lab.up();
+    await lab.ok(['reset']);
+    firstReady = await lab.contents();
+    await lab.furnish();
+    assert.match(await lab.ok(['save', 'shop']), /^saved \d+ objects, 1 volume and 2 nodes/);
+    saved = await lab.contents();
+  });
+  after(() => lab.remove());
+
+  test('pods that are unchanged go on running, unless all are to start again', async () => {
+    const pods = await versions(`${CORE}/pods`);
+    await lab.ask('PATCH', `${APPS}/deployments/web`, { spec: { replicas: 9 } });
+    await eventually(
+      'the new pods exist',
+      async () => (await lab.list(`${CORE}/pods`)).length === 15,
+      WAIT_MS,
+    );
+    await reset('after scaling');
+    assert.deepEqual(await versions(`${CORE}/pods`), pods);
+    assert.match(await lab.ok(['reset', 'shop', '--restart-pods']), /8 pods made again/);
+    await lab.assertContents(saved, 'after the restart of all pods');
+  });
+
+  test("the JavaScript client's informers go through ten resets after damage, and end each with the right cache", async (t) => {
+    const config = new KubeConfig();
+    config.loadFromFile(lab.kubeconfig);
+    let isOver = false;
+    const wentBack: string[] = [];
+    const informers = await Promise.all(
+      [`${CORE}/configmaps`, `${CORE}/pods`, TABS].map(async (path) => {
+        const informer = makeInformer<KubernetesObject>(config, path, () => lab.ask('GET', path));
+        const newest = new Map<string | undefined, number>();
+        informer.on('change', ({ metadata }) => {
+          const version = Number(metadata?.resourceVersion);
+          if (version < (newest.get(metadata?.name) ?? 0)) wentBack.push(`${path}/${metadata?.name}`);
+          newest.set(metadata?.name, version);
+        });
+        // The library leaves it to its user to start again after an error.
+        const again = () => setTimeout(() => void (isOver || informer.start().catch(again)), 200);
+        informer.on('error', again);
+        await informer.start();
+        return { path, informer };
+      }),
+    );
+    t.after(() => {
+      isOver = true;
+      return Promise.all(informers.map(({ informer }) => informer.stop()));
+    });
+    for (const [round, names] of ROUNDS.entries()) {
+      for (const name of names) await DAMAGE[name](lab, (things) => things[round % things.length] as never);
+      const said = await reset(`after ${names.join(', ')}`);
+      assert.equal(said.includes('the store is made anew'), /store/.test(names.join()), said);
+      for (const { path, informer } of informers) {
+        const cached = () =>
+          informer.list().map(({ metadata }) => `${metadata?.uid} ${metadata?.resourceVersion}`);
+        const isRight = async () => isDeepStrictEqual(cached().toSorted(), await versions(path));
+        await eventually(`the cache of ${path} is right after ${names.join(', ')}`, isRight, WAIT_MS, 100);
+      }
+    }
+    assert.deepEqual(wentBack, []);
+    assert.ok(
+      (await lab.status()).members.every(({ state, isCut }) => state === 'running' && isCut !== true),
+    );
+  });
+
+  test('a definition that gets a generation for the second time is served with its new schema', async () => {
+    for (const field of ['first', 'second']) {
+      const { spec } = definitionOf('Tab', { properties: { [field]: { type: 'string' } } });
+      await lab.ask('PATCH', `${DEFINITIONS}/tabs.stable.example.com`, { spec });
+      const tab = { metadata: { name: 'tried' }, spec: { first: 'a', second: 'a' } };
+      const pruned = async () => (await lab.ask<typeof tab>('POST', `${TABS}?dryRun=All`, tab)).spec;
+      await eventually(
+        `only ${field} is kept`,
+        async () => isDeepStrictEqual(await pruned(), { [field]: 'a' }),
+        30_000,
+      );
+      await lab.ok(['reset', 'shop']);
+    }
+  });
+
+  test('a reset that is killed halfway is finished by the next, and two at once take turns', async () => {
+    await lab.ask('PATCH', `${APPS}/deployments/web`, { spec: { replicas: 30 } });
+    await eventually(
+      'the new pods exist',
+      async () => (await lab.list(`${CORE}/pods`)).length === 36,
+      WAIT_MS,
+    );
+    const child = spawn(join(ROOT, 'kubelab'), ['reset', '--name', lab.name], {
+      env: { ...process.env, KUBELAB_HOME: lab.home },
+    });
+    const ended = once(child, 'close');
+    await eventually(
+      'objects go',
+      async () => (await lab.list(`${APPS}/deployments`)).length === 0,
+      WAIT_MS,
+      1,
+    );
+    child.kill('SIGKILL');
+    await ended;
+    await Promise.all([lab.ok(['reset', 'shop']), lab.ok(['reset', 'shop'])]);
+    await lab.assertContents(saved, 'after a killed reset');
+  });
+
+  test('nodes that were added go, and one that was removed is back with the files of its claim', async () => {
+    const nodeOf = async (pod: string) =>
+      (await lab.ask<{ spec: { nodeName: string } }>('GET', `${CORE}/pods/${pod}`)).spec.nodeName;
+    const node = await nodeOf('db-0');
+    const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
+    const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
+    await writeFile(file, 'one');
+    await lab.ok(['save', 'shop']);
+    await lab.ok(['up', '--nodes=3']);
+    await lab.ok(['remove', node, '--force', '--delete-data']);
+    await reset('after nodes have changed');
+    const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
+    assert.deepEqual(nodes.map(({ name, state }) => `${name} ${state}`).toSorted(), [
+      'node-1 running',
+      'node-2 running',
+    ]);
+    assert.equal(await readFile(file, 'utf8'), 'one');
+  });
+
+  test('saves go into a backup, and a reset without a name brings a stopped lab back to how it was when first ready', async (t) => {
+    const copy = new TestLab('resetcopy');
+    t.after(() => copy.remove());
+    await lab.ok(['reset']);
+    await lab.ok(['backup', join(lab.home, 'backup')]);
+    await copy.ok(['restore', join(lab.home, 'backup')]);
+    assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods made again/);
+    await lab.ok(['reset', 'shop']);
+    await lab.ok(['stop']);
+    assert.match(await lab.ok(['saves']), /^NAME .*\nfirst-ready .*\nshop .* 1 +2 +\d+ kB\n$/);
+    assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's store does not answer/);
+    await lab.ok(['reset']);
+    await lab.assertContents(firstReady, 'as when first ready');
+  });
+
+  test('a save that is missing or has an impossible name is refused in a sentence', async () => {
+    const refusal = async (...words: string[]) => {
+      const { code, stderr } = await lab.kubelab(words);
+      assert.equal(code, 2, stderr);
+      return stderr;
+    };
+    assert.match(await refusal('reset', 'shp'), /no save "shp"\nHint: did you mean shop\?/);
+    assert.match(await refusal('save', '../shop'), /is no name for a save/);
+    await lab.ok(['saves', '--delete', 'shop']);
+    assert.match(await refusal('reset', 'shop'), /no save "shop"/);
+    // A lab of an earlier version has no such folder, and "up" must not take its present state for the first.
+    await rm(join(lab.folder, 'images/saves'), { recursive: true });
+    await lab.ok(['up']);
+    assert.match(await refusal('reset'), /no save of how it was when first ready: an earlier version/);
+  });
+});

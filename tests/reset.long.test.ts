@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { seededRandom } from '@kubelab/component-base';
+import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from './support/damage.ts';
+import { SavedLab, WAIT_MS } from './support/saved-lab.ts';
+
+const SEED = Number(process.env.SEED ?? 1);
+const ROUNDS = Number(process.env.ROUNDS ?? 100);
+
+test(`after each of ${ROUNDS} rounds of random damage a reset gives the saved objects`, {
+  timeout: 1_800_000,
+}, async (t) => {
+  const lab = new SavedLab('damage');
+  t.after(() => lab.remove());
+  await lab.up();
+  await lab.furnish();
+  await lab.ok(['save', 'shop']);
+  const saved = await lab.contents();
+  const random = seededRandom(SEED);
+  const pick = <T>(things: readonly T[]) => things[random.int(things.length)] as T;
+  const some = (damages: Record<string, Damage>, counts: readonly number[]) =>
+    Array.from({ length: pick(counts) }, () => pick(Object.entries(damages)));
+  let renewalCount = 0;
+  for (let round = 1; round <= ROUNDS; round++) {
+    const damages = [
+      ...some(OF_OBJECTS, [1, 2, 3, 4]),
+      ...some(OF_THE_API, [0, 0, 0, 1]),
+      ...some(OF_MEMBERS, [0, 0, 1]),
+    ];
+    const what = `in round ${round} of SEED=${SEED}: ${damages.map(([name]) => name).join(', ')}`;
+    // One damage may have taken away what the next would harm, but the first always meets the saved lab.
+    for (const [index, [, damage]] of damages.entries())
+      await (index === 0 ? damage(lab, pick) : damage(lab, pick).catch(String));
+    const { code, stderr } = await lab.kubelab(['reset', 'shop'], { timeoutMs: 2 * WAIT_MS });
+    assert.equal(code, 0, `${what}: ${stderr}`);
+    if (stderr.includes('made anew')) renewalCount++;
+    await lab.assertContents(saved, what);
+  }
+  t.diagnostic(`the store was made anew in ${renewalCount} rounds`);
+});
