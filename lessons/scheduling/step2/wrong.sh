@@ -1,4 +1,4 @@
 #!/bin/bash
-# The Deployment replaces a deleted sleeper, and the replacement takes the room.
+# Whether this Pod or the replacement of the sleeper gets the room is left to chance.
 kubectl delete "$(kubectl get pods -l app=sleeper -o name | head -n 1)" --wait=false
 kubectl apply -f urgent.yaml
