@@ -296,7 +296,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     assert.deepEqual(namesIn(halfDead, WIDGETS), ['one']);
     assert.match(
       halfDead.missing.join('\n'),
-      /^Most members of the store[^]*3 versions of secrets are missing, because they are encrypted[^]*logs of pods are missing, because the store has no majority/,
+      /^Most members of the store[^]*Versions of secrets are missing, because they are encrypted[^]*logs of pods are missing, because the store has no majority/,
     );
     assert.deepEqual(
       halfDead.faults.map(({ members, operation }) => `${operation} ${members.join()}`),

@@ -84,7 +84,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
   test("a recording reads upstream's protobuf from etcd", async () => {
     const recording = await recordLab(lab);
     assert.deepEqual(namesIn(recording, '/apis/apps/v1/namespaces/default/deployments'), ['web']);
-    assert.doesNotMatch(recording.missing.join(), /versions of|All objects/);
+    assert.doesNotMatch(recording.missing.join(), /Versions of|All objects/);
   });
 
   test("a claim of the lab's class gets a volume, which goes with it", async () => {

@@ -52,7 +52,7 @@ export async function readHistory(store: StoreSource, { read, tell }: HistoryOpt
   } catch (error) {
     tell(`The revisions after ${history.last} are missing: ${errorMessage(error)}.`);
   }
-  for (const [why, count] of unread) tell(`${count} versions of ${why}.`);
+  for (const [why, count] of unread) tell(`Versions of ${why} (${count}).`);
   if (history.first > store.first)
     tell(`The revisions before ${history.first} were dropped, because the history is too long.`);
   else if (first > 1)
