@@ -17,7 +17,7 @@ export function leadersOf(lab: Lab | undefined, leases: readonly LeaseObject[]):
   const newest = stores
     .flatMap(({ store }) => (store === undefined ? [] : [store]))
     .sort((a, b) => b.term - a.term)[0];
-  const store = stores.find((member) => member.store?.id === newest?.leader);
+  const store = newest && stores.find((member) => member.store?.id === newest.leader);
   if (store !== undefined) leaders.set('etcd', store.name);
   for (const { metadata, spec } of leases) {
     const kind = LEASES[metadata.name];

@@ -83,7 +83,9 @@ export class Replay {
     const kind = this.history.kinds[write.kind]?.kind;
     if (kind !== 'Lease' && kind !== 'Node') return false;
     const changed = differences(this.before(write)?.object, write.object);
-    return changed.every(({ path }) => /^(renewTime|lastHeartbeatTime)$/.test(path.at(-1) ?? ''));
+    return changed.every(({ path }) =>
+      /^(renewTime|leaseDurationSeconds|lastHeartbeatTime)$/.test(path.at(-1) ?? ''),
+    );
   }
 
   writerOf(write: Version): string | undefined {
