@@ -209,6 +209,7 @@ function lasting(resource: string, item: Item): object {
       .toSorted();
     return { metadata: { uid: metadata.uid }, ends };
   }
-  const images = resource === 'nodes' ? { images: undefined } : {};
-  return { ...item, metadata, status: { ...item.status, conditions, ...images } };
+  // A hollow node that is made again gets a port that is free.
+  const reports = resource === 'nodes' ? { images: undefined, daemonEndpoints: undefined } : {};
+  return { ...item, metadata, status: { ...item.status, conditions, ...reports } };
 }
