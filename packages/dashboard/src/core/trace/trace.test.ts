@@ -162,7 +162,12 @@ test('a change that no ring has is said to be missing, and no older one is shown
 test('an operator’s writes are attached by object, owner or watch and say so, and a person’s writes are not', () => {
   const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
   const sent = (revision: number) =>
-    write(revision, 'watch', 'site/one', { ...operator, revision: undefined, sent: revision });
+    write(revision, 'watch', 'site/one', {
+      ...operator,
+      agent: 'undici',
+      revision: undefined,
+      sent: revision,
+    });
   const steps = [
     write(10, 'create', 'site/one'),
     sent(10),

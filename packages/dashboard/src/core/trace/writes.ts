@@ -45,7 +45,7 @@ export class Writes {
   /** The writes that do not only follow from an earlier write of the same object. */
   readonly #changes = new Set<Write>();
   readonly #inferred = new Map<Step, { readonly revision: number; readonly by: Inference }>();
-  /** What the watches of each writer have sent, oldest first. */
+  /** What the watches of each user have sent, oldest first. The JavaScript client watches under another agent than it writes. */
   readonly #sent: ReadonlyMap<string, readonly Sent[]>;
 
   constructor(steps: readonly Step[], subject: TraceSubject) {
@@ -59,7 +59,7 @@ export class Writes {
     const sent = steps.filter((step): step is Sent => step.sent !== undefined);
     this.#sent = Map.groupBy(
       sent.toSorted((a, b) => a.sent - b.sent),
-      writerOf,
+      ({ user }) => user,
     );
     this.#infer();
   }
@@ -84,7 +84,7 @@ export class Writes {
   /** When the step's component got a revision, or when a server sent it to a writer that does not tell. */
   seenMs(step: Step, revision: number): number | undefined {
     if (step.note !== undefined) return step.note.causes.find((cause) => cause.revision === revision)?.seenMs;
-    return this.#sent.get(writerOf(step))?.find(({ sent }) => sent === revision)?.atMs;
+    return this.#sent.get(step.user)?.find(({ sent }) => sent === revision)?.atMs;
   }
 
   inferenceOf(step: Step): Inference | undefined {
@@ -140,7 +140,7 @@ export class Writes {
       if (owner !== undefined && (controls(write, owner) || (isEnd(write) && isEnd(owner))))
         return [owner, 'owner'];
       const sent = this.at(
-        this.#sent.get(writerOf(write))?.findLast((step) => step.sent < write.revision)?.sent ?? 0,
+        this.#sent.get(write.user)?.findLast((step) => step.sent < write.revision)?.sent ?? 0,
       );
       // A test that changes the objects which its operator watches is often the same program.
       return [
