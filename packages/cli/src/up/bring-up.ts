@@ -109,7 +109,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
         title: 'A save for "kubelab reset"',
         enabled: () => new SaveFolder(open.folder.images).isFirstDue && !isUpstream(open.plan, 'apiserver'),
         task: (_, step) =>
-          saveFirstReady(labSite(open)).catch((error: unknown) =>
+          saveFirstReady(labSite(open), open.plan.driver !== 'hollow').catch((error: unknown) =>
             step.skip(`No save for "kubelab reset": ${errorMessage(error)}`),
           ),
       },

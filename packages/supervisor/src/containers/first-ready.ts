@@ -15,7 +15,7 @@ export async function saveComposeLab(site: Site, signal: AbortSignal): Promise<v
   if (!isOfCompose(await findOwnLab())) return;
   // The store's members may start later than this one.
   while (!(await nodesReady(site, signal).catch(() => false))) await delay(RETRY_MS, undefined, { signal });
-  if (site.saves.isFirstDue) await saveFirstReady(site);
+  if (site.saves.isFirstDue) await saveFirstReady(site, true);
 }
 
 async function nodesReady(site: Site, signal: AbortSignal): Promise<true> {
