@@ -126,9 +126,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
       await page.getByText(`Step ${step} of`).waitFor();
       await page.getByText(/^Not yet: \w/).waitFor();
       await page.locator('.lesson-dock .xterm').click();
-      await page.keyboard.type(
-        readFileSync(join(ROOT, `lessons/labels/step${step}/solution.sh`), 'utf8'),
-      );
+      await page.keyboard.type(readFileSync(join(ROOT, `lessons/labels/step${step}/solution.sh`), 'utf8'));
       await page.locator('.lesson-check.tone-ready').waitFor();
       await click('Next');
     }
