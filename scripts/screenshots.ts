@@ -3,13 +3,9 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Node } from '@kubelab/api';
-import {
-  decodeRecording,
-  packRecording,
-  recordingTemplate,
-  unpackedText,
-} from '@kubelab/dashboard/recording';
+import { decodeRecording, packRecording, unpackedText } from '@kubelab/dashboard/recording';
 import type { Page } from 'playwright-core';
+import { buildTemplate } from '../packages/dashboard/page/build-template.ts';
 import { findBrowser, launchBrowser, openPage } from '../tests/support/browser.ts';
 import { ROOT, TestLab } from '../tests/support/lab.ts';
 
@@ -51,7 +47,7 @@ try {
   await lab.remove();
 }
 
-/** The recording is committed, so it must not tell of the machine on which it was made. */
+/** The recording is committed, so it links to its libraries, and must not tell of the machine on which it was made. */
 async function record(): Promise<void> {
   const file = join(lab.home, 'run.html');
   await lab.ok(['record', file]);
@@ -71,7 +67,7 @@ async function record(): Promise<void> {
   for (const [own, standIn] of standIns) if (own) text = text.replaceAll(own, standIn);
   await writeFile(
     RECORDING,
-    packRecording(await recordingTemplate(), decodeRecording(text), RECORDING_BYTES_MAX).html,
+    packRecording(await buildTemplate('linked'), decodeRecording(text), RECORDING_BYTES_MAX).html,
   );
   process.stdout.write(`${RECORDING}\n`);
 }

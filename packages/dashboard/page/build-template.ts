@@ -2,6 +2,16 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { build, type InlineConfig, type Rolldown } from 'vite';
 import { DATA_START, RECORDING_HEAD } from '../src/server/recording-file.ts';
+import { importMap, LIBRARIES_ORIGIN, LINKED_MODULES } from './linked-libraries.ts';
+
+/** What the live page and the page of a recording are both built with. */
+export const PAGE_CONFIG: InlineConfig = {
+  root: import.meta.dirname,
+  configFile: false,
+  base: './',
+  logLevel: 'warn',
+  oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+};
 
 /** The packages of which every recording has a copy. Their licences ask to go with it. */
 const PACKAGES = [
@@ -11,13 +21,20 @@ const PACKAGES = [
   '@fontsource-variable/jetbrains-mono',
 ];
 
-/** The page as one file, with its script, styles and fonts in it, and an empty place for a recording. */
-export async function buildTemplate(config: InlineConfig): Promise<string> {
+/** Terminals, curves and lessons need a lab that runs, and their libraries are larger than all the rest. */
+const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane)/;
+
+/**
+ * The page as one file, with its script, styles and fonts in it, and an empty place for a recording. With `linked` libraries it has only
+ * kubelab's own code, and the browser's fonts.
+ */
+export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): Promise<string> {
+  const isLinked = libraries === 'linked';
   // A file that is linked as an icon would not be inlined for the script either.
   const handler = (html: string) =>
     html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({
-    ...config,
+    ...PAGE_CONFIG,
     plugins: [{ name: 'recording-entry', transformIndexHtml: { order: 'pre', handler } }],
     build: {
       write: false,
@@ -25,8 +42,10 @@ export async function buildTemplate(config: InlineConfig): Promise<string> {
       cssCodeSplit: false,
       modulePreload: false,
       chunkSizeWarningLimit: 900,
-      // Terminals, curves and lessons need a lab that runs, and their libraries are larger than all the rest.
-      rolldownOptions: { external: /^(@xterm\/|uplot|\.\/lesson-pane)/, output: { codeSplitting: false } },
+      rolldownOptions: {
+        external: [ONLY_LIVE, ...(isLinked ? LINKED_MODULES : [])],
+        output: { codeSplitting: false },
+      },
     },
   })) as Rolldown.RolldownOutput;
   const textOf = (ending: string) =>
@@ -36,9 +55,11 @@ export async function buildTemplate(config: InlineConfig): Promise<string> {
       .join('');
   // Inside a script these can only be parts of strings and regular expressions, where the escape means the same.
   const script = textOf('.js').replace(/<(?=\/script|!--)/gi, '\\x3c');
-  const style = textOf('.css');
+  const style = isLinked ? textOf('.css').replaceAll(/@font-face\{[^}]*\}/g, '') : textOf('.css');
   const hash = (text: string) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
-  const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; font-src data:; img-src data:`;
+  const links = isLinked ? importMap() : undefined;
+  const scripts = [hash(script), ...(links === undefined ? [] : [hash(links), LIBRARIES_ORIGIN])].join(' ');
+  const policy = `default-src 'none'; script-src ${scripts}; style-src ${hash(style)}; font-src data:; img-src data:`;
   const icon = await readFile(new URL('src/icon.svg', import.meta.url), 'base64');
   const licences = PACKAGES.map(
     async (name) =>
@@ -52,7 +73,9 @@ export async function buildTemplate(config: InlineConfig): Promise<string> {
     `<title>kubelab</title><link rel="icon" href="data:image/svg+xml;base64,${icon}">`,
     `<style>${style}</style></head>`,
     '<body><div id="page"></div><noscript>This recording of a lab needs JavaScript.</noscript>',
-    `<script type="text/plain">\n${(await Promise.all(licences)).join('\n').replaceAll('\r', '')}</script>`,
+    links === undefined
+      ? `<script type="text/plain">\n${(await Promise.all(licences)).join('\n').replaceAll('\r', '')}</script>`
+      : `<script type="importmap">${links}</script>`,
     `<script type="module">${script}</script>`,
     `${DATA_START}</script></body></html>\n`,
   ].join('\n');

@@ -1,32 +1,24 @@
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
-import { build, type InlineConfig } from 'vite';
+import { build } from 'vite';
 import { sourcesHash, STAMP_FILE } from '../src/server/page-build.ts';
 import { TEMPLATE_FILE } from '../src/server/recording-file.ts';
-import { buildTemplate } from './build-template.ts';
+import { buildTemplate, PAGE_CONFIG } from './build-template.ts';
 
 /**
  * Builds the page into `dist`. The new page is built in a folder beside it and then renamed, so that a running dashboard never serves half
  * of it.
  */
-const PAGE = import.meta.dirname;
-const TARGET = resolve(PAGE, '../dist');
+const TARGET = resolve(import.meta.dirname, '../dist');
 const fresh = `${TARGET}.${process.pid}`;
 
 // The build runs at low priority, because the lab's members are more urgent and share the machine.
 setPriority(constants.priority.PRIORITY_LOW);
 const stamp = sourcesHash();
 await mkdir(fresh, { recursive: true });
-const config: InlineConfig = {
-  root: PAGE,
-  configFile: false,
-  base: './',
-  logLevel: 'warn',
-  oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
-};
 await build({
-  ...config,
+  ...PAGE_CONFIG,
   build: {
     outDir: fresh,
     emptyOutDir: true,
@@ -35,7 +27,7 @@ await build({
     chunkSizeWarningLimit: 900,
   },
 });
-await writeFile(join(fresh, TEMPLATE_FILE), await buildTemplate(config));
+await writeFile(join(fresh, TEMPLATE_FILE), await buildTemplate());
 await writeFile(join(fresh, STAMP_FILE), stamp);
 await rm(TARGET, { recursive: true, force: true });
 try {

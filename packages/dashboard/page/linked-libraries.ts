@@ -1,0 +1,49 @@
+import { createHash } from 'node:crypto';
+import { globSync, readFileSync } from 'node:fs';
+
+/**
+ * The sample recording is committed, and the repository holds no copy of others' code. So that one page loads its libraries from a public
+ * mirror of npm's files, in the installed versions, and the browser checks each file against the hash of the installed one.
+ */
+export const LIBRARIES_ORIGIN = 'https://cdn.jsdelivr.net';
+
+/** The file of each module that the page imports, below its package's folder. */
+const ENTRIES = {
+  preact: 'dist/preact.mjs',
+  'preact/hooks': 'hooks/dist/hooks.mjs',
+  'preact/compat': 'compat/dist/compat.mjs',
+  'preact/jsx-runtime': 'jsx-runtime/dist/jsxRuntime.mjs',
+  yaml: 'browser/index.js',
+};
+/** Files that the entries import in turn. */
+const FURTHER_FILES = { yaml: 'browser/dist/**/*.js' };
+
+export const LINKED_MODULES = Object.keys(ENTRIES);
+
+/** The text of the page's import map. */
+export function importMap(): string {
+  const entries = Object.entries(ENTRIES).map(([module, path]) => ({ module, ...linkTo(module, path) }));
+  const further = Object.entries(FURTHER_FILES).flatMap(([name, pattern]) =>
+    globSync(pattern, { cwd: folderOf(name) })
+      .toSorted()
+      .map((path) => linkTo(name, path)),
+  );
+  return JSON.stringify({
+    imports: Object.fromEntries(entries.map(({ module, url }) => [module, url])),
+    integrity: Object.fromEntries([...entries, ...further].map(({ url, hash }) => [url, hash])),
+  });
+}
+
+function linkTo(module: string, path: string): { readonly url: string; readonly hash: string } {
+  const [name = ''] = module.split('/');
+  const read = (file: string) => readFileSync(new URL(file, folderOf(name)));
+  const { version } = JSON.parse(read('package.json').toString()) as { version: string };
+  return {
+    url: `${LIBRARIES_ORIGIN}/npm/${name}@${version}/${path}`,
+    hash: `sha256-${createHash('sha256').update(read(path)).digest('base64')}`,
+  };
+}
+
+function folderOf(name: string): URL {
+  return new URL('.', import.meta.resolve(`${name}/package.json`));
+}
