@@ -164,8 +164,10 @@ export function printable(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/(?![\n\t])\p{Cc}/gu, '');
 }
 
+/** The last line that says something, which a ruler does not. */
 export function lastLine(text: string): string {
-  return printable(text).trim().split('\n').at(-1)?.trim().slice(0, 500) ?? '';
+  const lines = printable(text).split('\n');
+  return (lines.findLast((line) => /[\p{L}\p{N}]/u.test(line)) ?? '').trim().slice(0, 500);
 }
 
 async function outcomeOf(

@@ -168,6 +168,7 @@ test("downloads and Killercoda's addresses are needs, and links and servers with
     'apt-get -y install tree',
     'echo "see https://three.example/docs"; kubectl annotate pod a docs=https://three.example/docs',
     'curl -k https://shop.example/; curl https://web.default.svc/a https://web.cluster.local/a',
+    'curl https://shop.internal/a; curl https://shop.localhost/a; curl https://192.0.2.1/a',
   ];
   const { hosts, impossible } = needsOf(code.join('\n'), '');
   assert.deepEqual(hosts, ['one.example', 'two.example', 'deb.debian.org']);
