@@ -24,7 +24,9 @@ export interface TokenProvider {
 /** `--auth-token=''`: no tokens are issued, so only certificates identify a user. */
 export const noTokens: TokenProvider = {
   newPrefix: () => '',
-  issue: () => Promise.reject(new EtcdError('authFailed')),
+  issue() {
+    throw new EtcdError('authFailed');
+  },
   identify: () => Promise.resolve(undefined),
   entryOf: () => undefined,
   assigned: () => undefined,
