@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
+import { stripVTControlCharacters } from 'node:util';
 import { eventually } from '@kubelab/component-base/testing';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { visitPage } from './support/control.ts';
@@ -21,7 +22,7 @@ async function checkLightLab(driver: string, kubelab: (line: string) => Promise<
   ]);
 
   await kubelab('kill node-1');
-  const isLeft = async () => /node-1 +Unknown/.test(await kubelab('status'));
+  const isLeft = async () => /node-1 +Unknown/.test(stripVTControlCharacters(await kubelab('status')));
   await eventually('the killed node is silent', isLeft, 120_000, 2000);
   assert.match(await kubelab('demo'), /The demo runs: the front on node-2, the counter on node-2/);
 }
