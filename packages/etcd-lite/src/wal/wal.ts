@@ -171,19 +171,21 @@ export class Wal {
     this.writtenBytes += bytes.length;
     this.#checksum = checksum;
     try {
-      return this.#file
-        .writeSynced(at, bytes, mayBlock)
-        ?.catch((error: unknown) => this.#rewrite(at, bytes, error));
+      return this.#writeAt(at, bytes, mayBlock)?.catch((error: unknown) => this.#rewrite(at, bytes, error));
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       return this.#rewrite(at, bytes, error);
     }
   }
 
+  #writeAt(at: number, bytes: Uint8Array, mayBlock: boolean): Promise<void> | undefined {
+    return this.#file.writeSynced(at, bytes, mayBlock);
+  }
+
   /** Writes the whole record again as soon as there is room; the first attempt does not count. */
   async #rewrite(at: number, bytes: Uint8Array, error: unknown): Promise<void> {
     if (!isDiskFull(error)) throw error;
-    await this.#waitingForRoom(() => this.#withRoom(async () => this.#file.writeSynced(at, bytes, false)));
+    await this.#waitingForRoom(() => this.#withRoom(async () => this.#writeAt(at, bytes, false)));
   }
 
   async #waitingForRoom(write: () => Promise<void>): Promise<void> {

@@ -122,7 +122,7 @@ export const SCENARIO_BUGS: readonly (PlantedBug & { readonly title: string })[]
   {
     name: 'a change of members that is over early ends the process',
     file: 'etcd-lite/src/shell/membership/member-changes.ts',
-    from: 'applied.catch(() => undefined);',
+    from: 'applied.promise.catch(() => undefined);',
     to: '',
     title: 'keeps a change of members waiting',
   },
