@@ -113,20 +113,26 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await allNodesBack();
   });
 
+  /** Reads and writes the editor's text in one step, because the page renews a text that nobody has edited. */
+  const editReplicas = (count: number) =>
+    page.getByLabel('YAML').evaluate((area: { value: string; dispatchEvent(event: Event): void }, to) => {
+      area.value = area.value.replace(/^ {2}replicas: .*/m, `  replicas: ${to}`);
+      area.dispatchEvent(new Event('input', { bubbles: true }));
+      return area.value;
+    }, count);
+
   test("a wrong value of a Deployment is refused with the server's own words at its line", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
-    const area = page.getByLabel('YAML');
-    const text = await area.inputValue();
-    const line = text.split('\n').findIndex((each) => each === '  replicas: 6') + 1;
+    const text = await editReplicas(-1);
+    const line = text.split('\n').indexOf('  replicas: -1') + 1;
     assert.ok(line > 0, text);
-    await area.fill(text.replace('  replicas: 6', '  replicas: -1'));
     await page.click('text=Dry run');
     const problem = await page.locator('.editor-problem').innerText();
     assert.match(
       problem,
       new RegExp(`Line ${line}[\\s\\S]*spec.replicas: .*must be greater than or equal to 0`),
     );
-    await area.fill(text.replace('  replicas: 6', '  replicas: 5'));
+    await editReplicas(5);
     await page.click('text=Save');
     await page.waitForSelector('text=Saved.');
     await soon('five pods are left', async () => {
@@ -139,7 +145,7 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
     const area = page.getByLabel('YAML');
     await soon('the text is that of now', async () => (await area.inputValue()).includes('  replicas: 5'));
-    await area.fill((await area.inputValue()).replace('  replicas: 5', '  replicas: 6'));
+    await editReplicas(6);
     await lab.kubectlOk(['annotate', 'deployment', 'web', 'team=night']);
     await page.click('text=Dry run');
     await page.waitForSelector('text=The server would take it.');
