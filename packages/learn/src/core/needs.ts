@@ -48,9 +48,10 @@ const BEFORE_IMAGE = [
 ].map(({ source }) => source);
 const IMAGE_NAME = /["']?([a-z0-9][\w./:@-]{0,200})(?=["'\s,}]|$)/;
 const IMAGE = new RegExp(`(?:${BEFORE_IMAGE.join('|')})${IMAGE_NAME.source}`, 'gm');
+const BEFORE_URL = /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] ['"]?)/;
 /** A URL without a path is mostly that of a server which the lesson itself has set up. */
-const DOWNLOAD =
-  /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] ['"]?)https:\/\/([\w.-]{1,100}\.(?!local\b|localhost\b|internal\b|svc\b)[a-z]{2,10})\/\w/g;
+const PUBLIC_URL = /https:\/\/([\w.-]{1,100}\.(?!(?:local|localhost|internal|svc)\b)[a-z]{2,10})\/\w/;
+const DOWNLOAD = new RegExp(BEFORE_URL.source + PUBLIC_URL.source, 'g');
 const PACKAGE_HOSTS: readonly (readonly [RegExp, string])[] = [
   [called('apt(?:-get)?(?=(?: -\\S+){0,5} (?:install|update))'), 'deb.debian.org'],
   [called('pip3?(?= install)'), 'pypi.org'],
