@@ -52,9 +52,12 @@ const BEFORE_URL = /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] [
 /** A URL without a path is mostly that of a server which the lesson itself has set up. */
 const PUBLIC_URL = /https:\/\/([\w.-]{1,100}\.(?!(?:local|localhost|internal|svc)\b)[a-z]{2,10})\/\w/;
 const DOWNLOAD = new RegExp(BEFORE_URL.source + PUBLIC_URL.source, 'g');
-const PACKAGE_HOSTS: readonly (readonly [RegExp, string])[] = [
-  [called('apt(?:-get)?(?=(?: -\\S+){0,5} (?:install|update))'), 'deb.debian.org'],
-  [called('pip3?(?= install)'), 'pypi.org'],
+const PACKAGES: readonly (readonly [RegExp, string])[] = [
+  [
+    called('apt(?:-get)?(?=(?: -\\S+){0,5} (?:install|update))'),
+    'packages from apt, which only a network brings',
+  ],
+  [called('pip3?(?= install)'), 'packages from pip, which only a network brings'],
 ];
 
 /** `code` is all that may be run or applied, and `prose` the lesson's Markdown. */
@@ -70,11 +73,11 @@ export function needsOf(code: string, prose: string): Needs {
   const matching = (table: typeof IMPOSSIBLE) =>
     table.flatMap(([pattern, what]) => (found(pattern, `${commands}\n${links}`).length > 0 ? [what] : []));
   return {
-    impossible: matching(IMPOSSIBLE),
+    impossible: matching([...IMPOSSIBLE, ...PACKAGES]),
     programs: found(PROGRAMS, commands).filter(
       (name) => /^(apt|curl|wget|helm|pip|go)/.test(name) || !installs.some((line) => line.includes(name)),
     ),
     images: found(IMAGE, commands),
-    hosts: [...found(DOWNLOAD, commands), ...matching(PACKAGE_HOSTS)],
+    hosts: found(DOWNLOAD, commands),
   };
 }
