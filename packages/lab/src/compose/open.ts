@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { IP_FAMILIES } from '../core/ip-family.ts';
 import type { LabPlan } from '../core/plan.ts';
-import { docker } from '../drivers/docker/engine.ts';
+import { docker, inspectContainers } from '../drivers/docker/engine.ts';
 import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { LabFolder } from '../folder/folder.ts';
@@ -53,8 +53,7 @@ async function containersFrom(project: string): Promise<ServiceContainer[]> {
     const [, id = '', path = ''] = /^(\S+) (.+)$/.exec(row) ?? [];
     return existsSync(path) && realpathSync(path) === project ? [id] : [];
   });
-  if (ids.length === 0) return [];
-  return JSON.parse(await docker('inspect', '--type', 'container', ...ids)) as ServiceContainer[];
+  return (await inspectContainers(ids, '{{json .}}')).map((line) => JSON.parse(line) as ServiceContainer);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { LESSON_NODES, MEMBER_KINDS, type MemberKind } from '@kubelab/lab/core/plan';
-import { docker } from '@kubelab/lab/drivers/docker/engine';
+import { docker, inspectContainers } from '@kubelab/lab/drivers/docker/engine';
 import { COMPOSE_LABELS, LABELS } from '@kubelab/lab/drivers/docker/objects';
 import { commandsIn } from '@kubelab/lab/drivers/docker/shared-container';
 import type { ShownMember } from '../core/member-pods.ts';
@@ -75,19 +75,8 @@ export function isOfCompose({ memberLabel }: OwnContainer): boolean {
 export async function list({ filter, memberLabel }: OwnContainer): Promise<Container[]> {
   const ids = (await docker('ps', '--all', '--quiet', ...filter)).split('\n').filter(Boolean);
   const format =
-    '{{json .Id}} {{json .State}} {{json .Config.Labels}} {{json .NetworkSettings.Networks}} {{json .Config.Cmd}} {{json .RestartCount}}';
-  // Each container is one line of six JSON values without line breaks.
-  const text = await docker(
-    'inspect',
-    '--type',
-    'container',
-    '--format',
-    `[${format.replaceAll('}} {{', '}},{{')}]`,
-    ...ids,
-  );
-  return text
-    .trim()
-    .split('\n')
+    '[{{json .Id}},{{json .State}},{{json .Config.Labels}},{{json .NetworkSettings.Networks}},{{json .Config.Cmd}},{{json .RestartCount}}]';
+  return (await inspectContainers(ids, format))
     .map(
       (line) =>
         JSON.parse(line) as [

@@ -25,7 +25,7 @@ import {
   networkName,
 } from './containers.ts';
 import { CutMarks } from './cut-marks.ts';
-import { docker, tryDocker } from './engine.ts';
+import { docker, inspectContainers, tryDocker } from './engine.ts';
 import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
 import { hostedLog, placeManifest, prepareHosts } from './hosted.ts';
 import { ensureImage, removeImages } from './image.ts';
@@ -325,27 +325,22 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
       : [`${COMPOSE_LABELS.project}=${compose.project}`, `${COMPOSE_LABELS.oneOff}=False`];
   const list = await docker('ps', '--all', '--quiet', ...labels.map((label) => `--filter=label=${label}`));
   const ids = list.split('\n').filter(Boolean);
-  if (ids.length === 0) return new Map();
   const label = (name: string) => `{{index .Config.Labels "${name}"}}`;
   const member = label(compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
   const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} ${member} ${label(LABELS.spec)}`;
-  const text = await docker('inspect', '--type', 'container', '--format', format, ...ids);
-  const containers = text
-    .trim()
-    .split('\n')
-    .map((line): Container => {
-      const [id = '', state = '', pid = '0', name = '', restarts = '0', member = '', spec = ''] =
-        line.split(' ');
-      return {
-        id,
-        member,
-        spec,
-        state: STATES[state] ?? 'down',
-        pid: pid === '0' ? undefined : Number(pid),
-        container: name.replace(/^\//, ''),
-        restarts: Number(restarts),
-      };
-    });
+  const containers = (await inspectContainers(ids, format)).map((line): Container => {
+    const [id = '', state = '', pid = '0', name = '', restarts = '0', member = '', spec = ''] =
+      line.split(' ');
+    return {
+      id,
+      member,
+      spec,
+      state: STATES[state] ?? 'down',
+      pid: pid === '0' ? undefined : Number(pid),
+      container: name.replace(/^\//, ''),
+      restarts: Number(restarts),
+    };
+  });
   return new Map(
     containers.flatMap((container) => {
       const sharing = plan.members

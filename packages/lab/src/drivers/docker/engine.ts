@@ -34,6 +34,23 @@ export async function tryDocker(...words: readonly string[]): Promise<string | u
   }
 }
 
+/**
+ * Returns a line in that format for each container that still exists. One that was listed a moment ago may be gone: `docker compose run
+ * --rm` removes its own, and `up` replaces a member's.
+ */
+export async function inspectContainers(ids: readonly string[], format: string): Promise<string[]> {
+  if (ids.length === 0) return [];
+  try {
+    return (await docker('inspect', '--type', 'container', '--format', format, ...ids)).trim().split('\n');
+  } catch (error) {
+    const isGone = (id: string) =>
+      new RegExp(`no such (container|object):? "?${id}`, 'i').test(String(error));
+    const left = ids.filter((id) => !isGone(id));
+    if (left.length === ids.length) throw error;
+    return inspectContainers(left, format);
+  }
+}
+
 const AGAIN = 'then run the command again';
 
 /** Messages of the engine that people often meet, each with a sentence that helps. */

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { onlyPrograms } from '../../testing/programs.ts';
+import { inspectContainers } from './engine.ts';
+
+/** An engine that knows no container whose id begins with 0, and says so in these words. */
+const engine = (words: string) => `shift 5; code=0
+  for id; do case $id in 0*) echo '${words}' | sed "s/ID/$id/" >&2; code=1;; *) echo "line of $id";; esac; done
+  exit $code`;
+
+for (const words of [
+  'Error response from daemon: No such container: ID',
+  'Error: No such object: ID',
+  'Error: no such container "ID"',
+]) {
+  test(`containers that were removed after they were listed are left out: ${words}`, async (t) => {
+    onlyPrograms(t, { docker: engine(words) });
+    assert.deepEqual(await inspectContainers(['a1', '01', 'b2', '02'], ''), ['line of a1', 'line of b2']);
+    assert.deepEqual(await inspectContainers(['01'], ''), []);
+  });
+}
+
+test('any other refusal of the engine is an error', async (t) => {
+  onlyPrograms(t, { docker: engine('the layer of ID is damaged') });
+  await assert.rejects(inspectContainers(['a1', '01'], ''), /the layer of 01 is damaged/);
+});
