@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { after, suite, test } from 'node:test';
 import { Node, Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
@@ -12,13 +13,16 @@ suite(`a lab that grows to ${NODES} hollow nodes`, { timeout: 600_000 }, () => {
   after(() => lab.remove());
   const pidOf = async (node: string) => (await lab.status()).members.find(({ name }) => name === node)?.pid;
 
-  test('has a pod network for each node, and two processes for the new ones', async () => {
+  test('has a pod network for each node, two processes for the new ones, and more heap for controllers', async () => {
     await lab.up(1);
     await lab.up(NODES);
     const { items } = await lab.client.list(Node);
     assert.equal(new Set(items.flatMap(({ spec }) => spec.podCIDR ?? [])).size, NODES);
     const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
     assert.equal(new Set(nodes.map(({ pid }) => pid)).size, 3);
+    const commandOf = async (member: string) => readFile(`/proc/${await pidOf(member)}/cmdline`, 'utf8');
+    assert.match(await commandOf('controller-manager-1'), /--heap-growing-percent/);
+    assert.doesNotMatch(await commandOf('etcd-1'), /--heap-growing-percent/);
   });
 
   test('heals a killed tenth, leaves the other pods alone, and says so in a few lines', async () => {

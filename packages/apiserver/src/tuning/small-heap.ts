@@ -1,5 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 
+const FLAG = '--heap-growing-percent=';
+
 /**
  * Lets V8 collect old objects when they have grown by a third, where it would wait for up to four times their size.
  *
@@ -8,5 +10,6 @@ import { setFlagsFromString } from 'node:v8';
  * To turn this off, leave out the call in `../member.ts`.
  */
 export function keepHeapSmall(): void {
-  setFlagsFromString('--heap-growing-percent=33');
+  // A large lab starts its API servers with a larger value.
+  if (!process.execArgv.some((word) => word.startsWith(FLAG))) setFlagsFromString(`${FLAG}33`);
 }

@@ -66,7 +66,7 @@ const CLOCKS: Readonly<Record<Exclude<Timings, 'light'>, Clocks>> = {
 
 /** Each renewal is a write to the store, so a larger lab renews less often. */
 const RENEWALS_PER_SECOND = 100;
-/** With longer intervals, the pods of a dead node would not run elsewhere within half a minute. */
+/** With longer intervals, it would take nearly half a minute to notice a dead node. */
 const SLOWDOWN_MAX = 7;
 
 const LIGHT_SLOWDOWN = 5;

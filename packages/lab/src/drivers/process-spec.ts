@@ -1,10 +1,13 @@
 import { memberCommand } from '../core/member-command.ts';
-import type { MemberPlan } from '../core/plan.ts';
+import { type MemberKind, type MemberPlan, membersOf } from '../core/plan.ts';
 import { upstreamProgram } from '../core/upstream.ts';
 import type { ProcessSpec } from '../processes/keeper.ts';
 import { kubelabCommand } from '../self.ts';
 import type { DriverLab } from './driver.ts';
 import { nodeProcess } from './netns/node-spec.ts';
+
+const SMALL_NODES_MAX = 100;
+const GROW_WITH_NODES: readonly MemberKind[] = ['apiserver', 'controller-manager', 'scheduler'];
 
 /** The command with which a member runs as a process of this machine (`netns` and `hollow`). */
 export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
@@ -17,8 +20,13 @@ export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
     return { command: program, args: words.slice(1), logFile: folder.log(member.name) };
   const files = { logFile: folder.log(member.name), cutFile: folder.cutFile(member.name) };
   const { process } = member;
+  const isLarge = membersOf(plan, 'node').length > SMALL_NODES_MAX && GROW_WITH_NODES.includes(member.kind);
   if (process === undefined)
-    return { ...kubelabCommand(words), env: { KUBELAB_CUT_FILE: files.cutFile }, logFile: files.logFile };
+    return {
+      ...kubelabCommand(words, isLarge ? 'large-control-plane' : undefined),
+      env: { KUBELAB_CUT_FILE: files.cutFile },
+      logFile: files.logFile,
+    };
   const shared = { process, words, ...files };
   return { ...kubelabCommand(['shared-process', `--name=${process}`]), logFile: folder.log(process), shared };
 }
