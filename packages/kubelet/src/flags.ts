@@ -1,4 +1,7 @@
-/** All flags of the kubelet. A search for a flag's name finds this file and the part that uses it. */
+/**
+ * All flags of the kubelet. A search for a flag's name finds this file and the part that uses it. Those for capacity, reservations and
+ * thresholds of eviction are read in `node/node-facts.ts`.
+ */
 import type { Flags, FlagSpec } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
