@@ -18,7 +18,7 @@ export async function cutContainer(
   network: string,
 ): Promise<void> {
   if (kind === 'node') await docker('exec', container, 'nft', RULES);
-  else await docker('network', 'disconnect', network, container);
+  else if (await isConnected(container, network)) await docker('network', 'disconnect', network, container);
 }
 
 export async function reconnectContainer(
@@ -29,5 +29,18 @@ export async function reconnectContainer(
   // The table is added first so that there is one to delete. A restarted node has none.
   if (kind === 'node')
     await docker('exec', container, 'nft', 'add table inet kubelab_cut; delete table inet kubelab_cut');
-  else await docker('network', 'connect', '--alias', name, network, container);
+  else if (!(await isConnected(container, network)))
+    await docker('network', 'connect', '--alias', name, network, container);
+}
+
+/** The engine refuses to connect or disconnect a container twice, and the other drivers do not. */
+async function isConnected(container: string, network: string): Promise<boolean> {
+  const networks = await docker(
+    'container',
+    'inspect',
+    '--format',
+    '{{json .NetworkSettings.Networks}}',
+    container,
+  );
+  return Object.hasOwn((JSON.parse(networks) as object | null) ?? {}, network);
 }
