@@ -119,8 +119,8 @@ async function turnTo(lab: OpenLab, lesson: Lesson, place: Place, host: Host): P
   const fresh = { ...place, found: '', helps: [] };
   writePlace(lab.folder, { ...fresh, preparingPid: process.pid });
   const options = { waitMs: BACKGROUND_WAIT_MS, onOutput: (text: string) => host.tell(text) };
-  for (const failure of await enterPage(lab, lesson, lesson.pages[place.pageIndex] as Page, options))
-    host.tell(`The lesson's script ${failure}\n`);
+  for await (const failure of enterPage(lab, lesson, lesson.pages[place.pageIndex] as Page, options))
+    host.tell(`\nThe lesson's script ${failure}\n`);
   writePlace(lab.folder, { ...fresh, preparingPid: undefined, shownMs: realClock.now() });
 }
 

@@ -67,13 +67,13 @@ export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promis
   return lacks;
 }
 
-/** Runs the page's scripts, and returns a sentence for each that failed. A background script is left running after the wait. */
-export async function enterPage(
+/** Runs the page's scripts, and yields a sentence as soon as one has failed. A background script is left running after the wait. */
+export async function* enterPage(
   lab: OpenLab,
   lesson: Lesson,
   page: Page,
   { waitMs, onOutput }: { readonly waitMs: number; readonly onOutput?: (text: string) => void },
-): Promise<string[]> {
+): AsyncGenerator<string> {
   const machine = firstMachine(lab);
   const run = async (kind: 'background' | 'foreground') => {
     const name = page[kind];
@@ -82,11 +82,15 @@ export async function enterPage(
     const outcome = await machine.runScript(kind, readLessonFile(lesson, name), FOREGROUND_SECONDS, shown);
     return outcome.code === 0 ? [] : [`${name} ${failureOf(outcome)}`];
   };
-  const background = run('background');
-  // Its failure is thrown below, unless the wait is over by then.
-  background.catch(() => undefined);
-  const failures = await run('foreground');
-  return [...failures, ...(await Promise.race([background, delay(waitMs, [], { ref: false })]))];
+  const started = run('background');
+  const foreground = run('foreground');
+  const background = Promise.race([started, foreground.then(() => delay(waitMs, [], { ref: false }))]);
+  // A foreground script often waits for the background script, and then waits in vain if that has failed.
+  const inOrderOfEnds = await Promise.race([
+    background.then(() => [background, foreground]),
+    foreground.then(() => [foreground, background]),
+  ]);
+  for (const failures of inOrderOfEnds) yield* await failures;
 }
 
 export async function askCheck(machine: Machine, lesson: Lesson, verify: string): Promise<Verdict> {

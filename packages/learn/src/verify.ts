@@ -35,7 +35,7 @@ export async function* verifyLesson(
     for (const url of readPageText(lesson, page).broken)
       yield { verdict: 'FAILED', text: `the link to ${url} leads nowhere` };
     // The scripts of other authors often end with the code of a command that may fail.
-    for (const text of await enterPage(lab, lesson, page, { waitMs: BACKGROUND_WAIT_MS }))
+    for await (const text of enterPage(lab, lesson, page, { waitMs: BACKGROUND_WAIT_MS }))
       yield { verdict: 'note', text };
     if (!(yield* verifyPage(machine, lesson, page, waitMs))) return;
   }
