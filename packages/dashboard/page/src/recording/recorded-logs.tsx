@@ -2,6 +2,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { plainText, withoutColours } from '../../../src/core/plain-text.ts';
 import type { Replay } from '../../../src/core/recording/replay.ts';
 import { useStore } from '../api/store.ts';
+import { TextFilter } from '../objects/text-filter.tsx';
 import { link, route } from '../shell/route.ts';
 
 const LINES_AT_ONCE = 2000;
@@ -43,14 +44,7 @@ export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
               </optgroup>
             ))}
           </select>
-          <input
-            class="field"
-            type="search"
-            placeholder="Filter by text"
-            aria-label="Filter by text"
-            value={filter}
-            onInput={(event) => setFilter(event.currentTarget.value)}
-          />
+          <TextFilter value={filter} onInput={setFilter} />
         </div>
       </header>
       <div class="log-box card" ref={box} role="log" tabIndex={0}>

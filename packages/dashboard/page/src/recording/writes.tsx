@@ -8,6 +8,7 @@ import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import type { EventObject } from '../objects/events.tsx';
 import { type Kind, objectParts } from '../objects/kinds.ts';
+import { TextFilter } from '../objects/text-filter.tsx';
 import { link } from '../shell/route.ts';
 import { clock } from '../time/time-bar.tsx';
 import { goToRevision } from './go-to.ts';
@@ -43,14 +44,7 @@ export function Writes({ replay, only }: Props) {
           <h1>Changes</h1>
           <span class="count">{shown.length}</span>
           <div class="filters">
-            <input
-              class="field"
-              type="search"
-              placeholder="Kind, name or writer"
-              aria-label="Filter by text"
-              value={filter}
-              onInput={(event) => setFilter(event.currentTarget.value)}
-            />
+            <TextFilter value={filter} onInput={setFilter} placeholder="Kind, name or writer" />
           </div>
         </header>
       )}
