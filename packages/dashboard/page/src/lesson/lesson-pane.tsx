@@ -4,7 +4,7 @@ import { LessonTerminals } from './lesson-terminals.tsx';
 import { LessonText, type Typist } from './lesson-text.tsx';
 import { type Learn, useLearn, useLessonView } from './tutor.ts';
 
-const AGAIN_QUESTION = 'Begin this lesson anew? The cluster and your files in the lab are reset.';
+const RESET_WARNING = 'The cluster and your files in the lab are reset.';
 
 /** The lesson and its terminal, which stay beside whichever part of the page is shown. */
 export function LessonPane() {
@@ -38,7 +38,12 @@ export function LessonPane() {
         )}
         {problem !== undefined && <p class="notice is-bad">{problem}</p>}
         {isCourse ? (
-          <Course rows={view?.course ?? []} learn={learn} onChoose={() => setListsCourse(false)} />
+          <Course
+            rows={view?.course ?? []}
+            current={current}
+            learn={learn}
+            onChoose={() => setListsCourse(false)}
+          />
         ) : (
           <Lesson lesson={current} learn={learn} type={type} />
         )}
@@ -46,7 +51,10 @@ export function LessonPane() {
       {ownKubeconfig !== undefined ? (
         <section class="lesson-dock is-own" aria-label="Terminal">
           <p>The nodes of this lab run no containers, so it has no terminal. Use your own:</p>
-          <pre>export KUBECONFIG='{ownKubeconfig.replaceAll("'", `'\\''`)}'</pre>
+          <LessonText
+            nodes={[{ tag: 'pre', action: 'copy', children: [exportLine(ownKubeconfig)] }]}
+            type={undefined}
+          />
         </section>
       ) : (
         <section class="lesson-dock" aria-label="Terminal">
@@ -57,16 +65,26 @@ export function LessonPane() {
   );
 }
 
+function exportLine(kubeconfig: string): string {
+  return `export KUBECONFIG='${kubeconfig.replaceAll("'", `'\\''`)}'`;
+}
+
 function Course({
   rows,
+  current,
   learn,
   onChoose,
 }: {
   rows: readonly CourseRow[];
+  current: CurrentLesson | undefined;
   learn: Learn;
   onChoose: () => void;
 }) {
-  const choose = (name: string) => {
+  const isUnderWay =
+    current !== undefined && current.pageIndex > 0 && current.pageIndex < current.pages.length - 1;
+  const choose = (name: string, title: string) => {
+    if (isUnderWay && title !== current.title && !confirm(`Leave "${current.title}"? ${RESET_WARNING}`))
+      return;
     learn.run(name);
     onChoose();
   };
@@ -76,7 +94,12 @@ function Course({
       <ol class="lesson-course">
         {rows.map(({ name, title, description, passedCount, stepCount }) => (
           <li key={name}>
-            <button type="button" disabled={learn.isBusy} onClick={() => choose(name)}>
+            <button
+              type="button"
+              disabled={learn.isBusy}
+              aria-current={title === current?.title}
+              onClick={() => choose(name, title)}
+            >
               <span
                 class={`lamp tone-${passedCount === stepCount ? 'ready' : passedCount > 0 ? 'starting' : 'waiting'}`}
               />
@@ -162,7 +185,9 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
       type="button"
       class={`button ${style}`}
       disabled={waits || (state === 'interrupted' && words[0] !== 'again')}
-      onClick={() => (words[0] !== 'again' || confirm(AGAIN_QUESTION)) && learn.run(...words)}
+      onClick={() =>
+        (words[0] !== 'again' || confirm(`Begin this lesson anew? ${RESET_WARNING}`)) && learn.run(...words)
+      }
     >
       {label}
     </button>

@@ -10,6 +10,7 @@ const TERMINALS_MAX = 6;
 export function LessonTerminals({ typist }: { typist: RefObject<Typist> }) {
   const [count, setCount] = useState(1);
   const [shown, setShown] = useState(0);
+  const [isLarge, setLarge] = useState(false);
   const indexes = Array.from({ length: count }, (_, index) => index);
   const add = () => {
     setShown(count);
@@ -26,15 +27,30 @@ export function LessonTerminals({ typist }: { typist: RefObject<Typist> }) {
         <button type="button" aria-label="One more terminal" disabled={count >= TERMINALS_MAX} onClick={add}>
           +
         </button>
+        <button
+          type="button"
+          class={`lesson-size ${isLarge ? 'is-large' : ''}`}
+          onClick={() => setLarge(!isLarge)}
+        >
+          {isLarge ? 'Smaller' : 'Larger'}
+        </button>
       </div>
       {indexes.map((index) => (
-        <LessonTerminal key={index} isShown={index === shown} typist={typist} />
+        <LessonTerminal key={index} isShown={index === shown} isLarge={isLarge} typist={typist} />
       ))}
     </>
   );
 }
 
-function LessonTerminal({ isShown, typist }: { isShown: boolean; typist: RefObject<Typist> }) {
+function LessonTerminal({
+  isShown,
+  isLarge,
+  typist,
+}: {
+  isShown: boolean;
+  isLarge: boolean;
+  typist: RefObject<Typist>;
+}) {
   const box = useRef<HTMLDivElement>(null);
   const opening = useRef<Promise<OpenTerminal>>(undefined);
   const [round, setRound] = useState(0);
@@ -44,11 +60,30 @@ function LessonTerminal({ isShown, typist }: { isShown: boolean; typist: RefObje
     setEnd(undefined);
     const opened = openTerminal(box.current, `${LESSON_PATH}terminal`, setEnd);
     opening.current = opened;
-    return () => void opened.then(({ close }) => close());
+    const closing = new AbortController();
+    void opened.then(({ terminal }) => {
+      terminal.attachCustomKeyEventHandler((event) => !isPasteKey(event));
+      // An editor uses the alternate screen. Its shell ends with the page, and what was not saved would be lost.
+      const ask = (event: Event) =>
+        void (terminal.buffer.active.type === 'alternate' && event.preventDefault());
+      addEventListener('beforeunload', ask, { signal: closing.signal });
+    });
+    return () => {
+      closing.abort();
+      void opened.then(({ close }) => close());
+    };
   }, [round]);
   useEffect(() => {
-    if (isShown) typist.current = (text) => void opening.current?.then(({ type }) => type(text));
-  }, [isShown]);
+    if (!isShown) return;
+    const type = (text: string) =>
+      void opening.current?.then(({ terminal }) => {
+        if (text !== '') terminal.input(text);
+        terminal.focus();
+      });
+    typist.current = type;
+    // The button that has shown this terminal, or changed its size, has taken the keyboard.
+    type('');
+  }, [isShown, isLarge]);
   return (
     <div class="lesson-terminal" hidden={!isShown}>
       <div ref={box} />
@@ -62,4 +97,9 @@ function LessonTerminal({ isShown, typist }: { isShown: boolean; typist: RefObje
       )}
     </div>
   );
+}
+
+/** Ctrl+V is left to the browser, so that it pastes what a click has copied. A Mac has Cmd+V for that. */
+function isPasteKey({ ctrlKey, altKey, key }: KeyboardEvent): boolean {
+  return ctrlKey && !altKey && key === 'v' && !navigator.userAgent.includes('Mac');
 }

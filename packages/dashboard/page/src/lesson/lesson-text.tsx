@@ -33,9 +33,9 @@ function Code({ element, type }: { element: TextElement; type: Typist }) {
   const [isCopied, setCopied] = useState(false);
   const text = textOf(element);
   const runs = element.action !== 'copy' && type !== undefined;
-  const act = () => {
-    // A click that ends a selection is not meant for the command.
-    if (getSelection()?.isCollapsed === false) return;
+  const act = ({ target }: Event) => {
+    // A click that ends a selection is not meant for the command. A button leaves an earlier selection as it is.
+    if (getSelection()?.isCollapsed === false && (target as Element).closest('button') === null) return;
     if (!runs)
       void navigator.clipboard.writeText(text).then(() => {
         setCopied(true);
@@ -84,7 +84,24 @@ function SourceLink({ source, title }: { source: NonNullable<TextElement['source
       >
         {title}
       </button>
-      {isOpen && <code class="lesson-source">{source.text}</code>}
+      {isOpen && (
+        <code class="lesson-source" ref={reveal}>
+          {withoutIndent(source.text)}
+        </code>
+      )}
     </>
   );
+}
+
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'nearest' });
+}
+
+/** The pane is narrow, and lines from the middle of a function have many spaces in common. */
+function withoutIndent(text: string): string {
+  const width = (text.match(/^ *(?=\S)/gm) ?? []).reduce(
+    (least, { length }) => Math.min(least, length),
+    text.length,
+  );
+  return text.replaceAll(new RegExp(`^ {${width}}`, 'gm'), '');
 }

@@ -1,3 +1,4 @@
+import type { Terminal as Xterm } from '@xterm/xterm';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '../../../src/core/plain-text.ts';
 import { channel } from '../api/channel.ts';
@@ -89,7 +90,7 @@ function execPath(namespace: string, name: string, container: string): string {
 }
 
 export interface OpenTerminal {
-  readonly type: (text: string) => void;
+  readonly terminal: Xterm;
   readonly close: () => void;
 }
 
@@ -99,12 +100,12 @@ export async function openTerminal(
   path: string,
   onEnd: (why: string) => void,
 ): Promise<OpenTerminal> {
-  const [{ Terminal: Xterm }, { FitAddon }] = await Promise.all([
+  const [xterm, { FitAddon }] = await Promise.all([
     import('@xterm/xterm'),
     import('@xterm/addon-fit'),
     import('@xterm/xterm/css/xterm.css'),
   ]);
-  const terminal = new Xterm({
+  const terminal = new xterm.Terminal({
     fontFamily: 'JetBrains Mono, monospace',
     fontSize: 13,
     cursorBlink: true,
@@ -122,10 +123,7 @@ export async function openTerminal(
   stream.size(terminal.cols, terminal.rows);
   terminal.focus();
   return {
-    type(text) {
-      terminal.input(text);
-      terminal.focus();
-    },
+    terminal,
     close() {
       observer.disconnect();
       stream.end();

@@ -1,0 +1,184 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+import type { Browser, Page } from 'playwright-core';
+import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
+import { ROOT, TestLab } from './support/lab.ts';
+import { lessonsUnavailable } from './support/lessons.ts';
+
+const WAIT_MS = 120_000;
+const browserPath = findBrowser();
+const withoutContainers = await lessonsUnavailable();
+
+suite("the controls of a lesson's page", { skip: browserPath === undefined && 'no Chromium on PATH' }, () => {
+  let browser: Browser;
+  let page: Page;
+  before(async () => (browser = await launchBrowser(browserPath ?? '')));
+  after(() => browser.close());
+
+  async function begin(lab: TestLab, driver: string): Promise<void> {
+    const shown = await lab.ok(['learn', '--driver', driver, 'pods'], { timeoutMs: 400_000 });
+    page = await openPage(browser, /http:\S+key=\S+/.exec(shown)?.[0] ?? '', {
+      permissions: ['clipboard-read', 'clipboard-write'],
+    });
+    page.setDefaultTimeout(WAIT_MS);
+  }
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  const isCopied = (text: string) =>
+    eventually(
+      `the clipboard has ${text}`,
+      async () => (await page.evaluate('navigator.clipboard.readText()')) === text,
+      WAIT_MS,
+    );
+  const shows = (text: string | RegExp) =>
+    page.locator('.lesson-terminal:not([hidden]) .xterm-rows').getByText(text).first().waitFor();
+
+  /** Resolves with the kind and the text of the question that the action brings up. */
+  async function answering(accepts: boolean, act: () => Promise<unknown>): Promise<string> {
+    const answered = page.waitForEvent('dialog').then(async (dialog) => {
+      await (accepts ? dialog.accept() : dialog.dismiss());
+      return `${dialog.type()} ${dialog.message()}`;
+    });
+    return (await Promise.all([answered, act()]))[0];
+  }
+
+  suite('in a lab with containers', { skip: withoutContainers }, () => {
+    const lab = new TestLab('page');
+    before(() => begin(lab, 'netns'));
+    after(() => lab.remove());
+
+    test('a click copies code, Ctrl+V pastes it, and "Run" works while other text is selected', async () => {
+      await shows('controlplane:');
+      await button('Next').click();
+      await page.locator('code', { hasText: 'wget -O FILE URL' }).click();
+      await isCopied('wget -O FILE URL');
+      await page.locator('.lesson-dock .xterm').click();
+      await page.keyboard.press('Control+v');
+      await shows('wget -O FILE URL');
+      await page.keyboard.press('Control+u');
+      await page.locator('.lesson-text p').first().selectText();
+      await button('Run: cat duo.yaml').click();
+      await shows('date > /www/time.txt');
+    });
+
+    test('a second terminal has a shell of its own, and the one that is shown gets the keys', async () => {
+      await page.keyboard.type('clear; which=first\n');
+      await button('One more terminal').click();
+      await shows('controlplane:');
+      await page.keyboard.type('echo "[${which-second}]"\n');
+      await shows('[second]');
+      await button('Terminal 1').click();
+      await page.locator('.lesson-terminal:not([hidden]) .xterm.focus').waitFor();
+      await page.keyboard.type('echo "[$which]"\n');
+      await shows('[first]');
+    });
+
+    test('Tab completes commands, objects and files', async () => {
+      for (const [typed, completed] of [
+        ['kubectl desc', 'kubectl describe'],
+        ['k get node contr', 'k get node controlplane'],
+        ['kubectl apply -f du', 'kubectl apply -f duo.yaml'],
+        ['kubelab reco', 'kubelab reconnect'],
+      ] as const) {
+        await page.keyboard.type(`${typed}\t`);
+        await shows(completed);
+        await page.keyboard.press('Control+u');
+      }
+    });
+
+    test('the page asks before a reload while the editor is open, and a reload keeps the step and the files', async () => {
+      await button('Larger').click();
+      await page.locator('.lesson-terminal:not([hidden]) .xterm.focus').waitFor();
+      await page.keyboard.type('clear; vi duo.yaml\n');
+      await shows('apiVersion: v1');
+      assert.match(await answering(false, () => page.evaluate('location.reload()')), /^beforeunload/);
+      await page.keyboard.type('i# edited\n');
+      await shows('# edited');
+      await page.keyboard.press('Escape');
+      await page.keyboard.type(':wq\n', { delay: 100 });
+      await shows('controlplane:');
+      await page.reload();
+      await page.getByText('Step 1 of 3').waitFor();
+      await shows('controlplane:');
+      await page.keyboard.type('head -n 1 duo.yaml\n');
+      await shows('# edited');
+    });
+
+    test('a narrow window has the buttons and the terminal on its first screen, and is not wider than that', async (t) => {
+      t.after(() => page.setViewportSize({ width: 1440, height: 900 }));
+      for (const width of [900, 400]) {
+        await page.setViewportSize({ width, height: 800 });
+        await page.waitForFunction(
+          `innerWidth === ${width} && document.documentElement.scrollWidth <= ${width}`,
+        );
+        for (const part of [button('Skip'), page.locator('.lesson-dock').getByText('controlplane:').first()])
+          assert.ok(((await part.boundingBox())?.y ?? Infinity) < 780);
+      }
+    });
+
+    test('the list marks the lesson that is under way, and asks before it is left', async () => {
+      await button('All lessons').click();
+      await page.locator('.lesson-course [aria-current=true]', { hasText: 'A Pod' }).waitFor();
+      assert.match(
+        await answering(false, () => page.getByRole('button', { name: /^Labels/ }).click()),
+        /Leave "A Pod/,
+      );
+      await button('Back').click();
+    });
+
+    test("a link to kubelab's code unfolds the lines that the text speaks of", async () => {
+      for (const step of [1, 2, 3]) {
+        await page.getByText(`Step ${step} of 3`).waitFor();
+        await button('Skip').click();
+      }
+      await button('packages/kubelet/src/core/plan-pod.ts').click();
+      const lines = (await page.locator('.lesson-source').textContent()) ?? '';
+      assert.match(lines, /^\S[^]*start\.push/);
+      const source = readFileSync(join(ROOT, 'packages/kubelet/src/core/plan-pod.ts'), 'utf8');
+      assert.ok(lines.split('\n').every((line) => source.includes(line)));
+    });
+
+    test('the list begins another lesson, and "Again" makes its files new', async () => {
+      await button('All lessons').click();
+      await page.getByRole('button', { name: /^Two writers/ }).click();
+      await page.getByRole('heading', { name: /^Two writers/ }).waitFor();
+      await shows('controlplane:');
+      await page.keyboard.type('rm race; echo "removed $?"\n');
+      await shows('removed 0');
+      assert.match(await answering(true, () => button('Again').click()), /anew/);
+      await page.locator('.lesson-dock').getByText('removed 0').waitFor({ state: 'detached' });
+      await shows('controlplane:');
+      await page.keyboard.type('ls race; echo "found $?"\n');
+      await shows('found 0');
+    });
+
+    test('a background script that fails is told while the foreground script still waits for it', async () => {
+      const folder = join(lab.home, 'waiting');
+      const details = { steps: [{ title: 'First', background: 'back.sh', foreground: 'front.sh' }] };
+      mkdirSync(folder);
+      writeFileSync(join(folder, 'index.json'), JSON.stringify({ title: 'Waiting', details }));
+      writeFileSync(join(folder, 'back.sh'), 'echo no such chart; exit 3');
+      writeFileSync(join(folder, 'front.sh'), 'until [ -f /tmp/finished ]; do sleep 0.1; done');
+      await lab.ok(['learn', folder]);
+      await page.getByRole('heading', { name: 'Waiting' }).waitFor();
+      await button('Next').click();
+      await page.getByText('back.sh ended with 3: no such chart').waitFor();
+      assert.ok(await page.getByText('The lab is being prepared').isVisible());
+      await lab.ok(['learn', 'shell', '--', 'touch', '/tmp/finished']);
+      await page.getByText('The lab is being prepared').waitFor({ state: 'detached' });
+    });
+  });
+
+  test("the page of a hollow lab says to use one's own terminal, and copies commands instead of running them", async (t) => {
+    const lab = new TestLab('hollow-page');
+    t.after(() => lab.remove());
+    await begin(lab, 'hollow');
+    await page.locator('.lesson-dock', { hasText: 'Use your own' }).locator('pre').click();
+    await isCopied(`export KUBECONFIG='${lab.kubeconfig}'`);
+    await button('Next').click();
+    await page.locator('.lesson-block', { hasText: 'cat duo.yaml' }).click();
+    await isCopied('cat duo.yaml');
+  });
+});
