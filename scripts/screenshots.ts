@@ -8,10 +8,12 @@ import type { Page } from 'playwright-core';
 import { buildTemplate } from '../packages/dashboard/page/build-template.ts';
 import { findBrowser, launchBrowser, openPage } from '../tests/support/browser.ts';
 import { ROOT, TestLab } from '../tests/support/lab.ts';
+import { lessonsUnavailable } from '../tests/support/lessons.ts';
 
 /**
- * `npm run screenshots` makes the two pictures of the README from a lab of its own: the board of a healthy cluster, and ten seconds after a
- * node was killed. It then records that lab. Hollow nodes are enough, because the page looks the same.
+ * `npm run screenshots` makes the manual's pictures from labs of its own. With `board` or `lesson` after it, it makes only that part.
+ * - `board`: a healthy cluster, the same ten seconds after a node was killed, and a recording of that lab. Hollow nodes are enough for it.
+ * - `lesson`: a step beside the board. Its terminal needs a driver with containers.
  */
 const TARGET = resolve(import.meta.dirname, '../docs/images');
 const RECORDING = resolve(import.meta.dirname, '../docs/node-death.html');
@@ -22,9 +24,25 @@ const AFTER_KILL_MS = 10_000;
 const browserPath = findBrowser();
 if (browserPath === undefined) throw new Error('no Chromium on PATH; KUBELAB_BROWSER names another browser');
 await mkdir(TARGET, { recursive: true });
-const lab = new TestLab('screenshots', 'lab');
 const browser = await launchBrowser(browserPath);
 try {
+  for (const [part, name, make] of [
+    ['board', 'lab', takeBoard],
+    ['lesson', 'learn', takeLesson],
+  ] as const) {
+    if (process.argv.length > 2 && !process.argv.includes(part)) continue;
+    const lab = new TestLab('screenshots', name);
+    try {
+      await make(lab);
+    } finally {
+      await lab.remove();
+    }
+  }
+} finally {
+  await browser.close();
+}
+
+async function takeBoard(lab: TestLab): Promise<void> {
   await lab.ok(['up', '--driver', 'hollow']);
   for (const [name, replicas] of [
     ['web', 6],
@@ -41,14 +59,26 @@ try {
   await page.click('[data-node=node-2] >> text=Kill');
   await delay(AFTER_KILL_MS);
   await take(page, 'board-after-kill.png');
-  await record();
-} finally {
-  await browser.close();
-  await lab.remove();
+  await record(lab);
+}
+
+async function takeLesson(lab: TestLab): Promise<void> {
+  const driver = (await lessonsUnavailable()) === false ? 'netns' : 'docker';
+  await lab.ok(['learn', '--driver', driver, 'replicas'], { timeoutMs: 900_000 });
+  await lab.ok(['learn', 'next']);
+  const page = await openPage(browser, (await lab.ok(['open'])).trim(), { viewport: SIZE });
+  await page.locator('.lesson-dock').getByText('controlplane:').waitFor();
+  await page.keyboard.type('kubectl get pods\n');
+  await page.locator('.lesson-dock').getByText('RESTARTS').waitFor();
+  await delay(1000);
+  await page.keyboard.type('kubectl scale deployment/web --replicas=2\n');
+  await page.locator('.lesson-check.tone-ready').waitFor({ timeout: 120_000 });
+  await delay(3000);
+  await take(page, 'lesson.png');
 }
 
 /** The recording is committed, so it links to its libraries, and must not tell of the machine on which it was made. */
-async function record(): Promise<void> {
+async function record(lab: TestLab): Promise<void> {
   const file = join(lab.home, 'run.html');
   await lab.ok(['record', file]);
   const { nodeInfo } = (await lab.json<Node>(['get', 'node/node-1'])).status ?? {};
