@@ -12,7 +12,12 @@ const WAIT_MS = 120_000;
 const browserPath = findBrowser();
 
 /** A scenario as other authors write them: its solution is in its text, and its checks say nothing. */
-function writeScenario(lab: TestLab, name: string, files: Readonly<Record<string, string>>): string {
+function writeScenario(
+  lab: TestLab,
+  name: string,
+  files: Readonly<Record<string, string>>,
+  imageid?: string,
+): string {
   const folder = join(lab.home, 'my scenarios', name);
   mkdirSync(join(folder, 'assets'), { recursive: true });
   const details = {
@@ -21,7 +26,7 @@ function writeScenario(lab: TestLab, name: string, files: Readonly<Record<string
     assets: { host01: [{ file: 'colour', target: '~/' }] },
   };
   const all = {
-    'index.json': JSON.stringify({ title: 'Foreign', details }),
+    'index.json': JSON.stringify({ title: 'Foreign', details, backend: { imageid } }),
     'assets/colour': 'blue',
     'background.sh': 'touch /tmp/finished',
     'foreground.sh': 'until [ -f /tmp/finished ]; do sleep 0.1; done\r\nexport NAME=settings; echo prepared',
@@ -50,14 +55,27 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   });
 
   test("--verify takes a foreign scenario's solution from its text, and fails for a check that is green from the start", async () => {
+    const facts =
+      'echo $(k get nodes,sc -o name) $(k get nodes -o jsonpath={..taints..key}) $(k get sc | grep default)';
     const { code, stdout } = await learn(
       '--verify',
-      writeScenario(lab, 'good', {}),
-      writeScenario(lab, 'idle', { 'verify.sh': 'true' }),
+      writeScenario(
+        lab,
+        'good',
+        { 'verify.sh': `${facts}; k get cm settings >/dev/null` },
+        'kubernetes-kubeadm-1node',
+      ),
+      writeScenario(lab, 'idle', { 'verify.sh': facts }, 'kubernetes-kubeadm-2nodes'),
     );
     assert.match(
       stdout,
       /green after the solution[^]*FAILED .* green before[^]*1 of 2 lessons passed\n.*idle/,
+    );
+    // Each has had the cluster that its backend names.
+    assert.match(stdout, /red before: node\/controlplane storageclass.* local-path \(default\)/);
+    assert.match(
+      stdout,
+      /green before: node\/controlplane node\/node01 .*node-role.kubernetes.io\/control-plane/,
     );
     assert.equal(code, 1);
   });

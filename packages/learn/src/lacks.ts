@@ -1,15 +1,14 @@
 /** Compares what a lesson needs with what its lab has. */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LESSON_NODES } from '@kubelab/lab/core/plan';
-import type { EngineSettings } from '@kubelab/lab/folder/engine-config';
+import { type EngineSettings, readEngineSettings } from '@kubelab/lab/folder/engine-config';
 import { normalizeImage } from '@kubelab/lab/images/reference';
 import { ImageStore } from '@kubelab/lab/images/store';
 import type { OpenLab } from '@kubelab/lab/open';
 import { tryRun } from '@kubelab/lab/run';
 import { needsOf } from './core/needs.ts';
 import { commandsIn } from './core/step-text.ts';
-import { type Lesson, readAssets, readLessonFile } from './lesson.ts';
+import { isFile, type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import type { Machine } from './machine.ts';
 import { readPageText } from './page-text.ts';
 
@@ -60,6 +59,9 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
       .filter((_, index) => answers[index] === false)
       .map((host) => `the internet: it downloads from ${host}, which does not answer`),
     ...missing.map((pattern) => `the asset ${pattern}: the lesson has no such file`),
+    ...needs.assets
+      .filter((name) => isFile(join(lesson.folder, name)) && !files.some(({ path }) => path.endsWith(name)))
+      .map((name) => `the file ${name}: "details.assets" of its index.json does not copy it there`),
   ];
 }
 
@@ -70,6 +72,7 @@ async function unreachableImages(
   machine: Machine,
 ): Promise<string[]> {
   const store = new ImageStore(lab.folder.images);
+  const settings = await readEngineSettings(lab.folder.config(LESSON_NODES[0]));
   const answers = new Map<string, Promise<boolean>>();
   const verdicts = images.map(async (image) => {
     if (
@@ -78,7 +81,7 @@ async function unreachableImages(
     )
       return [];
     const [registry = ''] = normalizeImage(image).split('/');
-    const answer = answers.get(registry) ?? registryAnswers(registry, lab, machine);
+    const answer = answers.get(registry) ?? registryAnswers(registry, settings, machine);
     answers.set(registry, answer);
     return (await answer) ? [] : [image];
   });
@@ -86,7 +89,7 @@ async function unreachableImages(
 }
 
 /** Asks from the node as the lesson's scripts would, which get no proxy. */
-async function hostAnswers(host: string, machine: Machine): Promise<boolean> {
+export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): Promise<boolean> {
   const { code } = await machine.run([
     'curl',
     '--head',
@@ -98,11 +101,11 @@ async function hostAnswers(host: string, machine: Machine): Promise<boolean> {
 }
 
 /** Asks from the node, with the mirrors and proxies of its engine. */
-async function registryAnswers(registry: string, { folder }: OpenLab, machine: Machine): Promise<boolean> {
-  const settings = JSON.parse(
-    await readFile(join(folder.config(LESSON_NODES[0]), 'node.json'), 'utf8'),
-  ) as EngineSettings;
-  const { registryMirrors = [], insecureRegistries = [], env = {} } = settings;
+export async function registryAnswers(
+  registry: string,
+  { registryMirrors = [], insecureRegistries = [], env = {} }: EngineSettings,
+  machine: Pick<Machine, 'run'>,
+): Promise<boolean> {
   if (insecureRegistries.includes(registry)) return true;
   const urls =
     registry === 'docker.io' ? [...registryMirrors, 'https://registry-1.docker.io'] : [`https://${registry}`];

@@ -89,6 +89,20 @@ test('a mistake in index.json is told with its file and its field, whatever the 
   );
 });
 
+test("a backend names one of Killercoda's two clusters, or none", () => {
+  const images = [
+    'kubernetes-kubeadm-1node-4GB',
+    'kubernetes-kubeadm-2nodes',
+    'kubernetes-cluster:1.21',
+    'ubuntu',
+    undefined,
+  ];
+  assert.deepEqual(
+    images.map((imageid) => parseScenario(JSON.stringify({ backend: { imageid } }), '').cluster),
+    ['1node', '2nodes', '2nodes', undefined, undefined],
+  );
+});
+
 test('assets keep their paths below their target, and get the mode that is asked for', () => {
   const host01 = [
     { file: '**/*.yaml', target: '~/' },

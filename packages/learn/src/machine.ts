@@ -114,6 +114,11 @@ export class Machine {
     this.#require(await this.run(['tar', '-xf', '-', '-C', '/'], await buffer(archive)));
   }
 
+  /** Makes the cluster like the one of Killercoda that a lesson names. */
+  async shapeCluster(cluster: string): Promise<void> {
+    this.#require(await this.run(['sh', `${KIT}/cluster.sh`, cluster]));
+  }
+
   /** Those of the programs that a lesson cannot call. */
   async missing(programs: readonly string[]): Promise<string[]> {
     const { stdout } = this.#require(

@@ -10,7 +10,7 @@ import { type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import { lastLine, Machine, type Outcome } from './machine.ts';
 import { playerFolder } from './records.ts';
 
-const VERIFY_SECONDS = 30;
+const VERIFY_SECONDS = 60;
 const FOREGROUND_SECONDS = 300;
 /** The exit code of `timeout`. */
 export const TIMED_OUT = 124;
@@ -62,7 +62,7 @@ export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promis
   await Promise.all([
     first.place(files.filter(({ nodeIndex }) => nodeIndex === 0)),
     second.renew(programs).then(() => second.place(files.filter(({ nodeIndex }) => nodeIndex === 1))),
-    lesson.hasOneNode ? first.run(['kubectl', 'cordon', LESSON_NODES[1]]) : undefined,
+    lesson.cluster === undefined ? undefined : first.shapeCluster(lesson.cluster),
   ]);
   return lacks;
 }

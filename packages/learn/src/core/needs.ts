@@ -8,6 +8,8 @@ export interface Needs {
   readonly images: readonly string[];
   /** The hosts that it downloads from. */
   readonly hosts: readonly string[];
+  /** Files that it names as if its scripts ran in its own folder, such as `assets/web.yaml`. */
+  readonly assets: readonly string[];
 }
 
 /** Matches these programs where a command begins. */
@@ -33,6 +35,7 @@ const IMPOSSIBLE: readonly (readonly [RegExp, string])[] = [
     /\{\{TRAFFIC_|\/etc\/killercoda\/host/g,
     'Killercoda\'s links to ports: "kubelab open svc/NAME" opens a Service',
   ],
+  [/\bdeploy(?:ments?)?(?:\.apps)?[ /]coredns\b/g, "CoreDNS' Deployment: a lab's DNS server is no pod"],
   [/\b172\.30\.[12]\.2\b/g, "Killercoda's addresses of the nodes: a lab has others"],
 ];
 
@@ -52,6 +55,7 @@ const BEFORE_URL = /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] [
 /** A URL without a path is mostly that of a server which the lesson itself has set up. */
 const PUBLIC_URL = /https:\/\/([\w.-]{1,100}\.(?!(?:local|localhost|internal|svc)\b)[a-z]{2,10})\/\w/;
 const DOWNLOAD = new RegExp(BEFORE_URL.source + PUBLIC_URL.source, 'g');
+const ASSET = /(?<=[ =])(?:\.\/)?(assets\/[\w./-]{1,200})/g;
 const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [
     called('apt(?:-get)?(?=(?: -\\S+){0,5} (?:install|update))'),
@@ -79,5 +83,6 @@ export function needsOf(code: string, prose: string): Needs {
     ),
     images: found(IMAGE, commands),
     hosts: found(DOWNLOAD, commands),
+    assets: found(ASSET, commands),
   };
 }

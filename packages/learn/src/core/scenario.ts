@@ -30,8 +30,8 @@ export interface Scenario {
   /** Every lesson has an intro and a finish, even if they have no text. So step n is page n. */
   readonly pages: readonly Page[];
   readonly assets: readonly Asset[];
-  /** True if the lesson expects all its pods on the machine of its terminal. */
-  readonly hasOneNode: boolean;
+  /** Which of Killercoda's clusters the lesson was written for. Without one it takes the lab as it is. */
+  readonly cluster: '1node' | '2nodes' | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -43,6 +43,7 @@ export function parseScenario(text: string, fallbackTitle: string): Scenario {
   const steps = listOf(details.steps, 'details.steps');
   if (steps.length > STEPS_MAX) throw new Error(`a lesson has at most ${STEPS_MAX} steps`);
   const hosts = fieldsOf(details.assets, 'details.assets');
+  const image = lineOf(fieldsOf(top.backend, 'backend'), 'imageid', 'backend.') ?? '';
   return {
     title: lineOf(top, 'title', '') ?? fallbackTitle,
     description: lineOf(top, 'description', '') ?? '',
@@ -56,7 +57,7 @@ export function parseScenario(text: string, fallbackTitle: string): Scenario {
         assetOf(host, each, `details.assets.${host}[${index}]`),
       ),
     ),
-    hasOneNode: /1node/.test(lineOf(fieldsOf(top.backend, 'backend'), 'imageid', 'backend.') ?? ''),
+    cluster: image.startsWith('kubernetes') ? (image.includes('1node') ? '1node' : '2nodes') : undefined,
   };
 }
 

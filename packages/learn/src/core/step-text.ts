@@ -12,6 +12,8 @@ const SUMMARIES: Readonly<Record<Help, RegExp>> = {
 const SHELL = /^(bash|sh|shell|zsh|console)$/;
 /** Outside a solution, such blocks mostly show output. */
 const PLAIN = /^(|plain|text)$/;
+const APPLIED_FILE = /\b(?:apply|create|replace)\b[^\n|;&]{0,100}? -f ([\w./~-]{1,200}\.ya?ml)(?=\s|$)/;
+const EDITOR = /^[ \t]*(?:#|vim? |nano ).*$/gm;
 
 /** Whether this is a folded part of the text whose summary announces that kind of help. */
 export function isHelp(element: TextElement, help: Help): boolean {
@@ -28,7 +30,7 @@ export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
 }
 
 /**
- * What a learner runs who follows the text: code that is marked `{{exec}}`, and the blocks of a solution that marks none.
+ * What a learner runs who follows the text: code that is marked `{{exec}}`, and the shell blocks and manifests of a solution.
  * A step that marks nothing outside its folded parts is followed block by block. Hints are never followed.
  */
 export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step'): string[] {
@@ -40,18 +42,27 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
     isHelp(each, 'solution') ||
     isHelp(each, 'hint') ||
     (isUnmarked && (isFolded(each) || isBlock(each)));
-  return elementsOf(text, isTaken).flatMap((element) => {
+  const pieces = elementsOf(text, isTaken).flatMap((element) => {
     if (isRun(element)) return [textOf(element)];
     if (isHelp(element, 'hint')) return [];
-    const marked = elementsOf(element.children, isRun);
-    if (marked.length > 0) return marked.map(withoutPrompts);
-    return elementsOf([element], isBlock).flatMap((block) => {
+    const code = elementsOf([element], (each) => isRun(each) || isBlock(each));
+    const takesPlain = isHelp(element, 'solution') && !code.some(isRun);
+    return code.flatMap((block) => {
       const { language = '' } = block;
-      if (isManifest(textOf(block))) return [`kubectl apply -f - <<'MANIFEST'\n${textOf(block)}\nMANIFEST`];
-      const isShell = SHELL.test(language) || (isHelp(element, 'solution') && PLAIN.test(language));
+      if (isManifest(textOf(block))) return [textOf(block)];
+      const isShell = isRun(block) || SHELL.test(language) || (takesPlain && PLAIN.test(language));
       return isShell ? [withoutPrompts(block)] : [];
     });
   });
+  return pieces.map((piece, index) => (isManifest(piece) ? commandFor(piece, pieces[index + 1]) : piece));
+}
+
+/** A manifest is saved as the file that the next commands apply, unless they write that file themselves. Any other is applied. */
+function commandFor(manifest: string, next = ''): string {
+  const applied = APPLIED_FILE.exec(next);
+  const [, file = ''] = applied ?? [];
+  const isSaved = applied !== null && !next.slice(0, applied.index).replaceAll(EDITOR, '').includes(file);
+  return `${isSaved ? `cat >${file}` : 'kubectl apply -f -'} <<'MANIFEST'\n${manifest}\nMANIFEST`;
 }
 
 function isBlock({ tag }: TextElement): boolean {

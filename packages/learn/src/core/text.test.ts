@@ -152,6 +152,41 @@ test('a step that marks no code is followed block by block, and its manifests ar
   assert.deepEqual(commandsIn(parseMarkdown(blocks), 'finish'), ['third']);
 });
 
+test('the shell blocks of a solution are run also when it marks another one', () => {
+  const solution = '```bash\nwork\n```\n```\nits output\n```\n```bash\nlook\n```{{exec}}';
+  assert.deepEqual(
+    commandsIn(parseMarkdown(`<details><summary>Solution</summary>\n${solution}\n</details>`)),
+    ['work', 'look'],
+  );
+});
+
+test('a manifest is saved as the file that the next commands apply, unless they write it themselves', () => {
+  const before = (next: string) =>
+    commandsIn(parseMarkdown(`~~~yaml\nkind: Pod\n~~~\nThen:\n~~~sh\n${next}\n~~~`))[0]?.split(' <<')[0];
+  assert.equal(before('kubectl apply -f /opt/web.yaml\nkubectl get pods'), 'cat >/opt/web.yaml');
+  assert.equal(before('# Save web.yml\nvi web.yml\nk create -n shop -f web.yml'), 'cat >web.yml');
+  for (const next of [
+    'kubectl get pod a -o yaml >a.yaml\nkubectl apply -f a.yaml',
+    'kubectl apply -f https://one.example/a.yaml',
+    'kubectl delete -f a.yaml',
+  ])
+    assert.equal(before(next), 'kubectl apply -f -');
+});
+
+test("CoreDNS' Deployment and files of the lesson's own folder are needs, and its ConfigMap and copied files are not", () => {
+  const needy = needsOf(
+    'kubectl -n kube-system scale deploy/coredns --replicas=0; k apply -f ./assets/a.yaml',
+    '',
+  );
+  assert.match(needy.impossible.join(), /^CoreDNS/);
+  assert.deepEqual(needy.assets, ['assets/a.yaml']);
+  const { impossible, assets } = needsOf(
+    'k -n kube-system edit cm coredns; k apply -f /root/assets/a.yaml',
+    '',
+  );
+  assert.deepEqual([impossible, assets], [[], []]);
+});
+
 test('an image is also found in a variable that is named for it, and in "set image"', () => {
   const code = [
     'OLD_IMAGE="shop:1"\nexport IMG=shop:2\nIMAGE=$(cat name)\nIMAGES_SEEN=3',
