@@ -24,8 +24,15 @@ import { explainFailure } from './explain-failure.ts';
 import { FailingMembers } from './failing.ts';
 import { hollowNotice } from './hollow-notice.ts';
 import { tellIfInterrupted } from './interrupt.ts';
-import { labelNodes } from './label-nodes.ts';
-import { dnsReady, nodesReady, READY_MS, rolesReady, storeReady, type Waiter } from './wait-ready.ts';
+import {
+  dnsReady,
+  nodesLabelled,
+  nodesReady,
+  READY_MS,
+  rolesReady,
+  storeReady,
+  type Waiter,
+} from './wait-ready.ts';
 
 export interface BringUpOptions {
   readonly quiet: boolean;
@@ -68,7 +75,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   });
   const readyNodes = async (step: Waiter) => {
     await nodesReady(step, started, sinceMs);
-    await labelNodes(open);
+    await nodesLabelled(step);
   };
   const steps = new Listr(
     [

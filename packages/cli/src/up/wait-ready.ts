@@ -8,6 +8,7 @@ import { storeClient } from '../cluster/clients.ts';
 import { listNodes } from '../cluster/nodes.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { FailingMembers } from './failing.ts';
+import { labelNodes } from './label-nodes.ts';
 
 /** The pause between two questions is a share of the time waited so far, within these bounds. */
 const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
@@ -104,6 +105,11 @@ export async function nodesReady(
     if (expected.length > NODES_MAX) await delay(expected.length);
     return `waiting for ${listNames(missing.map(({ name }) => name))}`;
   });
+}
+
+/** Gives new nodes their labels and taints. On a slow machine the API may fail to answer once more, although the nodes are Ready. */
+export async function nodesLabelled(waiter: Waiter): Promise<void> {
+  await until('the nodes had their labels', waiter, () => labelNodes(waiter.lab).then(() => undefined));
 }
 
 /** Nodes that take part by themselves. Another one waits for the Node object that somebody makes for it. */
