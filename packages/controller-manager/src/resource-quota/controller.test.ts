@@ -39,3 +39,22 @@ test('RQ-1 a quota says what is used, and less when pods end or objects go', asy
   await pass(1000);
   assert.deepEqual(used(), { pods: '1', 'requests.memory': '1Gi', 'count/configmaps': '0' });
 });
+
+test('a pod that was admitted before a new quota had its status, and stored after the count, is counted soon', async (t) => {
+  const signal = new AbortController();
+  const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, signal.signal)]);
+  t.after(() => {
+    stop();
+    signal.abort();
+  });
+  const used = () => client.objects(ResourceQuota)[0]?.status?.used;
+  await client.create(ResourceQuota, {
+    metadata: { name: 'q', namespace: 'team' },
+    spec: { hard: { pods: '2' } },
+  });
+  await pass(100);
+  assert.deepEqual(used(), { pods: '0' });
+  await client.create(Pod, pod('late', '1Gi'));
+  await pass(2000);
+  assert.deepEqual(used(), { pods: '1' });
+});

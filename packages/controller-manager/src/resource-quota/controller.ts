@@ -26,6 +26,8 @@ import { DeletionMonitors } from './monitors.ts';
 /** Many deletions often come together, and are counted once. */
 const COLLECT_MS = 200;
 const RESYNC_MS = 300_000;
+/** An object that was admitted before the status had a limit is not charged, and may be stored only after the count. */
+const RECOUNT_MS = 1000;
 
 export function resourceQuotaController(deps: ControllerDeps, signal: AbortSignal): ControllerSpec {
   const { client, informers, clock } = deps;
@@ -91,7 +93,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       if (!semanticEqual(quota.status, status))
         await client.updateStatus(ResourceQuota, { ...quota, status });
       if (failure !== undefined) throw failure;
-      return { requeueAfterMs: RESYNC_MS };
+      return { requeueAfterMs: semanticEqual(quota.status?.hard ?? {}, hard) ? RESYNC_MS : RECOUNT_MS };
     },
   };
 
