@@ -128,6 +128,18 @@ test('assets keep their paths below their target, and get the mode that is asked
   assert.deepEqual(missing, ['none']);
 });
 
+test('a lesson that lists no assets gets its manifests and scripts in ~/assets', () => {
+  const placed = (files: Record<string, string>) => {
+    const found = readAssets(readLesson(write({ 'course/index.json': { title: 'x' }, ...files })));
+    return [found.files.map(({ path }) => path), found.missing];
+  };
+  assert.deepEqual(placed({ 'course/assets/a/web.yaml': '', 'course/assets/logo.png': '' }), [
+    ['/root/assets/a/web.yaml'],
+    [],
+  ]);
+  assert.deepEqual(placed({}), [[], []]);
+});
+
 test('LEARN-4 a script or an asset outside the lesson is refused, also by way of a link', () => {
   const course = write({
     secret: 'x',

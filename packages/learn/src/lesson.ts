@@ -12,6 +12,13 @@ const COURSE = join(ROOT, 'lessons');
 const TEXT_BYTES_MAX = 256 << 10;
 const ASSETS_BYTES_MAX = 64 << 20;
 const COURSE_DEPTH_MAX = 4;
+/** Authors who try their scripts in the lesson's folder write `assets/web.yaml`, and list no assets. */
+const UNLISTED: Asset = {
+  nodeIndex: 0,
+  file: '**/*.{yaml,yml,json,sh}',
+  target: '~/assets',
+  chmod: undefined,
+};
 
 export interface Lesson extends Scenario {
   /** The name of a lesson of kubelab's course, and the folder of any other. */
@@ -85,14 +92,14 @@ export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; reado
   const files: AssetFile[] = [];
   const missing: string[] = [];
   let byteCount = 0;
-  for (const asset of lesson.assets) {
+  for (const asset of lesson.assets.length > 0 ? lesson.assets : [UNLISTED]) {
     // A pattern may lead up from a folder `assets` that does not exist.
     const [, ups = '', pattern = ''] = /^((?:\.\.\/)*)(.*)$/.exec(asset.file) ?? [];
     const from = resolve(cwd, ups);
     const paths = globSync(pattern, { cwd: from })
       .map((name) => resolve(from, name))
       .filter(isFile);
-    if (paths.length === 0) missing.push(asset.file);
+    if (paths.length === 0 && asset !== UNLISTED) missing.push(asset.file);
     for (const path of paths) {
       const { size, mode } = statSync(ownFile(lesson, path));
       byteCount += size;
