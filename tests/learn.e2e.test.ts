@@ -47,10 +47,10 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   const inside = (line: string) => learn('shell', '--', 'bash', '-c', line);
   after(() => lab.remove());
 
-  test('the checks of two lessons are red before, red after a wrong solution, and green after the right one', async () => {
+  test('the checks of three lessons are red before, red after a wrong solution, and green after the right one', async () => {
     assert.match(
-      await ok('--verify', 'replicas', 'two-writers'),
-      /red after the wrong solution[^]*2 of 2 lessons passed/,
+      await ok('--verify', 'labels', 'replicas', 'two-writers'),
+      /red after the wrong solution[^]*3 of 3 lessons passed/,
     );
   });
 
