@@ -165,7 +165,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await page.getByRole('heading', { name: 'Waiting' }).waitFor();
       await button('Next').click();
       await page.getByText('back.sh ended with 3: no such chart').waitFor();
-      assert.ok(await page.getByText('The lab is being prepared').isVisible());
+      await page.getByText('The lab is being prepared').waitFor();
       await lab.ok(['learn', 'shell', '--', 'touch', '/tmp/finished']);
       await page.getByText('The lab is being prepared').waitFor({ state: 'detached' });
     });

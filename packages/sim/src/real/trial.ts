@@ -63,8 +63,15 @@ export class Trial {
       ...(options.isProxied === true && { front: network.front.bind(network) }),
     });
     members.cluster = cluster;
-    await cluster.whole();
-    return new Trial(options, cluster, network);
+    const trial = new Trial(options, cluster, network);
+    try {
+      await cluster.whole();
+    } catch (error) {
+      // Members that were left running would keep the test's process from ending.
+      await trial.stop();
+      throw error;
+    }
+    return trial;
   }
 
   private constructor(options: TrialOptions, cluster: ProcessCluster, network: ProxiedNetwork) {
