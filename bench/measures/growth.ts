@@ -18,6 +18,8 @@ const PODS_AT_ONCE = 200;
 const WAIT_MS = 120_000;
 /** Events and old revisions are kept for a time on purpose. Here that time is short, so that only what stays for ever is seen. */
 const KEPT_S = 3;
+/** The store keeps its newest entries in memory until a checkpoint, up to 12 MiB. Here checkpoints come early, for the same reason. */
+const KEPT_ENTRIES = 200;
 /** Compiled code comes and goes. */
 const NOISE_MB = 2;
 
@@ -35,7 +37,8 @@ export const growth: Measure = {
     const kept = ['event-ttl', 'etcd-compaction-interval'].map(
       (flag) => `--apiserver-arg=${flag}=${KEPT_S}s`,
     );
-    const bench = await startLab(context, 'hollow', kept, env);
+    const flags = [...kept, `--etcd-arg=snapshot-count=${KEPT_ENTRIES}`];
+    const bench = await startLab(context, 'hollow', flags, env);
     const churn = async (pods: number): Promise<Heaps> => {
       context.tell(`${pods} pods are made and deleted`);
       for (let made = 0; made < pods; made += PODS_AT_ONCE) await makeAndDelete(bench);

@@ -153,6 +153,8 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   /** To be called when the version was removed from its history. */
   release(slabs: Slabs): void {
     this.#isGone = true;
+    // Its slab still lists it. With this link it would keep an older slab in memory, and that one the next, back through all history.
+    this.previous = undefined;
     slabs.release(this.#slab, this.#length);
   }
 }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { queryObjects } from 'node:v8';
 import { seededRandom } from '@kubelab/component-base';
 import { BEYOND_ALL_KEYS } from './keys.ts';
 import { MvccStore } from './mvcc-store.ts';
-import { type Slab, Slabs, type Tenant } from './slabs.ts';
+import { Slab, Slabs, type Tenant } from './slabs.ts';
 
 /** A value that consists of one repeated byte. */
 class Block implements Tenant {
@@ -77,4 +78,21 @@ test('a store reads the same before, while and after it is swept', () => {
   for (let slice = 0; store.sweep(); slice++) if (slice % 5 === 0) assert.deepEqual(dump(), before);
   assert.deepEqual(dump(), before);
   assert.equal(store.isSweepDue, false);
+});
+
+test('a store that is written and compacted again and again keeps no slabs of its past', () => {
+  const slabsInMemory = () => queryObjects(Slab, { format: 'count' });
+  const before = slabsInMemory();
+  const store = new MvccStore();
+  for (let round = 0; round < 40; round++) {
+    for (let i = 0; i < 1000; i++) {
+      const txn = store.begin();
+      txn.put(`k${i % 7}`, Buffer.alloc(1000), 0);
+      txn.commit();
+    }
+    store.compact(store.revision);
+    while (store.sweep());
+  }
+  const held = slabsInMemory() - before;
+  assert.ok(held <= 2, `${held} slabs for ${store.bytes} bytes`);
 });
