@@ -42,6 +42,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
   const { clock, log } = deps;
   const servers = new Servers(config.servers, clock, deps.random);
   const transports = new Map<string, Promise<Transport>>();
+  let closings = 0;
   const fieldManager = config.userAgent.split('/')[0]?.slice(0, FIELD_MANAGER_MAX);
 
   return {
@@ -99,6 +100,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       return call(verb, path, { rawQuery: query, body });
     },
     close() {
+      closings++;
       for (const transport of transports.values()) void transport.then((open) => open.close());
       transports.clear();
     },
@@ -108,9 +110,13 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     const body = options.body === undefined ? NO_BODY : Buffer.from(JSON.stringify(options.body));
     const query = options.rawQuery ?? queryString(options.query ?? {});
     const contentType = options.contentType ?? (body.length > 0 ? 'application/json' : '');
+    const closedBefore = closings;
+    // A call that is tried again after `close` would open a connection that nobody closes.
+    const unlessClosed: typeof transportTo = (server) =>
+      closings === closedBefore ? transportTo(server) : Promise.reject(new Error('the client was closed'));
     const send = (trace?: string) =>
       callServers(
-        { servers, clock, transportTo },
+        { servers, clock, transportTo: unlessClosed },
         { verb, path, query, contentType, body, trace },
         options.timeoutMs ?? CALL_TIMEOUT_MS,
       );

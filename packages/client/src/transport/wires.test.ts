@@ -270,6 +270,19 @@ for (const [name, open] of [
       await second.stop();
     });
 
+    test('a read that is under way when the client is closed is not tried again', async () => {
+      const [first, second] = [await open(), await open()];
+      const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
+      first.hang();
+      const ended = assert.rejects(pair.list(ConfigMap), /the client was closed/);
+      await eventually('the read has arrived', () => first.seen.length === 1);
+      pair.close();
+      await first.stop();
+      await ended;
+      assert.deepEqual(second.seen, []);
+      await second.stop();
+    });
+
     test('a server that hangs loses its watches as soon as a call finds out; a read is answered by the other', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
