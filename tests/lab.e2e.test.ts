@@ -427,6 +427,24 @@ spec:
     });
   });
 
+  if (isThorough) {
+    test('without a quorum status names the cause', async () => {
+      await lab.ok(['kill', 'etcd-1', 'etcd-2']);
+      await eventually(
+        'status says that the store has no leader',
+        async () => (await lab.ok(['status'])).includes('The API does not answer: the store has no leader'),
+        60_000,
+      );
+      await lab.ok(['start', 'etcd-1', 'etcd-2']);
+      await eventually(
+        'the API answers',
+        async () => (await lab.kubectl(['get', 'nodes'])).code === 0,
+        60_000,
+      );
+      await allReady(6, 120_000);
+    });
+  }
+
   for (const kind of isThorough ? ['apiserver', 'scheduler', 'controller-manager'] : ['apiserver']) {
     test(`with a ${kind} killed the cluster keeps working`, async () => {
       const { members } = await lab.status();

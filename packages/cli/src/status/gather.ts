@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { leadsUnelected } from '@kubelab/lab/core/light';
@@ -59,9 +60,13 @@ interface Role {
   readonly index?: number;
 }
 
+/** An election that a majority takes part in has ended after this time. */
+const ELECTION_MS = 2000;
+
 /** Asks the driver, each store member and the API. Those that do not answer are left out. */
 export async function gatherView(lab: OpenLab): Promise<LabView> {
-  const [states, stores, api] = await Promise.all([lab.driver.status(lab), storeRoles(lab), readApi(lab)]);
+  const asked = storeRoles(lab);
+  const [states, stores, api] = await Promise.all([lab.driver.status(lab), asked, readApi(lab, asked)]);
   const members = lab.plan.members.map(({ name, kind }): MemberReport => {
     const { state, pid, container, isCut } = states.get(name) ?? { state: 'down' };
     const role = state === 'running' ? (stores.get(name) ?? api.roles.get(name)) : undefined;
@@ -110,14 +115,15 @@ interface ApiReport {
   readonly error?: string;
 }
 
-async function readApi(lab: OpenLab): Promise<ApiReport> {
+async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>): Promise<ApiReport> {
   const client = await adminClient(lab);
   try {
-    const [nodes, pods, leases] = await Promise.all([
+    const lists = Promise.all([
       client.list(Node),
       client.list(Pod),
       client.list(Lease, { namespace: 'kube-system' }),
     ]);
+    const [nodes, pods, leases] = await Promise.race([lists, failWithoutLeader(stores).then(() => lists)]);
     const holders = new Set([
       ...leases.items.map((lease) => lease.spec.holderIdentity),
       ...(await upstreamLeaders(lab)),
@@ -135,6 +141,15 @@ async function readApi(lab: OpenLab): Promise<ApiReport> {
   } finally {
     client.close();
   }
+}
+
+/** Without a leader the API cannot answer, and it would take ten seconds to say so. */
+async function failWithoutLeader(stores: Promise<ReadonlyMap<string, Role>>): Promise<void> {
+  await delay(ELECTION_MS, undefined, { ref: false });
+  const roles = [...(await stores).values()];
+  // A store that was not reached may have a leader all the same.
+  if (roles.length === 0 || roles.some(({ role }) => role === 'leader')) return;
+  throw new Error('the store has no leader');
 }
 
 function reportNode(node: Node, pods: readonly Pod[]): NodeReport {
