@@ -218,6 +218,21 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, ()
   });
 
   if (isThorough) {
+    test('a node can be cut off and reconnected while it is frozen or dead', async () => {
+      const hasRules = async () =>
+        (await docker('exec', `${lab.name}-node-2`, 'nft', 'list', 'tables')).includes('kubelab_cut');
+      for (const [fault, mend] of [
+        ['pause', 'resume'],
+        ['kill', 'start'],
+      ] as const) {
+        for (const cable of ['cut', 'reconnect']) {
+          for (const verb of [fault, cable, mend]) await lab.ok([verb, 'node-2']);
+          assert.equal(await hasRules(), cable === 'cut', `${cable} after ${fault}`);
+        }
+      }
+      await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
+    });
+
     test('stop and start bring the same cluster back although every address has changed', async (t) => {
       const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
       const before = await addresses();

@@ -17,7 +17,7 @@ export async function cutContainer(
   { kind }: Pick<MemberPlan, 'kind'>,
   network: string,
 ): Promise<void> {
-  if (kind === 'node') await docker('exec', container, 'nft', RULES);
+  if (kind === 'node') await changeRules(container, RULES);
   else if (await isConnected(container, network)) await docker('network', 'disconnect', network, container);
 }
 
@@ -28,9 +28,20 @@ export async function reconnectContainer(
 ): Promise<void> {
   // The table is added first so that there is one to delete. A restarted node has none.
   if (kind === 'node')
-    await docker('exec', container, 'nft', 'add table inet kubelab_cut; delete table inet kubelab_cut');
+    await changeRules(container, 'add table inet kubelab_cut; delete table inet kubelab_cut');
   else if (!(await isConnected(container, network)))
     await docker('network', 'connect', '--alias', name, network, container);
+}
+
+/** A node that is down has no rules. If it is marked as cut off, it gets them when it starts. */
+async function changeRules(container: string, rules: string): Promise<void> {
+  const found = await docker('container', 'inspect', '--format', '{{.State.Status}} {{.Image}}', container);
+  const [state, image = ''] = found.trim().split(' ');
+  if (state === 'running') await docker('exec', container, 'nft', rules);
+  if (state !== 'paused') return;
+  // Nothing runs in a frozen container, so a second one enters its network.
+  const beside = ['--network', `container:${container}`, '--cap-add', 'NET_ADMIN', '--entrypoint', 'nft'];
+  await docker('run', '--rm', ...beside, image, rules);
 }
 
 /** The engine refuses to connect or disconnect a container twice, and the other drivers do not. */
