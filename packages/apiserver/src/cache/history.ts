@@ -43,10 +43,14 @@ export class History {
 
   push(event: CacheEvent): void {
     this.#events.push(event);
+    this.trim(event.atMs);
+  }
+
+  /** Drops the events that are too many or too old. */
+  trim(nowMs: number): void {
     const { eventsMax, eventsMin, keepMs } = this.#limits;
     while (this.length > eventsMax) this.#drop();
-    while (this.length > eventsMin && event.atMs - (this.#events[this.#first]?.atMs ?? 0) > keepMs)
-      this.#drop();
+    while (this.length > eventsMin && nowMs - (this.#events[this.#first]?.atMs ?? 0) > keepMs) this.#drop();
     if (this.#first > 1024 || this.#first > this.length * 2) {
       this.#events = this.#events.slice(this.#first);
       this.#first = 0;

@@ -198,6 +198,11 @@ export class ResourceCache {
     for (const watcher of this.#watchers) watcher.bookmark(revision);
   }
 
+  /** A resource that no longer changes would otherwise keep its last thousands of changes for ever. */
+  trimHistory(nowMs: number): void {
+    this.#history.trim(nowMs);
+  }
+
   closeWatchers(why: WatchEnd): void {
     for (const watcher of this.#watchers) watcher.close(why);
   }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { MemoryStore } from '../testing/memory-store.ts';
 import { encodeForStore } from './entry.ts';
 import { Freshness } from './freshness.ts';
+import { HISTORY_LIMITS } from './history.ts';
 import type { OutEvent, WatchFilter } from './watcher.ts';
 import { WATCH_BUFFER_EVENTS_MAX } from './watcher.ts';
 import { WatchCache } from './watch-cache.ts';
@@ -106,6 +107,22 @@ test('A2 a watch from before the kept history is refused', async () => {
   await put(store, 'a');
   await cache.start();
   assert.equal(pods.watchFrom(1, everything, { wantsBookmarks: false }), undefined);
+  cache.stop();
+});
+
+test('a resource that no longer changes forgets all but its last changes when they are old', async () => {
+  const clock = new FakeClock();
+  const cache = new WatchCache({ store: new MemoryStore(), clock, log: silentLogger });
+  const pods = cache.add('/registry/pods/');
+  await cache.start();
+  for (let revision = 2; revision <= 500; revision++) pods.put('ns/a', revision, pod('a'), clock.monotonic());
+  const canStartAt = (revision: number) =>
+    pods.watchFrom(revision, everything, { wantsBookmarks: false }) !== undefined;
+  await clock.advance(HISTORY_LIMITS.keepMs - 1);
+  assert.ok(canStartAt(1));
+  await clock.advance(60_000);
+  assert.ok(!canStartAt(499 - HISTORY_LIMITS.eventsMin));
+  assert.ok(canStartAt(500 - HISTORY_LIMITS.eventsMin));
   cache.stop();
 });
 

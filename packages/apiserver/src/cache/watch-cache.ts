@@ -107,7 +107,7 @@ export class WatchCache {
 
   /** Starts to load and resolves after the first load. Retries until `stop` is called. */
   async start(): Promise<void> {
-    this.#bookmarkTimer = this.#clock.setTimer(BOOKMARK_EVERY_MS, () => this.#sendBookmarks());
+    this.#bookmarkTimer = this.#clock.setTimer(BOOKMARK_EVERY_MS, () => this.#tendCaches());
     while (!this.#stopped) {
       try {
         await this.#load();
@@ -320,9 +320,12 @@ export class WatchCache {
     });
   }
 
-  #sendBookmarks(): void {
-    this.#bookmarkTimer = this.#clock.setTimer(BOOKMARK_EVERY_MS, () => this.#sendBookmarks());
+  #tendCaches(): void {
+    this.#bookmarkTimer = this.#clock.setTimer(BOOKMARK_EVERY_MS, () => this.#tendCaches());
     if (!this.#synced) return;
-    for (const cache of this.#caches) cache.bookmark(this.#revision);
+    for (const cache of this.#caches) {
+      cache.bookmark(this.#revision);
+      cache.trimHistory(this.#clock.monotonic());
+    }
   }
 }
