@@ -6,6 +6,11 @@ fail() {
   exit 1
 }
 
+# unapplied FILE PATTERN: prints a further sentence for "fail" if the learner's file has what the cluster lacks.
+unapplied() {
+  ! grep -qsE "$2" "$1" || echo " You have changed $1, but a change counts only once kubectl has given the file to the cluster."
+}
+
 # Prints nothing for an object that does not exist.
 get() {
   kubectl get --request-timeout=5s --ignore-not-found "$@"

@@ -2,7 +2,9 @@
 . /opt/lesson/check.sh
 
 pod=$(get pod duo -o json)
-[ -n "$pod" ] || fail "There is no Pod duo."
+[ -n "$pod" ] || fail "There is no Pod duo. If kubectl has refused duo.yaml, look at the indentation, and run kubectl replace again."
+jq -e 'any(.spec.containers[].volumeMounts[]?; .name | startswith("kube-api-access") | not)' <<<"$pod" >/dev/null ||
+  fail "No container of the Pod duo mounts a volume of yours.$(unapplied duo.yaml volumeMounts)"
 for container in web clock; do
   jq -e --arg name $container '.spec.containers[] | select(.name == $name) | any(.volumeMounts[]?; .mountPath | test("^/www/?$"))' \
     <<<"$pod" >/dev/null || fail "The container $container has no volume at /www."

@@ -2,7 +2,7 @@
 . /opt/lesson/check.sh
 
 probe=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].readinessProbe}')
-[ -n "$probe" ] || fail "The container has no readiness probe."
+[ -n "$probe" ] || fail "The container has no readiness probe.$(unapplied web.yaml readinessProbe)"
 [[ $probe != *tcpSocket* ]] || fail "The probe only opens a connection, and a broken server accepts that too."
 # A Pod that is only starting is not ready either, but it has its page.
 unready=$(get endpointslices -l kubernetes.io/service-name=web -o json |

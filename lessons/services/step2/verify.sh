@@ -1,7 +1,7 @@
 #!/bin/bash
 . /opt/lesson/check.sh
 
-[ "$(get service web -o jsonpath='{.spec.sessionAffinity}')" = ClientIP ] || fail "The Service chooses a Pod anew for each connection."
+[ "$(get service web -o jsonpath='{.spec.sessionAffinity}')" = ClientIP ] || fail "The Service chooses a Pod anew for each connection.$(unapplied service.yaml ClientIP)"
 count=$(get endpointslices -l kubernetes.io/service-name=web -o json | jq '[.items[].endpoints[]? | select(.conditions.ready)] | length')
 [ "${count:-0}" -ge 3 ] || fail "Only ${count:-0} of the three Pods are behind the Service."
 names=$(inside client -- sh -c 'for i in $(seq 8); do timeout 2 wget -q -O - http://web; done' | sort -u)
