@@ -118,6 +118,23 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       }
     });
 
+    test('the board spares the node of the terminal, and the lesson brings it back after a command has killed it', async () => {
+      const kill = (node: string) =>
+        page.locator(`[data-node=${node}]`).getByRole('button', { name: 'Kill' });
+      await kill('node01').waitFor();
+      assert.equal(await kill('controlplane').count(), 0);
+      await lab.ok(['kill', 'controlplane']);
+      await page.getByText('The terminal and the checks run on controlplane, which is down.').waitFor();
+      await button('Bring it back').click();
+      await page.getByText('Not yet: There is no Pod duo.').waitFor();
+      await eventually(
+        "the learner's file is still there",
+        async () =>
+          (await lab.kubelab(['learn', 'shell', '--', 'cat', 'duo.yaml'])).stdout.includes('# edited'),
+        WAIT_MS,
+      );
+    });
+
     test('the list marks the lesson that is under way, and asks before it is left', async () => {
       await button('All lessons').click();
       await page.locator('.lesson-course [aria-current=true]', { hasText: 'A Pod' }).waitFor();

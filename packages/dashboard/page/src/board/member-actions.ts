@@ -1,5 +1,6 @@
 import type { Member, Operation } from '../api/lab.ts';
 import { source } from '../api/source.ts';
+import { isLessonNode } from '../lesson/lesson-node.ts';
 import type { MenuItem } from '../shell/menu.tsx';
 
 /** The actions that are possible in a member's present state. */
@@ -8,7 +9,9 @@ export function memberActions(
   onAct: (member: Member, operation: Operation) => void,
 ): MenuItem[] {
   if (member === undefined || source.isReadOnly) return [];
-  const isRunning = member.state === 'running';
+  // A lesson cannot go on without its node, so that one can only be brought back.
+  const mayFail = !isLessonNode(member);
+  const mayHalt = mayFail && member.state === 'running';
   const item = (label: string, operation: Operation, isShown: boolean, isDanger = false) => ({
     label,
     isHidden: !isShown,
@@ -16,12 +19,12 @@ export function memberActions(
     act: () => onAct(member, operation),
   });
   return [
-    item('Kill', 'kill', member.state !== 'down', true),
+    item('Kill', 'kill', mayFail && member.state !== 'down', true),
     item('Start', 'start', member.state === 'down'),
-    item('Pause', 'pause', isRunning),
+    item('Pause', 'pause', mayHalt),
     item('Resume', 'resume', member.state === 'paused'),
-    item('Cut off from the others', 'cut', isRunning && !member.isCut),
+    item('Cut off from the others', 'cut', mayHalt && !member.isCut),
     item('Reconnect', 'reconnect', member.isCut),
-    item('Stop in good order', 'stop', isRunning),
+    item('Stop in good order', 'stop', mayHalt),
   ];
 }

@@ -2,6 +2,7 @@ import { memo } from 'preact/compat';
 import { isReady } from '../../../src/core/objects.ts';
 import { podState, type PodTone } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
+import { isLessonNode } from '../lesson/lesson-node.ts';
 import { Menu } from '../shell/menu.tsx';
 import { Cells } from './cells.tsx';
 import { memberActions } from './member-actions.ts';
@@ -57,7 +58,7 @@ export const NodeBox = memo((props: Props) => {
         </button>
         {isRoomy && <span class="node-word">{word}</span>}
         <span class="acts">
-          {isLive && isRoomy && member?.state === 'running' && (
+          {isLive && isRoomy && member?.state === 'running' && !isLessonNode(member) && (
             <button type="button" class="button is-quiet is-danger" onClick={() => onAct(member, 'kill')}>
               Kill
             </button>

@@ -1,5 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { CourseRow, CurrentLesson } from '../../../src/core/lesson.ts';
+import { lab, type Member, operate } from '../api/lab.ts';
+import { useStore } from '../api/store.ts';
+import { attempt } from '../shell/notices.tsx';
+import { isLessonNode } from './lesson-node.ts';
 import { LessonTerminals } from './lesson-terminals.tsx';
 import { LessonText, type Typist } from './lesson-text.tsx';
 import { type Learn, useLearn, useLessonView } from './tutor.ts';
@@ -177,14 +181,14 @@ function Lesson({ lesson, learn, type }: { lesson: CurrentLesson; learn: Learn; 
 }
 
 function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
-  const { check, state, following, pageIndex, pages } = lesson;
+  const { check, state, following, pageIndex, pages, hint, solution } = lesson;
   const isLast = pageIndex === pages.length - 1;
   const waits = learn.isBusy || state === 'preparing';
-  const button = (label: string, words: readonly string[], style = '') => (
+  const button = (label: string, words: readonly string[], style = '', isUsed = false) => (
     <button
       type="button"
       class={`button ${style}`}
-      disabled={waits || (state === 'interrupted' && words[0] !== 'again')}
+      disabled={waits || isUsed || (state === 'interrupted' && words[0] !== 'again')}
       onClick={() =>
         (words[0] !== 'again' || confirm(`Begin this lesson anew? ${RESET_WARNING}`)) && learn.run(...words)
       }
@@ -192,27 +196,45 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
       {label}
     </button>
   );
+  const node = useStore(lab)?.members.find(isLessonNode);
+  const isNodeAway =
+    node !== undefined && (node.state === 'down' || node.state === 'paused' || node.isCut) && !waits;
   const tone = state === 'preparing' ? 'starting' : check?.isDone === true ? 'ready' : 'waiting';
   return (
     <footer>
-      {(state === 'preparing' || check !== undefined) && (
+      {isNodeAway && <NodeAway node={node} />}
+      {!isNodeAway && (state === 'preparing' || check !== undefined) && (
         <p class={`lesson-check tone-${tone}`} role="status">
           <span class={`lamp tone-${tone}`} />
           {state === 'preparing'
             ? 'The lab is being prepared …'
-            : `${check?.isDone === true ? 'Done' : 'Not yet'}: ${check?.found || '…'}`}
+            : [check?.isDone === true ? 'Done' : 'Not yet', check?.found].filter(Boolean).join(': ')}
         </p>
       )}
       <div class="lesson-buttons">
         {button('Again', ['again'], 'is-quiet')}
-        {lesson.hint?.length === 0 && button('Hint', ['hint'], 'is-quiet')}
-        {lesson.solution?.length === 0 && button('Solution', ['solution'], 'is-quiet')}
+        {/* A used button keeps its place, or a second click on "Hint" would show the solution. */}
+        {hint !== undefined && button('Hint', ['hint'], 'is-quiet', hint.length > 0)}
+        {solution !== undefined && button('Solution', ['solution'], 'is-quiet', solution.length > 0)}
         {check?.isDone === false
           ? button('Skip', ['next', '--skip'], 'is-onward')
           : (!isLast || following !== undefined) &&
             button(isLast ? 'Next lesson' : 'Next', ['next'], 'is-main is-onward')}
       </div>
     </footer>
+  );
+}
+
+/** The page does not offer to break the lesson's node, but a command on the user's machine can. */
+function NodeAway({ node: { name, state } }: { node: Member }) {
+  const operation = state === 'down' ? 'start' : state === 'paused' ? 'resume' : 'reconnect';
+  return (
+    <p class="notice is-bad" role="status">
+      The terminal and the checks run on {name}, which is {operation === 'reconnect' ? 'cut off' : state}.
+      <button type="button" class="button" onClick={() => attempt(() => operate(name, operation))}>
+        Bring it back
+      </button>
+    </p>
   );
 }
 

@@ -3,11 +3,11 @@ import { useEffect, useState } from 'preact/hooks';
 import { lab } from '../api/lab.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
+import { isLessonNode } from './lesson-node.ts';
 
-/** Shows the lesson in a lab that was made for lessons, which the name of its first node tells. Other labs load none of its code. */
+/** Shows the lesson in a lab that was made for lessons. Other labs load none of its code. */
 export function Lessons() {
-  const hasLessons =
-    useStore(lab)?.members.some(({ name }) => name === 'controlplane') === true && !source.isReadOnly;
+  const hasLessons = useStore(lab)?.members.some(isLessonNode) === true && !source.isReadOnly;
   const [Pane, setPane] = useState<FunctionComponent>();
   useEffect(() => {
     if (hasLessons) void import('./lesson-pane.tsx').then(({ LessonPane }) => setPane(() => LessonPane));
