@@ -40,6 +40,8 @@ export async function checkControl(
   await eventually("the store's members tell their term", async () =>
     (await read()).members.some(({ store }) => (store?.term ?? 0) > 0),
   );
+  const stores = (await read()).members.map(({ name }) => name).filter((name) => name.startsWith('etcd-'));
+  assert.deepEqual(stores, stores.toSorted());
   await act('kill');
   assert.equal((await one())?.state, 'down');
   await act('start');

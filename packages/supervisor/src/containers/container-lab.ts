@@ -38,6 +38,8 @@ export function containerLab(images: string): LabControl {
         ...containers.map((each) => describe(each, cut.has(each.member))),
         ...hosted.flat(),
       ].map((each) => (each.state === 'running' ? { ...each, store: stores.get(each.name) } : each));
+      // The engine lists its containers by age, which is chance for those that start together.
+      members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
       return { name: lab, driver: 'docker', members, lastFault: await lastFault(images) };
     },
     log: (member, since) => store.log(member, since),
