@@ -57,12 +57,21 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   test("--verify takes a foreign scenario's solution from its text, and fails for a check that is green from the start", async () => {
     const facts =
       'echo $(k get nodes,sc -o name) $(k get nodes -o jsonpath={..taints..key}) $(k get sc | grep default)';
+    // The first block's variable is not exported, the manifest changes what a Pod cannot change, and the last block comes too early.
+    const blocks = [
+      `SHADE='dark blue'; k run $NAME --image nothing --overrides '{"spec":{"schedulerName":"nobody"}}'`,
+      `apiVersion: v1\nkind: Pod\nmetadata: {name: settings}\nspec: {containers: [{name: c, image: "localhost/kubelab-toolbox:1", command: [sleep, "999"]}]}`,
+      'k exec $NAME -- echo "$SHADE" >said',
+    ];
     const { code, stdout } = await learn(
       '--verify',
       writeScenario(
         lab,
         'good',
-        { 'verify.sh': `${facts}; k get cm settings >/dev/null` },
+        {
+          'step.md': blocks.map((block) => `~~~sh\n${block}\n~~~`).join('\n'),
+          'verify.sh': `${facts}; grep -qsx 'dark blue' said`,
+        },
         'kubernetes-kubeadm-1node',
       ),
       writeScenario(lab, 'idle', { 'verify.sh': facts }, 'kubernetes-kubeadm-2nodes'),
@@ -72,7 +81,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
       /green after the solution[^]*FAILED .* green before[^]*1 of 2 lessons passed\n.*idle/,
     );
     // Each has had the cluster that its backend names.
-    assert.match(stdout, /red before: node\/controlplane storageclass.* local-path \(default\)/);
+    assert.match(stdout, /red before: node\/controlplane storageclass\S*\/local-path local-path \(default\)/);
     assert.match(
       stdout,
       /green before: node\/controlplane node\/node01 .*node-role.kubernetes.io\/control-plane/,

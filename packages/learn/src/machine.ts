@@ -36,7 +36,8 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   'spare/vim': 'exec vi "$@"',
 };
 
-export type ScriptKind = 'verify' | 'background' | 'foreground' | 'solution';
+/** A `block` is one of a step's text, which stands for a solution that has no script. */
+export type ScriptKind = 'verify' | 'background' | 'foreground' | 'solution' | 'block';
 
 export interface Outcome {
   readonly code: number;
@@ -97,7 +98,7 @@ export class Machine {
     kit.entry({ name: 'package.json' }, '{"type":"module"}');
     kit.entry(
       { name: 'kubeconfig', mode: 0o600 },
-      readFileSync(folder.kubeconfig, 'utf8').replace(/https:\/\/[^\s"']+/, server),
+      kubeconfigWithin(readFileSync(folder.kubeconfig, 'utf8'), plan.name, server),
     );
     kit.finalize();
     const unpack = 'mkdir -p "$0" && tar -xf - -C "$0" && exec sh "$0/renew.sh"';
@@ -143,6 +144,15 @@ export class Machine {
       throw new Error(`${this.#node} cannot be prepared for the lesson: ${lastLine(outcome.stderr)}`);
     return outcome;
   }
+}
+
+/** Lessons count on kubeadm's names for the cluster and the context. The text is JSON, or YAML once kubectl has changed it. */
+export function kubeconfigWithin(text: string, labName: string, server: string): string {
+  const name = new RegExp(
+    `(?<=(?:name|cluster|context)"?: "?(?:kubernetes-admin@)?)${RegExp.escape(labName)}(?="?,?$)`,
+    'gm',
+  );
+  return text.replace(/https:\/\/[^\s"']+/, server).replaceAll(name, 'kubernetes');
 }
 
 /** The process has a session of its own, so that nothing in the lab can open the user's terminal. */

@@ -11,7 +11,7 @@ import { changeProgress, isRunning, type Place, readPlace, readProgress, writePl
 import { askCheck, enterPage, firstMachine, type Host, setStage, type Verdict } from './stage.ts';
 
 /** A background script that takes longer may be one that never ends. */
-const BACKGROUND_WAIT_MS = 30_000;
+const WAITS = { backgroundMs: 30_000, afterFailureMs: 10_000 };
 
 export interface Current {
   readonly lesson: Lesson;
@@ -118,7 +118,7 @@ export async function next(
 async function turnTo(lab: OpenLab, lesson: Lesson, place: Place, host: Host): Promise<void> {
   const fresh = { ...place, found: '', helps: [] };
   writePlace(lab.folder, { ...fresh, preparingPid: process.pid });
-  const options = { waitMs: BACKGROUND_WAIT_MS, onOutput: (text: string) => host.tell(text) };
+  const options = { ...WAITS, onOutput: (text: string) => host.tell(text) };
   for await (const failure of enterPage(lab, lesson, lesson.pages[place.pageIndex] as Page, options))
     host.tell(`\nThe lesson's script ${failure}\n`);
   writePlace(lab.folder, { ...fresh, preparingPid: undefined, shownMs: realClock.now() });

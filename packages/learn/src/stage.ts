@@ -27,6 +27,13 @@ export interface Host {
   tell(text: string): void;
 }
 
+export interface Waits {
+  /** For the background script, once the foreground script has ended. */
+  readonly backgroundMs: number;
+  /** For the foreground script, once the background script has failed. */
+  readonly afterFailureMs: number;
+}
+
 export interface Verdict {
   readonly isDone: boolean;
   readonly found: string;
@@ -67,12 +74,12 @@ export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promis
   return lacks;
 }
 
-/** Runs the page's scripts, and yields a sentence as soon as one has failed. A background script is left running after the wait. */
-export async function* enterPage(
+/** Runs the page's scripts, and yields a sentence as soon as one has failed. */
+export function enterPage(
   lab: OpenLab,
   lesson: Lesson,
   page: Page,
-  { waitMs, onOutput }: { readonly waitMs: number; readonly onOutput?: (text: string) => void },
+  { onOutput, ...waits }: Waits & { readonly onOutput?: (text: string) => void },
 ): AsyncGenerator<string> {
   const machine = firstMachine(lab);
   const run = async (kind: 'background' | 'foreground') => {
@@ -82,15 +89,29 @@ export async function* enterPage(
     const outcome = await machine.runScript(kind, readLessonFile(lesson, name), FOREGROUND_SECONDS, shown);
     return outcome.code === 0 ? [] : [`${name} ${failureOf(outcome)}`];
   };
-  const started = run('background');
-  const foreground = run('foreground');
-  const background = Promise.race([started, foreground.then(() => delay(waitMs, [], { ref: false }))]);
-  // A foreground script often waits for the background script, and then waits in vain if that has failed.
-  const inOrderOfEnds = await Promise.race([
-    background.then(() => [background, foreground]),
-    foreground.then(() => [foreground, background]),
-  ]);
-  for (const failures of inOrderOfEnds) yield* await failures;
+  return failuresOf(
+    run('background'),
+    run('foreground'),
+    `${page.foreground} still runs, and is no longer waited for`,
+    waits,
+  );
+}
+
+/** Yields the failures of two scripts that run side by side, in the order of their ends. One that outlasts its wait is left running. */
+export async function* failuresOf(
+  background: Promise<string[]>,
+  foreground: Promise<string[]>,
+  givenUp: string,
+  { backgroundMs, afterFailureMs }: Waits,
+): AsyncGenerator<string> {
+  const after = (ms: number, failures: string[]) => delay(ms, failures, { ref: false });
+  const isBackgroundFirst = await Promise.race([background.then(() => true), foreground.then(() => false)]);
+  const failures = await (isBackgroundFirst ? background : foreground);
+  yield* failures;
+  if (!isBackgroundFirst) yield* await Promise.race([background, after(backgroundMs, [])]);
+  else if (failures.length === 0) yield* await foreground;
+  // A foreground script often waits for a file that the background script makes with its last line.
+  else yield* await Promise.race([foreground, after(afterFailureMs, [givenUp])]);
 }
 
 export async function askCheck(machine: Machine, lesson: Lesson, verify: string): Promise<Verdict> {

@@ -9,7 +9,7 @@ import type { Machine } from './machine.ts';
 import { readPageText } from './page-text.ts';
 import { askCheck, enterPage, failureOf, firstMachine, type Host, setStage } from './stage.ts';
 
-const BACKGROUND_WAIT_MS = 120_000;
+const WAITS = { backgroundMs: 120_000, afterFailureMs: 30_000 };
 const SCRIPT_SECONDS = 180;
 /** A block of a text may be one that runs until it is interrupted, such as `kubectl get -w`. */
 const BLOCK_SECONDS = 60;
@@ -35,8 +35,7 @@ export async function* verifyLesson(
     for (const url of readPageText(lesson, page).broken)
       yield { verdict: 'FAILED', text: `the link to ${url} leads nowhere` };
     // The scripts of other authors often end with the code of a command that may fail.
-    for await (const text of enterPage(lab, lesson, page, { waitMs: BACKGROUND_WAIT_MS }))
-      yield { verdict: 'note', text };
+    for await (const text of enterPage(lab, lesson, page, WAITS)) yield { verdict: 'note', text };
     if (!(yield* verifyPage(machine, lesson, page, waitMs))) return;
   }
 }
@@ -60,11 +59,9 @@ async function* verifyPage(
   const blocks = page.kind === 'step' ? commandsIn(readPageText(lesson, page).whole) : [];
   const scripts = solution === undefined ? blocks : [readLessonFile(lesson, solution)];
   for (const script of scripts) {
-    const outcome = await machine.runScript(
-      'solution',
-      script,
-      solution === undefined ? BLOCK_SECONDS : SCRIPT_SECONDS,
-    );
+    const outcome = await (solution === undefined
+      ? machine.runScript('block', script, BLOCK_SECONDS)
+      : machine.runScript('solution', script, SCRIPT_SECONDS));
     if (outcome.code !== 0)
       yield { verdict: 'note', text: `${solution ?? `"${script.split('\n')[0]}"`} ${failureOf(outcome)}` };
   }

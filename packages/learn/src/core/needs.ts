@@ -40,7 +40,8 @@ const IMPOSSIBLE: readonly (readonly [RegExp, string])[] = [
 ];
 
 const PROGRAMS = called(
-  'apt|apt-get|crictl|curl|docker|etcdctl|etcdutl|git|go|helm|jq|kustomize|make|nano|openssl|pip3?|podman|python3?|scp|unzip|vim?|wget|yq',
+  'apt|apt-get|column|crictl|curl|dig|docker|envsubst|etcdctl|etcdutl|git|go|helm|jq|kustomize|' +
+    'make|nano|openssl|pip3?|podman|python3?|scp|tree|unzip|uuidgen|vim?|wget|yq',
 );
 /** An image stands in a manifest, behind `--image`, in `kubectl set image`, or in a variable that is named for it. */
 const BEFORE_IMAGE = [

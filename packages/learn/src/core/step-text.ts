@@ -13,6 +13,7 @@ const SHELL = /^(bash|sh|shell|zsh|console)$/;
 /** Outside a solution, such blocks mostly show output. */
 const PLAIN = /^(|plain|text)$/;
 const APPLIED_FILE = /\b(?:apply|create|replace)\b[^\n|;&]{0,100}? -f ([\w./~-]{1,200}\.ya?ml)(?=\s|$)/;
+const EDITED_FILE = /^[ \t]*(?:vim?|nano) ([\w./~-]{1,200}\.ya?ml)\s*(?![^])/m;
 const EDITOR = /^[ \t]*(?:#|vim? |nano ).*$/gm;
 
 /** Whether this is a folded part of the text whose summary announces that kind of help. */
@@ -54,15 +55,23 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
       return isShell ? [withoutPrompts(block)] : [];
     });
   });
-  return pieces.map((piece, index) => (isManifest(piece) ? commandFor(piece, pieces[index + 1]) : piece));
+  return pieces.map((piece, index) => {
+    if (!isManifest(piece)) return piece;
+    const file = fileFor(pieces[index - 1] ?? '', pieces.slice(index + 1));
+    // With --force an object that cannot be changed, such as a Pod, is made anew.
+    return `${file === undefined ? 'kubectl apply --force -f -' : `cat >${file}`} <<'MANIFEST'\n${piece}\nMANIFEST`;
+  });
 }
 
-/** A manifest is saved as the file that the next commands apply, unless they write that file themselves. Any other is applied. */
-function commandFor(manifest: string, next = ''): string {
+/** A manifest's file: one that was just opened and is used later, or one that the next commands apply and do not write themselves. */
+function fileFor(before: string, later: readonly string[]): string | undefined {
+  const [, edited] = EDITED_FILE.exec(before) ?? [];
+  if (edited !== undefined && later.some((piece) => piece.includes(edited))) return edited;
+  const [next = ''] = later;
   const applied = APPLIED_FILE.exec(next);
   const [, file = ''] = applied ?? [];
   const isSaved = applied !== null && !next.slice(0, applied.index).replaceAll(EDITOR, '').includes(file);
-  return `${isSaved ? `cat >${file}` : 'kubectl apply -f -'} <<'MANIFEST'\n${manifest}\nMANIFEST`;
+  return isSaved ? file : undefined;
 }
 
 function isBlock({ tag }: TextElement): boolean {

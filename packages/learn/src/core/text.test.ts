@@ -125,7 +125,7 @@ test('what a lesson needs is read from its commands, and not from comments or ar
     '# kubeadm init',
     'kubectl get service web; kubectl create service clusterip x; echo "no helm here"',
     'ssh node01 systemctl stop kubelet',
-    'apt-get install -y yq && yq . a | python3 -m json.tool',
+    'apt-get install -y yq && yq . a | python3 -m json.tool | column -t',
     'kubectl run a --image=nginx:1.27 --image $IMAGE',
     '  - image: "registry.example/b@sha256:12"',
   ];
@@ -134,7 +134,7 @@ test('what a lesson needs is read from its commands, and not from comments or ar
     impossible.map((each) => each.split(':')[0]),
     ['systemd', "Killercoda's links to ports", 'packages from apt, which only a network brings'],
   );
-  assert.deepEqual(programs, ['apt-get', 'python3']);
+  assert.deepEqual(programs, ['apt-get', 'python3', 'column']);
   assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);
 });
 
@@ -146,7 +146,7 @@ test('a step that marks no code is followed block by block, and its manifests ar
     '<details><summary>With one command</summary>\n```sh\nsecond\n```\n</details>',
     '<details><summary>Solution</summary>\n```sh\nthird\n```{{exec}}\n</details>',
   ].join('\n\n');
-  const applied = "kubectl apply -f - <<'MANIFEST'\n# A note\nkind: Namespace\nMANIFEST";
+  const applied = "kubectl apply --force -f - <<'MANIFEST'\n# A note\nkind: Namespace\nMANIFEST";
   assert.deepEqual(commandsIn(parseMarkdown(blocks)), ['first', applied, 'second', 'third']);
   assert.deepEqual(commandsIn(parseMarkdown(`\`marked\`{{exec}}\n\n${blocks}`)), ['marked', 'third']);
   assert.deepEqual(commandsIn(parseMarkdown(blocks), 'finish'), ['third']);
@@ -170,7 +170,22 @@ test('a manifest is saved as the file that the next commands apply, unless they 
     'kubectl apply -f https://one.example/a.yaml',
     'kubectl delete -f a.yaml',
   ])
-    assert.equal(before(next), 'kubectl apply -f -');
+    assert.equal(before(next), 'kubectl apply --force -f -');
+});
+
+test('a manifest is saved as the file that was just opened in an editor, if that is used later', () => {
+  const manifest = (first: string, last: string) =>
+    commandsIn(
+      parseMarkdown(
+        `~~~sh\n${first}\n~~~\n~~~yaml\nkind: Pod\n~~~\n~~~sh\nk get pods\n~~~\n~~~sh\n${last}\n~~~`,
+      ),
+    )[1]?.split(' <<')[0];
+  assert.equal(manifest('cd /srv\nvim web.yaml', 'k apply -f web.yaml'), 'cat >web.yaml');
+  assert.equal(manifest('vim web.yaml', 'k get pods'), 'kubectl apply --force -f -');
+  assert.equal(
+    manifest('vim web.yaml\nk apply -f web.yaml', 'k delete -f web.yaml'),
+    'kubectl apply --force -f -',
+  );
 });
 
 test("CoreDNS' Deployment and files of the lesson's own folder are needs, and its ConfigMap and copied files are not", () => {

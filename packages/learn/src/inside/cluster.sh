@@ -8,7 +8,7 @@ else
   kubectl taint node controlplane node-role.kubernetes.io/control-plane:NoSchedule
 fi
 
-kubectl annotate storageclass --all storageclass.kubernetes.io/is-default-class-
+kubectl delete storageclass --all --wait=false
 kubectl create -f - <<'END'
 apiVersion: storage.k8s.io/v1
 kind: StorageClass

@@ -33,6 +33,6 @@ printf 'set nocompatible expandtab tabstop=2 shiftwidth=2 backspace=2\n' >"$less
 
 # Lessons call these by name, and not every machine has them.
 mkdir -p "$lesson/kit/spare"
-for tool in vi wget watch nc nslookup less; do
+for tool in vi wget watch nc nslookup less bc xxd ping; do
   ! command -v busybox >/dev/null || ln -sf "$(command -v busybox)" "$lesson/kit/spare/$tool"
 done

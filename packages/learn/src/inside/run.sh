@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the lesson's script that comes on standard input. Usage: run.sh verify|background|foreground|solution SECONDS
+# Runs the lesson's script that comes on standard input. Usage: run.sh verify|background|foreground|solution|block SECONDS
 export KUBELAB_LESSON=1
 script=$(mktemp "/run/lesson/runs/$1.XXXXXX")
 cat >"$script"
@@ -7,8 +7,17 @@ exec </dev/null
 
 # These scripts stand for what is typed into the terminal, so later ones and new terminals get their variables, aliases and folder.
 typed='shopt -s expand_aliases
+_own=$(compgen -v)
+_keep() {
+  set +eux
+  export -n SHLVL
+  export -p
+  compgen -v | grep -vxF "$_own" | grep -vE "^(_|BASH|FUNCNAME$|PIPESTATUS$)" | while IFS= read -r _name; do declare -p "$_name"; done
+  alias
+  printf "cd %q\n" "$PWD"
+}
 [ ! -f /run/lesson/runs/session ] || . /run/lesson/runs/session
-trap "{ set +eux; export -n SHLVL; export -p; alias; printf \"cd %q\n\" \"\$PWD\"; } >/run/lesson/runs/session 2>/dev/null" EXIT
+trap "_keep >/run/lesson/runs/session 2>/dev/null" EXIT
 . "$0"'
 
 # What a script leaves running must be able to write when nobody reads any more, so its output goes to a file.
@@ -17,6 +26,7 @@ case $1 in
   background) bash "$script" >"$script.out" 2>&1 ;;
   foreground) timeout -k 2 "$2" bash -c "$typed" "$script" 2>&1 ;;
   solution) timeout -k 2 "$2" bash -c "$typed" "$script" >"$script.out" 2>&1 ;;
+  block) timeout -k 2 "$2" bash -c ". ${0%/*}/patient.sh; $typed" "$script" >"$script.out" 2>&1 ;;
 esac
 code=$?
 [ ! -s "$script.out" ] || tail -c 16384 "$script.out"

@@ -1,0 +1,16 @@
+# For the blocks of a text, which --verify runs without the pauses of a reader: a command that needs a running pod waits for that pod.
+kubectl() {
+  [[ " $* " =~ \ (exec|logs|cp|wait)\  ]] || { command kubectl "$@"; return; }
+  local early='pods "[^"]+" not found|does not have a host assigned|container not found|is waiting to start: (ContainerCreating|PodInit)'
+  local until=$((SECONDS + 20)) said code
+  while true; do
+    code=0
+    { said=$(command kubectl "$@" 2>&1 >&3 3>&-) || code=$?; } 3>&1
+    ((code != 0 && SECONDS < until)) && [[ $said =~ $early && $said != *'command terminated'* ]] || break
+    sleep 1
+  done
+  [ -z "$said" ] || printf '%s\n' "$said" >&2
+  return $code
+}
+
+k() { kubectl "$@"; }

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { failuresOf } from './stage.ts';
+
+const endless = new Promise<string[]>(() => undefined);
+
+function failures(
+  t: TestContext,
+  background: Promise<string[]>,
+  foreground: Promise<string[]>,
+): Promise<string[]> {
+  // A script's process keeps the command alive, and a promise does not.
+  const alive = setInterval(() => undefined, 1000);
+  t.after(() => clearInterval(alive));
+  return Array.fromAsync(
+    failuresOf(background, foreground, 'given up', { backgroundMs: 1, afterFailureMs: 1 }),
+  );
+}
+
+test('a foreground script is given up when the background script has failed', async (t) => {
+  assert.deepEqual(await failures(t, Promise.resolve(['failed']), endless), ['failed', 'given up']);
+});
+
+test('a foreground script is waited for when the background script has succeeded', async (t) => {
+  assert.deepEqual(await failures(t, Promise.resolve([]), delay(50, ['late'])), ['late']);
+});
+
+test('a background script that never ends holds nobody, and is no failure', async (t) => {
+  assert.deepEqual(await failures(t, endless, Promise.resolve(['failed'])), ['failed']);
+});
