@@ -98,3 +98,16 @@ test('a client that disconnects during a command harms nobody else', async (t) =
   stdin.end('\n');
   assert.equal(await code, 3);
 });
+
+test('an empty input ends, but only when the command runs, because ctr would miss it before', async (t) => {
+  const ctr = await scripted(
+    t,
+    `case "$6" in
+      exec) echo "1 exec_id:$(echo "$*" | grep -o 'kubelet-[0-9]*-[0-9]*' | tail -n 1)" >"$0.ps"; cat; rm "$0.ps" "$0.listed" && exit 3 ;;
+      ps) cat "$0.ps" && touch "$0.listed" ;;
+    esac`,
+  );
+  const io = { stdout: undefined, stderr: undefined, signal: t.signal, onResize: () => undefined };
+  for (const stdin of [undefined, new PassThrough().end()])
+    assert.equal(await ctr.exec('c', ['cat'], { ...io, stdin }), 3);
+});

@@ -4,13 +4,16 @@ import { once } from 'node:events';
 import { mkdtemp, rmdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Readable, Transform, type TransformCallback, type Writable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { Readable, Transform, type TransformCallback, type Writable } from 'node:stream';
+import { finished, pipeline } from 'node:stream/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import { ARCH, type RegistryCredentials, RuntimeError, type StreamIo } from '../types.ts';
 
 /** containerd's namespace for Kubernetes. */
 const NAMESPACE = 'k8s.io';
 const ERROR_CHARS_MAX = 2000;
+const LISTING_MS = 300;
+const LISTINGS_MAX = 50;
 
 export class Ctr {
   readonly #socket: string;
@@ -133,8 +136,14 @@ export class Ctr {
     const stop = () => child.kill('SIGKILL');
     io.signal.addEventListener('abort', stop, { once: true });
     child.stdin.on('error', () => undefined); // the command may end without reading all of its input
-    if (io.stdin === undefined) child.stdin.end();
-    else io.stdin.pipe(child.stdin);
+    const input = io.stdin ?? Readable.from([]);
+    input.pipe(child.stdin, { end: false });
+    const endInput = async () => {
+      // ctr misses the end of an input that comes before the command runs. It holds any bytes back until then.
+      if (!input.readableDidRead) await this.#untilListed(id, execId, child);
+      child.stdin.end();
+    };
+    finished(input, { writable: false }).then(endInput, () => undefined); // the client has disconnected
     const forward = (source: Readable, sink: Writable | undefined) =>
       sink === undefined ? Promise.resolve(void source.resume()) : pipeline(source, sink, { end: false });
     const errors = new OwnMessage();
@@ -154,6 +163,16 @@ export class Ctr {
       return code ?? -1;
     } finally {
       io.signal.removeEventListener('abort', stop);
+    }
+  }
+
+  /** Waits until the container has the command among its processes. Most commands are over before it is asked. */
+  async #untilListed(id: string, execId: string, child: ChildProcessWithoutNullStreams): Promise<void> {
+    for (let asked = 0; asked < LISTINGS_MAX; asked++) {
+      await delay(LISTING_MS);
+      if (child.exitCode !== null || child.signalCode !== null) return;
+      const listing = await this.#run(['tasks', 'ps', id]).catch(() => '');
+      if (new RegExp(`${execId}\\b`).test(listing)) return;
     }
   }
 }
