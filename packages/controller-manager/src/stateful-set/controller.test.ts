@@ -96,6 +96,21 @@ test('SS-1 SS-2 a lost member comes back under its name; scaling down takes the 
   assert.deepEqual(names(harness), ['db-0']);
 });
 
+test("SS-1 a set that was made anew gets its member as soon as the former set's pod of that name is gone", async (t) => {
+  const former = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'former', controller: true };
+  const harness = await startHarness((deps) => [statefulSetController(deps)], {
+    prepare(client) {
+      const metadata = { name: 'db-0', namespace: 'default', labels, ownerReferences: [former] };
+      client.seed(Pod, { metadata, spec: podSpec });
+      client.seed(StatefulSet, db());
+    },
+  });
+  t.after(harness.stop);
+  harness.client.removeNow(Pod, 'default/db-0');
+  await harness.quiet();
+  assert.deepEqual(names(harness), ['db-0']);
+});
+
 test('SS-2 scaling down halts while more than one member is unwell', async (t) => {
   const harness = await start();
   t.after(harness.stop);

@@ -54,6 +54,13 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
             if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(objectKey(set));
         },
       });
+      // A pod of another owner may have held a member's name, as those of a set that was deleted and made anew do.
+      pods.addHandler({
+        onDelete: (pod) => {
+          const key = objectKey(pod).replace(/-\d+$/, '');
+          if (sets.get(key) !== undefined) enqueue(key);
+        },
+      });
       onOwned(pods, sets, StatefulSet, enqueue, matches);
     },
     reconcile,
