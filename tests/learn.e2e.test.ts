@@ -57,11 +57,12 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   test("--verify takes a foreign scenario's solution from its text, and fails for a check that is green from the start", async () => {
     const facts =
       'echo $(k get nodes,sc -o name) $(k get nodes -o jsonpath={..taints..key}) $(k get sc | grep default)';
-    // The first block's variable is not exported, the manifest changes what a Pod cannot change, and the last block comes too early.
+    // The first block's variable is not exported, the manifest changes what a Pod cannot change, and the last block comes too early
+    // and reads an empty input.
     const blocks = [
       `SHADE='dark blue'; k run $NAME --image nothing --overrides '{"spec":{"schedulerName":"nobody"}}'`,
       `apiVersion: v1\nkind: Pod\nmetadata: {name: settings}\nspec: {containers: [{name: c, image: "localhost/kubelab-toolbox:1", command: [sleep, "999"]}]}`,
-      'k exec $NAME -- echo "$SHADE" >said',
+      'k exec $NAME -- sh -c "cat; echo $SHADE" >said',
     ];
     const { code, stdout } = await learn(
       '--verify',

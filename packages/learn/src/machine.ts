@@ -149,7 +149,7 @@ export class Machine {
 /** Lessons count on kubeadm's names for the cluster and the context. The text is JSON, or YAML once kubectl has changed it. */
 export function kubeconfigWithin(text: string, labName: string, server: string): string {
   const name = new RegExp(
-    `(?<=(?:name|cluster|context)"?: "?(?:kubernetes-admin@)?)${RegExp.escape(labName)}(?="?,?$)`,
+    `(?<=(?:name|cluster|context)"?: "?(?:kubernetes-admin@)?)${labName}(?="?,?$)`,
     'gm',
   );
   return text.replace(/https:\/\/[^\s"']+/, server).replaceAll(name, 'kubernetes');

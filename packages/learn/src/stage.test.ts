@@ -5,7 +5,7 @@ import { failuresOf } from './stage.ts';
 
 const endless = new Promise<string[]>(() => undefined);
 
-function failures(
+async function failures(
   t: TestContext,
   background: Promise<string[]>,
   foreground: Promise<string[]>,
@@ -13,9 +13,10 @@ function failures(
   // A script's process keeps the command alive, and a promise does not.
   const alive = setInterval(() => undefined, 1000);
   t.after(() => clearInterval(alive));
-  return Array.fromAsync(
-    failuresOf(background, foreground, 'given up', { backgroundMs: 1, afterFailureMs: 1 }),
-  );
+  const all: string[] = [];
+  const waits = { backgroundMs: 1, afterFailureMs: 1 };
+  for await (const each of failuresOf(background, foreground, 'given up', waits)) all.push(each);
+  return all;
 }
 
 test('a foreground script is given up when the background script has failed', async (t) => {
