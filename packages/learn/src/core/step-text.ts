@@ -14,6 +14,8 @@ const SHELL = /^(bash|sh|shell|zsh|console)$/;
 const PLAIN = /^(|plain|text)$/;
 const APPLIED_FILE = /\b(?:apply|create|replace)\b[^\n|;&]{0,100}? -f ([\w./~-]{1,200}\.ya?ml)(?=\s|$)/;
 const EDITED_FILE = /^[ \t]*(?:vim?|nano) ([\w./~-]{1,200}\.ya?ml)\s*(?![^])/m;
+/** An object that cannot be changed, such as a Pod, is made anew. Without a timeout kubectl would delete it and not wait for its end. */
+const APPLY = 'kubectl apply --force --grace-period=1 --timeout=40s -f -';
 const EDITOR = /^[ \t]*(?:#|vim? |nano ).*$/gm;
 
 /** Whether this is a folded part of the text whose summary announces that kind of help. */
@@ -58,8 +60,7 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
   return pieces.map((piece, index) => {
     if (!isManifest(piece)) return piece;
     const file = fileFor(pieces[index - 1] ?? '', pieces.slice(index + 1));
-    // With --force an object that cannot be changed, such as a Pod, is made anew.
-    return `${file === undefined ? 'kubectl apply --force -f -' : `cat >${file}`} <<'MANIFEST'\n${piece}\nMANIFEST`;
+    return `${file === undefined ? APPLY : `cat >${file}`} <<'MANIFEST'\n${piece}\nMANIFEST`;
   });
 }
 

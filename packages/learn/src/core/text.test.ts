@@ -9,6 +9,8 @@ import { terminalText } from './terminal-text.ts';
 
 fc.configureGlobal({ seed: 28 });
 
+const APPLY = 'kubectl apply --force --grace-period=1 --timeout=40s -f -';
+
 const codeOf = (text: string) =>
   elementsOf(parseMarkdown(text), ({ tag }) => tag === 'pre' || tag === 'code').map((each) => [
     textOf(each),
@@ -146,7 +148,7 @@ test('a step that marks no code is followed block by block, and its manifests ar
     '<details><summary>With one command</summary>\n```sh\nsecond\n```\n</details>',
     '<details><summary>Solution</summary>\n```sh\nthird\n```{{exec}}\n</details>',
   ].join('\n\n');
-  const applied = "kubectl apply --force -f - <<'MANIFEST'\n# A note\nkind: Namespace\nMANIFEST";
+  const applied = `${APPLY} <<'MANIFEST'\n# A note\nkind: Namespace\nMANIFEST`;
   assert.deepEqual(commandsIn(parseMarkdown(blocks)), ['first', applied, 'second', 'third']);
   assert.deepEqual(commandsIn(parseMarkdown(`\`marked\`{{exec}}\n\n${blocks}`)), ['marked', 'third']);
   assert.deepEqual(commandsIn(parseMarkdown(blocks), 'finish'), ['third']);
@@ -170,7 +172,7 @@ test('a manifest is saved as the file that the next commands apply, unless they 
     'kubectl apply -f https://one.example/a.yaml',
     'kubectl delete -f a.yaml',
   ])
-    assert.equal(before(next), 'kubectl apply --force -f -');
+    assert.equal(before(next), APPLY);
 });
 
 test('a manifest is saved as the file that was just opened in an editor, if that is used later', () => {
@@ -181,11 +183,8 @@ test('a manifest is saved as the file that was just opened in an editor, if that
       ),
     )[1]?.split(' <<')[0];
   assert.equal(manifest('cd /srv\nvim web.yaml', 'k apply -f web.yaml'), 'cat >web.yaml');
-  assert.equal(manifest('vim web.yaml', 'k get pods'), 'kubectl apply --force -f -');
-  assert.equal(
-    manifest('vim web.yaml\nk apply -f web.yaml', 'k delete -f web.yaml'),
-    'kubectl apply --force -f -',
-  );
+  assert.equal(manifest('vim web.yaml', 'k get pods'), APPLY);
+  assert.equal(manifest('vim web.yaml\nk apply -f web.yaml', 'k delete -f web.yaml'), APPLY);
 });
 
 test("CoreDNS' Deployment and files of the lesson's own folder are needs, and its ConfigMap and copied files are not", () => {
