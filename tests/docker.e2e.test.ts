@@ -22,7 +22,7 @@ async function unavailable(): Promise<string | false> {
   return reserveEngine();
 }
 
-suite('a lab of containers', { skip: await unavailable(), timeout: 600_000 }, () => {
+suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 1_200_000 : 600_000 }, () => {
   const lab = new TestLab('dockertest');
   lab.kubectlPath = kubectl ?? '';
   let stopEngine = () => Promise.resolve();
