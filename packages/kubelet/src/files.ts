@@ -13,10 +13,18 @@ export function readState(path: string): Promise<string | undefined> {
   });
 }
 
-/** Replaces a file in one step, so that neither a reader nor a crash finds a part of it. */
-export async function replaceFile(path: string, text: string, mode = 0o600): Promise<void> {
-  await writeFile(`${path}.new`, text, { mode, flush: true });
-  await rename(`${path}.new`, path);
+/** The newest replacement of each file. A kubelet has only a few such files. */
+const replacements = new Map<string, Promise<void>>();
+
+/** Replaces a file in one step, so that neither a reader nor a crash finds a part of it. Calls for the same file take turns. */
+export function replaceFile(path: string, text: string, mode = 0o600): Promise<void> {
+  const replace = async () => {
+    await writeFile(`${path}.new`, text, { mode, flush: true });
+    await rename(`${path}.new`, path);
+  };
+  const done = replacements.get(path)?.then(replace, replace) ?? replace();
+  replacements.set(path, done);
+  return done;
 }
 
 /** A file that does not exist has the size 0. */

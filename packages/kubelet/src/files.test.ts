@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { replaceFile } from './files.ts';
+
+test('of replacements at the same time all succeed and the last one stays, also after one has failed', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-files-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'node', 'state');
+  await assert.rejects(replaceFile(path, 'early'), { code: 'ENOENT' });
+  await mkdir(join(folder, 'node'));
+  await Promise.all(['a long first text', 'a second', 'last'].map((text) => replaceFile(path, text)));
+  assert.equal(await readFile(path, 'utf8'), 'last');
+  assert.deepEqual(await readdir(join(folder, 'node')), ['state']);
+});
