@@ -27,6 +27,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   cel: 2,
   'etcd-lite': 4,
   client: 3,
+  inspect: 3,
   apiserver: 4,
   scheduler: 4,
   'controller-manager': 4,

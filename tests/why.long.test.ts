@@ -6,7 +6,7 @@ import { probeNetns } from '@kubelab/cli';
 import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
 import { must, realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { explain, findKind, gather, type Read, renderExplanation } from '@kubelab/dashboard';
+import { explain, findKind, gather, type Read, renderExplanation } from '@kubelab/inspect/why';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { answerFrom, type Recording, Replay, unpackRecording } from '@kubelab/dashboard/recording';
+import { unpackRecording } from '@kubelab/dashboard/recording';
+import { answerFrom, type Recording, Replay } from '@kubelab/inspect/recording';
 import type { TestLab } from './lab.ts';
 
 export async function readRecording(file: string): Promise<Recording> {

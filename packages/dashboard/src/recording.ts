@@ -1,8 +1,5 @@
-// What `kubelab record` needs. It is apart from index.ts, which other commands load.
-export { answerFrom } from './core/recording/answer.ts';
-export { Cleaner, LEFT_OUT } from './core/recording/clean.ts';
-export { deltaOf, withDelta } from './core/recording/delta.ts';
-export * from './core/recording/format.ts';
-export { Replay } from './core/recording/replay.ts';
-export { lastLines, newestHistory } from './core/recording/shorten.ts';
+// The HTML file of a recording. It is separate from index.ts, which other commands load.
 export * from './server/recording-file.ts';
+
+/** @deprecated Import these from `@kubelab/inspect/recording`. */
+export * from '@kubelab/inspect/recording';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConfigMap, isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { QUESTIONS_PATH, type QuestionBoard } from '@kubelab/dashboard';
+import { type QuestionBoard, QUESTIONS_PATH } from '@kubelab/inspect/placement';
 
 /** The ConfigMap through which the scheduler is asked for its tables. */
 export function boardOf(client: KubeClient): QuestionBoard {

@@ -1,6 +1,6 @@
 import { isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import type { Read } from '@kubelab/dashboard';
+import type { Read } from '@kubelab/inspect/why';
 
 /** Gets paths of the API, with undefined for what is not there. */
 export function readerOf(client: KubeClient): Read {

@@ -1,6 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import { findKind, pathOf } from '@kubelab/dashboard';
 import {
   buildTrace,
   oneLine,
@@ -8,7 +7,8 @@ import {
   type Trace,
   type TraceData,
   type TraceSubject,
-} from '@kubelab/dashboard/trace';
+} from '@kubelab/inspect/trace';
+import { findKind, pathOf } from '@kubelab/inspect/why';
 import { requireOwnPart } from '@kubelab/lab/core/upstream';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { openLab } from '@kubelab/lab/open';

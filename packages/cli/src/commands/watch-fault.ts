@@ -2,14 +2,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EndpointSlice, Lease, Node, Pod } from '@kubelab/api';
 import { createInformerFactory } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
+import { obstacle } from '@kubelab/dashboard';
 import {
   advance,
   type ClusterState,
   formatTook,
-  obstacle,
   type Stage,
   startStopwatch,
-} from '@kubelab/dashboard';
+} from '@kubelab/inspect/stopwatch';
 import type { MemberPlan } from '@kubelab/lab/core/plan';
 import type { OpenLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';

@@ -1,17 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
+import { askPlacement, renderPlacement } from '@kubelab/inspect/placement';
 import {
-  askPlacement,
   explain,
   findKind,
   gather,
   PODS,
   type Read,
   renderExplanation,
-  renderPlacement,
   type Subject,
-} from '@kubelab/dashboard';
+} from '@kubelab/inspect/why';
 import { requireOwnPart } from '@kubelab/lab/core/upstream';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { openLab } from '@kubelab/lab/open';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Span } from '@kubelab/dashboard/trace';
+import type { Span } from '@kubelab/inspect/trace';
 import { otlpOf, otlpUrl } from './otlp.ts';
 
 interface Body {

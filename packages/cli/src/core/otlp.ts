@@ -1,7 +1,7 @@
 /** A trace as the body of an OTLP/HTTP request in JSON, which Jaeger, Tempo and the OpenTelemetry Collector take. */
 import { createHash } from 'node:crypto';
 import { UsageError } from '@kubelab/component-base';
-import type { Span, Trace } from '@kubelab/dashboard/trace';
+import type { Span, Trace } from '@kubelab/inspect/trace';
 
 /** The numbers of OTLP's enums. */
 const KIND_INTERNAL = 1;

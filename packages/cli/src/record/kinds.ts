@@ -10,7 +10,7 @@ import {
   tableOf,
 } from '@kubelab/api/server';
 import { printerOf } from '@kubelab/apiserver/columns';
-import type { Cell, RecordedKind } from '@kubelab/dashboard/recording';
+import type { Cell, RecordedKind } from '@kubelab/inspect/recording';
 
 export type Printer = Pick<TablePrinter<KubeObject>, 'columns' | 'cells'>;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { protobufOf } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
-import { Cleaner } from '@kubelab/dashboard/recording';
+import { Cleaner } from '@kubelab/inspect/recording';
 import type { KeyValue } from '@kubelab/rpc/etcd';
 import { finishHistory, readHistory } from './read-history.ts';
 

@@ -2,15 +2,15 @@
 import type { CustomResourceDefinition, KubeObject, Lease } from '@kubelab/api';
 import { inOwnForm } from '@kubelab/apiserver/upstream-values';
 import { errorMessage } from '@kubelab/component-base';
+import { UNPACKED_CHARACTERS_MAX } from '@kubelab/dashboard/recording';
 import {
   type Cleaner,
   deltaOf,
   type History,
   newestHistory,
-  UNPACKED_CHARACTERS_MAX,
   type Version,
   withDelta,
-} from '@kubelab/dashboard/recording';
+} from '@kubelab/inspect/recording';
 import { type KeyValue, textOf } from '@kubelab/rpc/etcd';
 import { cellsOf, describeKind, placeOf } from './kinds.ts';
 import type { StoreSource } from './store-source.ts';

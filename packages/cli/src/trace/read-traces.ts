@@ -1,5 +1,5 @@
 import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
-import type { TraceData } from '@kubelab/dashboard/trace';
+import type { TraceData } from '@kubelab/inspect/trace';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { adminClient } from '../cluster/clients.ts';
 import { pageAddress } from '../cluster/page-address.ts';

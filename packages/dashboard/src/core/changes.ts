@@ -1,4 +1,4 @@
-import type { Meta } from './objects.ts';
+import type { Meta } from '@kubelab/inspect/objects';
 
 /** The difference of an object between two moments. */
 export interface Change {

@@ -1,4 +1,4 @@
-import { type ContainerStatusLike, isLeaving, isReady, type PodLike } from './objects.ts';
+import { type ContainerStatusLike, isLeaving, isReady, type PodLike } from '@kubelab/inspect/objects';
 
 /** The state that decides the colour of a pod on the board. */
 export type PodTone = 'ready' | 'starting' | 'waiting' | 'failing' | 'leaving' | 'done';

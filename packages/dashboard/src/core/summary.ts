@@ -1,4 +1,4 @@
-import { isLeaving, isReady, type NodeLike, type PodLike } from './objects.ts';
+import { isLeaving, isReady, type NodeLike, type PodLike } from '@kubelab/inspect/objects';
 import { podState } from './pod-state.ts';
 
 /** The cluster's state in one or two sentences, shown at the top of the page. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { plainText, withoutColours } from '@kubelab/inspect/plain-text';
 import { changesBetween, differingFields } from './changes.ts';
 import { fieldParts, lineOfField } from './line-of-field.ts';
 import { entryWords, keyWords } from './log-words.ts';
-import { plainText, withoutColours } from './plain-text.ts';
 import { guessRevision, type Known, PRECISION_MS, withMark } from './revisions.ts';
 
 const YAML = `kind: Deployment

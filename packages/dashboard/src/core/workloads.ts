@@ -1,4 +1,4 @@
-import { controllerOf, type Meta, type PodLike } from './objects.ts';
+import { controllerOf, type Meta, type PodLike } from '@kubelab/inspect/objects';
 import { podState } from './pod-state.ts';
 
 /** The workload to which a user would say that a pod belongs: the Deployment, not its ReplicaSet. */

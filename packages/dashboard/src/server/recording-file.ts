@@ -2,8 +2,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { decodeRecording, encodeRecording, type Recording } from '../core/recording/format.ts';
-import { newestHistory, newestLogs } from '../core/recording/shorten.ts';
+import {
+  decodeRecording,
+  encodeRecording,
+  newestHistory,
+  newestLogs,
+  type Recording,
+} from '@kubelab/inspect/recording';
 import { PageBuild } from './page-build.ts';
 
 /** The page without a recording, beside the built page. */

@@ -1,6 +1,6 @@
 import { json } from 'node:stream/consumers';
 import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
-import type { Step, TraceData } from '../core/trace/data.ts';
+import type { Step, TraceData } from '@kubelab/inspect/trace';
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
 

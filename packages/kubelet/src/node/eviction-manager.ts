@@ -3,7 +3,7 @@
  * - The node is short of memory, disk, inodes or process ids. `core/eviction.ts` chooses the pod and words the message.
  * - The pod has written more than its own limits allow: `core/eviction-for-storage.ts`.
  * A new pod that is refused during such a shortage has the same reason: `pods/admit-pod.ts`.
- * The causes in other processes, such as taints and preemption, are listed in `core/why/eviction.ts` of `dashboard`.
+ * The causes in other processes, such as taints and preemption, are listed in `core/why/eviction.ts` of `inspect`.
  */
 import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';

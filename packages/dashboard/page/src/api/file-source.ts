@@ -1,7 +1,5 @@
-import { parseApiPath } from '../../../src/core/api-path.ts';
-import { answerFrom, refusal } from '../../../src/core/recording/answer.ts';
-import { decodeRecording } from '../../../src/core/recording/format.ts';
-import { Replay } from '../../../src/core/recording/replay.ts';
+import { parseApiPath } from '@kubelab/inspect/api-path';
+import { answerFrom, decodeRecording, refusal, Replay } from '@kubelab/inspect/recording';
 import type { Source } from './source.ts';
 
 /** The recording in this file. `packed` is its compressed text in base64. */

@@ -1,4 +1,4 @@
-import type { Member, Operation } from '../../../src/core/members.ts';
+import type { Member, Operation } from '@kubelab/inspect/members';
 import { askJson, sentenceOf } from './http.ts';
 import type { Moment } from './moment.ts';
 import { source } from './source.ts';

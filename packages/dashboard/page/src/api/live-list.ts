@@ -1,4 +1,4 @@
-import type { Meta } from '../../../src/core/objects.ts';
+import type { Meta } from '@kubelab/inspect/objects';
 import { channel, type Stream } from './channel.ts';
 import { ApiError, kube, sentenceOf } from './http.ts';
 

@@ -1,4 +1,4 @@
-import { parseApiPath } from '../../../src/core/api-path.ts';
+import { parseApiPath } from '@kubelab/inspect/api-path';
 import { ApiError, kube } from './http.ts';
 import type { Ask } from './source.ts';
 import { Store } from './store.ts';

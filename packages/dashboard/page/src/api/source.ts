@@ -1,4 +1,4 @@
-import type { Replay } from '../../../src/core/recording/replay.ts';
+import type { Replay } from '@kubelab/inspect/recording';
 
 /** Everything that the page reads or changes goes through one source: a live lab, or the file that `kubelab record` has written. */
 export interface Source {

@@ -1,6 +1,6 @@
 import { useCallback, useMemo, useRef, useState } from 'preact/hooks';
+import { isMemberPod } from '@kubelab/inspect/objects';
 import { layoutBoard } from '../../../src/core/board-layout.ts';
-import { isMemberPod } from '../../../src/core/objects.ts';
 import { obstacle } from '../../../src/core/obstacle.ts';
 import { summarize } from '../../../src/core/summary.ts';
 import { countWorkloads, selects, workloadOf } from '../../../src/core/workloads.ts';

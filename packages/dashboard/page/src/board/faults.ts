@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { FAULTS } from '../../../src/core/members.ts';
+import { FAULTS } from '@kubelab/inspect/members';
 import {
   advance,
   type ClusterState,
@@ -7,7 +7,7 @@ import {
   faultAgeMs,
   startStopwatch,
   type Stopwatch,
-} from '../../../src/core/stopwatch.ts';
+} from '@kubelab/inspect/stopwatch';
 import { type Lab, type Member, type Operation, operate, watchClosely } from '../api/lab.ts';
 import { liveList } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';

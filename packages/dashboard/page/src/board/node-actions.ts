@@ -1,4 +1,4 @@
-import { controllerOf, isLeaving } from '../../../src/core/objects.ts';
+import { controllerOf, isLeaving } from '@kubelab/inspect/objects';
 import { ApiError, kube } from '../api/http.ts';
 import { notify } from '../shell/notices.tsx';
 import type { NodeObject, PodObject } from './types.ts';

@@ -1,5 +1,5 @@
 import { memo } from 'preact/compat';
-import { isReady } from '../../../src/core/objects.ts';
+import { isReady } from '@kubelab/inspect/objects';
 import { podState, type PodTone } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
 import { isLessonNode } from '../lesson/lesson-node.ts';

@@ -1,4 +1,4 @@
-import { isReady } from '../../../src/core/objects.ts';
+import { isReady } from '@kubelab/inspect/objects';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
 import { source } from '../api/source.ts';

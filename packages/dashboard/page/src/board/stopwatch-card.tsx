@@ -1,4 +1,4 @@
-import { formatTook, type Stopwatch } from '../../../src/core/stopwatch.ts';
+import { formatTook, type Stopwatch } from '@kubelab/inspect/stopwatch';
 
 interface Props {
   readonly watch: Stopwatch;

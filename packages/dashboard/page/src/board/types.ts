@@ -1,4 +1,4 @@
-import type { EndpointSliceLike, NodeLike, PodLike } from '../../../src/core/objects.ts';
+import type { EndpointSliceLike, NodeLike, PodLike } from '@kubelab/inspect/objects';
 import type { KubeObject } from '../api/live-list.ts';
 
 export type PodObject = KubeObject & PodLike;

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import { plainText } from '../../../src/core/plain-text.ts';
+import { plainText } from '@kubelab/inspect/plain-text';
 import type { KubeObject } from '../api/live-list.ts';
 import { useObjects } from '../api/use-objects.ts';
 

@@ -1,7 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { explain } from '../../../src/core/why/explain.ts';
-import type { Explanation, Subject } from '../../../src/core/why/facts.ts';
-import { gather } from '../../../src/core/why/gather.ts';
+import { explain, type Explanation, gather, type Subject } from '@kubelab/inspect/why';
 import { ApiError } from '../api/http.ts';
 import { kubeAt, moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';

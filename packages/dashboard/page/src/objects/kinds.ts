@@ -1,4 +1,4 @@
-import type { Condition } from '../../../src/core/objects.ts';
+import type { Condition } from '@kubelab/inspect/objects';
 import { kube } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { Store } from '../api/store.ts';

@@ -1,4 +1,4 @@
-import type { Meta } from '../../../src/core/objects.ts';
+import type { Meta } from '@kubelab/inspect/objects';
 import { channel, type Stream } from '../api/channel.ts';
 import { kube, sentenceOf } from '../api/http.ts';
 import { type Moment } from '../api/moment.ts';

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { PodLike } from '../../../src/core/objects.ts';
-import { plainText, withoutColours } from '../../../src/core/plain-text.ts';
+import type { PodLike } from '@kubelab/inspect/objects';
+import { plainText, withoutColours } from '@kubelab/inspect/plain-text';
 import { selects } from '../../../src/core/workloads.ts';
 import { channel } from '../api/channel.ts';
 import type { KubeObject } from '../api/live-list.ts';

@@ -1,5 +1,5 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { plainText } from '../../../src/core/plain-text.ts';
+import { plainText } from '@kubelab/inspect/plain-text';
 import { sentenceOf } from '../api/http.ts';
 import { kubeAt, moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';

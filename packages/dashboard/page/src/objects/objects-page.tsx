@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { plainText } from '../../../src/core/plain-text.ts';
+import { plainText } from '@kubelab/inspect/plain-text';
 import { sentenceOf } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
+import type { Meta } from '@kubelab/inspect/objects';
 import { podState } from '../../../src/core/pod-state.ts';
-import type { Meta } from '../../../src/core/objects.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { kubeAt, moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';

@@ -1,6 +1,6 @@
 import type { Terminal as Xterm } from '@xterm/xterm';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { plainText } from '../../../src/core/plain-text.ts';
+import { plainText } from '@kubelab/inspect/plain-text';
 import { channel } from '../api/channel.ts';
 import type { AnyObject } from './kinds.ts';
 

@@ -6,7 +6,7 @@ import {
   type QuestionBoard,
   QUESTIONS_PATH,
   rulesOf,
-} from '../../../src/core/placement.ts';
+} from '@kubelab/inspect/placement';
 import { ApiError, kube, sentenceOf } from '../api/http.ts';
 import { source } from '../api/source.ts';
 import type { AnyObject } from './kinds.ts';

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { plainText } from '../../../src/core/plain-text.ts';
+import { plainText } from '@kubelab/inspect/plain-text';
 import { ApiError, sentenceOf, type Status } from '../api/http.ts';
 import type { AnyObject } from './kinds.ts';
 import { type Clash, readText, saveEdit } from './save-edit.ts';

@@ -1,7 +1,6 @@
-import { FAULTS } from '../../../src/core/members.ts';
-import { plainText } from '../../../src/core/plain-text.ts';
-import type { RecordedFault } from '../../../src/core/recording/format.ts';
-import type { Replay } from '../../../src/core/recording/replay.ts';
+import { FAULTS } from '@kubelab/inspect/members';
+import { plainText } from '@kubelab/inspect/plain-text';
+import type { RecordedFault, Replay } from '@kubelab/inspect/recording';
 import { clock } from '../time/time-bar.tsx';
 import { goToTime } from './go-to.ts';
 

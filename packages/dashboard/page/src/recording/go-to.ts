@@ -1,4 +1,4 @@
-import type { Replay } from '../../../src/core/recording/replay.ts';
+import type { Replay } from '@kubelab/inspect/recording';
 import { moment } from '../api/moment.ts';
 
 /** In a recording, no moment means its end. */

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { plainText, withoutColours } from '../../../src/core/plain-text.ts';
-import type { Replay } from '../../../src/core/recording/replay.ts';
+import { plainText, withoutColours } from '@kubelab/inspect/plain-text';
+import type { Replay } from '@kubelab/inspect/recording';
 import { useStore } from '../api/store.ts';
 import { TextFilter } from '../objects/text-filter.tsx';
 import { link, route } from '../shell/route.ts';

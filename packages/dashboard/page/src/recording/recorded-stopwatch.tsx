@@ -1,7 +1,6 @@
 import { useMemo } from 'preact/hooks';
+import { lastNodeFault, type Replay, stopwatchAfter } from '@kubelab/inspect/recording';
 import { obstacle } from '../../../src/core/obstacle.ts';
-import type { Replay } from '../../../src/core/recording/replay.ts';
-import { lastNodeFault, stopwatchAfter } from '../../../src/core/recording/replay-stopwatch.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { StopwatchCard } from '../board/stopwatch-card.tsx';

@@ -1,6 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { Version } from '../../../src/core/recording/format.ts';
-import type { Replay } from '../../../src/core/recording/replay.ts';
+import type { Replay, Version } from '@kubelab/inspect/recording';
 import type { KubeObject } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';

@@ -1,4 +1,4 @@
-import type { Replay } from '../../../src/core/recording/replay.ts';
+import type { Replay } from '@kubelab/inspect/recording';
 import { useStore } from '../api/store.ts';
 import { link, route } from '../shell/route.ts';
 import { About } from './about.tsx';

@@ -1,8 +1,6 @@
 import { useMemo, useState } from 'preact/hooks';
-import { plainText } from '../../../src/core/plain-text.ts';
-import { differences, pathText } from '../../../src/core/recording/differences.ts';
-import type { Version } from '../../../src/core/recording/format.ts';
-import type { Replay } from '../../../src/core/recording/replay.ts';
+import { plainText } from '@kubelab/inspect/plain-text';
+import { differences, pathText, type Replay, type Version } from '@kubelab/inspect/recording';
 import type { KubeObject } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';

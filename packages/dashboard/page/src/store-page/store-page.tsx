@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
+import { plainText } from '@kubelab/inspect/plain-text';
 import { entryWords, type LogEntry } from '../../../src/core/log-words.ts';
-import { plainText } from '../../../src/core/plain-text.ts';
 import { askJson } from '../api/http.ts';
 import { type Lab, lab as labStore, type Member, operate } from '../api/lab.ts';
 import { source } from '../api/source.ts';

@@ -1,15 +1,17 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { buildTrace, type Trace } from '../../../src/core/trace/build.ts';
-import { joinTraces, type TraceData } from '../../../src/core/trace/data.ts';
 import {
+  buildTrace,
   durationWords,
   extentOf,
+  joinTraces,
   oneLine,
   type Row,
   rowsOf,
   summaryOf,
-} from '../../../src/core/trace/rows.ts';
-import type { TraceSubject } from '../../../src/core/trace/writes.ts';
+  type Trace,
+  type TraceData,
+  type TraceSubject,
+} from '@kubelab/inspect/trace';
 import { askJson, sentenceOf } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';

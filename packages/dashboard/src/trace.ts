@@ -1,0 +1,2 @@
+/** @deprecated Import these from `@kubelab/inspect/trace`. */
+export * from '@kubelab/inspect/trace';

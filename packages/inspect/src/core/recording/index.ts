@@ -1,0 +1,8 @@
+export { answerFrom, refusal } from './answer.ts';
+export { Cleaner, LEFT_OUT } from './clean.ts';
+export { deltaOf, withDelta } from './delta.ts';
+export { differences, pathText } from './differences.ts';
+export * from './format.ts';
+export { Replay } from './replay.ts';
+export { lastNodeFault, stopwatchAfter } from './replay-stopwatch.ts';
+export { lastLines, newestHistory, newestLogs } from './shorten.ts';
