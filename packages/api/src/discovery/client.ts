@@ -1,0 +1,85 @@
+/** The client side of discovery. It does no I/O of its own and has no runtime imports, so it also runs in a browser. */
+import type { APIGroupList, APIResourceList } from '../generated/types.ts';
+import type { ResourceType } from '../meta.ts';
+
+/** One resource in one API version. */
+export interface DiscoveredResource extends ResourceType {
+  readonly singularName: string;
+  readonly shortNames: readonly string[];
+  readonly verbs: readonly string[];
+  /** For example `status` and `scale`. They can differ between the versions of a resource. */
+  readonly subresources: readonly string[];
+}
+
+export interface DiscoveryFailure {
+  readonly groupVersion: string;
+  readonly message: string;
+}
+
+export interface DiscoveredResources {
+  /** Each resource once, in the best version that serves it. The core group comes first, then the server's order of groups. */
+  readonly resources: readonly DiscoveredResource[];
+  /** Each resource in every version that serves it, in the same order, with better versions first. */
+  readonly allVersions: readonly DiscoveredResource[];
+  /** The resources of these group versions are unknown, not absent. */
+  readonly failures: readonly DiscoveryFailure[];
+}
+
+/** Gets the JSON at a path of the API. Both a rejection and `undefined` count as a failure. */
+export type ReadDiscovery = (path: string) => Promise<unknown>;
+
+/**
+ * Reads every version of every group, because a resource need not exist in its group's preferred version.
+ * Rejects only if the list of groups cannot be read.
+ */
+export async function discoverResources(read: ReadDiscovery): Promise<DiscoveredResources> {
+  const list = (await read('/apis')) as Partial<APIGroupList> | undefined;
+  if (!Array.isArray(list?.groups)) throw new Error('the server did not return a list of API groups');
+  const groupVersions = new Set([
+    'v1',
+    ...list.groups.flatMap(({ preferredVersion, versions }) =>
+      [preferredVersion ?? [], versions ?? []].flat().map(({ groupVersion }) => groupVersion),
+    ),
+  ]);
+  const answers = await Promise.all([...groupVersions].map((each) => readGroupVersion(read, each)));
+  const allVersions = answers.filter((answer) => Array.isArray(answer)).flat();
+  const best = new Map<string, DiscoveredResource>();
+  for (const each of allVersions) {
+    const key = `${each.resource}.${each.group}`;
+    if (!best.has(key)) best.set(key, each);
+  }
+  const failures = answers.filter((answer) => 'message' in answer);
+  return { resources: [...best.values()], allVersions, failures };
+}
+
+async function readGroupVersion(
+  read: ReadDiscovery,
+  apiVersion: string,
+): Promise<DiscoveredResource[] | DiscoveryFailure> {
+  const [version = '', group = ''] = apiVersion.split('/').reverse();
+  try {
+    const list = await read(group === '' ? `/api/${version}` : `/apis/${apiVersion}`);
+    if (typeof list !== 'object' || list === null || !('resources' in list))
+      throw new Error('the server did not return a list of resources');
+    // Go encodes an empty list as null.
+    const entries = (list.resources ?? []) as APIResourceList['resources'];
+    return entries
+      .filter(({ name }) => !name.includes('/'))
+      .map(({ name, kind, namespaced, singularName, shortNames, verbs }) => ({
+        group,
+        version,
+        apiVersion,
+        resource: name,
+        kind,
+        namespaced,
+        singularName: singularName || kind.toLowerCase(),
+        shortNames: shortNames ?? [],
+        verbs: verbs ?? [],
+        subresources: entries
+          .filter((other) => other.name.startsWith(`${name}/`))
+          .map((other) => other.name.slice(name.length + 1)),
+      }));
+  } catch (error) {
+    return { groupVersion: apiVersion, message: error instanceof Error ? error.message : String(error) };
+  }
+}
