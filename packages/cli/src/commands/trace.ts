@@ -1,21 +1,15 @@
 import type { KubeObject } from '@kubelab/api';
-import { errorMessage, UsageError } from '@kubelab/component-base';
-import {
-  buildTrace,
-  oneLine,
-  renderTrace,
-  type Trace,
-  type TraceData,
-  type TraceSubject,
-} from '@kubelab/inspect/trace';
+import { UsageError } from '@kubelab/component-base';
+import { renderTrace, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
 import { findKind, pathOf } from '@kubelab/inspect/why';
 import { requireOwnPart } from '@kubelab/lab/core/upstream';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { openLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';
 import { readerOf } from '../cluster/reader.ts';
-import { otlpOf, otlpUrl, traceIdOf } from '../core/otlp.ts';
-import { readTraces } from '../trace/read-traces.ts';
+import { otlpOf, otlpUrl } from '../core/otlp.ts';
+import { findTrace } from '../trace/find-trace.ts';
+import { sendTrace } from '../trace/send-otlp.ts';
 import { defineCommand } from './command.ts';
 
 const OUTPUTS: Readonly<Record<string, (trace: Trace, lab: string) => string>> = {
@@ -24,8 +18,6 @@ const OUTPUTS: Readonly<Record<string, (trace: Trace, lab: string) => string>> =
   json: (found) => `${JSON.stringify(found)}\n`,
   otlp: (found, lab) => `${JSON.stringify(otlpOf(found, lab))}\n`,
 };
-const SEND_MS = 15_000;
-const ANSWER_CHARACTERS_MAX = 300;
 
 export const trace = defineCommand({
   usage: 'trace <kind>/<name> [-n <namespace>]',
@@ -63,12 +55,9 @@ export const trace = defineCommand({
     requireOwnPart(lab.plan, 'apiserver', 'API server keeps traces');
     // The object is read first, so that the steps include the write of its present version.
     const subject = await subjectOf(lab, word, flags.namespace);
-    const data = await readTraces(lab);
-    const found = buildTrace(data, subject, { revision: flags.revision });
-    if (found === undefined) throw new Error(whyNone(data, subject, flags.revision));
-    if (!found.isKnown && found.spans.length === 1) throw new Error(found.notes.join('\n'));
+    const found = await findTrace(lab, subject, flags.revision);
     process.stdout.write(render(found, lab.plan.name));
-    if (receiver !== undefined) await send(receiver, found, lab.plan.name);
+    if (receiver !== undefined) process.stderr.write(await sendTrace(receiver, found, lab.plan.name));
     return 0;
   },
 });
@@ -87,36 +76,4 @@ async function subjectOf(lab: DriverLab, word: string, namespace: string): Promi
     `${pathOf(kind, place)}/${encodeURIComponent(name)}?resourceVersion=0`,
   );
   return { ...kind, namespace: place, name, metadata: object?.metadata };
-}
-
-function whyNone(
-  { missing }: TraceData,
-  { kind, namespace, name }: TraceSubject,
-  revision: number | undefined,
-): string {
-  const key = namespace === undefined ? name : `${namespace}/${name}`;
-  const why =
-    revision === undefined
-      ? `there is no ${kind} ${key}, and no API server has a change of it in its ring`
-      : `no API server has revision ${revision} in its ring`;
-  return [why, ...missing].join('\n');
-}
-
-async function send(url: URL, found: Trace, lab: string): Promise<void> {
-  const answer = await fetch(url, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(otlpOf(found, lab)),
-    signal: AbortSignal.timeout(SEND_MS),
-  }).catch((error: unknown) => {
-    const why = errorMessage(error instanceof Error ? (error.cause ?? error) : error);
-    throw new Error(`${url.origin} does not take OTLP over HTTP, whose usual port is 4318: ${why}`);
-  });
-  const text = await answer.text();
-  const isPartlyRefused = /"rejectedSpans":\s*"?[1-9]/.test(text);
-  if (!answer.ok || isPartlyRefused)
-    throw new Error(
-      `${url.origin} has refused spans with ${answer.status}: ${oneLine(text.slice(0, ANSWER_CHARACTERS_MAX))}`,
-    );
-  process.stderr.write(`Sent ${found.spans.length} spans to ${url.origin} as trace ${traceIdOf(found)}.\n`);
 }

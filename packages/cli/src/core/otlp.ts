@@ -47,7 +47,10 @@ export function otlpOf(trace: Trace, lab: string): object {
 export function otlpUrl(text: string): URL {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw new UsageError(`invalid argument "${text}" for --otlp`, 'a URL such as http://localhost:4318');
+    throw new UsageError(
+      `invalid argument "${text.replace(/^(\w+:\/\/)?.*@/s, '$1***@')}" for --otlp`,
+      'a URL such as http://localhost:4318',
+    );
   if (url.pathname === '/') url.pathname = '/v1/traces';
   return url;
 }
