@@ -78,13 +78,13 @@ export async function storeNew(
   const store = dryRun ? pretendToCreate : createCharged;
   // #region admission
   applyDefaults(resource, object);
-  const managers = findManagers(); // They record which client has set which field.
+  const managers = findManagers(); // Field managers record which client set which field.
   await admission.admit(attributes); // Plugins and webhooks may change the object.
-  complete(call, registry, object); // It gets its uid and time of creation, and loses its status.
+  complete(call, registry, object); // Sets uid and creationTimestamp, and clears the status.
   return withClaims(registry, resource, object, async (claims) => {
     refuseInvalid(registry, resource, object, undefined); // or 422 Unprocessable Entity
     for (const text of warningsFor(resource, object)) call.warnings.add(text);
-    await admission.validate(attributes); // They may refuse it now, but no longer change it.
+    await admission.validate(attributes); // They may now reject the object, but not change it.
     for (const guard of registry.guards) await guard.validate?.(attributes);
     return store(registry, attributes, withManagedFields(object, managers), claims);
   });

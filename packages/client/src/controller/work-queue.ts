@@ -57,8 +57,8 @@ export class WorkQueue {
   // #region work-queue
   add(key: ObjectKey): void {
     if (this.#isShutDown) return;
-    this.#cancelWaiting(key); // A retry that was planned for later is not needed (WQ-3).
-    if (this.#dirty.has(key)) return; // The key waits already (WQ-1).
+    this.#cancelWaiting(key); // A delayed retry is no longer needed (WQ-3).
+    if (this.#dirty.has(key)) return; // The key is already queued (WQ-1).
     this.#dirty.add(key);
     this.addCount++;
     if (!this.#processing.has(key)) this.#offer(key); // Otherwise it waits for that worker (WQ-2).

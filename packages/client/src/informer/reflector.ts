@@ -69,7 +69,7 @@ export class Reflector<T extends KubeObject> {
         for await (const event of this.#watch(resourceVersion, signal)) resourceVersion = this.#apply(event);
       } catch (error) {
         if (signal.aborted) return;
-        if (isStatus(error, 'Expired', 'Gone')) resourceVersion = undefined; // It lists again (REFL-2).
+        if (isStatus(error, 'Expired', 'Gone')) resourceVersion = undefined; // Relist (REFL-2).
         await this.#pauseAfter(error, signal);
       }
     }

@@ -90,7 +90,6 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
   };
 }
 
-// #region rollout
 /** `fresh` is the ReplicaSet with the Deployment's present template. If there is none, the one to create is returned. */
 function planRollingUpdate(
   { deployment }: DeploymentView,
@@ -103,7 +102,6 @@ function planRollingUpdate(
   planRolling(deployment, fresh, old); // The fresh set grows by a step, or the old ones shrink.
   return undefined;
 }
-// #endregion
 
 /** The same for the strategy `Recreate`, which makes no new pod before the last old one is gone. */
 function planRecreate(

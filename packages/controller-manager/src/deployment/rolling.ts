@@ -4,7 +4,8 @@ import { byCreation, sum } from '../shared/objects.ts';
 import { availableReplicas, scaleTo, type SetDraft, totalReplicas } from './draft.ts';
 import { rolloutLimits, type CachedDeployment, wantedReplicas } from './limits.ts';
 
-/** The size that the new set may have now (upstream's `NewRSNewReplicas`). */
+// #region rollout
+/** How many replicas the new ReplicaSet may have now (upstream's `NewRSNewReplicas`). */
 export function newSetReplicas(
   deployment: CachedDeployment,
   newReplicas: number,
@@ -15,6 +16,7 @@ export function newSetReplicas(
   if (room <= 0) return newReplicas;
   return newReplicas + Math.min(room, wanted - newReplicas);
 }
+// #endregion
 
 /**
  * One step of the rollout. Old sets only shrink in a pass in which the new set does not grow, so that both decisions are based on the same

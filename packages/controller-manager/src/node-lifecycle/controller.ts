@@ -130,7 +130,7 @@ export function nodeLifecycleController(
     const leftMs = heartbeats.msLeft(name, nowMs);
     let node = seen;
     if (leftMs <= 0) {
-      // The silence is the node's, because this process has just heard from the API server.
+      // This process has just heard from the API server, so the problem is on the node's side.
       assert(heartbeats.msSinceContact(nowMs) <= heartbeats.contactGapMs, 'NL-3');
       node = await markSilent(seen);
     }

@@ -33,7 +33,7 @@ export function planReplicas(
   nowMs: number,
 ): ReplicaPlan {
   // #region replicas
-  const active = owned.filter(isPodActive); // They have not ended, and are not being deleted.
+  const active = owned.filter(isPodActive); // Pods that have not finished and are not being deleted.
   const missing = wantedReplicas(owner) - active.length;
   if (missing >= 0) return { createCount: Math.min(missing, createMax(active.length)), toDelete: [] };
   const count = Math.min(-missing, BURST_PODS_MAX);

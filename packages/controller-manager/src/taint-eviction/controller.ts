@@ -73,11 +73,11 @@ export function taintEvictionController({
         const leftMs = sinceMs(key, pod) + stay.ms - clock.monotonic();
         if (leftMs > 0) return { requeueAfterMs: leftMs };
       }
-      // #endregion
       assert(hasNoExecute(taints), 'TE-1');
       tolerating.delete(key);
       tell(pod, `Marking for deletion Pod ${key}`);
-      await evictPod(client, pod, DISRUPTION_TARGET, rfc3339(clock.now()));
+      await evictPod(client, pod, DISRUPTION_TARGET, rfc3339(clock.now())); // Deletes the Pod.
+      // #endregion
       return done;
     },
   };

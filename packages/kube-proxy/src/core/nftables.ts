@@ -225,7 +225,7 @@ function spread(
 }
 
 // #region packet-rule
-/** The rule that draws a number for a new connection, and replaces its destination (DNAT) by the pod of that number. */
+/** The rule that picks a random pod for a new connection and rewrites the destination to that pod (DNAT). */
 function toRandomTarget(targets: readonly Target[], protocol: string, ip: string): string {
   const draw = `numgen random mod ${targets.length}`;
   const pods = targets.map(({ address, port }, number) => `${number} : ${address} . ${port}`);

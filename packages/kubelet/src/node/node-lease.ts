@@ -38,12 +38,13 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
   let timeoutMs = intervalMs;
   let slowMs = 0;
   let lease: Lease | undefined;
+  // #region lease
   while (!signal.aborted) {
     const startMs = clock.monotonic();
-    // Counted from the start of this renewal, so that a slow answer does not make the interval longer.
+    // Counted from the start of this renewal, so that a slow response does not lengthen the interval.
     const nextMs = startMs + msToBeat(clock.now(), intervalMs);
     try {
-      lease = await renew(options, lease, timeoutMs);
+      lease = await renew(options, lease, timeoutMs); // Sets spec.renewTime to the current time.
       slowMs = Math.max(clock.monotonic() - startMs, MEMORY_SHARE * slowMs);
       timeoutMs = Math.max(intervalMs, Math.min(TIMEOUT_FACTOR * slowMs, TIMEOUT_MS_MAX));
     } catch (err) {
@@ -52,18 +53,17 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
     }
     await clock.sleep(Math.max(0, nextMs - clock.monotonic()), signal).catch(() => undefined);
   }
+  // #endregion
 }
 
 async function renew(options: NodeLeaseOptions, known: Lease | undefined, timeoutMs: number): Promise<Lease> {
   const { client, clock, flags, nodeName } = options;
-  // #region lease
   const ref = { namespace: LEASE_NAMESPACE, name: nodeName };
   const spec = {
     holderIdentity: nodeName,
     leaseDurationSeconds: Math.ceil(flags['node-lease-duration-seconds']),
     renewTime: rfc3339Micro(clock.now()),
   };
-  // #endregion
   const uid = options.reporter.node?.metadata.uid;
   const owner =
     uid === undefined ? {} : { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: nodeName, uid }] };
