@@ -2,12 +2,13 @@ import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { globSync, mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 
 /**
  * Runs the tests: `unit` (fast, nothing installed), `e2e` (real processes, kernels, containers), `all` (both of these), `long` (the
  * thorough ones in `*.long.test.ts`, which take too long for every change), `beside` (a lab compared with Kubernetes), or `guest` (in a
- * virtual machine). Another argument selects files by name. At the end it prints the totals and the reason for each skipped test.
+ * virtual machine). Another argument selects files by name. At the end it prints the slowest files, the reason for each skipped
+ * test, and the totals.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const [lane = 'all', filter = ''] = process.argv.slice(2);
@@ -39,6 +40,7 @@ const lanes = {
 
 /** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
 const FILE_TIMEOUT_MS = ({ long: 60, beside: 60, guest: 300 }[lane] ?? 15) * 60_000;
+const SLOWEST_FILES_SHOWN = 10;
 
 interface Counts {
   passed: number;
@@ -49,6 +51,7 @@ interface Counts {
 const counts: Counts = { passed: 0, failed: 0, skipped: 0 };
 const skips = new Set<string>();
 const failures: string[] = [];
+const secondsByFile = new Map<string, number>();
 
 async function runLane(files: readonly string[], concurrency: number): Promise<void> {
   if (files.length === 0) return;
@@ -69,6 +72,9 @@ async function runLane(files: readonly string[], concurrency: number): Promise<v
       skips.add(`${name}: ${skip === true ? 'no reason given' : String(skip)}`);
     } else if (details.type !== 'suite') counts.passed++;
   });
+  stream.on('test:summary', ({ file, duration_ms }) => {
+    if (file !== undefined) secondsByFile.set(relative(ROOT, file), Math.round(duration_ms / 1000));
+  });
   await new Promise<void>((done) => {
     const printed = stream.compose(new spec());
     printed.pipe(process.stdout, { end: false });
@@ -88,6 +94,8 @@ if (lane === 'long') await runLane(lanes.long, 1);
 if (lane === 'beside') await runLane(lanes.beside, 1);
 if (lane === 'guest') await runLane(lanes.guest, 1);
 
+const slowest = [...secondsByFile].toSorted(([, a], [, b]) => b - a).slice(0, SLOWEST_FILES_SHOWN);
+for (const [file, seconds] of slowest) process.stdout.write(`${`${seconds} s`.padEnd(9)}${file}\n`);
 for (const skip of skips) process.stdout.write(`skipped  ${skip}\n`);
 for (const failure of failures) process.stdout.write(`failed   ${failure}\n`);
 process.stdout.write(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped\n`);

@@ -279,8 +279,14 @@ spec:
     const { stdout } = await execute('ip', ['netns', 'pids', `kubelab-${lab.name}-node-1`]);
     const kubelet = stdout.split('\n').find((pid) => /kubelet(\/src\/main\.ts|\.js)/.test(commandOf(pid)));
     process.kill(Number(kubelet), 'SIGKILL');
-    await delay(3000);
-    await eventually('the kubelet is back', () => nodeReady('node-1'), 15_000);
+    // The node stays Ready for some seconds without a kubelet, so only its Lease shows that a new one is running.
+    const renewedAt = () =>
+      lab.kubectlOk(['get', 'lease/node-1', '--namespace=kube-node-lease', '-o=jsonpath={.spec.renewTime}']);
+    for (let renewals = 0; renewals < 3; renewals++) {
+      const last = await renewedAt();
+      await eventually('a new kubelet renews the Lease', async () => (await renewedAt()) !== last, 15_000);
+    }
+    await eventually('the node is Ready', () => nodeReady('node-1'), 15_000);
     await lab.kubectlOk(['annotate', 'node', 'node-1', 'seen=again', '--overwrite']);
     assert.deepEqual(await containers(), before);
   });
