@@ -176,7 +176,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     // The message appears once the node is Ready.
     assert.match(stdout, new RegExp(`${guest} has joined lab "${lab.name}"`), stderr);
     const forged = command.map((word) => word.replace(/^sha256:../, 'sha256:00'));
-    assert.match((await lab.bare(forged)).stderr, /the CA of the cluster .* is another one/);
+    assert.match((await lab.bare(forged)).stderr, /the CA of the cluster .* does not match/);
     assert.match(await lab.ok(['remove', guest]), new RegExp(`${guest} removed`));
     assert.equal((await lab.bare(['down', '--name', guest])).code, 0);
   });

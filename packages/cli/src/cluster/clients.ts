@@ -9,7 +9,7 @@ import type { EtcdClient } from '@kubelab/rpc/client';
 /** The path of the administrator's kubeconfig. The folder of a node that has joined another lab has none. */
 export function adminKubeconfig({ folder, plan }: DriverLab): string {
   if (plan.joined !== undefined)
-    throw new UsageError(`${plan.name} is a node of lab "${plan.joined.lab}"`, 'that lab knows more');
+    throw new UsageError(`${plan.name} is a node of lab "${plan.joined.lab}"`, 'run the command in that lab');
   return folder.kubeconfig;
 }
 

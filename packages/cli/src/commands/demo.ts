@@ -35,7 +35,7 @@ export const demo = defineCommand({
     },
   },
   async run({ flags }) {
-    if (flags.remove && flags.print) throw new UsageError('--remove and --print exclude each other');
+    if (flags.remove && flags.print) throw new UsageError('--remove and --print cannot be used together');
     if (flags.print) {
       process.stdout.write(await demoText());
       return 0;
@@ -51,7 +51,7 @@ export const demo = defineCommand({
 
 async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise<void> {
   if ((await demoState(client)) === 'leaving')
-    await until('the earlier demo is not gone', waitMs, () => removeDemo(client));
+    await until('the previous demo is still being deleted', waitMs, () => removeDemo(client));
   tell(`Starting the demo in the namespace ${DEMO_NAMESPACE}.`);
   await applyDemo(client);
   const webPort = plan.driver === 'hollow' ? undefined : membersOf(plan, 'lb')[0]?.published.web;
@@ -65,8 +65,8 @@ async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise
 
 async function remove(client: KubeClient, waitMs: number): Promise<void> {
   if ((await demoState(client)) === 'absent') return tell('This lab has no demo.');
-  await until('the demo is not gone', waitMs, () => removeDemo(client));
-  tell('The demo is removed, with its count.');
+  await until('the demo is still being deleted', waitMs, () => removeDemo(client));
+  tell('The demo and its data were deleted.');
 }
 
 /** A stopped lab is refused at once. One that Compose has only just started gets time for its API. */
@@ -95,7 +95,7 @@ async function until(
     if (missing === undefined) return;
     const nowMs = performance.now();
     if (nowMs - startMs > waitMs)
-      throw new Error(`${failure} after ${waitMs / 1000} s (--wait gives it longer): ${missing}`);
+      throw new Error(`${failure} after ${waitMs / 1000} s (use --wait to wait longer): ${missing}`);
     if (missing !== told.text && nowMs - told.atMs > TELL_MS) {
       tell(`  waiting: ${missing}`);
       told = { text: missing, atMs: nowMs };
@@ -119,7 +119,7 @@ function nextSteps(plan: LabPlan, pods: readonly Pod[], webPort: number | undefi
       ? 'its pods come back on other nodes'
       : 'no other node can take its pods';
   return [
-    `The demo runs: the front on ${nodesOf('front').toSorted().join(', ')}, the counter on ${victim}.`,
+    `The demo is running: the front on ${nodesOf('front').toSorted().join(', ')}, the counter on ${victim}.`,
     '',
     ...(plan.driver === 'hollow'
       ? [`  ${HOLLOW_DEMO.replace('. ', '.\n  ')}`]

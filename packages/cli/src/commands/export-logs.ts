@@ -56,7 +56,7 @@ function requireNothingLost(folder: string): void {
   if (taken.length > 0)
     throw new UsageError(
       `${folder} already has ${taken.join(', ')}, which the logs would overwrite`,
-      'name a new folder',
+      'choose another folder',
     );
 }
 

@@ -9,27 +9,27 @@ interface Entry {
 /** Every command, in the order of `kubelab help`. A command's module is loaded when it is called. */
 export const COMMANDS: Readonly<Record<string, Entry>> = {
   up: {
-    summary: 'start a lab, or add the members that it lacks',
+    summary: 'start a lab, or add nodes and components to it',
     load: async () => (await import('./up.ts')).up,
   },
   down: {
-    summary: 'stop a lab and delete all of it',
+    summary: 'stop a lab and delete it with all its data',
     load: async () => (await import('./down.ts')).down,
   },
   start: {
-    summary: 'start a member, or everything that was stopped',
+    summary: 'start a node or component, or the whole lab',
     load: async () => (await import('./start-stop.ts')).start,
   },
   stop: {
-    summary: 'stop a member, or the whole lab',
+    summary: 'stop a node or component, or the whole lab',
     load: async () => (await import('./start-stop.ts')).stop,
   },
   demo: {
-    summary: 'start a small application to look at and to break',
+    summary: 'deploy a small application to experiment with',
     load: async () => (await import('./demo.ts')).demo,
   },
   learn: {
-    summary: 'list the lessons, or play one in a lab of its own',
+    summary: 'list the lessons, or start one in a separate lab',
     load: async () => (await import('./learn.ts')).learn,
   },
   kubectl: {
@@ -37,24 +37,24 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./kubectl.ts')).kubectl,
   },
   kill: {
-    summary: 'kill a member, as a crash would',
+    summary: 'kill a node or component to simulate a crash',
     load: async () => (await import('./member-ops.ts')).kill,
   },
-  pause: { summary: 'freeze a member', load: async () => (await import('./member-ops.ts')).pause },
+  pause: { summary: 'freeze a node or component', load: async () => (await import('./member-ops.ts')).pause },
   resume: {
-    summary: 'unfreeze a paused member',
+    summary: 'unfreeze a paused node or component',
     load: async () => (await import('./member-ops.ts')).resume,
   },
   cut: {
-    summary: 'cut a member off from the others: it runs, but cannot be reached',
+    summary: 'disconnect a node or component from the network',
     load: async () => (await import('./member-ops.ts')).cut,
   },
   reconnect: {
-    summary: 'let a member that was cut off reach the others again',
+    summary: 'restore the network connection after "cut"',
     load: async () => (await import('./member-ops.ts')).reconnect,
   },
   why: {
-    summary: 'explain why a pod does not run, or what holds up another object',
+    summary: 'explain why a pod is not running, or what blocks another object',
     load: async () => (await import('./why.ts')).why,
   },
   trace: {
@@ -78,21 +78,24 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./join.ts')).join,
   },
   remove: {
-    summary: 'drain a node and take it out of the lab',
+    summary: 'drain a node and remove it from the lab',
     load: async () => (await import('./remove.ts')).remove,
   },
   labs: { summary: 'list the labs', load: async () => (await import('./labs.ts')).labs },
   status: {
-    summary: 'show members, leaders, nodes and their pods',
+    summary: 'show components, leaders, nodes and their pods',
     load: async () => (await import('./status.ts')).status,
   },
   load: {
     summary: 'make an image or an image archive available to all nodes',
     load: async () => (await import('./load.ts')).load,
   },
-  logs: { summary: "show a member's log", load: async () => (await import('./logs.ts')).logs },
+  logs: {
+    summary: 'show the log of a node or component',
+    load: async () => (await import('./logs.ts')).logs,
+  },
   record: {
-    summary: 'write what has happened in a lab into one file for a browser',
+    summary: 'write the recent history of a lab to one HTML file',
     load: async () => (await import('./record.ts')).record,
   },
   'export-logs': {
@@ -104,16 +107,16 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./export.ts')).exportObjects,
   },
   save: {
-    summary: 'keep the objects, files of claims and nodes under a name',
+    summary: 'save the objects, volume data and nodes under a name',
     load: async () => (await import('./save.ts')).save,
   },
   saves: { summary: "list the lab's saves", load: async () => (await import('./save.ts')).saves },
   reset: {
-    summary: 'go back to a save, or to the lab as it was when first ready',
+    summary: 'return to a save, or to the initial state of the lab',
     load: async () => (await import('./reset.ts')).reset,
   },
   backup: {
-    summary: 'write a whole lab into one file',
+    summary: 'back up a whole lab to one file',
     load: async () => (await import('./backup.ts')).backup,
   },
   restore: {
@@ -138,7 +141,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./env.ts')).env,
   },
   envtest: {
-    summary: 'print a folder of programs for the tests of Go operators',
+    summary: 'print a folder of envtest binaries for testing Go operators',
     load: async () => (await import('./envtest.ts')).envtest,
   },
   doctor: {
@@ -161,10 +164,11 @@ export function usage(): string {
     'Commands:',
     ...rows,
     '',
-    "The lab's processes, each with upstream's flags:",
+    'Components that you can run directly, with the same flags as upstream:',
     `  ${COMPONENTS.join(', ')}`,
     '',
-    '"kubelab <command> --help" tells more.',
+    'A "member" is a node or component of a lab, such as node-1 or etcd-2.',
+    'Run "kubelab <command> --help" for more information about a command.',
     '',
   ].join('\n');
 }

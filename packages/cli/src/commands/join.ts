@@ -52,8 +52,8 @@ export const join = defineCommand({
     const token = parseToken(flags.token);
     if (token === undefined)
       throw new UsageError(
-        'the token is not one',
-        'six characters, a dot and sixteen: abcdef.0123456789abcdef',
+        'invalid bootstrap token',
+        'expected six characters, a dot and sixteen characters, as in abcdef.0123456789abcdef',
       );
     const { ca, ownAddress, labAddress } = await discover(
       server,
@@ -103,8 +103,8 @@ export const join = defineCommand({
       await lab.driver.start(lab, plan.members);
       await untilReady(client, name, flags.timeout, folderName);
       process.stdout.write(
-        `${name} has joined lab "${joined.lab}"; "kubelab down --name ${folderName}" ends it here, ` +
-          `"kubelab remove ${name}" takes it out of the lab\n`,
+        `${name} has joined lab "${joined.lab}"; "kubelab down --name ${folderName}" stops it on this machine, ` +
+          `"kubelab remove ${name}" removes it from the lab\n`,
       );
     } finally {
       client.close();
@@ -125,7 +125,7 @@ function usableDriver(wanted: string | undefined, joined: JoinInfo): DriverName 
     throw new UsageError(`invalid argument "${driver}" for "--driver" flag`, 'netns or hollow');
   if (driver === 'docker' && joined.driver !== 'docker')
     throw new UsageError(
-      'a node that joins cannot be a container of Docker, which has no way into the lab’s network',
+      'a node cannot join with the docker driver, because a Docker container cannot reach the network of the lab',
       '"--driver netns", or "--driver hollow" for a node whose pods have no processes',
     );
   if (joined.driver !== 'netns')
@@ -159,11 +159,11 @@ function nodeName(wanted: string | undefined, taken: ReadonlySet<string>): strin
   if (wanted === undefined) return freeNodeName(taken);
   if (!NODE_NAME.test(wanted))
     throw new UsageError(
-      `"${wanted}" is not a node's name`,
+      `"${wanted}" is not a valid node name`,
       'lower-case letters, digits and "-", at most 22',
     );
   if (taken.has(wanted))
-    throw new UsageError(`the lab has a node "${wanted}" already`, 'another --node-name');
+    throw new UsageError(`the lab already has a node named "${wanted}"`, 'choose another --node-name');
   return wanted;
 }
 

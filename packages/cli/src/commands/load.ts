@@ -31,7 +31,7 @@ export const load = defineCommand({
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (flags.as !== undefined && words.length > 1)
-      throw new UsageError('--as names one image', 'load the archives one by one');
+      throw new UsageError('--as can name only one image', 'load the archives one by one');
     // The words that kind has before them.
     const isKinds = words.length > 1 && /^(docker-image|image-archive)$/.test(words[0] ?? '');
     for (const word of isKinds ? words.slice(1) : words) {
@@ -83,7 +83,7 @@ async function loadIntoNodes(lab: OpenLab, archive: string): Promise<void> {
       await pipeline(createReadStream(archive), child.stdin).catch(() => undefined);
       // A node that waits for its Node object has no engine yet.
       if ((await ended) !== 0 && registersItself(node.node?.kubeletExtraArgs))
-        throw new Error(`${node.name} did not take the image`);
+        throw new Error(`${node.name} could not load the image`);
     }),
   );
   const failed = taken.find((each) => each.status === 'rejected');

@@ -23,7 +23,7 @@ export const logs = defineCommand({
   async run({ flags, words: [name] }) {
     const lab = await openLab(flags.name);
     if (flags.all) {
-      if (name !== undefined) throw new UsageError('either a member or --all');
+      if (name !== undefined) throw new UsageError('specify either a member or --all, not both');
       const { printAllLogs } = await import('./all-logs.ts');
       const { selector, namespace, since, follow } = flags;
       const sinceMs = since === undefined ? undefined : Date.now() - since;

@@ -4,27 +4,27 @@ import { openLab, requireMembers } from '@kubelab/lab/open';
 import { type Operation, operate } from '@kubelab/lab/operate';
 import { type Command, defineCommand } from './command.ts';
 
-const MANY = 'A range such as node-1..100 names many members.';
+const MANY = 'A range such as node-1..100 selects several members.';
 
 export const kill = faultCommand(
   'kill',
-  'Kills a member as a crash would. It stays down until "kubelab start".',
+  'Kills a node or component to simulate a crash. It stays down until "kubelab start".',
   'killed',
 );
 export const pause = faultCommand(
   'pause',
-  'Freezes a member: its connections stay open, but it does not answer.',
+  'Freezes a node or component: its connections stay open, but it does not answer.',
   'paused',
 );
 export const cut = faultCommand(
   'cut',
-  'Cuts a member off from the others: it keeps running, but cannot be reached.',
+  'Disconnects a node or component from the network: it keeps running, but cannot be reached.',
   'cut off',
 );
-export const resume = memberCommand('resume', 'Unfreezes a paused member.', 'resumed');
+export const resume = memberCommand('resume', 'Unfreezes a paused node or component.', 'resumed');
 export const reconnect = memberCommand(
   'reconnect',
-  'Lets a member that was cut off reach the others again.',
+  'Restores the network connection of a node or component after "kubelab cut".',
   'reconnected',
 );
 
@@ -56,7 +56,7 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
       const lab = await openLab(flags.name);
       const [member, ...others] = requireMembers(lab.plan, words);
       if (member === undefined || others.length > 0)
-        throw new UsageError('--watch follows one member', '"kubelab status --watch" shows all');
+        throw new UsageError('--watch can follow only one member', '"kubelab status --watch" shows all');
       const { watchFault } = await import('./watch-fault.ts');
       await watchFault(lab, member, done, () => operate(lab, [member], verb));
       return 0;

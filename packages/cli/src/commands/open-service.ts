@@ -55,7 +55,7 @@ export async function openService(lab: DriverLab, request: ServiceRequest): Prom
     if (ways.length > 0) return 0;
   }
   if (lab.plan.driver === 'hollow')
-    throw new Error('pods of hollow nodes have no processes: nothing answers for the Service');
+    throw new Error('pods on hollow nodes run no containers, so the Service cannot respond');
   if (port.protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
   // Reports a Service without endpoints now rather than with the first connection.
   await chooseEndpoint(client, service, port);

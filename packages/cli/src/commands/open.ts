@@ -40,7 +40,7 @@ export const open = defineCommand({
     const url = await pageAddress(lab);
     if (url === undefined) {
       throw new Error(
-        `lab "${flags.name}" was made without a dashboard: "kubelab up --name ${flags.name}" adds it`,
+        `lab "${flags.name}" was created without a dashboard: "kubelab up --name ${flags.name}" adds it`,
       );
     }
     const { state } = (await lab.driver.status(lab)).get('dashboard-1') ?? { state: 'down' };

@@ -112,7 +112,9 @@ async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Pro
   } finally {
     client.close();
   }
-  process.stdout.write(asCalled(`${name} removed; "kubelab down" where it joined ends its processes\n`));
+  process.stdout.write(
+    asCalled(`${name} removed; run "kubelab down" on its machine to stop its processes\n`),
+  );
   return true;
 }
 
@@ -131,7 +133,7 @@ async function drain(client: KubeClient, node: string, timeoutMs: number): Promi
     if (performance.now() > endMs)
       throw new Error(
         `${pods.length} pods are still on ${node}: ${pods.map((pod) => pod.metadata.name).join(', ')} ` +
-          `("--force" removes it all the same; no claim was deleted, and "kubectl uncordon ${node}" lets pods on it again)`,
+          `("--force" removes it anyway; no claim was deleted, and "kubectl uncordon ${node}" makes it schedulable again)`,
       );
     for (const { metadata } of pods) {
       if (metadata.deletionTimestamp !== undefined) continue;

@@ -27,7 +27,10 @@ export const copy = defineCommand({
     const lab = await openLab(flags.name);
     const [source, target] = [parsePlace(lab, from), parsePlace(lab, to)];
     if ((source.member === undefined) === (target.member === undefined))
-      throw new UsageError('one of the two is a place on a member', 'such as node-1:/tmp/file');
+      throw new UsageError(
+        'either the source or the destination must be a path on a member',
+        'such as node-1:/tmp/file',
+      );
     if (source.member === undefined && !existsSync(source.path))
       throw new UsageError(`there is no file ${source.path}`);
     // Copies as `cp` does: into an existing folder, otherwise under the new name.

@@ -11,7 +11,7 @@ const HOME_AND_CLEAR = '\x1b[H\x1b[J';
 export const status = defineCommand({
   usage: 'status [--watch] [--json]',
   summary:
-    'Shows the state of each member, which members lead, the Raft term and index of the store, and the pods on each node.',
+    'Shows the state of each member, the leaders, the Raft term and index of etcd, and the pods on each node.',
   flags: {
     watch: { type: 'boolean', default: false, description: 'keep updating until interrupted (-w)' },
     json: {

@@ -78,7 +78,7 @@ const flags = {
   'merge-kubeconfig': {
     type: 'boolean',
     default: false,
-    description: 'add the lab to ~/.kube/config as its current context; "down" takes it out again',
+    description: 'add the lab to ~/.kube/config as its current context; "down" removes it again',
   },
   history: {
     type: 'duration',
@@ -91,7 +91,7 @@ const flags = {
   'control-plane': {
     type: 'string',
     description:
-      'how the control plane runs: processes (default), or pods for static pods on nodes of their own, as with kubeadm',
+      'how the control plane runs: processes (default), or pods for static pods on dedicated nodes, as with kubeadm',
   },
   ...partFlags,
   ...featureGatesFlag,
@@ -102,7 +102,7 @@ const flags = {
   },
   wait: {
     type: 'duration',
-    description: 'how long the store, the nodes and DNS may each take to be ready (default 3m)',
+    description: 'how long etcd, the nodes and DNS may each take to be ready (default 3m)',
   },
   yes: { type: 'boolean', default: false, description: 'install missing programs without asking (-y)' },
 } as const;
@@ -133,7 +133,7 @@ export const up = defineCommand({
     await folder.requireOwn();
     if (isNew && (await openCompose(name).catch(() => undefined)) !== undefined)
       tell(
-        `Compose has a lab in this folder. This makes a second one, which kubelab's commands mean until "kubelab down".`,
+        `Compose has a lab in this folder. This creates a second lab, which kubelab's commands use until you run "kubelab down".`,
       );
     const fallback = driver === 'hollow' && wanted.driver === undefined ? { isFallback: true } : {};
     const plan = await claimPlan(folder, state?.plan, request, (allocate) =>
@@ -154,7 +154,7 @@ export const up = defineCommand({
     const code = await bringUp(lab, { quiet: false, waitMs: flags.wait });
     if (plan.listen !== undefined && plan.listen.address !== '127.0.0.1') {
       const places = plan.listen.names.map((name) => `${name}:${portOf(plan)}`).join(', ');
-      tell(`The API answers on ${places}: whoever reaches that can try to log in.`);
+      tell(`The API answers on ${places}: anyone who can reach it can try to log in.`);
       tell('"kubelab token create" lets other machines join; "kubelab up --listen 127.0.0.1" closes it.');
     }
     if (flags['merge-kubeconfig']) tell(`Context "${await mergeIntoKubeconfig(lab)}" is now the current one`);
@@ -171,14 +171,14 @@ function requireHosts(
   if (controlPlanePods !== true) return;
   if (driver === 'hollow')
     throw new UsageError(
-      'nodes of the hollow driver run no containers, and so no control plane',
+      'hollow nodes run no containers, so they cannot run the control plane',
       '"--driver docker" and "--driver netns" can; without "--control-plane" members are shown as pods everywhere',
     );
   // A container's names and mounts are those that it was made with.
   if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
     throw new UsageError(
-      `the control-plane nodes of lab "${current.name}" are containers, which take no further API servers`,
-      'choose their number when a lab is made',
+      `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,
+      'choose the number when you create a lab',
     );
 }
 

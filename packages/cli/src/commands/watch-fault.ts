@@ -59,7 +59,7 @@ export async function watchFault(
       }
     }
     if (watch.stages.every(({ isSkipped }) => isSkipped === true))
-      process.stdout.write('  nothing had to happen: it did not lead\n');
+      process.stdout.write('  no failover was needed: it was not the leader\n');
     const missing = watch.stages.filter(
       ({ tookMs, isSkipped }) => tookMs === undefined && isSkipped !== true,
     );

@@ -53,7 +53,7 @@ export async function removeDemo(client: KubeClient): Promise<string | undefined
   for (const { metadata } of pods.items.filter(({ spec }) => !alive.has(spec.nodeName ?? ''))) {
     await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch(ignoring('NotFound'));
   }
-  return pods.items.length > 0 ? 'its pods are ending' : `the namespace ${namespace} is being deleted`;
+  return pods.items.length > 0 ? 'its pods are terminating' : `the namespace ${namespace} is being deleted`;
 }
 
 /** Says which of the demo's pods is not ready, and why. Returns undefined when all are. */

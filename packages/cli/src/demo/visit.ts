@@ -14,7 +14,7 @@ export function failedVisit(webPort: number): Promise<string | undefined> {
       .get({ ...place, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, (response) => {
         text(response).then((body) => {
           if (response.statusCode !== 200) resolve(`the Ingress answers ${response.statusCode}`);
-          else resolve(/"count":\d/.test(body) ? undefined : 'the front does not reach the counter');
+          else resolve(/"count":\d/.test(body) ? undefined : 'the frontend cannot reach the counter');
         }, fail);
       })
       .on('error', fail);

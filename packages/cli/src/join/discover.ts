@@ -29,7 +29,7 @@ export async function discover(
   const kubeconfig = data['kubeconfig'] ?? '';
   if (!isSignedBy(kubeconfig, data[SIGNATURE_PREFIX + token.id] ?? '', token.id, token.secret))
     throw new UsageError(
-      `the cluster at ${server} does not know the token "${token.id}", or it is over`,
+      `the cluster at ${server} does not know the token "${token.id}", or the token has expired`,
       '"kubelab token create" in the lab prints a new command',
     );
   const { clusters = [] } = JSON.parse(kubeconfig) as {
@@ -37,9 +37,7 @@ export async function discover(
   };
   const ca = Buffer.from(clusters[0]?.cluster['certificate-authority-data'] ?? '', 'base64').toString();
   if (caHash !== undefined && caCertificateHash(ca) !== caHash)
-    throw new UsageError(
-      `the CA of the cluster at ${server} is another one than --discovery-token-ca-cert-hash says`,
-    );
+    throw new UsageError(`the CA of the cluster at ${server} does not match --discovery-token-ca-cert-hash`);
   return { ca, ...addresses };
 }
 
@@ -58,7 +56,7 @@ function ask(server: string): Promise<{ readonly text: string } & Omit<Discovere
           ? resolve({ text, ...addresses })
           : reject(
               new UsageError(
-                `the cluster at ${server} does not take nodes yet`,
+                `the cluster at ${server} does not accept nodes yet`,
                 '"kubelab token create" there prepares it',
               ),
             ),

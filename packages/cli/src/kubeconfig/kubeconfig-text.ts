@@ -57,7 +57,7 @@ class KubeconfigText {
     if (contentOf(document, file) === null)
       document.contents = document.createNode({ apiVersion: 'v1', kind: 'Config' });
     if (!isMap(document.contents))
-      throw new UsageError(`${file} is no kubeconfig: keys and values are expected`);
+      throw new UsageError(`${file} is not a kubeconfig: expected a YAML mapping`);
     this.#document = document;
     this.#further = further;
     this.#top = document.contents;
@@ -123,7 +123,7 @@ class KubeconfigText {
     const value = this.#pair(name)?.value ?? undefined;
     if (isSeq(value)) return value;
     if ((this.value()[name] ?? undefined) === undefined) return undefined;
-    throw new UsageError(`${this.#file}: ${name}: a list that is written out is expected`);
+    throw new UsageError(`${this.#file}: ${name}: expected a literal list`);
   }
 
   #set(key: string, node: unknown): void {

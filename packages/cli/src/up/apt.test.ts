@@ -26,5 +26,5 @@ test('an installation is one line with its progress', async (t) => {
 
 test('what apt says is shown when it fails', async (t) => {
   onlyPrograms(t, { 'apt-get': `${APT}\necho 'E: Could not get lock' >&2; exit 100` });
-  assert.match(await output(false), / failed\n.*E: Could not get lock\n.*Going on without/s);
+  assert.match(await output(false), / failed\n.*E: Could not get lock\n.*Continuing without/s);
 });

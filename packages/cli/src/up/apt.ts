@@ -45,7 +45,9 @@ export async function installPackages(
   if (install.isDone) show(100);
   if (install.isDone) out.write(' done\n');
   else
-    out.write(` failed\n${update.isDone ? '' : update.said}${install.said}Going on without these packages\n`);
+    out.write(
+      ` failed\n${update.isDone ? '' : update.said}${install.said}Continuing without these packages\n`,
+    );
 }
 
 /** Runs apt-get, which reports its progress on a third channel in lines such as `pmstatus:runc:62.5:Configuring runc`. */

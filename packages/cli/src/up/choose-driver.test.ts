@@ -18,7 +18,7 @@ function listener() {
 for (const name of ['rootless', 'podmanScript', 'podmanSocket', 'remote'] as const) {
   test(`an engine that cannot run nodes is refused with the ways out, unless it is to be tried: ${name}`, async (t) => {
     onlyPrograms(t, { docker: dockerScript(ENGINES[name]) });
-    const ways = /does not work here: the .*engine.*\nTo mend that, .*\n.*--driver hollow/;
+    const ways = /does not work here: the .*engine.*\nTo fix that, .*\n.*--driver hollow/;
     await assert.rejects(chooseDriver(listener()), ways);
     await assert.rejects(requireDriver('docker', listener()), ways);
     process.env.KUBELAB_ANY_ENGINE = '1';

@@ -12,7 +12,7 @@ import { hollowAlarm } from './hollow-notice.ts';
 
 /** Optional tools of nodes, and what does not work without them. */
 const HELPFUL: Readonly<Record<string, string>> = {
-  conntrack: 'UDP clients of a Service go on sending to pods that are gone',
+  conntrack: 'UDP clients of a Service keep sending to deleted pods',
   iptables: 'on a machine with rules of its own (Docker, ufw) nodes may not reach one another',
 };
 
@@ -67,7 +67,7 @@ function noDocker({ why, mend }: Obstacle): Error {
   const netns = '"kubelab up --driver netns" as root has real nodes, and ';
   const others = `${process.platform === 'linux' ? netns : ''}"kubelab up --driver hollow" has nodes that run no containers`;
   return new Error(
-    `the docker driver does not work here: ${why}.\nTo mend that, ${mend}.\nWithout an engine, ${others}.`,
+    `the docker driver does not work here: ${why}.\nTo fix that, ${mend}.\nWithout an engine, ${others}.`,
   );
 }
 

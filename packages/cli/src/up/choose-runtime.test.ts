@@ -21,7 +21,7 @@ test('without containerd’s client the nodes run Docker, and the reason is told
     () => Promise.resolve(['ctr']),
   );
   assert.equal(chosen, 'docker');
-  assert.match(lines.join(), /^Runtime: docker \(for containerd ctr /);
+  assert.match(lines.join(), /^Runtime: docker \(containerd needs ctr /);
 });
 
 test('a lab keeps the runtime that it was made with, and one without a record of it runs Docker', () => {

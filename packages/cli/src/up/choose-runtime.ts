@@ -16,6 +16,6 @@ export async function chooseRuntime(
   if (driver !== 'netns') return undefined;
   const absent = await missing(CONTAINERD);
   if (absent.length === 0) return 'containerd';
-  tell(`Runtime: docker (for containerd ${absent.join(' and ')} would have to be installed)`);
+  tell(`Runtime: docker (containerd needs ${absent.join(' and ')} to be installed)`);
   return 'docker';
 }

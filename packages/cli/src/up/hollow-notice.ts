@@ -17,7 +17,7 @@ export function hollowAlarm(lines: readonly string[]): string {
 export async function hollowNotice(plan: LabPlan): Promise<string> {
   if (plan.isFallback !== true) return '';
   const name = nameFlag(plan);
-  const renew = `"kubelab down${name}" deletes this lab, and "kubelab up${name}" makes one with real nodes.`;
+  const renew = `"kubelab down${name}" deletes this lab, and "kubelab up${name}" creates one with real nodes.`;
   const keep = `To keep your objects, "kubelab export <folder>${name}" first writes them as manifests.`;
   const docker = obstacleOf(await findEngine());
   const isPossible = docker === undefined || ((await probeNetns()).ok && (await checkKernel()).ok);
@@ -27,7 +27,7 @@ export async function hollowNotice(plan: LabPlan): Promise<string> {
         `Why: ${docker.why}.`,
         `For real nodes, ${docker.mend}.`,
         `Then ${renew}`,
-        '"kubelab doctor" tells more.',
+        'Run "kubelab doctor" for details.',
       ];
   return asCalled(`\n${hollowAlarm(lines)}\n`);
 }

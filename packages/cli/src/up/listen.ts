@@ -21,7 +21,7 @@ export function apiListener(address: string | undefined): ApiListener | undefine
   if (address === ANY && own.length > 0) return { address, names: own };
   if (own.includes(address)) return { address, names: [address] };
   throw new UsageError(
-    `"${address}" is no IPv4 address of this machine`,
-    own.length === 0 ? 'it has none but loopback' : `it has ${own.join(', ')}; ${ANY} takes all`,
+    `"${address}" is not an IPv4 address of this machine`,
+    own.length === 0 ? 'it has only loopback' : `it has ${own.join(', ')}; ${ANY} listens on all of them`,
   );
 }

@@ -39,8 +39,8 @@ test('a light lab is small and hollow unless more is asked for, and stays what i
   const refused: readonly (readonly [UpFlags, typeof plan | undefined, RegExp])[] = [
     [{ light: false }, plan, /lab "lab" is a light one/],
     [{ light: true }, { ...plan, light: undefined }, /lab "lab" is not a light one/],
-    [{ apiservers: 2 }, plan, /takes no further API servers/],
-    [{ light: true, 'control-plane': 'pods' }, undefined, /one process, and no pods/],
+    [{ apiservers: 2 }, plan, /API servers cannot be added/],
+    [{ light: true, 'control-plane': 'pods' }, undefined, /one process, so it cannot run as pods/],
     [{ light: true, driver: 'docker', etcd: 3 }, undefined, /has one store member and one API server/],
   ];
   for (const [flags, current, message] of refused)

@@ -105,12 +105,12 @@ export function requestOf(
     if (driver !== undefined && driver !== current.driver)
       throw new UsageError(
         `lab "${name}" runs on the ${current.driver} driver`,
-        `another --name, or "kubelab down --name ${name}", which deletes it with all that is in it`,
+        `another --name, or "kubelab down --name ${name}", which deletes it with all its data`,
       );
     if (etcd !== undefined && etcd !== have('etcd'))
       throw new UsageError(
         `lab "${name}" has ${have('etcd')} store members`,
-        'a store is not resized by "up"',
+        '"up" cannot change the number of etcd members',
       );
   }
   const runtime = runtimeName(flags.runtime) ?? config.runtime;
@@ -168,7 +168,7 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
   const light = flags.light ?? config.light ?? current?.light === true;
   if (light && flags['control-plane'] === 'pods')
     throw new UsageError(
-      'the control plane of a light lab is one process, and no pods',
+      'the control plane of a light lab is one process, so it cannot run as pods',
       'choose one of them',
     );
   const copies = Math.max(flags.etcd ?? config.etcd ?? 1, flags.apiservers ?? config.apiservers ?? 1);
@@ -182,7 +182,10 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
     throw new UsageError(`lab "${name}" is ${light ? 'not ' : ''}a light one`, 'another --name');
   const have = membersOf(current, 'apiserver').length;
   if (light && (flags.apiservers ?? config.apiservers ?? have) > have)
-    throw new UsageError('a light lab takes no further API servers', 'choose their number when it is made');
+    throw new UsageError(
+      'API servers cannot be added to a light lab',
+      'choose the number when you create the lab',
+    );
   return light;
 }
 
