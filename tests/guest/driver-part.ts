@@ -6,9 +6,9 @@ import { step } from './steps.ts';
 /** The smallest lab in which a pod can move, with upstream's timings, which an emulated machine can keep. */
 const SIZE = '--nodes 2 --node-memory 2Gi --etcd 1 --apiservers 1 --timings kubernetes --wait 15m';
 
-/** The tests of a lab that `kubelab up` makes. */
-export function driverPart(guest: Guest, driver: 'netns' | 'docker', login: Login): void {
-  const lab: GuestLab = {
+/** A lab that `kubelab up` creates. */
+export function labOf(guest: Guest, driver: 'netns' | 'docker', login: Login): GuestLab {
+  return {
     guest,
     cluster: new Cluster(guest),
     login,
@@ -19,6 +19,10 @@ export function driverPart(guest: Guest, driver: 'netns' | 'docker', login: Logi
     start: './kubelab start',
     down: './kubelab down',
   };
+}
+
+export function driverPart(guest: Guest, driver: 'netns' | 'docker', login: Login): void {
+  const lab = labOf(guest, driver, login);
   if (driver === 'docker') step("the members' image is loaded from outside", () => guest.loadImage());
   checkPods(lab);
   checkFirewallAndPlug(lab);

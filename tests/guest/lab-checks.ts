@@ -23,7 +23,7 @@ export interface GuestLab {
 /** The kubelet looks at its memory every ten seconds. */
 const THREE_MEASUREMENTS = 'sleep 30';
 
-async function onlyPod({ cluster }: GuestLab, app: string, ...more: readonly string[]): Promise<Pod> {
+export async function onlyPod({ cluster }: GuestLab, app: string, ...more: readonly string[]): Promise<Pod> {
   const [pod] = await cluster.readyPods(1, `--selector=app=${app}`, ...more);
   assert.ok(pod);
   return pod;
@@ -53,14 +53,18 @@ async function topMi({ cluster }: GuestLab, ...words: readonly string[]): Promis
   return [...table.matchAll(/ (\d+)Mi\b/g)].map(([, mi]) => Number(mi));
 }
 
-export function checkPods(lab: GuestLab): void {
-  const { guest, cluster, login } = lab;
-
+export function checkUp(lab: GuestLab): void {
+  const { guest, login } = lab;
   step('the lab comes up', async () => {
     assert.equal(await guest.ok(login, 'stat --file-system --format=%T /sys/fs/cgroup'), 'cgroup2fs\n');
     await guest.ok(login, lab.up);
     await connect(lab);
   });
+}
+
+export function checkPods(lab: GuestLab): void {
+  const { guest, cluster, login } = lab;
+  checkUp(lab);
 
   step('pods of a loaded image run, and are reached from another node and from the machine', async () => {
     await guest.ok(login, `./kubelab load ${ARCHIVES.web.path}`);

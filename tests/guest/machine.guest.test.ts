@@ -1,16 +1,20 @@
 import assert from 'node:assert/strict';
 import { after, before, suite } from 'node:test';
+import { commandsPart } from './commands-part.ts';
 import { composePart } from './compose-part.ts';
 import { driverPart } from './driver-part.ts';
 import { enginesPart } from './engines-part.ts';
 import { Guest } from './guest.ts';
 import { ipvsPart } from './ipvs-part.ts';
+import { lessonPart } from './lesson-part.ts';
 import { steps } from './steps.ts';
 import { USER } from './system-disk.ts';
 
 /** The parts share one guest, because a boot takes minutes. The last one leaves other engines behind. */
 const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   docker: (guest) => driverPart(guest, 'docker', USER.name),
+  commands: commandsPart,
+  lesson: lessonPart,
   compose: composePart,
   netns: (guest) => driverPart(guest, 'netns', 'root'),
   ipvs: ipvsPart,
@@ -22,7 +26,8 @@ for (const name of named)
   assert.ok(name in PARTS, `no part "${name}"; there are ${Object.keys(PARTS).join(', ')}`);
 const chosen = Object.entries(PARTS).filter(([name]) => named.length === 0 || named.includes(name));
 
-const guest = new Guest({ hasImage: chosen.some(([name]) => name === 'docker' || name === 'compose') });
+const NEED_IMAGE = new Set(['docker', 'commands', 'lesson', 'compose']);
+const guest = new Guest({ hasImage: chosen.some(([name]) => NEED_IMAGE.has(name)) });
 after(() => guest.remove());
 
 for (const [name, part] of chosen) {
