@@ -2,6 +2,7 @@ import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
 import { asCalled } from './as-called.ts';
 import { COMMANDS, usage } from './commands/index.ts';
+import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
 import { flushOutput, outliveReaders } from './output.ts';
 
@@ -18,19 +19,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     return 0;
   }
   try {
-    const load = COMMANDS[name === '--version' ? 'version' : name];
-    const otherName = hintForOtherTools(argv);
-    if (otherName !== undefined)
-      throw new UsageError(`no command "${argv.slice(0, 2).join(' ')}"`, otherName);
-    if (load === undefined) {
-      const near = nearest(name, [...Object.keys(COMMANDS), ...COMPONENTS]);
-      throw new UsageError(
-        `unknown command "${name}"`,
-        near === undefined ? 'see "kubelab help"' : `did you mean "${near}"?`,
-      );
-    }
-    const command = await load.load();
-    return await command.run(rest);
+    return await runCommand(commandFirst(argv));
   } catch (error) {
     const hint = error instanceof UsageError && error.hint !== undefined ? `\nHint: ${error.hint}` : '';
     process.stderr.write(asCalled(`Error: ${errorMessage(error)}${hint}\n`));
@@ -38,6 +27,22 @@ export async function main(argv: readonly string[]): Promise<number> {
       process.stderr.write(`${error.stack}\n`);
     return error instanceof UsageError ? 2 : 1;
   }
+}
+
+async function runCommand(argv: readonly string[]): Promise<number> {
+  const [name = '', ...rest] = argv;
+  const load = COMMANDS[name === '--version' ? 'version' : name];
+  const otherName = hintForOtherTools(argv);
+  if (otherName !== undefined) throw new UsageError(`no command "${argv.slice(0, 2).join(' ')}"`, otherName);
+  if (load === undefined) {
+    const near = nearest(name, [...Object.keys(COMMANDS), ...COMPONENTS]);
+    throw new UsageError(
+      `unknown command "${name}"`,
+      near === undefined ? 'see "kubelab help"' : `did you mean "${near}"?`,
+    );
+  }
+  const command = await load.load();
+  return await command.run(rest);
 }
 
 /** Runs the command that this process was started with. */

@@ -62,12 +62,27 @@ function wrongCount(words: readonly string[], most: number): string {
   return words.length > most ? `unexpected argument "${words[most]}"` : 'an argument is missing';
 }
 
+/** Expands `-n`, `-nshop` and `-n=shop`, as kubectl does. Other words stay as they are. */
+function longForm(specs: FlagSpecs, word: string): string {
+  const [, short, equals, value = ''] = /^(-[a-zA-Z])(=?)(.*)$/s.exec(word) ?? [];
+  if (short === undefined) return word;
+  // A word such as `-name` is a long flag with one dash, not `-n ame`.
+  const [typed = ''] = word.slice(1).split('=');
+  if (Object.hasOwn(specs, typed))
+    throw new UsageError(`unknown flag: -${typed}`, `did you mean --${typed}?`);
+  const long = SHORT[short] ?? '';
+  const spec = specs[long.slice(2)];
+  if (word === short && spec !== undefined) return long;
+  if (spec !== undefined && (spec.type !== 'boolean' || equals === '=')) return `${long}=${value}`;
+  throw new UsageError(`unknown flag: ${word}`, '--help lists the flags of this command');
+}
+
 /** Separates flags and their values from the other words. */
 function splitWords(specs: FlagSpecs, argv: readonly string[]): { flagWords: string[]; words: string[] } {
   const flagWords: string[] = [];
   const words: string[] = [];
   for (let i = 0; i < argv.length; i++) {
-    const word = SHORT[argv[i] ?? ''] ?? argv[i] ?? '';
+    const word = longForm(specs, argv[i] ?? '');
     if (!word.startsWith('-')) {
       words.push(word);
       continue;

@@ -1,11 +1,18 @@
 import type { KubeObject } from '@kubelab/api';
-import { UsageError } from '@kubelab/component-base';
 import { renderTrace, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
-import { findKind, pathOf } from '@kubelab/inspect/why';
+import { pathOf } from '@kubelab/inspect/why';
 import { requireOwnPart } from '@kubelab/lab/core/upstream';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { openLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';
+import {
+  chooseNamespace,
+  chooseOutput,
+  findSubject,
+  OBJECT_FLAGS,
+  type ObjectWords,
+  parseObject,
+} from '../cluster/object-arguments.ts';
 import { readerOf } from '../cluster/reader.ts';
 import { otlpOf, otlpUrl } from '../core/otlp.ts';
 import { findTrace } from '../trace/find-trace.ts';
@@ -24,7 +31,7 @@ export const trace = defineCommand({
   summary:
     'Shows what the last change of an object has caused, as a tree with times: from the request to containers and packet rules.',
   flags: {
-    namespace: { type: 'string', default: 'default', description: 'the namespace of the object (-n)' },
+    ...OBJECT_FLAGS,
     revision: {
       type: 'number',
       description: 'follow the write with this revision instead of the last change',
@@ -40,21 +47,15 @@ export const trace = defineCommand({
       description: 'also send the trace to this OTLP/HTTP receiver, such as http://localhost:4318',
     },
   },
-  words: [1, 1],
-  async run({ flags, words: [word = ''] }) {
-    if (!/^[^/]+\/[^/]+$/.test(word))
-      throw new UsageError(`"${word}" is not an object`, '<kind>/<name>, such as deployment/web');
-    const render = Object.hasOwn(OUTPUTS, flags.output) ? OUTPUTS[flags.output] : undefined;
-    if (render === undefined)
-      throw new UsageError(
-        `invalid argument "${flags.output}" for --output`,
-        `one of ${Object.keys(OUTPUTS).join(', ')}`,
-      );
+  words: [1, 2],
+  async run({ flags, words }) {
+    const object = parseObject(words);
+    const render = chooseOutput(flags, OUTPUTS);
     const receiver = flags.otlp === undefined ? undefined : otlpUrl(flags.otlp);
     const lab = await openLab(flags.name);
     requireOwnPart(lab.plan, 'apiserver', 'API server keeps traces');
     // The object is read first, so that the steps include the write of its present version.
-    const subject = await subjectOf(lab, word, flags.namespace);
+    const subject = await subjectOf(lab, object, await chooseNamespace(lab, flags.namespace));
     const found = await findTrace(lab, subject, flags.revision);
     process.stdout.write(render(found, lab.plan.name));
     if (receiver !== undefined) process.stderr.write(await sendTrace(receiver, found, lab.plan.name));
@@ -62,18 +63,15 @@ export const trace = defineCommand({
   },
 });
 
-async function subjectOf(lab: DriverLab, word: string, namespace: string): Promise<TraceSubject> {
+async function subjectOf(lab: DriverLab, words: ObjectWords, namespace: string): Promise<TraceSubject> {
   using client = await adminClient(lab);
   const read = readerOf(client);
-  const [first = '', name = ''] = word.split('/');
-  const kind = await findKind(read, first);
-  if (kind === undefined) throw new Error(`"${first}" is not a kind of object`);
-  if (['Lease', 'Event'].includes(kind.kind) && /^$|\.k8s\.io$/.test(kind.group))
-    throw new Error(`${kind.kind}s are not traced, because their many writes would push all others out`);
-  const place = kind.isNamespaced ? namespace : undefined;
+  const subject = await findSubject(read, words, namespace);
+  if (['Lease', 'Event'].includes(subject.kind) && /^$|\.k8s\.io$/.test(subject.group))
+    throw new Error(`${subject.kind}s are not traced, because their many writes would push all others out`);
   // The server's cache answers also while the store has no quorum.
   const object = await read<KubeObject>(
-    `${pathOf(kind, place)}/${encodeURIComponent(name)}?resourceVersion=0`,
+    `${pathOf(subject, subject.namespace)}/${encodeURIComponent(subject.name)}?resourceVersion=0`,
   );
-  return { ...kind, namespace: place, name, metadata: object?.metadata };
+  return { ...subject, metadata: object?.metadata };
 }

@@ -1,3 +1,4 @@
+import { discoverResources } from '@kubelab/api/discovery';
 import type { Condition } from '@kubelab/inspect/objects';
 import { kube } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
@@ -20,65 +21,27 @@ export interface Kind {
   readonly subresources: readonly string[];
 }
 
-interface ResourceList {
-  readonly resources: readonly {
-    readonly name: string;
-    readonly kind: string;
-    readonly namespaced: boolean;
-    readonly verbs: readonly string[];
-  }[];
-}
-
-interface GroupList {
-  readonly groups: readonly {
-    readonly name: string;
-    readonly preferredVersion: { readonly groupVersion: string; readonly version: string };
-    readonly versions: readonly { readonly groupVersion: string; readonly version: string }[];
-  }[];
-}
-
 export const kinds = new Store<readonly Kind[]>([]);
 /** Says why the list of kinds may be incomplete. */
 export const kindsProblem = new Store<string | undefined>(undefined);
 
-/** Reads the kinds anew with each call, because custom resources may be added and removed. */
+/** Reads the kinds again on each call, because custom resources may be added and removed. */
 export async function readKinds(): Promise<void> {
-  const { groups } = await kube<GroupList>('/apis');
-  const places = [
-    { group: '', version: 'v1', path: '/api/v1' },
-    ...groups.map(({ name, preferredVersion }) => ({
-      group: name,
-      version: preferredVersion.version,
-      path: `/apis/${preferredVersion.groupVersion}`,
-    })),
-  ];
-  const answers = await Promise.allSettled(places.map(({ path }) => kube<ResourceList>(path)));
-  const silent = places.filter((_, i) => answers[i]?.status === 'rejected').map(({ group }) => group);
-  kindsProblem.set(silent.length === 0 ? undefined : `These groups do not answer: ${silent.join(', ')}`);
-  const found = answers.flatMap((answer, i) => {
-    const place = places[i];
-    return answer.status === 'rejected' || place === undefined ? [] : kindsIn(answer.value, place);
-  });
-  if (JSON.stringify(found) !== JSON.stringify(kinds.value)) kinds.set(found);
-}
-
-function kindsIn(
-  { resources }: ResourceList,
-  { group, version }: { group: string; version: string },
-): Kind[] {
-  return resources
-    .filter(({ name, verbs }) => !name.includes('/') && verbs.includes('list'))
-    .map(({ name, kind, namespaced, verbs }) => ({
+  const { resources, failures } = await discoverResources((path) => kube(path));
+  const silent = failures.map(({ groupVersion }) => groupVersion).join(', ');
+  kindsProblem.set(silent === '' ? undefined : `These API groups are not responding: ${silent}`);
+  const found = resources
+    .filter(({ verbs }) => verbs.includes('list'))
+    .map(({ group, version, resource, kind, namespaced, verbs, subresources }) => ({
       group,
       version,
-      resource: name,
+      resource,
       kind,
       isNamespaced: namespaced,
       verbs,
-      subresources: resources.flatMap((other) =>
-        other.name.startsWith(`${name}/`) ? [other.name.slice(name.length + 1)] : [],
-      ),
+      subresources,
     }));
+  if (JSON.stringify(found) !== JSON.stringify(kinds.value)) kinds.set(found);
 }
 
 export function collectionPath({ group, version, resource }: Kind, namespace = ''): string {

@@ -9,7 +9,7 @@ import { HollowRuntime } from '../../../../kubelet/src/runtime/hollow/hollow-run
 import { startTestKubelet, type TestKubelet, testPod } from '../../../../kubelet/src/testing/test-kubelet.ts';
 import { explain, renderExplanation } from './explain.ts';
 import type { Facts } from './facts.ts';
-import { PODS } from './gather.ts';
+import { PODS } from './kinds.ts';
 
 /** The pods and events here are a kubelet's own. Troubles that need containers or controllers are in tests/why.long.test.ts. */
 suite('why a pod does not run', () => {

@@ -11,25 +11,19 @@ import type {
 import { controllerOf, isLeaving, isReady } from '../objects.ts';
 import { troublesOf } from './deletion.ts';
 import type { AnyObject, Facts, Subject } from './facts.ts';
+import {
+  CLAIMS,
+  EVENTS,
+  findKind,
+  type Kind,
+  pathOf,
+  PODS,
+  type Read,
+  REPLICA_SETS,
+  SLICES,
+} from './kinds.ts';
 import { progressOf, type Workload, WORKLOADS } from './rollout.ts';
 import { isServed, selectorText } from './service.ts';
-
-/** Gets a path of the API. Resolves with undefined for what is not there, or not any more. */
-export type Read = <T>(path: string) => Promise<T | undefined>;
-
-export type Kind = Omit<Subject, 'namespace' | 'name'>;
-
-const core = (resource: string, kind: string): Kind => ({ group: '', version: 'v1', resource, kind });
-export const PODS = core('pods', 'Pod');
-const CLAIMS = core('persistentvolumeclaims', 'PersistentVolumeClaim');
-const EVENTS = core('events', 'Event');
-const REPLICA_SETS = { group: 'apps', version: 'v1', resource: 'replicasets', kind: 'ReplicaSet' };
-const SLICES = {
-  group: 'discovery.k8s.io',
-  version: 'v1',
-  resource: 'endpointslices',
-  kind: 'EndpointSlice',
-};
 
 export async function gather(read: Read, subject: Subject, nowMs: number): Promise<Facts> {
   const { group, kind, namespace, name } = subject;
@@ -116,11 +110,6 @@ export async function gather(read: Read, subject: Subject, nowMs: number): Promi
   }
 }
 
-export function pathOf({ group, version, resource }: Kind, namespace: string | undefined): string {
-  const within = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
-  return `${group === '' ? '/api' : `/apis/${group}`}/${version}${within}/${resource}`;
-}
-
 /** Times have whole seconds, so the order of writing decides among events of the same second. */
 function newestFirst(a: Event, b: Event): number {
   const time = (event: Event) =>
@@ -141,37 +130,4 @@ function inTrouble(pods: readonly Pod[]): string | undefined {
   return pods
     .filter((pod) => !isReady(pod) || isLeaving(pod))
     .toSorted((a, b) => Number(isOver(a)) - Number(isOver(b)) || madeMs(b) - madeMs(a))[0]?.metadata.name;
-}
-
-interface Discovered {
-  readonly name: string;
-  readonly kind: string;
-  readonly namespaced: boolean;
-  readonly shortNames?: readonly string[];
-}
-
-/** The kind that kubectl would take a word for: `deploy`, `Deployment`, `deployments` or `deployments.apps`. */
-export async function findKind(
-  read: Read,
-  word: string,
-): Promise<(Kind & { isNamespaced: boolean }) | undefined> {
-  const [wanted = '', ...rest] = word.toLowerCase().split('.');
-  const groups = await read<{ groups: { name: string; preferredVersion: { version: string } }[] }>('/apis');
-  const places = [{ name: '', preferredVersion: { version: 'v1' } }, ...(groups?.groups ?? [])];
-  for (const {
-    name: group,
-    preferredVersion: { version },
-  } of places) {
-    if (rest.length > 0 && group !== rest.join('.')) continue;
-    const path = group === '' ? '/api/v1' : `/apis/${group}/${version}`;
-    // A group that does not answer must not hide the others.
-    const { resources = [] } = (await read<{ resources: Discovered[] }>(path).catch(() => undefined)) ?? {};
-    const found = resources.find(
-      ({ name, kind, shortNames = [] }) =>
-        !name.includes('/') && [name, kind.toLowerCase(), ...shortNames].includes(wanted),
-    );
-    if (found !== undefined)
-      return { group, version, resource: found.name, kind: found.kind, isNamespaced: found.namespaced };
-  }
-  return undefined;
 }

@@ -1,3 +1,4 @@
 export { explain, renderExplanation } from './explain.ts';
 export type { Explanation, Subject } from './facts.ts';
-export { findKind, gather, pathOf, PODS, type Read } from './gather.ts';
+export { gather } from './gather.ts';
+export { findKind, kindNamed, pathOf, PODS, type Read } from './kinds.ts';

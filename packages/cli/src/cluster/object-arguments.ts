@@ -1,0 +1,74 @@
+/** The arguments that name an object, in the forms that kubectl accepts. `why` and `trace` share them. */
+import { discoverResources } from '@kubelab/api/discovery';
+import { type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
+import { kindNamed, type Read, type Subject } from '@kubelab/inspect/why';
+import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { contextNamespace } from '../kubeconfig/context-namespace.ts';
+import { adminKubeconfig } from './clients.ts';
+
+export const OBJECT_FLAGS = {
+  namespace: {
+    type: 'string',
+    description: "the object's namespace (-n); by default that of the lab's kubectl context",
+  },
+  json: { type: 'boolean', default: false, description: 'the same as --output json' },
+} as const satisfies FlagSpecs;
+
+export interface ObjectWords {
+  /** As it was typed, such as `deploy`. */
+  readonly kind: string;
+  readonly name: string;
+}
+
+/** Parses `KIND/NAME` or `KIND NAME`. */
+export function parseObject(words: readonly string[]): ObjectWords {
+  const [, kind, name] = /^([^/]+)\/([^/]+)$/.exec(words.join('/')) ?? [];
+  if (kind === undefined || name === undefined || /^\.\.?$/.test(name))
+    throw new UsageError(
+      `"${words.join(' ')}" does not name one object`,
+      'write <kind>/<name> or <kind> <name>, such as deployment/web',
+    );
+  return { kind, name };
+}
+
+/** The value in `outputs` that `--output` or `--json` selects. */
+export function chooseOutput<T>(
+  flags: { output: string; json: boolean },
+  outputs: Readonly<Record<string, T>>,
+): T {
+  const keyed = new Map(Object.entries(outputs));
+  const chosen = keyed.get(flags.json && keyed.has(flags.output) ? 'json' : flags.output);
+  if (chosen !== undefined) return chosen;
+  throw new UsageError(
+    `invalid argument "${flags.output}" for --output`,
+    `one of ${[...keyed.keys()].join(', ')}`,
+  );
+}
+
+/** As with kubectl, an empty `--namespace=` means the same as none. */
+export async function chooseNamespace(lab: DriverLab, flag: string | undefined): Promise<string> {
+  return flag || (await contextNamespace(adminKubeconfig(lab))) || 'default';
+}
+
+export class UnknownKindError extends Error {}
+
+/** Looks the kind up in the server's discovery. */
+export async function findSubject(
+  read: Read,
+  { kind: word, name }: ObjectWords,
+  namespace: string,
+): Promise<Subject> {
+  const { allVersions, failures } = await discoverResources(read);
+  const kind = kindNamed(allVersions, word);
+  if (kind !== undefined) return { ...kind, namespace: kind.isNamespaced ? namespace : undefined, name };
+  const near = nearest(
+    word.toLowerCase(),
+    allVersions.flatMap(({ singularName, resource }) => [singularName, resource]),
+  );
+  const silent = failures.map(({ groupVersion }) => groupVersion).join(', ');
+  const lines = [
+    `the server doesn't have a resource type "${word}"${near === undefined ? '' : `; did you mean "${near}"?`}`,
+    silent && `It may belong to an API group that is not responding: ${silent}`,
+  ];
+  throw new UnknownKindError(lines.filter(Boolean).join('\n'));
+}

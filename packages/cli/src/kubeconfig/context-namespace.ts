@@ -1,0 +1,36 @@
+import { homedir } from 'node:os';
+import { delimiter, join } from 'node:path';
+
+interface Kubeconfig {
+  readonly 'current-context'?: string;
+  readonly contexts?: readonly { name: string; context?: { cluster?: string; namespace?: string } }[] | null;
+  readonly clusters?: readonly { name: string; cluster?: { server?: string } }[] | null;
+}
+
+/**
+ * The namespace that kubectl uses for the lab: that of the user's current context if it points to the lab, as it does after
+ * `up --merge-kubeconfig`, and otherwise that of the lab's own kubeconfig.
+ */
+export async function contextNamespace(
+  labKubeconfig: string,
+  userFiles = (process.env.KUBECONFIG || join(homedir(), '.kube/config')).split(delimiter),
+): Promise<string | undefined> {
+  const own = await currentContext([labKubeconfig]);
+  // A broken kubeconfig of the user must not stop a command that does not need it.
+  const users = await currentContext(userFiles).catch(() => undefined);
+  return (users?.server === own.server ? users?.namespace : undefined) || own.namespace;
+}
+
+/** Merges the files as kubectl does: missing ones are skipped, and the first to define a value wins. */
+async function currentContext(files: readonly string[]) {
+  const { readConfigFile } = await import('@kubelab/client');
+  const configs = (await Promise.all(
+    files.map((file) => readConfigFile(file).catch(() => ({}))),
+  )) as Kubeconfig[];
+  const current = configs.map((config) => config['current-context']).find(Boolean);
+  const { context } =
+    configs.flatMap(({ contexts }) => contexts ?? []).find(({ name }) => name === current) ?? {};
+  const { cluster } =
+    configs.flatMap(({ clusters }) => clusters ?? []).find(({ name }) => name === context?.cluster) ?? {};
+  return { server: cluster?.server, namespace: context?.namespace };
+}

@@ -1,0 +1,85 @@
+/** Kinds of objects: their API paths, and the words that kubectl accepts for them. */
+import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
+import type { Subject } from './facts.ts';
+
+/** Gets a path of the API. Resolves with undefined for something that does not exist. */
+export type Read = <T>(path: string) => Promise<T | undefined>;
+
+export type Kind = Omit<Subject, 'namespace' | 'name'>;
+export type FoundKind = Kind & { isNamespaced: boolean };
+
+function builtIn(group: string, resource: string, kind: string): Kind {
+  return { group, version: 'v1', resource, kind };
+}
+
+export const PODS = builtIn('', 'pods', 'Pod');
+export const NODES = builtIn('', 'nodes', 'Node');
+export const EVENTS = builtIn('', 'events', 'Event');
+export const SECRETS = builtIn('', 'secrets', 'Secret');
+export const SERVICES = builtIn('', 'services', 'Service');
+export const CLAIMS = builtIn('', 'persistentvolumeclaims', 'PersistentVolumeClaim');
+export const VOLUMES = builtIn('', 'persistentvolumes', 'PersistentVolume');
+export const REPLICATION_CONTROLLERS = builtIn('', 'replicationcontrollers', 'ReplicationController');
+export const DEPLOYMENTS = builtIn('apps', 'deployments', 'Deployment');
+export const REPLICA_SETS = builtIn('apps', 'replicasets', 'ReplicaSet');
+export const STATEFUL_SETS = builtIn('apps', 'statefulsets', 'StatefulSet');
+export const DAEMON_SETS = builtIn('apps', 'daemonsets', 'DaemonSet');
+export const JOBS = builtIn('batch', 'jobs', 'Job');
+export const CRON_JOBS = builtIn('batch', 'cronjobs', 'CronJob');
+export const BUDGETS = builtIn('policy', 'poddisruptionbudgets', 'PodDisruptionBudget');
+export const LEASES = builtIn('coordination.k8s.io', 'leases', 'Lease');
+export const SLICES = builtIn('discovery.k8s.io', 'endpointslices', 'EndpointSlice');
+export const STORAGE_CLASSES = builtIn('storage.k8s.io', 'storageclasses', 'StorageClass');
+export const INGRESSES = builtIn('networking.k8s.io', 'ingresses', 'Ingress');
+export const INGRESS_CLASSES = builtIn('networking.k8s.io', 'ingressclasses', 'IngressClass');
+export const API_SERVICES = builtIn('apiregistration.k8s.io', 'apiservices', 'APIService');
+export const DEFINITIONS = builtIn(
+  'apiextensions.k8s.io',
+  'customresourcedefinitions',
+  'CustomResourceDefinition',
+);
+export const WEBHOOK_CONFIGURATIONS = ['Mutating', 'Validating'].map((word) =>
+  builtIn(
+    'admissionregistration.k8s.io',
+    `${word.toLowerCase()}webhookconfigurations`,
+    `${word}WebhookConfiguration`,
+  ),
+);
+
+export function isKind(one: Pick<Kind, 'group' | 'kind'>, other: Kind): boolean {
+  return one.group === other.group && one.kind === other.kind;
+}
+
+export function pathOf({ group, version, resource }: Kind, namespace: string | undefined): string {
+  const within = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
+  return `${group === '' ? '/api' : `/apis/${group}`}/${version}${within}/${resource}`;
+}
+
+/** The kind that kubectl would take a word for: `deploy`, `Deployment`, `deployments.apps` or `deployments.v1.apps`. */
+export async function findKind(read: Read, word: string): Promise<FoundKind | undefined> {
+  return kindNamed((await discoverResources(read)).allVersions, word);
+}
+
+/** The result has the kind's best version even if the word names another one, because all versions show the same objects. */
+export function kindNamed(allVersions: readonly DiscoveredResource[], word: string): FoundKind | undefined {
+  const [wanted = '', ...rest] = word.toLowerCase().split('.');
+  const suffix = rest.join('.');
+  const named = [
+    ...allVersions.filter(({ resource, singularName, kind }) =>
+      [resource, singularName, kind.toLowerCase()].includes(wanted),
+    ),
+    ...allVersions.filter(({ shortNames }) => shortNames.includes(wanted)),
+  ];
+  const found =
+    named.find(
+      ({ group, version }) => rest.length === 0 || [group, `${version}.${group}`].includes(suffix),
+    ) ??
+    // kubectl also accepts the beginning of a group, as in `storageclass.storage`.
+    named.find(({ group }) => group.startsWith(suffix));
+  const best = allVersions.find(
+    ({ group, resource }) => group === found?.group && resource === found.resource,
+  );
+  if (best === undefined) return undefined;
+  const { group, version, resource, kind, namespaced } = best;
+  return { group, version, resource, kind, isNamespaced: namespaced };
+}
