@@ -227,6 +227,8 @@ suite('tidy', () => {
   test('links in documents lead somewhere', () => {
     const documents = [
       'README.md',
+      'CONTRIBUTING.md',
+      'SECURITY.md',
       ...readdirSync(PACKAGES).map((pkg) => `packages/${pkg}/README.md`),
       ...markdownIn('docs'),
     ];
