@@ -10,6 +10,7 @@ import * as grpc from '@grpc/grpc-js';
 import { eventually } from '@kubelab/component-base/testing';
 import { Channel } from './channel.ts';
 import { echoServer, services } from './grpc-server/testing/echo-server.ts';
+import { GrpcServer } from './grpc-server/server.ts';
 import { RpcError, StatusCode, UnsentError } from './status.ts';
 
 const { kv, lease } = services;
@@ -143,3 +144,69 @@ for (const fault of ['drop', 'hang'] as const) {
     await Promise.all([put, broken]);
   });
 }
+
+for (const scheme of ['http', 'https']) {
+  test(`closing a channel ends an ${scheme} handshake that hangs, and its calls are unsent`, async (t) => {
+    const mute = createServer((socket) => socket.on('error', () => undefined).resume());
+    await once(mute.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => mute.close());
+    const channel = channelTo(t, `${scheme}://127.0.0.1:${(mute.address() as AddressInfo).port}`);
+    const put = assert.rejects(channel.unary(kv, 'Put', {}), failure(StatusCode.UNAVAILABLE, true));
+    const [socket] = (await once(mute, 'connection')) as [Socket];
+    await once(socket, 'data');
+    channel.close();
+    await Promise.all([put, new Promise((resolve) => socket.once('close', resolve))]);
+  });
+}
+
+test('after a failure, calls do not wait for a server that accepts and stays silent', async (t) => {
+  const { server, port } = await ownServer(t);
+  await server.stop(0);
+  const channel = channelTo(t, `http://127.0.0.1:${port}`);
+  await assert.rejects(channel.unary(kv, 'Put', {}), /ECONNREFUSED/);
+  const mute = createServer((socket) => socket.on('error', () => undefined).resume());
+  await once(mute.listen(port, '127.0.0.1'), 'listening');
+  t.after(() => mute.close());
+  for (let i = 0; i < 2; i++)
+    await assert.rejects(channel.unary(kv, 'Put', {}, { timeoutMs: 10_000 }), failure(StatusCode.UNAVAILABLE, true));
+});
+
+test('a proxy in the environment is not used', async (t) => {
+  const proxy = createServer((socket) => socket.destroy());
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  t.mock.property(process, 'env', { grpc_proxy: url, https_proxy: url, HTTPS_PROXY: url, http_proxy: url });
+  await channelTo(t, `http://localhost:${(await ownServer(t)).port}`).unary(kv, 'Range', {});
+});
+
+test('a response of 4 MB needs no further round trips through a slow network', async (t) => {
+  const value = Buffer.alloc(4_000_000, 'large');
+  const server = new GrpcServer();
+  server.addService(kv, { unary: { Range: () => ({ kvs: [{ value }] }) } });
+  t.after(() => server.stop(0));
+  const port = await server.listen('127.0.0.1:0');
+  // Round trips are counted instead of timed, so that the load of the machine does not matter.
+  let roundTrips = 0;
+  const proxy = createServer((near) => {
+    const far = createConnection(port, '127.0.0.1');
+    for (const socket of [near, far]) socket.on('error', () => undefined);
+    let hasServerSent = false;
+    far.on('data', () => (hasServerSent = true)).pipe(near);
+    near.on('close', () => far.destroy());
+    near.on('data', (bytes) =>
+      setTimeout(() => {
+        if (hasServerSent) roundTrips++;
+        hasServerSent = false;
+        far.write(bytes);
+      }, 30),
+    );
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const channel = channelTo(t, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  const { kvs } = await channel.unary<{ kvs: { value: Buffer }[] }>(kv, 'Range', {});
+  assert.ok(kvs[0]?.value.equals(value));
+  // HTTP/2's default window would need more than 60.
+  assert.ok(roundTrips < 10, `${roundTrips} round trips`);
+});

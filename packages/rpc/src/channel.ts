@@ -1,10 +1,19 @@
 import { Duplex, type Readable } from 'node:stream';
-import { errorMessage, must } from '@kubelab/component-base';
-import { type CallReceiver, type ClientCall, REFUSED, type UnaryOptions } from './grpc-client/call.ts';
-import { type ChannelOptions, ClientConnection } from './grpc-client/connection.ts';
-import { frameOf } from './grpc-server/message-reader.ts';
-import type { MethodDefinition, ServiceDefinition } from './proto.ts';
+import { type CallOptions, Metadata as GrpcMetadata, type ServiceError } from '@grpc/grpc-js';
+import { must, realClock } from '@kubelab/component-base';
+import { Connection, REFUSED } from './connection.ts';
+import type { ChannelOptions } from './grpc-js-client.ts';
+import type { ServiceDefinition } from './proto.ts';
 import { RpcError, StatusCode, UnsentError } from './status.ts';
+
+/** The headers of a call that are not gRPC's own. */
+export type Metadata = Readonly<Record<string, string>>;
+
+export interface UnaryOptions {
+  readonly metadata?: Metadata | GrpcMetadata | undefined;
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
 
 /** Emits `data` for each answer, and `end` after the last one. If the call fails or is cancelled, `error` comes before that. */
 export type AnswerStream<Res> = { read(size?: number): Res | null; cancel(): void } & Readable;
@@ -14,7 +23,7 @@ export type CallStream<Req, Res> = { write(message: Req): boolean } & AnswerStre
 export class Channel {
   readonly url: string;
   readonly #options: ChannelOptions;
-  #connection: ClientConnection | undefined;
+  #connection: Connection | undefined;
   #isClosed = false;
 
   constructor(url: string, options: ChannelOptions = {}) {
@@ -22,70 +31,85 @@ export class Channel {
     this.#options = options;
   }
 
-  unary<Res>(
+  async unary<Res>(
     service: ServiceDefinition,
     rpc: string,
     request: object,
     options: UnaryOptions = {},
   ): Promise<Res> {
-    const method = must(service[rpc], rpc);
-    return new Promise((resolve, reject) => {
-      const frame = frameOf(method.requestSerialize(request));
-      const send = (isFirst: boolean): void => {
-        let answer: Uint8Array | undefined;
-        const call = this.#start(method, options, {
-          message: (bytes) => (answer = bytes),
-          end: (error) => {
-            const isRefused = error instanceof UnsentError && error.details === REFUSED;
-            if (isRefused && isFirst && !this.#isClosed) return send(false);
-            const result = error ?? decoded(method, answer);
-            if (result instanceof RpcError) reject(result);
-            else resolve(result as Res);
+    const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);
+    const bytes = requestSerialize(request);
+    const send = () =>
+      new Promise<Res>((resolve, reject) => {
+        const connection = this.#connect();
+        const call = connection.client.makeUnaryRequest(
+          path,
+          () => bytes,
+          responseDeserialize,
+          request,
+          metadataOf(options),
+          deadlineOf(options),
+          (error, response) => {
+            stopListening();
+            if (error === null) resolve(response as Res);
+            else reject(connection.errorOf(call, error));
           },
-        });
-        call.withStream((stream) => stream.end(frame));
-      };
-      send(true);
-    });
+        );
+        connection.add(call);
+        const stopListening = cancelOnAbort(call, options);
+      });
+    try {
+      return await send();
+    } catch (error) {
+      if (error instanceof UnsentError && error.details === REFUSED && !this.#isClosed) return send();
+      throw error;
+    }
   }
 
   serverStream<Res>(
     service: ServiceDefinition,
     rpc: string,
     request: object,
-    options: UnaryOptions = {},
+    options: UnaryOptions | GrpcMetadata = {},
   ): AnswerStream<Res> {
-    return this.bidi<object, Res>(service, rpc, options).end(request);
+    const given = options instanceof GrpcMetadata ? { metadata: options } : options;
+    return this.bidi<object, Res>(service, rpc, given).end(request);
   }
 
+  /** Unlike a stream of grpc-js, the result emits an `RpcError` after all messages, and destroying it cancels the call. */
   bidi<Req, Res>(service: ServiceDefinition, rpc: string, options: UnaryOptions = {}): CallStream<Req, Res> {
-    const method = must(service[rpc], rpc);
-    const call = this.#start(method, options, {
-      message(bytes) {
-        const answer = decoded(method, bytes);
-        if (answer instanceof RpcError) call.fail(answer);
-        else if (!messages.push(answer)) call.withStream((stream) => stream.pause());
-      },
-      end(error) {
-        messages.push(null);
-        // Destroying the stream would drop the answers that were not read yet.
-        if (error !== undefined && !messages.destroyed) messages.emit('error', error);
-      },
-    });
+    const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);
+    const connection = this.#connect();
+    const call = connection.client.makeBidiStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      metadataOf(options),
+      deadlineOf(options),
+    );
+    connection.add(call);
     const messages = new Duplex({
       objectMode: true,
-      read: () => call.withStream((stream) => stream.resume()),
-      write(request: object, _encoding, done) {
-        const frame = frameOf(method.requestSerialize(request));
-        call.withStream((stream) => (stream.write(frame) ? done() : stream.once('drain', done)));
-      },
-      final: (done) => call.withStream((stream) => stream.end(() => done())),
+      read: () => void call.resume(),
+      write: (request: object, _encoding, done) => void (call.write(request) ? done() : call.once('drain', done)),
+      final: (done) => void call.end(() => done()),
       destroy(error, done) {
         call.cancel();
         done(error);
       },
     });
-    return Object.assign(messages, { cancel: call.cancel });
+    let failure: RpcError | undefined;
+    call.on('data', (message) => messages.push(message) || call.pause());
+    call.on('error', (error: ServiceError) => (failure = connection.errorOf(call, error)));
+    call.once('status', cancelOnAbort(call, options));
+    call.once('status', () => {
+      // Each read emits `data`.
+      while (call.read() !== null);
+      messages.push(null);
+      // Destroying the stream would drop the messages that were not read yet.
+      if (failure !== undefined && !messages.destroyed) messages.emit('error', failure);
+    });
+    return Object.assign(messages, { cancel: () => call.cancel() });
   }
 
   /** Uses a bidirectional stream as a call: sends one request and resolves to the first answer. */
@@ -116,20 +140,26 @@ export class Channel {
     this.#connection?.close();
   }
 
-  #start({ path }: MethodDefinition, options: UnaryOptions, receiver: CallReceiver): ClientCall {
+  #connect(): Connection {
     if (this.#isClosed) throw new Error('the channel has been closed');
     if (this.#connection === undefined || this.#connection.isOver)
-      this.#connection = new ClientConnection(this.url, this.#options, this.#connection?.failure);
-    return this.#connection.start(path, options, receiver);
+      this.#connection = new Connection(this.url, this.#options, this.#connection?.failure);
+    return this.#connection;
   }
 }
 
-/** The answer, or the error that it is. */
-function decoded(method: MethodDefinition, bytes: Uint8Array | undefined): unknown {
-  if (bytes === undefined) return new RpcError(StatusCode.INTERNAL, 'No message received');
-  try {
-    return method.responseDeserialize(bytes);
-  } catch (error) {
-    return new RpcError(StatusCode.INTERNAL, `Response message parsing error: ${errorMessage(error)}`);
-  }
+function metadataOf({ metadata = {} }: UnaryOptions): GrpcMetadata {
+  return metadata instanceof GrpcMetadata ? metadata : GrpcMetadata.fromHttp2Headers(metadata);
+}
+
+function deadlineOf({ timeoutMs }: UnaryOptions): CallOptions {
+  return timeoutMs === undefined ? {} : { deadline: realClock.now() + Math.ceil(timeoutMs) };
+}
+
+/** Returns a function that removes the listener. */
+function cancelOnAbort(call: { cancel(): void }, { signal }: UnaryOptions): () => void {
+  const cancel = () => call.cancel();
+  if (signal?.aborted === true) cancel();
+  signal?.addEventListener('abort', cancel);
+  return () => signal?.removeEventListener('abort', cancel);
 }

@@ -1,7 +1,6 @@
-/** The clients, apart from the servers, because a store of one member needs none of them. */
-export { type AnswerStream, type CallStream, Channel } from './channel.ts';
-export type { Metadata, UnaryOptions } from './grpc-client/call.ts';
-export type { ChannelOptions } from './grpc-client/connection.ts';
+/** The clients, separate from the servers because they load grpc-js. */
+export { type AnswerStream, type CallStream, Channel, type Metadata, type UnaryOptions } from './channel.ts';
+export type { ChannelOptions } from './grpc-js-client.ts';
 export { EtcdClient } from './etcd/client.ts';
 export type { CallOptions, EtcdClientOptions } from './etcd/endpoints.ts';
 export type { EtcdUser } from './etcd/login.ts';

@@ -5,21 +5,33 @@ import { lookupOnce } from '@kubelab/component-base/lookup';
 import { type ClientTls, hostPort, isSecure, pem } from './tls.ts';
 
 /** Opens a connection to the host of `url`, or to the socket `unix:///path`. With TLS, `protocol` is offered by ALPN. */
-export function connectSocket(url: string, given: ClientTls | undefined, protocol: string): net.Socket {
-  if (url.startsWith('unix:')) return net.connect({ path: url.replace(/^unix:(\/\/)?/, '') });
+export function connectSocket(url: string, tls: ClientTls | undefined, protocol: string): net.Socket {
+  if (!isSecure(url)) return net.connect(socketOptions(url));
+  return nodeTls.connect({ ...socketOptions(url), ...tlsOptions(url, tls, protocol) });
+}
+
+/** The options of `net.connect` for a URL. */
+export function socketOptions(url: string) {
+  if (url.startsWith('unix:')) return { path: url.replace(/^unix:(\/\/)?/, '') };
+  return { host: hostOf(url), port: Number(hostPort(url).split(':').at(-1)), noDelay: true, lookup: lookupOnce };
+}
+
+/** The options of `tls.connect` for a URL, with the certificates that are current now. */
+export function tlsOptions(url: string, given: ClientTls | undefined, protocol: string): nodeTls.ConnectionOptions {
   const tls = given?.current?.() ?? given;
-  const { hostname } = new URL(url);
-  const host = hostname.replace(/^\[(.*)\]$/, '$1');
-  const target = { host, port: Number(hostPort(url).split(':').at(-1)), noDelay: true, lookup: lookupOnce };
-  if (!isSecure(url)) return net.connect(target);
-  return nodeTls.connect({
-    ...target,
+  const host = hostOf(url);
+  return {
+    host,
     ...(tls === undefined ? {} : { secureContext: contextOf(tls) }),
     // SNI allows host names only, no addresses. The certificate is verified against the host in either case.
     ...(tls?.serverName === undefined && net.isIP(host) !== 0 ? {} : { servername: tls?.serverName ?? host }),
     ALPNProtocols: [protocol],
     rejectUnauthorized: tls?.skipVerify !== true,
-  });
+  };
+}
+
+function hostOf(url: string): string {
+  return new URL(url).hostname.replace(/^\[(.*)\]$/, '$1');
 }
 
 /** Reading certificates and keys costs more than an attempt to reach a server that is not there yet. */

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { GrpcServer } from './grpc-server/server.ts';
+import { Channel } from './channel.ts';
+import type { GrpcServer } from './grpc-server/server.ts';
 import { kubeApiClient } from './kube-api-client.ts';
-import { type CallRequest, type CallResponse, KUBE_API_SERVICE, type WatchResponse } from './kube-api.ts';
+import { type CallRequest, type CallResponse, type CallsResponse, KUBE_API_SERVICE, type WatchResponse } from './kube-api.ts';
 import { loadProto } from './proto.ts';
 import { type KubeApiHandlers, kubeApiServer } from './serve-kube-api.ts';
 import { isRpcError, UnsentError } from './status.ts';
@@ -24,7 +25,6 @@ async function callerOf(t: TestContext, server: GrpcServer) {
     client.close();
     return server.stop(0);
   });
-  // The first call makes the connection, and later ones share a stream.
   await client.call({ verb: 'list', path: '/first' });
   return async (request: Partial<CallRequest>, authorization?: string, timeoutMs = LONG_MS) =>
     String((await client.call({ verb: 'get', ...request }, { authorization, timeoutMs })).body);
@@ -73,7 +73,7 @@ test('a call carries its fields there and back, and a watch stream both directio
   await server.stop(200);
 });
 
-test('calls that share a stream overtake each other, fail alone, and keep their own credentials', async (t) => {
+test('calls overtake each other, fail alone, and keep their own credentials', async (t) => {
   const slow = Promise.withResolvers<void>();
   const server = serverOf(async ({ path }, info) => {
     if (path === '/slow') await slow.promise;
@@ -108,7 +108,7 @@ test('the handler of a call whose time is over is told so', async (t) => {
     return ok('');
   });
   const call = await callerOf(t, server);
-  await assert.rejects(call({ path: '/never' }, undefined, 1), (error) =>
+  await assert.rejects(call({ path: '/never' }, undefined, 200), (error) =>
     isRpcError(error, 'DEADLINE_EXCEEDED'),
   );
   await call({});
@@ -144,14 +144,22 @@ test('a call whose connection breaks may have been sent', async (t) => {
   await assert.rejects(call({}), (error) => isRpcError(error) && !(error instanceof UnsentError));
 });
 
-test('a server of an older version, which only knows single calls, gets each call once', async (t) => {
-  const server = new GrpcServer();
-  const paths: string[] = [];
-  server.addService(loadProto('kubelab-api').service(KUBE_API_SERVICE), {
-    unary: { Call: ({ path }: CallRequest) => ok(`${paths.push(path)}`) },
+test('the server answers older clients, which multiplex their calls on one stream', async (t) => {
+  const server = serverOf(async ({ path }, info) => {
+    if (path === '/cancelled') await once(info.signal, 'abort');
+    if (path === '/broken') throw new Error('it broke');
+    return ok(`${path} ${info.header('authorization')}`);
   });
-  const call = await callerOf(t, server);
-  await Promise.all([call({ path: '/a' }), call({ path: '/b' })]);
-  await call({ path: '/c' });
-  assert.deepEqual(paths, ['/first', '/a', '/b', '/c']);
+  const channel = new Channel(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
+  t.after(() => (channel.close(), server.stop(0)));
+  const calls = channel.bidi(loadProto('kubelab-api').service(KUBE_API_SERVICE), 'Calls', {
+    metadata: { authorization: 'a' },
+  });
+  for (const [i, path] of ['/cancelled', '/quick', '/broken'].entries())
+    calls.write({ id: i + 1, request: { verb: 'get', path } });
+  calls.end({ id: 1 });
+  const answers = await calls
+    .map(({ id, response, failure }: CallsResponse) => `${id} ${response ? String(response.body) : failure}`)
+    .toArray();
+  assert.deepEqual(new Set(answers), new Set(['1 /cancelled a', '2 /quick a', '3 it broke']));
 });

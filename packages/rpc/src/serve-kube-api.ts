@@ -36,7 +36,10 @@ export function addKubeApiService(server: GrpcServer, handlers: KubeApiHandlers)
   server.addService(loadProto('kubelab-api').service(KUBE_API_SERVICE), services);
 }
 
-/** Handles each request of the stream as a call of its own. Resolves when the client has sent its last one, and all are answered. */
+/**
+ * Serves older clients, which multiplex their calls on one stream. Resolves when the client has sent its last request, and all are
+ * answered.
+ */
 async function serveCalls(stream: CallsStream, handlers: KubeApiHandlers): Promise<void> {
   const running = new Map<number, { readonly gone: AbortController; readonly answered: Promise<void> }>();
   stream.signal.addEventListener('abort', () => {

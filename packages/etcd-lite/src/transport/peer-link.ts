@@ -1,6 +1,6 @@
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
 import { type ClientTls, type Init, MessageStream } from '@kubelab/rpc';
-import { type CallStream, Channel } from '@kubelab/rpc/client';
+import type { CallStream, Channel } from '@kubelab/rpc/client';
 import { Histogram } from '../core/histogram.ts';
 import { peerService, raftMessagesCodec, type SnapshotChunk, type WireMessage } from '../wire.ts';
 import { DATA_LOST_TEXT, REMOVED_TEXT } from './caller.ts';
@@ -99,15 +99,15 @@ export class PeerLink {
   }
 
   async ask<T>(question: PeerQuestion, request: object, timeoutMs: number): Promise<T> {
-    return this.#channelThere().unary<T>(peerService, question, request, {
+    return (await this.#channelThere()).unary<T>(peerService, question, request, {
       metadata: this.#metadata,
       timeoutMs,
     });
   }
 
   /** Opens a separate stream for one snapshot. */
-  snapshotStream(): SnapshotStream {
-    return this.#channelThere().bidi(peerService, 'Snapshot', { metadata: this.#metadata });
+  async snapshotStream(): Promise<SnapshotStream> {
+    return (await this.#channelThere()).bidi(peerService, 'Snapshot', { metadata: this.#metadata });
   }
 
   /** Sets the URLs at which the other member may be reached from now on. */
@@ -128,12 +128,14 @@ export class PeerLink {
     this.#channel?.close();
   }
 
-  #channelThere(): Channel {
+  async #channelThere(): Promise<Channel> {
+    const client = await import('@kubelab/rpc/client');
+    if (this.#isClosed) throw new Error('the link has been closed');
     if (this.#channel?.url === this.#url) return this.#channel;
     this.#channel?.close();
     // After a partition, TCP itself would take long to notice that the connection works again.
     const pings = { keepaliveTimeMs: KEEPALIVE_TIME_MS, keepaliveTimeoutMs: KEEPALIVE_TIME_MS };
-    this.#channel = new Channel(this.#url, { tls: this.#options.tls, ...pings });
+    this.#channel = new client.Channel(this.#url, { tls: this.#options.tls, ...pings });
     return this.#channel;
   }
 

@@ -130,7 +130,7 @@ export class Peers implements PeerTransport {
     const file = await this.#options.disk.open(path);
     let stream: SnapshotStream | undefined;
     try {
-      stream = link.snapshotStream();
+      stream = await link.snapshotStream();
       const acknowledged = once(stream, 'data');
       // It may reject while the file is being read, when it is not awaited yet, or after the answer.
       acknowledged.catch(() => undefined);

@@ -1,6 +1,5 @@
 import { type Clock, type Logger, must } from '@kubelab/component-base';
-import { Channel } from '../channel.ts';
-import type { Metadata } from '../grpc-client/call.ts';
+import { Channel, type Metadata } from '../channel.ts';
 import { isRpcError, RpcError, StatusCode } from '../status.ts';
 import type { ClientTls } from '../tls.ts';
 import { isDiskFull, isRetryableRead, isRetryableWrite } from './errors.ts';

@@ -1,5 +1,4 @@
-import type { Channel } from '../channel.ts';
-import type { Metadata } from '../grpc-client/call.ts';
+import type { Channel, Metadata } from '../channel.ts';
 import { isRpcError } from '../status.ts';
 import type { AuthenticateResponse } from './auth-messages.ts';
 import { etcdServices } from './services.ts';

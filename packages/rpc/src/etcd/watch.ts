@@ -1,6 +1,5 @@
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
-import type { CallStream, Channel } from '../channel.ts';
-import type { Metadata } from '../grpc-client/call.ts';
+import type { CallStream, Channel, Metadata } from '../channel.ts';
 import { RpcError, rpcErrorFrom, StatusCode } from '../status.ts';
 import type { Init } from '../wire.ts';
 import { type Endpoints, REQUIRE_LEADER } from './endpoints.ts';

@@ -88,4 +88,5 @@ export function echoServer(options: ServerOptions = {}): EchoServer {
 export const STATUS_BYTES = 1024 * 1024;
 const VERSION = 'x'.repeat(STATUS_BYTES);
 export const BLOB_BYTES = 64 * 1024;
-export const BLOB_COUNT = 100;
+/** Together they exceed the client's flow-control window. */
+export const BLOB_COUNT = 300;

@@ -1,0 +1,100 @@
+import { type Call, type Client, connectivityState, type ServiceError } from '@grpc/grpc-js';
+import { type ChannelOptions, grpcJsClient } from './grpc-js-client.ts';
+import { type RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
+
+const CONNECT_TIMEOUT_MS = 20_000;
+/** Calls wait no longer than this for a server that was unreachable the last time. The attempt continues without them. */
+const RETRY_WAIT_MS = 250;
+
+/** How grpc-js reports a call that came too late for a connection that the server is closing. */
+export const REFUSED = 'Stream refused by server';
+const CLOSED = 'Channel closed before call started';
+
+/**
+ * A client of grpc-js that is used for one attempt to connect. Left to reconnect by itself, it would reject calls during its backoff,
+ * even if the server is back, and its errors would not tell whether a call has been sent.
+ */
+export class Connection {
+  readonly client: Client;
+  /** Why the server is unreachable; undefined if it was reached, or while that is unknown. */
+  failure: string | undefined;
+  /** True if it takes no more calls. */
+  isOver = false;
+  readonly #socket = new AbortController();
+  readonly #timers: NodeJS.Timeout[] = [];
+  readonly #waiting = new Set<Call>();
+  readonly #rejected = new WeakMap<Call, string>();
+  #hasConnected = false;
+
+  constructor(url: string, options: ChannelOptions, lastFailure: string | undefined) {
+    this.client = grpcJsClient(url, options, this.#socket.signal);
+    if (lastFailure !== undefined)
+      this.#timers.push(setTimeout(() => this.#rejectWaiting(lastFailure), RETRY_WAIT_MS).unref());
+    this.#timers.push(setTimeout(() => this.close('connect ETIMEDOUT'), CONNECT_TIMEOUT_MS).unref());
+    this.#followState();
+  }
+
+  get isReady(): boolean {
+    return this.#hasConnected && !this.isOver;
+  }
+
+  /** Must be called with each call that was started on `client`. */
+  add(call: Call): void {
+    if (this.#hasConnected) return;
+    this.#waiting.add(call);
+    if (this.failure !== undefined) this.#rejectWaiting(this.failure);
+  }
+
+  /** Converts the error of a call. The result is an `UnsentError` if the server cannot have received the call. */
+  errorOf(call: Call, error: ServiceError): RpcError {
+    const { code, details } = rpcErrorFrom(error);
+    const rejection = this.#rejected.get(call);
+    if (rejection !== undefined) return new UnsentError(StatusCode.UNAVAILABLE, rejection);
+    this.#waiting.delete(call);
+    if (!this.#hasConnected && code === StatusCode.UNAVAILABLE) {
+      this.failure = details.replace(/\.? Resolution note: $/, '');
+      return new UnsentError(code, this.failure);
+    }
+    const isUnsent = this.#hasConnected
+      ? code === StatusCode.UNAVAILABLE && (details === REFUSED || details === CLOSED)
+      : code === StatusCode.DEADLINE_EXCEEDED;
+    return isUnsent ? new UnsentError(code, details) : rpcErrorFrom(error);
+  }
+
+  /** Calls that were sent continue until they end. */
+  close(why = 'the channel has been closed'): void {
+    this.isOver = true;
+    this.#timers.forEach(clearTimeout);
+    if (!this.#hasConnected) this.#rejectWaiting(this.failure ?? `No connection established: ${why}`);
+    this.client.close();
+    if (!this.#hasConnected) this.#socket.abort();
+  }
+
+  #followState(): void {
+    if (this.isOver) return;
+    const channel = this.client.getChannel();
+    const state = channel.getConnectivityState(false);
+    if (state === connectivityState.READY) {
+      this.#hasConnected = true;
+      this.failure = undefined;
+      this.#timers.forEach(clearTimeout);
+      this.#waiting.clear();
+    } else if (this.#hasConnected || state === connectivityState.TRANSIENT_FAILURE) {
+      this.isOver = true;
+      // grpc-js first fails the waiting calls, with the reason.
+      this.#waiting.clear();
+      setImmediate(() => this.close('the attempt failed'));
+      return;
+    }
+    channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, () => this.#followState());
+  }
+
+  #rejectWaiting(why: string): void {
+    this.failure = why;
+    for (const call of this.#waiting) {
+      this.#rejected.set(call, why);
+      call.cancel();
+    }
+    this.#waiting.clear();
+  }
+}
