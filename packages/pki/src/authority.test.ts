@@ -1,12 +1,12 @@
-// @peculiar/x509 needs this addition to `Reflect` while it loads.
-import * as _reflectMetadata from 'reflect-metadata';
 import assert from 'node:assert/strict';
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import * as library from '@peculiar/x509';
-import { createAuthority, issueCertificate } from './authority.ts';
+import type { Extension, JsonNameParams } from '@peculiar/x509';
+import { x509Library } from '@kubelab/api/x509';
+import { createAuthority, issueCertificate, privatePem } from './authority.ts';
 import { certificateRequestOf, createCertificateRequest, signCertificateRequest } from './requests.ts';
 
+const library = x509Library();
 const NOW_MS = Date.parse('2049-06-01T12:00:00Z');
 const authority = await createAuthority('test-ca', NOW_MS);
 const ca = new X509Certificate(authority.cert);
@@ -71,4 +71,53 @@ test('a certificate request says which names it asks for', async () => {
   const { request } = await createCertificateRequest(wanted);
   assert.deepEqual(certificateRequestOf(request), { ...wanted, emailAddresses: [], uris: [] });
   assert.throws(() => certificateRequestOf(authority.cert), /must be CERTIFICATE REQUEST/);
+});
+
+const EC = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+const keys = await webcrypto.subtle.generateKey(EC, true, ['sign', 'verify']);
+const CLIENT = { usages: ['client auth'], validMs: 1000, nowMs: NOW_MS };
+
+async function requestOf(name: JsonNameParams, extensions: Extension[] = []): Promise<string> {
+  const params = { name: new library.Name(name), keys, signingAlgorithm: EC, extensions };
+  return (await library.Pkcs10CertificateRequestGenerator.create(params)).toString('pem');
+}
+
+test('a signed certificate has exactly the subject that an approver has read', async () => {
+  for (const text of ['"system:masters"', 'x"system:masters"', 'a\\, O=system:masters', 'a+O=b', '#0c0161', ' ü\\']) {
+    const request = await requestOf([{ O: [{ utf8String: text }] }, { CN: [{ utf8String: text }] }]);
+    const { commonName, organizations } = certificateRequestOf(request);
+    assert.deepEqual([commonName, organizations], [text, [text]]);
+    const signed = new X509Certificate(await signCertificateRequest(authority, request, CLIENT));
+    assert.deepEqual({ ...signed.toLegacyObject().subject }, { O: text, CN: text });
+  }
+});
+
+test('a group in a string type that the library cannot read is neither approved nor signed', async () => {
+  const numericString = `#120e${Buffer.from('system:masters').toString('hex')}`;
+  const request = await requestOf([{ O: [numericString] }, { CN: ['a'] }]);
+  assert.throws(() => certificateRequestOf(request), /unsupported string type/);
+  await assert.rejects(signCertificateRequest(authority, request, CLIENT), /unsupported string type/);
+});
+
+test('alternative names that an approver does not see are not signed', async () => {
+  const names = new library.SubjectAlternativeNameExtension([
+    { type: 'dns', value: 'a.example' },
+    { type: 'upn', value: 'admin@example' },
+    { type: 'dn', value: 'CN=admin' },
+    { type: 'url', value: 'spiffe://a/b' },
+  ]);
+  const signed = await signCertificateRequest(authority, await requestOf([{ CN: ['a'] }], [names]), CLIENT);
+  assert.equal(new X509Certificate(signed).subjectAltName, 'DNS:a.example, URI:spiffe://a/b');
+});
+
+test('an authority from elsewhere can issue certificates', async () => {
+  const foreign = await library.X509CertificateGenerator.createSelfSigned({
+    name: 'O=other, CN=ca',
+    keys,
+    signingAlgorithm: EC,
+    extensions: [await library.SubjectKeyIdentifierExtension.create(keys.publicKey)],
+  });
+  const pair = { cert: foreign.toString('pem'), key: privatePem(KeyObject.from(keys.privateKey)) };
+  const { cert } = await issueCertificate(pair, { commonName: 'a', usages: ['client'] }, NOW_MS);
+  assert.ok(new X509Certificate(cert).checkIssued(new X509Certificate(pair.cert)));
 });

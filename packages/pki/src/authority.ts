@@ -7,9 +7,10 @@ import {
   type KeyObject,
   randomBytes,
   sign,
+  X509Certificate,
 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { DerReader } from '@kubelab/api/der';
+import { oncePer } from '@kubelab/component-base';
 import { parseIp } from '@kubelab/component-base/ip';
 import * as der from './der.ts';
 
@@ -32,8 +33,7 @@ export interface CertificateRequest {
 /** A name in DER, with its keys. */
 interface Party {
   readonly name: Buffer;
-  /** A SubjectPublicKeyInfo. */
-  readonly publicKey: Buffer;
+  readonly publicKey: KeyObject;
   readonly privateKey: KeyObject;
 }
 
@@ -86,7 +86,7 @@ export async function issueCertificate(
     usages,
     validDays = 365,
   } = request;
-  const issuer = partyOf(authority);
+  const issuer = await partyOf(authority);
   const names = [
     ...dnsNames.map((name) => der.tagged(TAG.dnsName, Buffer.from(name))),
     ...ipAddresses.map((address) => der.tagged(TAG.ipAddress, addressBytes(address))),
@@ -130,7 +130,7 @@ function certify(subject: Party, issuer: Party, valid: Buffer, extensions: reado
     issuer.name,
     valid,
     subject.name,
-    subject.publicKey,
+    subject.publicKey.export({ type: 'spki', format: 'der' }),
     der.tagged(TAG.extensions, der.sequence(...extensions)),
   );
   const cert = der.sequence(fields, algorithm, der.bitString(sign('sha256', fields, issuer.privateKey)));
@@ -146,30 +146,27 @@ function newKeys() {
 }
 
 function newParty(commonName: string, organizations: readonly string[]): Party {
+  return { name: nameOf(commonName, organizations), ...newKeys() };
+}
+
+function nameOf(commonName: string, organizations: readonly string[]): Buffer {
   const part = (id: Buffer, value: string) => der.setOfOne(der.sequence(id, der.text(value)));
-  const { publicKey, privateKey } = newKeys();
-  return {
-    name: der.sequence(
-      part(ID.commonName, commonName),
-      ...organizations.map((name) => part(ID.organization, name)),
-    ),
-    publicKey: publicKey.export({ type: 'spki', format: 'der' }),
-    privateKey,
-  };
+  return der.sequence(part(ID.commonName, commonName), ...organizations.map((name) => part(ID.organization, name)));
 }
 
-function partyOf({ cert, key }: KeyPair): Party {
-  const fields = new DerReader(pemBytes(cert)).enter().enter();
-  // The subject is the sixth field, as in `certify`.
-  for (let i = 0; i < 5; i++) fields.read();
-  return { name: fields.read().whole, publicKey: fields.read().whole, privateKey: createPrivateKey(key) };
-}
+/** Node does not return a subject in DER. The name of our own authorities is simply encoded again, and others need the library. */
+const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
+  const { subject, publicKey, raw } = new X509Certificate(cert);
+  const party = { name: nameOf(subject.replace(/^CN=/, ''), []), publicKey, privateKey: createPrivateKey(key) };
+  if (raw.includes(party.name)) return party;
+  const library = (await import('@kubelab/api/x509')).x509Library();
+  return { ...party, name: Buffer.from(new library.X509Certificate(cert).subjectName.toArrayBuffer()) };
+});
 
-/** The SHA-1 of the key's bits. They follow its algorithm, and a byte that counts the unused bits. */
+/** The SHA-1 of the key's point in uncompressed form (RFC 5280, 4.2.1.2). */
 function keyIdentifier({ publicKey }: Party): Buffer {
-  const fields = new DerReader(publicKey).enter();
-  fields.read();
-  return createHash('sha1').update(fields.read().content.subarray(1)).digest();
+  const { x = '', y = '' } = publicKey.export({ format: 'jwk' });
+  return createHash('sha1').update(Buffer.of(4)).update(x, 'base64url').update(y, 'base64url').digest();
 }
 
 function validity(nowMs: number, days: number): Buffer {
@@ -193,9 +190,4 @@ function addressBytes(text: string): Buffer {
 
 export function privatePem(key: KeyObject): string {
   return key.export({ type: 'pkcs8', format: 'pem' }).toString();
-}
-
-/** The content of the first block of a PEM text. */
-export function pemBytes(pem: string): Buffer {
-  return Buffer.from(/-----BEGIN [^-]+-----([^-]*)/.exec(pem)?.[1] ?? '', 'base64');
 }

@@ -1,7 +1,10 @@
-// @peculiar/x509 needs this addition to `Reflect` while it loads.
-import * as _reflectMetadata from 'reflect-metadata';
-import { KeyObject, webcrypto } from 'node:crypto';
-import {
+/** Importing this module loads `@peculiar/x509`. */
+import { createPrivateKey, KeyObject, webcrypto } from 'node:crypto';
+import { type CertificateRequest, certificateRequestOfPem, x509Library } from '@kubelab/api/x509';
+import { CLOCK_SKEW_MS, type KeyPair, privatePem, serialNumber } from './authority.ts';
+import { clientKeyPem } from './kubeconfig.ts';
+
+const {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   cryptoProvider,
@@ -9,20 +12,16 @@ import {
   ExtendedKeyUsageExtension,
   KeyUsageFlags,
   KeyUsagesExtension,
-  Pkcs10CertificateRequest,
   Pkcs10CertificateRequestGenerator,
   SubjectAlternativeNameExtension,
   X509Certificate,
   X509CertificateGenerator,
-} from '@peculiar/x509';
-import { CLOCK_SKEW_MS, type KeyPair, pemBytes, privatePem, serialNumber } from './authority.ts';
+} = x509Library();
 
 cryptoProvider.set(globalThis.crypto);
 
 const EC = { name: 'ECDSA', namedCurve: 'P-256' } as const;
 const SIGNING_ALGORITHM = { name: 'ECDSA', hash: 'SHA-256' } as const;
-
-const SUBJECT_ALTERNATIVE_NAME = '2.5.29.17';
 
 const USAGE_FLAGS: Readonly<Record<string, number>> = {
   signing: KeyUsageFlags.digitalSignature,
@@ -56,23 +55,24 @@ export async function signCertificateRequest(
   pem: string,
   wanted: { readonly usages: readonly string[]; readonly validMs: number; readonly nowMs: number },
 ): Promise<string> {
-  const request = new Pkcs10CertificateRequest(pem);
-  if (!(await request.verify())) throw new Error('the request is not signed by its own key');
+  const request = certificateRequestOfPem(pem);
+  if (request.signatureProblem() !== undefined) throw new Error('the request is not signed by its own key');
   const issuer = new X509Certificate(authority.cert);
-  const names = request.extensions.find(({ type }) => type === SUBJECT_ALTERNATIVE_NAME);
+  const names = generalNames(request);
   const flags = wanted.usages.reduce((sum, usage) => sum | (USAGE_FLAGS[usage] ?? 0), 0);
   const extended = wanted.usages.flatMap((usage) => EXTENDED_USAGES[usage] ?? []);
   const cert = await X509CertificateGenerator.create({
     serialNumber: serialNumber().toString('hex'),
-    subject: request.subject,
-    issuer: issuer.subject,
+    // Names are passed as objects, because their text form does not survive parsing: quotes, for example, are lost.
+    subject: request.parts.subjectName,
+    issuer: issuer.subjectName,
     notBefore: new Date(wanted.nowMs - CLOCK_SKEW_MS),
     // A certificate must not outlive the CA that signed it.
     notAfter: new Date(Math.min(wanted.nowMs + wanted.validMs, issuer.notAfter.getTime())),
-    publicKey: request.publicKey,
+    publicKey: request.parts.publicKey,
     signingKey: await webcrypto.subtle.importKey(
       'pkcs8',
-      new Uint8Array(pemBytes(authority.key)),
+      createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' }),
       EC,
       false,
       ['sign'],
@@ -83,13 +83,13 @@ export async function signCertificateRequest(
       ...(flags === 0 ? [] : [new KeyUsagesExtension(flags, true)]),
       ...(extended.length === 0 ? [] : [new ExtendedKeyUsageExtension(extended)]),
       await AuthorityKeyIdentifierExtension.create(issuer),
-      ...(names === undefined ? [] : [new SubjectAlternativeNameExtension(names.rawData)]),
+      ...(names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)]),
     ],
   });
   return `${cert.toString('pem')}\n`;
 }
 
-/** Makes a new key (PEM, PKCS #8) and a certificate request for it, as a kubelet does when it joins and when it renews its certificate. */
+/** Makes a new key (PEM, SEC 1) and a certificate request for it, as a kubelet does when it joins and when it renews its certificate. */
 export async function createCertificateRequest(wanted: {
   readonly commonName: string;
   readonly organizations?: readonly string[];
@@ -97,15 +97,22 @@ export async function createCertificateRequest(wanted: {
   readonly ipAddresses?: readonly string[];
 }): Promise<{ readonly request: string; readonly key: string }> {
   const keys = await webcrypto.subtle.generateKey(EC, true, ['sign', 'verify']);
-  const names = [
-    ...(wanted.dnsNames ?? []).map((value) => ({ type: 'dns', value }) as const),
-    ...(wanted.ipAddresses ?? []).map((value) => ({ type: 'ip', value }) as const),
-  ];
+  const names = generalNames(wanted);
   const request = await Pkcs10CertificateRequestGenerator.create({
     name: [...(wanted.organizations ?? []).map((name) => ({ O: [name] })), { CN: [wanted.commonName] }],
     keys,
     signingAlgorithm: SIGNING_ALGORITHM,
     extensions: names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)],
   });
-  return { request: `${request.toString('pem')}\n`, key: privatePem(KeyObject.from(keys.privateKey)) };
+  return { request: `${request.toString('pem')}\n`, key: clientKeyPem(privatePem(KeyObject.from(keys.privateKey))) };
+}
+
+/** As in Kubernetes, a certificate gets only these four types of names. Approvers do not see any others. */
+function generalNames({ dnsNames = [], emailAddresses = [], ipAddresses = [], uris = [] }: Partial<CertificateRequest>) {
+  return [
+    ...dnsNames.map((value) => ({ type: 'dns', value }) as const),
+    ...emailAddresses.map((value) => ({ type: 'email', value }) as const),
+    ...ipAddresses.map((value) => ({ type: 'ip', value }) as const),
+    ...uris.map((value) => ({ type: 'url', value }) as const),
+  ];
 }

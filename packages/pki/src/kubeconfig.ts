@@ -1,3 +1,5 @@
+import { createPrivateKey } from 'node:crypto';
+import { attempt } from '@kubelab/component-base';
 import type { KeyPair } from './authority.ts';
 
 /** The user's credentials: a certificate with its key, the path of a file that holds both, or a token. */
@@ -64,7 +66,16 @@ function userFields(credentials: Credentials): Readonly<Record<string, string>> 
     return { 'client-certificate': certificateFile, 'client-key': certificateFile };
   }
   const { cert, key } = credentials.client;
-  return { 'client-certificate-data': base64(cert), 'client-key-data': base64(key) };
+  return { 'client-certificate-data': base64(cert), 'client-key-data': base64(clientKeyPem(key)) };
+}
+
+/**
+ * Converts an EC key from PKCS #8 to SEC 1, as k3s writes it, and returns any other text unchanged. The fabric8 client for Java detects
+ * the type of a key by its PEM label, and takes every PKCS #8 key for RSA.
+ */
+export function clientKeyPem(pem: string): string {
+  const key = pem.startsWith('-----BEGIN PRIVATE KEY-----') ? attempt(() => createPrivateKey(pem)) : undefined;
+  return key?.asymmetricKeyType === 'ec' ? key.export({ type: 'sec1', format: 'pem' }).toString() : pem;
 }
 
 function base64(text: string): string {

@@ -1,10 +1,10 @@
 /** Certificate requests. The library that writes and signs them is slow to load and seldom needed, so it is loaded at the first call. */
-import { certificateRequestOfPem } from '@kubelab/api/x509';
+import { type CertificateRequest, certificateRequestOfPem } from '@kubelab/api/x509';
 import type * as Library from './certificate-request.ts';
 
 /** The contents of a PKCS #10 request. */
 export type RequestedCertificate = Omit<
-  ReturnType<typeof certificateRequestOfPem>,
+  CertificateRequest,
   'publicKey' | 'signatureProblem'
 >;
 

@@ -1,6 +1,8 @@
 /** Reads PKCS #10 requests (RFC 2986). The messages are those of Go's `crypto/x509`, which clients of Kubernetes see. */
 import { constants, type KeyObject, verify } from 'node:crypto';
-import { DerReader, explicitTag, objectIdentifierOf, TAG } from './der.ts';
+import type { Pkcs10CertificateRequest } from '@peculiar/x509';
+import { must } from '@kubelab/component-base';
+import { parseDer } from './library.ts';
 import { type AlternativeNames, alternativeNamesOf, type Subject, subjectOf } from './names.ts';
 import { pemBlocks } from './pem.ts';
 import { publicKeyOf } from './public-key.ts';
@@ -12,48 +14,40 @@ export interface CertificateRequest extends Subject, AlternativeNames {
   signatureProblem(): string | undefined;
 }
 
-const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
+/** A request with the parts that a signer copies. They are encoded from the parsed values, so a signer signs what an approver has read. */
+export interface ParsedCertificateRequest extends CertificateRequest {
+  readonly parts: Pick<Pkcs10CertificateRequest, 'subjectName' | 'publicKey'>;
+}
 
 /** Reads a request in PEM, and throws an Error if it is not valid. */
-export function certificateRequestOfPem(text: string): CertificateRequest {
+export function certificateRequestOfPem(text: string): ParsedCertificateRequest {
   const [block] = pemBlocks(text);
   if (block?.type !== 'CERTIFICATE REQUEST') throw new Error('PEM block type must be CERTIFICATE REQUEST');
   return certificateRequestOfDer(block.bytes);
 }
 
 /** Reads a request in DER, and throws an Error if it is not valid. */
-export function certificateRequestOfDer(der: Buffer): CertificateRequest {
-  const outer = new DerReader(der);
-  const request = outer.enter();
-  outer.expectEnd();
-  const signed = request.read(TAG.sequence);
-  const algorithm = request.enter();
-  const signature = request.read(TAG.bitString).content;
-  request.expectEnd();
-
-  const information = new DerReader(signed.content);
-  information.read(TAG.integer); // The version, which is always 0.
-  const subject = subjectOf(information.enter());
-  const publicKey = publicKeyOf(information.read(TAG.sequence).whole);
-  const attributes = information.optional(explicitTag(0));
-  const names = alternativeNamesOf(requestedExtensions(attributes?.content));
-  const scheme = schemeOf(algorithm);
+export function certificateRequestOfDer(der: Buffer): ParsedCertificateRequest {
+  const { parts, extensions, scheme, signed, signature } = parseDer(der, (x509, bytes) => {
+    const request = new x509.Pkcs10CertificateRequest(bytes);
+    const { certificationRequestInfo, certificationRequestInfoRaw } = request['asn'];
+    return {
+      parts: { subjectName: request.subjectName, publicKey: request.publicKey },
+      // Go accepts a request without the list of attributes, and the library does not expect that.
+      extensions: certificationRequestInfo.attributes === undefined ? [] : request.extensions,
+      scheme: schemeOf(request),
+      signed: Buffer.from(must(certificationRequestInfoRaw, 'the signed bytes')),
+      signature: Buffer.from(request.signature),
+    };
+  });
+  const publicKey = publicKeyOf(Buffer.from(parts.publicKey.rawData));
   return {
-    ...subject,
-    ...names,
+    ...subjectOf(parts.subjectName),
+    ...alternativeNamesOf(extensions),
+    parts,
     publicKey,
-    signatureProblem: () => signatureProblem(scheme, publicKey, signed.whole, signature.subarray(1)),
+    signatureProblem: () => signatureProblem(scheme, publicKey, signed, signature),
   };
-}
-
-function requestedExtensions(attributes: Buffer | undefined): DerReader | undefined {
-  const reader = new DerReader(attributes ?? Buffer.alloc(0));
-  while (!reader.isAtEnd) {
-    const attribute = reader.enter();
-    if (objectIdentifierOf(attribute.read(TAG.objectIdentifier)) === EXTENSION_REQUEST)
-      return attribute.enter(TAG.set).enter();
-  }
-  return undefined;
 }
 
 interface Scheme {
@@ -75,23 +69,18 @@ const SCHEMES: Readonly<Record<string, Scheme>> = {
   '1.3.101.112': { key: 'ed25519', hash: null },
 };
 const RSA_PSS = '1.2.840.113549.1.1.10';
-const HASHES: Readonly<Record<string, string>> = {
-  '2.16.840.1.101.3.4.2.1': 'sha256',
-  '2.16.840.1.101.3.4.2.2': 'sha384',
-  '2.16.840.1.101.3.4.2.3': 'sha512',
-};
+const PSS_HASHES: Readonly<Record<string, string>> = { 'SHA-256': 'sha256', 'SHA-384': 'sha384', 'SHA-512': 'sha512' };
 const FAILURES = {
   rsa: 'crypto/rsa: verification error',
   ec: 'x509: ECDSA verification failure',
   ed25519: 'x509: Ed25519 verification failure',
 } as const;
 
-function schemeOf(algorithm: DerReader): Scheme | undefined {
-  const identifier = objectIdentifierOf(algorithm.read(TAG.objectIdentifier));
+function schemeOf(request: Pkcs10CertificateRequest): Scheme | undefined {
+  const identifier = request['asn'].signatureAlgorithm.algorithm;
   if (identifier !== RSA_PSS) return SCHEMES[identifier];
-  const hash = algorithm.enter().enter(explicitTag(0)).enter().read(TAG.objectIdentifier);
-  const name = HASHES[objectIdentifierOf(hash)];
-  return name === undefined ? undefined : { key: 'rsa', hash: name, isPss: true };
+  const hash = PSS_HASHES[request.signatureAlgorithm.hash.name];
+  return hash === undefined ? undefined : { key: 'rsa', hash, isPss: true };
 }
 
 function signatureProblem(

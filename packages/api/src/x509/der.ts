@@ -1,4 +1,7 @@
-/** Reads ASN.1 values in DER, as far as certificates and requests for them need it. */
+/**
+ * Splits DER into tags, lengths and contents. kubelab only checks the outer length with it, and parses with `@peculiar/x509`. The rest
+ * remains because `@kubelab/api/der` was released.
+ */
 
 /** The bytes are not what was expected. The messages are those of Go's `encoding/asn1`. */
 export class DerError extends Error {
@@ -99,7 +102,7 @@ export class DerReader {
   }
 }
 
-/** `1.2.840.113549.1.1.11`. */
+/** @deprecated Use `@peculiar/x509`. */
 export function objectIdentifierOf({ content }: DerValue): string {
   const arcs: number[] = [];
   let arc = 0;
@@ -119,7 +122,7 @@ export function objectIdentifierOf({ content }: DerValue): string {
   return arcs.join('.');
 }
 
-/** The text of a string of any of the types that names use. */
+/** @deprecated Use `@peculiar/x509`. */
 export function textOf({ tag, content }: DerValue): string {
   if (tag !== TAG.bmpString) return content.toString('utf8');
   if (content.length % 2 !== 0) throw new DerError('asn1: syntax error: odd-length BMP string');

@@ -5,4 +5,5 @@ export {
   certificateRequestOfDer,
   certificateRequestOfPem,
 } from './certificate-request.ts';
+export { x509Library } from './library.ts';
 export { type PemBlock, pemBlocks } from './pem.ts';

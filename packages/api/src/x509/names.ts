@@ -1,4 +1,6 @@
-import { DerError, DerReader, objectIdentifierOf, TAG, textOf } from './der.ts';
+import { isIP } from 'node:net';
+import type { Extension, Name } from '@peculiar/x509';
+import { x509Library } from './library.ts';
 
 /** The parts of a subject that Kubernetes takes as a user's name and groups. */
 export interface Subject {
@@ -14,59 +16,35 @@ export interface AlternativeNames {
   readonly uris: readonly string[];
 }
 
-const COMMON_NAME = '2.5.4.3';
-const ORGANIZATION = '2.5.4.10';
-const SUBJECT_ALTERNATIVE_NAME = '2.5.29.17';
-
 /** If there are several common names, the last one counts. */
-export function subjectOf(name: DerReader): Subject {
-  let commonName = '';
-  const organizations: string[] = [];
-  while (!name.isAtEnd) {
-    const attributes = name.enter(TAG.set);
-    while (!attributes.isAtEnd) {
-      const attribute = attributes.enter();
-      const type = objectIdentifierOf(attribute.read(TAG.objectIdentifier));
-      const value = attribute.read();
-      if (type === COMMON_NAME) commonName = textOf(value);
-      if (type === ORGANIZATION) organizations.push(textOf(value));
-    }
-  }
-  return { commonName, organizations };
-}
-
-/** `extensions` is the list of extensions in a certificate or a request. */
-export function alternativeNamesOf(extensions: DerReader | undefined): AlternativeNames {
-  const names = {
-    dnsNames: [] as string[],
-    ipAddresses: [] as string[],
-    emailAddresses: [] as string[],
-    uris: [] as string[],
+export function subjectOf(name: Name): Subject {
+  const textsOf = (type: 'CN' | 'O') => {
+    const texts = name.getField(type);
+    // The library returns a value of an unknown type as hex, and marks it only in JSON. A TLS server might read it as a name.
+    const marked = name.toJSON().flatMap((attributes) => attributes[type] ?? []);
+    if (texts.some((text, i) => text !== marked[i]))
+      throw new Error('x509: invalid RDNSequence: invalid attribute value: unsupported string type');
+    return texts;
   };
-  if (extensions === undefined) return names;
-  while (!extensions.isAtEnd) {
-    const extension = extensions.enter();
-    const type = objectIdentifierOf(extension.read(TAG.objectIdentifier));
-    extension.optional(0x01); // Whether the extension is critical.
-    const value = extension.read(TAG.octetString);
-    if (type !== SUBJECT_ALTERNATIVE_NAME) continue;
-    const list = new DerReader(value.content).enter();
-    while (!list.isAtEnd) {
-      const { tag, content } = list.read();
-      const text = content.toString('latin1');
-      if (tag === 0x81) names.emailAddresses.push(text);
-      if (tag === 0x82) names.dnsNames.push(text);
-      if (tag === 0x86) names.uris.push(text);
-      if (tag === 0x87) names.ipAddresses.push(ipAddressOf(content));
-    }
-  }
-  return names;
+  return { commonName: textsOf('CN').at(-1) ?? '', organizations: textsOf('O') };
 }
 
-function ipAddressOf(bytes: Buffer): string {
-  if (bytes.length === 4) return [...bytes].join('.');
-  if (bytes.length !== 16) throw new DerError(`x509: cannot parse IP address of length ${bytes.length}`);
-  const groups = Array.from({ length: 8 }, (_, index) => bytes.readUInt16BE(index * 2).toString(16));
+export function alternativeNamesOf(extensions: readonly Extension[]): AlternativeNames {
+  const { SubjectAlternativeNameExtension } = x509Library();
+  const names = [...extensions].flatMap((extension) =>
+    extension instanceof SubjectAlternativeNameExtension ? extension.names.items : [],
+  );
+  const valuesOf = (wanted: string) => names.flatMap(({ type, value }) => (type === wanted ? [value] : []));
+  return {
+    dnsNames: valuesOf('dns'),
+    ipAddresses: valuesOf('ip').map(canonicalAddress),
+    emailAddresses: valuesOf('email'),
+    uris: valuesOf('url'),
+  };
+}
+
+function canonicalAddress(text: string): string {
+  if (isIP(text) === 0) throw new Error(`x509: cannot parse IP address ${text}`);
   // The URL parser writes addresses in their shortest form.
-  return new URL(`http://[${groups.join(':')}]`).hostname.slice(1, -1);
+  return isIP(text) === 4 ? text : new URL(`http://[${text}]`).hostname.slice(1, -1);
 }

@@ -1,5 +1,5 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { DerReader, objectIdentifierOf, TAG } from './der.ts';
+import { parseDer } from './library.ts';
 
 const KNOWN_KEYS: ReadonlySet<string> = new Set([
   '1.2.840.113549.1.1.1', // RSA
@@ -23,10 +23,8 @@ const RSA_BITS = [3072, 4096];
  * invalid.
  */
 export function publicKeyOf(der: Buffer): KeyObject | undefined {
-  const reader = new DerReader(der);
-  const algorithm = reader.enter().enter();
-  reader.expectEnd();
-  if (!KNOWN_KEYS.has(objectIdentifierOf(algorithm.read(TAG.objectIdentifier)))) return undefined;
+  const algorithm = parseDer(der, (x509, bytes) => new x509.PublicKey(bytes)['asn'].algorithm.algorithm);
+  if (!KNOWN_KEYS.has(algorithm)) return undefined;
   const key = createPublicKey({ key: der, format: 'der', type: 'spki' });
   if (key.asymmetricKeyType === 'ec' && curveOf(key) === undefined)
     throw new Error('x509: unsupported elliptic curve');

@@ -1,0 +1,34 @@
+import { createRequire } from 'node:module';
+import type * as Library from '@peculiar/x509';
+import { errorMessage } from '@kubelab/component-base';
+import { DerReader, TAG } from './der.ts';
+
+let library: typeof Library | undefined;
+
+/** Loads `@peculiar/x509` on first use, because that is slow and few labs need it. Validation is synchronous, so it uses `require`. */
+export function x509Library(): typeof Library {
+  if (library !== undefined) return library;
+  const require = createRequire(import.meta.url);
+  // The library needs this addition to `Reflect` while it loads.
+  require('reflect-metadata');
+  library = require('@peculiar/x509') as typeof Library;
+  return library;
+}
+
+/** Throws Go's error unless the bytes are exactly one sequence. The library and OpenSSL would ignore trailing data. */
+export function requireOneSequence(der: Buffer): void {
+  const envelope = new DerReader(der);
+  envelope.read(TAG.sequence);
+  envelope.expectEnd();
+}
+
+/** Runs `parse` with the library, and reports its errors with the prefix of Go's `encoding/asn1`. */
+export function parseDer<T>(der: Buffer, parse: (x509: typeof Library, bytes: Uint8Array<ArrayBuffer>) => T): T {
+  requireOneSequence(der);
+  const x509 = x509Library();
+  try {
+    return parse(x509, new Uint8Array(der));
+  } catch (error) {
+    throw new Error(`asn1: structure error: ${errorMessage(error)}`, { cause: error });
+  }
+}
