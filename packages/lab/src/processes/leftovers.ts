@@ -1,8 +1,9 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Logger } from '@kubelab/component-base';
+import { attempt, type Logger } from '@kubelab/component-base';
 import type { KeptProcess } from './keeper.ts';
+import { startTimeOf } from './start-time.ts';
 
 /** Identifies a process by its pid and its start time, because the kernel reuses pids. */
 interface RecordedProcess {
@@ -16,8 +17,9 @@ const FILE = 'processes.json';
 /** Saves the list of the lab's processes for the next supervisor. */
 export async function recordPids(
   folder: string,
-  processes: readonly KeptProcess[],
+  processes: readonly (Pick<KeptProcess, 'name' | 'pid'> & Partial<KeptProcess>)[],
   file = FILE,
+  startOf = startTimeOf,
 ): Promise<void> {
   const records: RecordedProcess[] = [];
   // Members that share a process need one record.
@@ -32,12 +34,19 @@ export async function recordPids(
 }
 
 /** Kills recorded processes that still run. Processes that only reuse a recorded pid are spared. */
-export async function endLeftovers(folder: string, log?: Logger, file = FILE): Promise<void> {
+export async function endLeftovers(
+  folder: string,
+  log?: Logger,
+  file = FILE,
+  startOf = startTimeOf,
+): Promise<void> {
   const text = await readFile(join(folder, file), 'utf8').catch(() => '[]');
   for (const { name, pid, startTicks } of parseRecords(text)) {
     if ((await startOf(pid)) !== startTicks) continue;
     log?.warn('ending a process of an earlier supervisor', { process: name, pid });
-    process.kill(-pid, 'SIGKILL');
+    // The process may have exited since the check, or may not lead a process group.
+    if (!attempt(() => process.kill(-pid, 'SIGKILL')) && !attempt(() => process.kill(pid, 'SIGKILL')))
+      continue;
     while ((await startOf(pid)) === startTicks) await delay(20);
   }
 }
@@ -49,11 +58,4 @@ function parseRecords(text: string): readonly RecordedProcess[] {
     // The file was truncated by a full disk, and its content is lost.
     return [];
   }
-}
-
-/** The start time of a live process (field 22 of /proc/<pid>/stat). Undefined when there is none, or it is a zombie. */
-async function startOf(pid: number): Promise<string | undefined> {
-  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
-  const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return fields?.[0] === 'Z' ? undefined : fields?.[19];
 }

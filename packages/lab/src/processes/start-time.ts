@@ -1,0 +1,26 @@
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+
+/** The start time of a process, which tells it from a later one with its pid. Undefined if there is none, or it is a zombie. */
+export type StartTimeOf = (pid: number) => Promise<string | undefined>;
+
+/** Reads field 22 of `/proc/<pid>/stat`. */
+const startTimeByProc: StartTimeOf = async (pid) => {
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
+  const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return fields?.[0] === 'Z' ? undefined : fields?.[19];
+};
+
+/** For macOS, which has no `/proc`. The language and the time zone are fixed, because the caller's may change. */
+export const startTimeByPs: StartTimeOf = (pid) =>
+  new Promise((resolve) => {
+    const env = { PATH: `${process.env.PATH}:/bin:/usr/bin`, LC_ALL: 'C', TZ: 'UTC0' };
+    execFile('ps', ['-o', 'stat=', '-o', 'lstart=', '-p', String(pid)], { env }, (error, output) => {
+      const [state = '', ...time] = output.trim().split(/\s+/);
+      resolve(error !== null || state.startsWith('Z') || time.length === 0 ? undefined : time.join(' '));
+    });
+  });
+
+export const startTimeOf: StartTimeOf = (pid) =>
+  existsSync('/proc/self/stat') ? startTimeByProc(pid) : startTimeByPs(pid);
