@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { errorMessage } from '@kubelab/component-base';
 import { withdrawClaim } from '@kubelab/lab/folder/claims';
 import { LabFolder } from '@kubelab/lab/folder/folder';
+import { withRemovalLock } from '@kubelab/lab/folder/removal-lock';
 import { openCompose, openForRemoval, refuseCompose } from '@kubelab/lab/open';
 import { stopProxy } from '@kubelab/lab/proxy/control';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
@@ -17,41 +18,45 @@ export const down = defineCommand({
       description: "also remove kubelab's images from the host's engine",
     },
   },
-  async run({ flags }) {
-    const lab = await openForRemoval(flags.name);
-    if (lab === undefined) {
-      const folder = new LabFolder(flags.name);
-      const wasThere = await clearForgotten(folder, flags);
-      const compose =
-        wasThere || flags.images ? undefined : await openCompose(flags.name).catch(() => undefined);
-      if (compose !== undefined)
-        refuseCompose(
-          compose,
-          'remove it',
-          (words) => `"${words} down" ends it, and with -v deletes its data`,
-        );
-      const left = existsSync(folder.path) ? `; ${folder.path} is no lab's folder and stays as it is` : '';
-      process.stdout.write(
-        `${wasThere ? `leftovers of lab "${flags.name}" removed` : `no lab "${flags.name}"`}${left}\n`,
-      );
-      return 0;
-    }
-    const { claimsWithData } = await import('../cluster/local-claims.ts');
-    const claims = await claimsWithData(lab);
-    await stopProxy(lab);
-    await lab.driver.destroy(lab, { images: flags.images });
-    const others = await lab.folder.remove();
-    await withdrawClaim(lab.folder.path);
-    await removeFromKubeconfig(lab.plan).catch((error: unknown) => {
-      process.stderr.write(`the lab's context stays in your kubeconfig: ${errorMessage(error)}\n`);
-    });
-    process.stdout.write(`lab "${flags.name}" removed\n`);
-    if (claims.length > 0) process.stdout.write(`with the data of ${nameSome(claims)}\n`);
-    if (others.length > 0)
-      process.stdout.write(`${lab.folder.path} stays: it also holds ${others.slice(0, 5).join(', ')}\n`);
-    return 0;
+  run({ flags }) {
+    const onWait = (pid: number) =>
+      process.stderr.write(`Waiting for process ${pid}, which is already removing lab "${flags.name}"\n`);
+    return withRemovalLock(new LabFolder(flags.name).path, onWait, () => remove(flags));
   },
 });
+
+async function remove(flags: { readonly name: string; readonly images: boolean }): Promise<number> {
+  const lab = await openForRemoval(flags.name);
+  if (lab === undefined) {
+    const folder = new LabFolder(flags.name);
+    const wasThere = await clearForgotten(folder, flags);
+    const compose =
+      wasThere || flags.images ? undefined : await openCompose(flags.name).catch(() => undefined);
+    if (compose !== undefined)
+      refuseCompose(compose, 'remove it', (words) => `"${words} down" ends it, and with -v deletes its data`);
+    const left = existsSync(folder.path) ? `; ${folder.path} is not a lab's folder, so it was kept` : '';
+    process.stdout.write(
+      `${wasThere ? `leftovers of lab "${flags.name}" removed` : `no lab "${flags.name}"`}${left}\n`,
+    );
+    return 0;
+  }
+  const { claimsWithData } = await import('../cluster/local-claims.ts');
+  const claims = await claimsWithData(lab);
+  await stopProxy(lab);
+  await lab.driver.destroy(lab, { images: flags.images });
+  const others = await lab.folder.remove();
+  await withdrawClaim(lab.folder.path);
+  await removeFromKubeconfig(lab.plan).catch((error: unknown) => {
+    process.stderr.write(`Could not remove the lab's context from your kubeconfig: ${errorMessage(error)}\n`);
+  });
+  process.stdout.write(`lab "${flags.name}" removed\n`);
+  if (claims.length > 0) process.stdout.write(`with the data of ${nameSome(claims)}\n`);
+  if (others.length > 0)
+    process.stdout.write(
+      `${lab.folder.path} was kept, because it also contains ${others.slice(0, 5).join(', ')}\n`,
+    );
+  return 0;
+}
 
 const NAMES_MAX = 10;
 

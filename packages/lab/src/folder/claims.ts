@@ -63,11 +63,16 @@ export function withOwnName(plan: LabPlan, others: readonly Claim[]): LabPlan {
   return { ...plan, nameOnMachine: `${plan.name}-${number}` };
 }
 
-export async function writeClaim(claim: Claim): Promise<void> {
+/** Creates the folder of claims, and returns the path in it that belongs to a lab, without an extension. */
+export async function claimsPathOf(folder: string): Promise<string> {
   await mkdir(CLAIMS_FOLDER, { recursive: true });
   // The folder is open to all users, like /tmp. If another user made it, it already has these permissions.
   await chmod(CLAIMS_FOLDER, 0o1777).catch(() => undefined);
-  const path = fileOf(claim.folder);
+  return fileOf(folder).replace(/\.json$/, '');
+}
+
+export async function writeClaim(claim: Claim): Promise<void> {
+  const path = `${await claimsPathOf(claim.folder)}.json`;
   await writeFile(`${path}.new`, JSON.stringify(claim));
   await rename(`${path}.new`, path);
 }

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { withRemovalLock } from './removal-lock.ts';
+
+test('removals of one lab run one after another, also after one has failed', async () => {
+  const folder = `/labs/${randomUUID()}`;
+  const steps: string[] = [];
+  const remove = async () => {
+    steps.push('begin');
+    await delay(30);
+    if (steps.push('end') === 2) throw new Error('the first one fails');
+  };
+  await Promise.allSettled([1, 2, 3].map(() => withRemovalLock(folder, () => undefined, remove)));
+  assert.deepEqual(steps, ['begin', 'end', 'begin', 'end', 'begin', 'end']);
+});
+
+test('a removal waits for another process, and continues when that is killed', async (t) => {
+  const folder = `/labs/${randomUUID()}`;
+  const script = `const { withRemovalLock } = await import(${JSON.stringify(import.meta.resolve('./removal-lock.ts'))});
+    await withRemovalLock('${folder}', () => {}, () => new Promise((end) => (console.log(), setTimeout(end, 60_000))));`;
+  const other = spawn(process.execPath, ['--input-type=module', '-e', script]);
+  t.after(() => other.kill());
+  await once(other.stdout, 'data');
+  const awaited: number[] = [];
+  const onWait = (pid: number) => (awaited.push(pid), other.kill('SIGKILL'));
+  await withRemovalLock(folder, onWait, () => Promise.resolve());
+  assert.deepEqual(awaited, [other.pid]);
+});
