@@ -14,9 +14,13 @@ const CALLED = 'KUBELAB_KUBECTL_CALLED';
 const command = defineCommand({
   usage: 'kubectl [--name <lab>] [--yes] [--] <kubectl arguments>',
   summary:
-    "Runs kubectl against the lab. If none is installed, it takes one from the lab's image or from Kubernetes' release site.",
+    "Runs kubectl against the lab. If none is installed, it offers to download it, or else uses the one in the lab's image.",
   flags: {
-    yes: { type: 'boolean', default: false, description: 'download kubectl without asking if there is none' },
+    yes: {
+      type: 'boolean',
+      default: false,
+      description: 'download the matching kubectl without asking if none is installed',
+    },
   },
   async run({ flags, rest }) {
     const lab = await openLab(flags.name);

@@ -1,8 +1,9 @@
-import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { existsSync, readdirSync } from 'node:fs';
+import { chmod, copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
+import { attempt, errorMessage, must } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab/open';
 import { tryRun } from '@kubelab/lab/run';
 import { download, kubectlUrl, RELEASE } from './download.ts';
@@ -15,48 +16,91 @@ export function userCache(): string {
   return resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kubelab');
 }
 
+/** Each kubectl in the cache has a folder that is named after its version. */
+function cachedPath(version: string): string {
+  return join(userCache(), `kubectl-${version}-${process.platform}-${process.arch}`, 'kubectl');
+}
+
+/** Earlier versions kept both the release and the image's kubectl here. */
+function legacyPath(): string {
+  return cachedPath(`for-${RELEASE}`);
+}
+
+/** The best kubectl in the cache: the release, or else the newest. If there is none, the path that the release would have. */
 export function keptKubectl(): string {
-  return join(userCache(), `kubectl-for-${RELEASE}-${process.platform}-${process.arch}`, 'kubectl');
+  const versions = (attempt(() => readdirSync(userCache())) ?? [])
+    .flatMap((name) => /^kubectl-(v[\d.]+)-/.exec(name)?.[1] ?? [])
+    .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }));
+  return [...[RELEASE, ...versions].map(cachedPath), legacyPath()].find(existsSync) ?? cachedPath(RELEASE);
 }
 
 /**
- * The path of a kubectl for a machine that has none: a copy of the image's, or else the one of Kubernetes' release. It is kept in the
- * user's cache and runs on the machine itself, so that files, editors and `port-forward` work as with any kubectl.
+ * The path of a kubectl for a machine that has none. It is the release that matches the lab if the user agrees to download it, and
+ * otherwise a copy of the image's, which is older. It runs on the machine itself, so that files, editors and `port-forward` work.
  */
 export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<string> {
-  const path = keptKubectl();
-  if (existsSync(path)) return path;
-  await mkdir(dirname(path), { recursive: true });
-  const scratch = await mkdtemp(`${path}-`);
+  if (keptKubectl() === legacyPath())
+    await keep((target) => copyFile(legacyPath(), target).then(() => versionOf(target)));
+  const kept = [keptKubectl()].find(existsSync);
+  // A user who has settled for another version is not asked again.
+  if (kept !== undefined && (kept === cachedPath(RELEASE) || !mayFetch)) return kept;
+  const url = kubectlUrl(process.env, process);
+  let failure: unknown;
+  if (mayFetch || (await agrees(`kubectl is not installed. Download ${url}? [Y/n] `))) {
+    try {
+      return must(await keep((target) => fetchRelease(url, target)));
+    } catch (error) {
+      failure = error;
+    }
+  }
+  const other =
+    kept ??
+    (await keep(async (target) => ((await copyFromImage(lab, target)) ? versionOf(target) : undefined)));
+  const hint = `"kubelab kubectl --yes …" downloads ${RELEASE} from ${url}`;
+  if (other === undefined) throw failure ?? new Error(`kubectl is not installed: ${hint}`);
+  const why = failure === undefined ? hint : errorMessage(failure);
+  process.stderr.write(`Using a kubectl whose version may not match the lab's: ${why}\n`);
+  return other;
+}
+
+/** Adds a kubectl to the cache. `write` returns its version, or undefined if it has found none. */
+async function keep(write: (target: string) => Promise<string | undefined>): Promise<string | undefined> {
+  await mkdir(userCache(), { recursive: true });
+  const scratch = await mkdtemp(join(userCache(), 'incomplete-'));
   try {
-    const fresh = join(scratch, 'kubectl');
-    if (!(await copyFromImage(lab, fresh))) await fetchRelease(fresh, mayFetch);
-    await rename(fresh, path);
-    process.stderr.write(`kubectl is kept as ${path}\n`);
+    const version = await write(join(scratch, 'kubectl'));
+    if (version === undefined) return undefined;
+    const path = cachedPath(version);
+    await mkdir(dirname(path), { recursive: true });
+    await rename(join(scratch, 'kubectl'), path);
+    process.stderr.write(`Saved kubectl ${version} as ${path}\n`);
     return path;
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
 }
 
-/** Returns false if the lab has no container with a kubectl that runs on this machine. The image's is a program for Linux. */
+/** Undefined if the program does not run on this machine. */
+async function versionOf(path: string): Promise<string | undefined> {
+  return /v\d+\.\d+\.\d+/.exec((await tryRun([path, 'version', '--client'])) ?? '')?.[0];
+}
+
+/** Returns false if the lab has no container with a kubectl. The image's kubectl only runs on Linux. */
 async function copyFromImage(lab: OpenLab, target: string): Promise<boolean> {
   if (process.platform !== 'linux' || lab.plan.driver !== 'docker') return false;
   const [container] = [...(await lab.driver.status(lab)).values()].flatMap((each) => each.container ?? []);
   for (const path of container === undefined ? [] : IMAGE_PATHS) {
     if ((await tryRun(['docker', 'cp', '--follow-link', `${container}:${path}`, target])) !== undefined)
-      return (await tryRun([target, 'version', '--client'])) !== undefined;
+      return true;
   }
   return false;
 }
 
-async function fetchRelease(target: string, mayFetch: boolean): Promise<void> {
-  const url = kubectlUrl(process.env, process);
-  if (!mayFetch && !(await agrees(`kubectl is not installed. Fetch ${url}? [Y/n] `)))
-    throw new Error(`kubectl is not installed: "kubelab kubectl --yes …" fetches it from ${url}`);
-  process.stderr.write(`Fetching kubectl ${RELEASE}\n`);
+async function fetchRelease(url: string, target: string): Promise<string> {
+  process.stderr.write(`Downloading kubectl ${RELEASE}\n`);
   await download(url, target, process.env);
   await chmod(target, 0o755);
+  return RELEASE;
 }
 
 /** Asks on a terminal. Standard output is left alone, because it may be piped into a program that expects kubectl's. */

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import type { OpenLab } from '@kubelab/lab/open';
+import { RELEASE } from './download.ts';
+import { keptKubectl, provideKubectl } from './provide.ts';
+
+const program = (version: string) => `#!/bin/sh\necho "Client Version: ${version}"\n`;
+const status = () => Promise.resolve(new Map([['node-1', { container: 'node-1' }]]));
+const lab = { plan: { driver: 'docker' }, driver: { status } } as unknown as OpenLab;
+const onLinux = { skip: process.platform !== 'linux' && "the image's kubectl only runs on Linux" };
+
+/** A machine with an empty cache, a release site, and a `docker` whose image has kubectl 1.32. */
+async function machine(t: TestContext) {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-kubectl-'));
+  const state = { folder, isOnline: true, requests: 0 };
+  const site = createServer(({ url = '' }, response) => {
+    state.requests++;
+    const bytes = program(RELEASE);
+    response.statusCode = state.isOnline ? 200 : 503;
+    response.end(url.endsWith('.sha256') ? createHash('sha256').update(bytes).digest('hex') : bytes);
+  });
+  await once(site.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => (site.close(), rm(folder, { recursive: true })));
+  await writeFile(join(folder, 'old'), program('v1.32.3'), { mode: 0o755 });
+  await writeFile(join(folder, 'docker'), `#!/bin/sh\ncp '${folder}/old' "$4"\n`, { mode: 0o755 });
+  Object.assign(process.env, {
+    PATH: `${folder}:${process.env.PATH}`,
+    XDG_CACHE_HOME: folder,
+    KUBELAB_KUBECTL_MIRROR: `http://127.0.0.1:${(site.address() as AddressInfo).port}`,
+    NO_PROXY: '127.0.0.1',
+    no_proxy: '127.0.0.1',
+  });
+  t.mock.method(process.stderr, 'write', () => true);
+  return state;
+}
+
+async function assertVersion(path: string, version: string): Promise<void> {
+  assert.ok(path.includes(`/kubectl-${version}-`), path);
+  assert.equal(await readFile(path, 'utf8'), program(version));
+}
+
+test(
+  "the image's kubectl is kept under its own version, until the user agrees to the release",
+  onLinux,
+  async (t) => {
+    const state = await machine(t);
+    await assertVersion(await provideKubectl(lab, false), 'v1.32.3');
+    assert.equal(state.requests, 0);
+    await assertVersion(await provideKubectl(lab, true), RELEASE);
+    await assertVersion(await provideKubectl(lab, false), RELEASE);
+    await assertVersion(keptKubectl(), RELEASE);
+    assert.equal(state.requests, 2);
+  },
+);
+
+test("if the download fails, the image's kubectl is used", onLinux, async (t) => {
+  (await machine(t)).isOnline = false;
+  await assertVersion(await provideKubectl(lab, true), 'v1.32.3');
+});
+
+for (const version of ['v1.32.3', RELEASE]) {
+  test(`a kubectl ${version} that an earlier version kept under the release's name is recognized`, async (t) => {
+    const state = await machine(t);
+    const legacy = join(state.folder, `kubelab/kubectl-for-${RELEASE}-${process.platform}-${process.arch}`);
+    await mkdir(legacy, { recursive: true });
+    await writeFile(join(legacy, 'kubectl'), program(version), { mode: 0o755 });
+    await assertVersion(await provideKubectl(lab, false), version);
+    await assertVersion(await provideKubectl(lab, true), RELEASE);
+    assert.equal(state.requests, version === RELEASE ? 0 : 2);
+  });
+}
