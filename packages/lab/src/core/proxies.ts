@@ -1,3 +1,5 @@
+import type { LabPlan } from './plan.ts';
+
 /** The proxies through which a machine reaches the internet. */
 export interface Proxies {
   readonly httpProxy?: string | undefined;
@@ -35,6 +37,18 @@ export function proxyVariables(proxies: Proxies): Record<string, string> {
     ...(httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy }),
     ...(hasProxy(proxies) && noProxy.length > 0 ? { NO_PROXY: noProxy.join(',') } : {}),
   };
+}
+
+/** Go programs send everything except loopback through the proxy of `env`. These variables exempt the lab's own addresses and names. */
+export function bypassProxy(
+  plan: Pick<LabPlan, 'memberCidr' | 'clusterCidr' | 'serviceCidr' | 'clusterDomain'>,
+  env: Readonly<Record<string, string | undefined>>,
+): Record<string, string> {
+  const proxies = proxiesOf(env);
+  if (!hasProxy(proxies)) return {};
+  const own = [plan.memberCidr, plan.clusterCidr, plan.serviceCidr, '.svc', `.${plan.clusterDomain}`];
+  const list = [...(proxies.noProxy ?? []), ...own].join(',');
+  return { NO_PROXY: list, no_proxy: list };
 }
 
 /** A node has a loopback of its own, so a proxy on the machine's is out of its reach. */

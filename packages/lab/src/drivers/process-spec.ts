@@ -1,5 +1,6 @@
 import { memberCommand } from '../core/member-command.ts';
 import { type MemberKind, type MemberPlan, membersOf } from '../core/plan.ts';
+import { bypassProxy } from '../core/proxies.ts';
 import { upstreamProgram } from '../core/upstream.ts';
 import type { ProcessSpec } from '../processes/keeper.ts';
 import { kubelabCommand } from '../self.ts';
@@ -17,7 +18,12 @@ export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
   const words = memberCommand(plan, member, { config: folder.config(member.name), data });
   const program = upstreamProgram(plan, member.kind);
   if (program !== undefined)
-    return { command: program, args: words.slice(1), logFile: folder.log(member.name) };
+    return {
+      command: program,
+      args: words.slice(1),
+      logFile: folder.log(member.name),
+      env: bypassProxy(plan, globalThis.process.env),
+    };
   const files = { logFile: folder.log(member.name), cutFile: folder.cutFile(member.name) };
   const { process } = member;
   const isLarge = membersOf(plan, 'node').length > SMALL_NODES_MAX && GROW_WITH_NODES.includes(member.kind);
