@@ -168,7 +168,10 @@ test('after a failure, calls do not wait for a server that accepts and stays sil
   await once(mute.listen(port, '127.0.0.1'), 'listening');
   t.after(() => mute.close());
   for (let i = 0; i < 2; i++)
-    await assert.rejects(channel.unary(kv, 'Put', {}, { timeoutMs: 10_000 }), failure(StatusCode.UNAVAILABLE, true));
+    await assert.rejects(
+      channel.unary(kv, 'Put', {}, { timeoutMs: 10_000 }),
+      failure(StatusCode.UNAVAILABLE, true),
+    );
 });
 
 test('a proxy in the environment is not used', async (t) => {

@@ -91,7 +91,8 @@ export class Channel {
     const messages = new Duplex({
       objectMode: true,
       read: () => void call.resume(),
-      write: (request: object, _encoding, done) => void (call.write(request) ? done() : call.once('drain', done)),
+      write: (request: object, _encoding, done) =>
+        void (call.write(request) ? done() : call.once('drain', done)),
       final: (done) => void call.end(() => done()),
       destroy(error, done) {
         call.cancel();

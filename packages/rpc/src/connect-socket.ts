@@ -13,11 +13,20 @@ export function connectSocket(url: string, tls: ClientTls | undefined, protocol:
 /** The options of `net.connect` for a URL. */
 export function socketOptions(url: string) {
   if (url.startsWith('unix:')) return { path: url.replace(/^unix:(\/\/)?/, '') };
-  return { host: hostOf(url), port: Number(hostPort(url).split(':').at(-1)), noDelay: true, lookup: lookupOnce };
+  return {
+    host: hostOf(url),
+    port: Number(hostPort(url).split(':').at(-1)),
+    noDelay: true,
+    lookup: lookupOnce,
+  };
 }
 
 /** The options of `tls.connect` for a URL, with the certificates that are current now. */
-export function tlsOptions(url: string, given: ClientTls | undefined, protocol: string): nodeTls.ConnectionOptions {
+export function tlsOptions(
+  url: string,
+  given: ClientTls | undefined,
+  protocol: string,
+): nodeTls.ConnectionOptions {
   const tls = given?.current?.() ?? given;
   const host = hostOf(url);
   return {

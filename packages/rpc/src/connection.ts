@@ -1,6 +1,6 @@
 import { type Call, type Client, connectivityState, type ServiceError } from '@grpc/grpc-js';
 import { type ChannelOptions, grpcJsClient } from './grpc-js-client.ts';
-import { type RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
+import { RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
 
 const CONNECT_TIMEOUT_MS = 20_000;
 /** Calls wait no longer than this for a server that was unreachable the last time. The attempt continues without them. */
@@ -58,7 +58,7 @@ export class Connection {
     const isUnsent = this.#hasConnected
       ? code === StatusCode.UNAVAILABLE && (details === REFUSED || details === CLOSED)
       : code === StatusCode.DEADLINE_EXCEEDED;
-    return isUnsent ? new UnsentError(code, details) : rpcErrorFrom(error);
+    return new (isUnsent ? UnsentError : RpcError)(code, details);
   }
 
   /** Calls that were sent continue until they end. */

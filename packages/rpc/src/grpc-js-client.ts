@@ -54,7 +54,11 @@ export function grpcJsClient(url: string, options: ChannelOptions, signal: Abort
 class PassthroughResolver implements experimental.Resolver {
   #report: (() => void) | undefined;
 
-  constructor(_target: experimental.GrpcUri, listener: experimental.ResolverListener, options: ClientOptions) {
+  constructor(
+    _target: experimental.GrpcUri,
+    listener: experimental.ResolverListener,
+    options: ClientOptions,
+  ) {
     const addresses = [options[ADDRESS_OPTION] as experimental.SubchannelAddress];
     this.#report = () => listener(experimental.statusOrFromValue([{ addresses }]), {}, null, '');
   }

@@ -5,7 +5,13 @@ import { eventually } from '@kubelab/component-base/testing';
 import { Channel } from './channel.ts';
 import type { GrpcServer } from './grpc-server/server.ts';
 import { kubeApiClient } from './kube-api-client.ts';
-import { type CallRequest, type CallResponse, type CallsResponse, KUBE_API_SERVICE, type WatchResponse } from './kube-api.ts';
+import {
+  type CallRequest,
+  type CallResponse,
+  type CallsResponse,
+  KUBE_API_SERVICE,
+  type WatchResponse,
+} from './kube-api.ts';
 import { loadProto } from './proto.ts';
 import { type KubeApiHandlers, kubeApiServer } from './serve-kube-api.ts';
 import { isRpcError, UnsentError } from './status.ts';

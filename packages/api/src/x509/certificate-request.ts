@@ -69,7 +69,11 @@ const SCHEMES: Readonly<Record<string, Scheme>> = {
   '1.3.101.112': { key: 'ed25519', hash: null },
 };
 const RSA_PSS = '1.2.840.113549.1.1.10';
-const PSS_HASHES: Readonly<Record<string, string>> = { 'SHA-256': 'sha256', 'SHA-384': 'sha384', 'SHA-512': 'sha512' };
+const PSS_HASHES: Readonly<Record<string, string>> = {
+  'SHA-256': 'sha256',
+  'SHA-384': 'sha384',
+  'SHA-512': 'sha512',
+};
 const FAILURES = {
   rsa: 'crypto/rsa: verification error',
   ec: 'x509: ECDSA verification failure',

@@ -3,6 +3,7 @@ import type * as Library from '@peculiar/x509';
 import { errorMessage } from '@kubelab/component-base';
 import { DerReader, TAG } from './der.ts';
 
+/** One for the process, as Node's cache of modules is. */
 let library: typeof Library | undefined;
 
 /** Loads `@peculiar/x509` on first use, because that is slow and few labs need it. Validation is synchronous, so it uses `require`. */
@@ -10,6 +11,7 @@ export function x509Library(): typeof Library {
   if (library !== undefined) return library;
   const require = createRequire(import.meta.url);
   // The library needs this addition to `Reflect` while it loads.
+  // oxlint-disable-next-line import/no-unassigned-import
   require('reflect-metadata');
   library = require('@peculiar/x509') as typeof Library;
   return library;
@@ -23,7 +25,10 @@ export function requireOneSequence(der: Buffer): void {
 }
 
 /** Runs `parse` with the library, and reports its errors with the prefix of Go's `encoding/asn1`. */
-export function parseDer<T>(der: Buffer, parse: (x509: typeof Library, bytes: Uint8Array<ArrayBuffer>) => T): T {
+export function parseDer<T>(
+  der: Buffer,
+  parse: (x509: typeof Library, bytes: Uint8Array<ArrayBuffer>) => T,
+): T {
   requireOneSequence(der);
   const x509 = x509Library();
   try {
