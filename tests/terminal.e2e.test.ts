@@ -52,7 +52,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
     seen.registry = /docker push localhost:(\d+)/.exec(shown)?.[1] ?? '';
   },
   // What it finds wrong depends on the machine.
-  doctor: () => typed('lab doctor; test $? -le 1', /Nothing keeps a lab|To be mended/),
+  doctor: () => typed('lab doctor; test $? -le 1', /This machine can run a lab|Problems to fix/),
   labs: () => typed('./kubelab labs', new RegExp(`${LAB} +docker +running`)),
   async status() {
     await typed('lab status', /node-1.*Ready/);

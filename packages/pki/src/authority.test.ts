@@ -83,7 +83,14 @@ async function requestOf(name: JsonNameParams, extensions: Extension[] = []): Pr
 }
 
 test('a signed certificate has exactly the subject that an approver has read', async () => {
-  for (const text of ['"system:masters"', 'x"system:masters"', 'a\\, O=system:masters', 'a+O=b', '#0c0161', ' ü\\']) {
+  for (const text of [
+    '"system:masters"',
+    'x"system:masters"',
+    'a\\, O=system:masters',
+    'a+O=b',
+    '#0c0161',
+    ' ü\\',
+  ]) {
     const request = await requestOf([{ O: [{ utf8String: text }] }, { CN: [{ utf8String: text }] }]);
     const { commonName, organizations } = certificateRequestOf(request);
     assert.deepEqual([commonName, organizations], [text, [text]]);

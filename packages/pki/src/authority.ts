@@ -151,13 +151,20 @@ function newParty(commonName: string, organizations: readonly string[]): Party {
 
 function nameOf(commonName: string, organizations: readonly string[]): Buffer {
   const part = (id: Buffer, value: string) => der.setOfOne(der.sequence(id, der.text(value)));
-  return der.sequence(part(ID.commonName, commonName), ...organizations.map((name) => part(ID.organization, name)));
+  return der.sequence(
+    part(ID.commonName, commonName),
+    ...organizations.map((name) => part(ID.organization, name)),
+  );
 }
 
 /** Node does not return a subject in DER. The name of our own authorities is simply encoded again, and others need the library. */
 const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
   const { subject, publicKey, raw } = new X509Certificate(cert);
-  const party = { name: nameOf(subject.replace(/^CN=/, ''), []), publicKey, privateKey: createPrivateKey(key) };
+  const party = {
+    name: nameOf(subject.replace(/^CN=/, ''), []),
+    publicKey,
+    privateKey: createPrivateKey(key),
+  };
   if (raw.includes(party.name)) return party;
   const library = (await import('@kubelab/api/x509')).x509Library();
   return { ...party, name: Buffer.from(new library.X509Certificate(cert).subjectName.toArrayBuffer()) };

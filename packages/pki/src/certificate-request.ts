@@ -104,11 +104,19 @@ export async function createCertificateRequest(wanted: {
     signingAlgorithm: SIGNING_ALGORITHM,
     extensions: names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)],
   });
-  return { request: `${request.toString('pem')}\n`, key: clientKeyPem(privatePem(KeyObject.from(keys.privateKey))) };
+  return {
+    request: `${request.toString('pem')}\n`,
+    key: clientKeyPem(privatePem(KeyObject.from(keys.privateKey))),
+  };
 }
 
 /** As in Kubernetes, a certificate gets only these four types of names. Approvers do not see any others. */
-function generalNames({ dnsNames = [], emailAddresses = [], ipAddresses = [], uris = [] }: Partial<CertificateRequest>) {
+function generalNames({
+  dnsNames = [],
+  emailAddresses = [],
+  ipAddresses = [],
+  uris = [],
+}: Partial<CertificateRequest>) {
   return [
     ...dnsNames.map((value) => ({ type: 'dns', value }) as const),
     ...emailAddresses.map((value) => ({ type: 'email', value }) as const),

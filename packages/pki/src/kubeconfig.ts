@@ -74,7 +74,9 @@ function userFields(credentials: Credentials): Readonly<Record<string, string>> 
  * the type of a key by its PEM label, and takes every PKCS #8 key for RSA.
  */
 export function clientKeyPem(pem: string): string {
-  const key = pem.startsWith('-----BEGIN PRIVATE KEY-----') ? attempt(() => createPrivateKey(pem)) : undefined;
+  const key = pem.startsWith('-----BEGIN PRIVATE KEY-----')
+    ? attempt(() => createPrivateKey(pem))
+    : undefined;
   return key?.asymmetricKeyType === 'ec' ? key.export({ type: 'sec1', format: 'pem' }).toString() : pem;
 }
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { X509Certificate } from 'node:crypto';
-import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer, connect, type TLSSocket } from 'node:tls';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { ensureLabPki, type PkiPlan } from './lab-pki.ts';
+import { ensureLabPki, labPkiExpiry, type PkiPlan } from './lab-pki.ts';
 
 const plan: PkiPlan = {
   lab: 'lab',
@@ -24,6 +24,36 @@ const plan: PkiPlan = {
     { name: 'node-1', kind: 'node', addresses: [] },
   ],
 };
+
+function clientOf(kubeconfig: string) {
+  const { users } = JSON.parse(kubeconfig) as { users: { user: Record<string, string> }[] };
+  const field = (name: string) => Buffer.from(users[0]?.user[name] ?? '', 'base64').toString();
+  return { cert: new X509Certificate(field('client-certificate-data')), key: field('client-key-data') };
+}
+
+test('leaf certificates are renewed in their last 90 days and after they have expired, and authorities stay', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-pki-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const dayMs = (day: number) => Date.UTC(2030, 0, 1 + day);
+  const read = (path: string) => readFile(join(folder, path), 'utf8');
+  const lasting = () => Promise.all(['pki/ca.crt', 'pki/etcd/ca.key', 'pki/sa.key'].map(read));
+  assert.equal(await ensureLabPki(folder, plan, dayMs(0)), false);
+  const before = await lasting();
+  assert.equal(await ensureLabPki(folder, plan, dayMs(270)), false);
+  assert.deepEqual(await labPkiExpiry(folder, plan), { leavesMs: dayMs(365), authoritiesMs: dayMs(3650) });
+  for (const day of [280, 1000]) {
+    assert.equal(await ensureLabPki(folder, plan, dayMs(day)), true);
+    for (const file of await readdir(folder, { recursive: true })) {
+      if (!/(kubeconfig|\.conf|(?<!ca)\.crt)$/.test(file)) continue;
+      const { cert, key } = file.endsWith('.crt')
+        ? { cert: new X509Certificate(await read(file)), key: await read(file.replace(/crt$/, 'key')) }
+        : clientOf(await read(file));
+      assert.equal(cert.validToDate.getTime(), dayMs(day + 365), file);
+      assert.ok(cert.checkPrivateKey(createPrivateKey(key)), file);
+    }
+  }
+  assert.deepEqual(await lasting(), before);
+});
 
 suite('lab PKI', () => {
   let folder = '';
@@ -65,6 +95,20 @@ suite('lab PKI', () => {
     for (const entry of await readdir(join(folder, 'members'), { recursive: true, withFileTypes: true })) {
       if (!entry.isFile() || entry.parentPath.includes('controller-manager-1')) continue;
       assert.notEqual(await readFile(join(entry.parentPath, entry.name), 'utf8'), caKey, entry.parentPath);
+    }
+  });
+
+  test('every kubeconfig has its key in SEC 1, also that of a lab from an earlier version', async () => {
+    await writeFile(join(folder, 'kubeconfig'), 'with a key in PKCS #8');
+    await ensureLabPki(folder, plan, Date.now());
+    const files = (await readdir(folder, { recursive: true })).filter((name) =>
+      /(kubeconfig|\.conf)$/.test(name),
+    );
+    assert.equal(files.length, 7);
+    for (const file of files) {
+      const { cert, key } = clientOf(await read(file));
+      assert.match(key, /^-----BEGIN EC PRIVATE KEY-----\n/, file);
+      assert.ok(cert.checkPrivateKey(createPrivateKey(key)), file);
     }
   });
 

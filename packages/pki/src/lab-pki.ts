@@ -1,5 +1,7 @@
+import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 import {
   type CertificateRequest,
   createAuthority,
@@ -45,13 +47,34 @@ export interface PkiMember {
   readonly isUpstream?: boolean | undefined;
 }
 
+/** When the first of a lab's certificates expire. The times are infinite if there are none. */
+export interface PkiExpiry {
+  readonly leavesMs: number;
+  readonly authoritiesMs: number;
+}
+
+/** A leaf certificate is renewed when it has less than this time left. */
+export const RENEW_BEFORE_MS = 90 * 86_400_000;
+
 /**
- * Creates the missing files of a lab's PKI below `folder`, and never replaces existing ones: `pki/` (the CAs, with upstream's file names),
- * `members/<member>/` (only what that member needs), `kubeconfig` (the administrator's).
+ * Creates the missing files of a lab's PKI below `folder`: `pki/` (the CAs, with upstream's file names), `members/<member>/` (only what
+ * that member needs), `kubeconfig` (the administrator's). Renews leaf certificates that expire soon, and returns whether there were any.
  * PKI-1: a private key is readable by its owner only (0600). PKI-2: no CA key leaves `pki/`, except for the controller manager's signer.
  */
-export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number): Promise<void> {
-  const store = new PkiFolder(folder, nowMs);
+export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number): Promise<boolean> {
+  const store = new PkiFolder(folder, nowMs, 'write');
+  await visitLabPki(store, plan);
+  return store.expiry.leavesMs - nowMs < RENEW_BEFORE_MS;
+}
+
+/** Looks at the certificates that `ensureLabPki` manages, and changes nothing. */
+export async function labPkiExpiry(folder: string, plan: PkiPlan): Promise<PkiExpiry> {
+  const store = new PkiFolder(folder, 0, 'read');
+  await visitLabPki(store, plan);
+  return store.expiry;
+}
+
+async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   const ca = await store.authority('pki/ca', 'kubernetes');
   const etcdCa = await store.authority('pki/etcd/ca', 'etcd-ca');
   const frontProxyCa = await store.authority('pki/front-proxy-ca', 'front-proxy-ca');
@@ -212,20 +235,24 @@ function serving(
 
 /** Creates the missing files below one folder. Its calls block, because a large lab would otherwise open thousands of files at once. */
 class PkiFolder {
+  /** Of the certificates that were found, before any renewal. */
+  readonly expiry = { leavesMs: Number.POSITIVE_INFINITY, authoritiesMs: Number.POSITIVE_INFINITY };
   readonly #folder: string;
   readonly #nowMs: number;
+  readonly #mode: 'read' | 'write';
 
-  constructor(folder: string, nowMs: number) {
+  constructor(folder: string, nowMs: number, mode: 'read' | 'write') {
+    this.#mode = mode;
     this.#folder = folder;
     this.#nowMs = nowMs;
   }
 
   authority(path: string, commonName: string): Promise<KeyPair> {
-    return this.#keyPair(path, () => createAuthority(commonName, this.#nowMs));
+    return this.#keyPair(path, 'authoritiesMs', () => createAuthority(commonName, this.#nowMs));
   }
 
   pair(path: string, authority: KeyPair, request: CertificateRequest): Promise<KeyPair> {
-    return this.#keyPair(path, () => issueCertificate(authority, request, this.#nowMs));
+    return this.#keyPair(path, 'leavesMs', () => issueCertificate(authority, request, this.#nowMs));
   }
 
   async serviceAccountKeys(
@@ -240,15 +267,23 @@ class PkiFolder {
   }
 
   async file(path: string, text: string): Promise<void> {
+    if (this.#mode === 'read') return;
     const target = join(this.#folder, path);
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
     writeFileSync(target, text, { mode: 0o600 });
   }
 
-  async #keyPair(path: string, make: () => Promise<KeyPair>): Promise<KeyPair> {
+  async #keyPair(path: string, group: keyof PkiExpiry, make: () => Promise<KeyPair>): Promise<KeyPair> {
     const [cert, key] = await Promise.all([this.#read(`${path}.crt`), this.#read(`${path}.key`)]);
-    if (cert !== undefined && key !== undefined) return { cert, key };
+    if (cert !== undefined && key !== undefined) {
+      // A damaged certificate counts as expired.
+      const endMs = attempt(() => new X509Certificate(cert).validToDate.getTime()) ?? 0;
+      this.expiry[group] = Math.min(this.expiry[group], endMs);
+      if (group === 'authoritiesMs' || endMs - this.#nowMs >= RENEW_BEFORE_MS) return { cert, key };
+    }
+    if (this.#mode === 'read') return { cert: '', key: '' };
     const made = await make();
+    // The certificate is written last, so that an interrupted renewal is repeated.
     await this.file(`${path}.key`, made.key);
     await this.file(`${path}.crt`, made.cert);
     return made;

@@ -3,10 +3,7 @@ import { type CertificateRequest, certificateRequestOfPem } from '@kubelab/api/x
 import type * as Library from './certificate-request.ts';
 
 /** The contents of a PKCS #10 request. */
-export type RequestedCertificate = Omit<
-  CertificateRequest,
-  'publicKey' | 'signatureProblem'
->;
+export type RequestedCertificate = Omit<CertificateRequest, 'publicKey' | 'signatureProblem'>;
 
 /** Throws an Error if the text is not a certificate request. */
 export function certificateRequestOf(pem: string): RequestedCertificate {

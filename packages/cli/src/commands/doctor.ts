@@ -1,5 +1,6 @@
 import { UsageError } from '@kubelab/component-base';
 import { LabFolder } from '@kubelab/lab/folder/folder';
+import { openCompose } from '@kubelab/lab/open';
 import { asCalled } from '../as-called.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
@@ -29,12 +30,14 @@ export const doctor = defineCommand({
       throw new UsageError(`invalid argument "${flags.output}" for "--output" flag`, 'text or json');
     const driver = driverName(flags.driver);
     const folder = new LabFolder(flags.name);
-    // A damaged lab is no reason to say nothing of the machine.
+    // The machine is checked even if the lab is damaged.
     const state = await folder.read().catch(() => undefined);
-    const rows = judge(await gatherFacts({ folder, plan: state?.plan, driver }));
+    const compose = () => openCompose(flags.name).catch(() => undefined);
+    const lab = state === undefined ? await compose() : { folder, plan: state.plan };
+    const rows = judge(await gatherFacts({ folder: lab?.folder ?? folder, plan: lab?.plan, driver }));
     const wrong = rows.filter(({ level }) => level === 'wrong').map(({ name }) => name);
     const ok = wrong.length === 0;
-    const summary = ok ? 'Nothing keeps a lab from working here.' : `To be mended: ${wrong.join(', ')}.`;
+    const summary = ok ? 'This machine can run a lab.' : `Problems to fix: ${wrong.join(', ')}.`;
     const isJson = flags.json || flags.output === 'json';
     process.stdout.write(
       asCalled(isJson ? `${JSON.stringify({ ok, rows })}\n` : `${renderRows(rows)}\n${summary}\n`),

@@ -2,13 +2,13 @@ import { listNames } from '@kubelab/lab/core/member-ranges';
 import type { MemberPlan } from '@kubelab/lab/core/plan';
 import { requireOwnContainers } from '@kubelab/lab/drivers/docker/shared-container';
 import { logFault } from '@kubelab/lab/fault-log';
-import { ensurePki } from '@kubelab/lab/folder/pki';
 import { openLab, requireMembers, setDown } from '@kubelab/lab/open';
 import { inTurns, operate } from '@kubelab/lab/operate';
 import { asCalled } from '../as-called.ts';
 import { endPodsOf, setStopping } from '../cluster/end-pods.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { bringUp } from '../up/bring-up.ts';
+import { renewCertificates } from '../up/renew-certificates.ts';
 import { defineCommand } from './command.ts';
 
 export const start = defineCommand({
@@ -25,7 +25,11 @@ export const start = defineCommand({
     }
     const members = requireMembers(lab.plan, words);
     // A lab made by an earlier version lacks certificates that this version's processes read.
-    await ensurePki(lab);
+    if (await renewCertificates(lab)) {
+      const flag = nameFlag(lab.plan);
+      const hint = `Running members keep their old certificates until you run "kubelab stop${flag}" and "kubelab start${flag}".\n`;
+      process.stderr.write(asCalled(hint));
+    }
     await operate(lab, members, 'start');
     const nodes = members.filter(({ kind }) => kind === 'node');
     await inTurns(nodes, (node) => setStopping(lab, node, false));

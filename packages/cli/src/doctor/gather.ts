@@ -12,6 +12,8 @@ import { checkKernel } from '@kubelab/lab/drivers/netns/kernel';
 import { canListen } from '@kubelab/lab/folder/allocate';
 import { otherClaims } from '@kubelab/lab/folder/claims';
 import type { LabFolder } from '@kubelab/lab/folder/folder';
+import { readProxyFiles } from '@kubelab/lab/folder/node-files';
+import { pkiExpiry } from '@kubelab/lab/folder/pki';
 import { run, tryRun } from '@kubelab/lab/run';
 import { nameFlag } from '../core/name-flag.ts';
 import type { Facts, FirewallFacts } from './core/facts.ts';
@@ -52,6 +54,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
   const proxies = Object.entries(process.env).flatMap(([name, value]) =>
     PROXY_VARIABLES.includes(name) && value ? [[name, value] as const] : [],
   );
+  const expiry = plan && (await pkiExpiry({ folder, plan }).catch(() => undefined));
   return {
     host: THIS_HOST,
     home,
@@ -71,6 +74,11 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     triesAnyEngine: process.env[ANY_ENGINE] === '1',
     selinux: enforces === '' ? undefined : enforces === '1' ? 'enforcing' : 'permissive',
     proxies: Object.fromEntries(proxies),
+    proxyFiles: await readProxyFiles(plan),
+    certificatesLeft: expiry && {
+      leavesMs: expiry.leavesMs - Date.now(),
+      authoritiesMs: expiry.authoritiesMs - Date.now(),
+    },
     engineMtu: used && (await networkMtu('bridge')),
     labMtu: used && plan && plan.compose === undefined ? await networkMtu(networkName(plan)) : undefined,
   };

@@ -1,5 +1,6 @@
 /** Edits the text of a user's kubeconfig. Other entries keep their quotes and comments, and JSON stays JSON. Pure. */
-import { UsageError } from '@kubelab/component-base';
+import { X509Certificate } from 'node:crypto';
+import { attempt, UsageError } from '@kubelab/component-base';
 import { type Document, isMap, isScalar, isSeq, type Pair, type YAMLMap, YAMLSeq } from 'yaml';
 import { contentOf, yamlDocuments } from '../yaml-file.ts';
 
@@ -11,6 +12,8 @@ const PREVIOUS = 'kubelab.dev/previous-context';
 
 interface Entry {
   readonly name?: string;
+  readonly cluster?: Readonly<Record<string, string>>;
+  readonly user?: Readonly<Record<string, string>>;
   readonly context?: {
     readonly extensions?: readonly {
       readonly name?: string;
@@ -30,6 +33,35 @@ export function addContext(text: string, file: string, own: Kubeconfig, name: st
   config.add('users', { ...own.users?.[0], name });
   config.add('contexts', { name, context: { cluster: name, user: name, ...note } });
   config.setCurrent(name);
+  return config.toString();
+}
+
+/**
+ * Gives the user of this name the certificate and key of `own`. Returns undefined if that user has another identity or belongs to another
+ * cluster, because then the entry was changed on purpose.
+ */
+export function updateCredentials(
+  text: string,
+  file: string,
+  own: Kubeconfig,
+  name: string,
+): string | undefined {
+  const config = new KubeconfigText(text, file);
+  const { users = [], clusters = [] } = config.value();
+  const place = users.findIndex((entry) => entry?.name === name);
+  const identity = (user: Entry | undefined, cluster: Entry | undefined) =>
+    attempt(() => {
+      const { subject } = new X509Certificate(
+        Buffer.from(user?.user?.['client-certificate-data'] ?? '', 'base64'),
+      );
+      return `${subject} ${cluster?.cluster?.['certificate-authority-data']}`;
+    });
+  const found = identity(
+    users[place],
+    clusters.find((entry) => entry?.name === name),
+  );
+  if (found === undefined || found !== identity(own.users?.[0], own.clusters?.[0])) return undefined;
+  for (const [key, data] of Object.entries(own.users?.[0]?.user ?? {})) config.setUserField(place, key, data);
   return config.toString();
 }
 
@@ -72,6 +104,10 @@ class KubeconfigText {
     if (entries.items.length === 0) entries.flow = false;
     entries.items.push(this.#document.createNode(entry));
     this.#set(list, entries);
+  }
+
+  setUserField(place: number, key: string, value: string): void {
+    this.#list('users')?.setIn([place, 'user', key], value);
   }
 
   setCurrent(name: string): void {

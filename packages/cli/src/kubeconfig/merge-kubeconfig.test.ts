@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, suite, test } from 'node:test';
 import type { LabPlan } from '@kubelab/lab/core/plan';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { createAuthority, issueCertificate, kubeconfigText } from '@kubelab/pki';
 import { parse } from 'yaml';
 import { addContext, type Kubeconfig, removeContext } from './kubeconfig-text.ts';
-import { mergeIntoKubeconfig, removeFromKubeconfig } from './merge-kubeconfig.ts';
+import { mergeIntoKubeconfig, refreshKubeconfig, removeFromKubeconfig } from './merge-kubeconfig.ts';
 
 const THEIRS = `# My clusters
 apiVersion: v1
@@ -111,6 +112,39 @@ suite("the file of the user's kubeconfig", () => {
     assert.ok((await lstat(path)).isSymbolicLink());
     assert.equal(await readFile(`${path}.before-kubelab`, 'utf8'), THEIRS);
     assert.deepEqual(await readdir(folder), ['config', 'config.before-kubelab', 'own', 'real']);
+  });
+
+  test("gets the lab's renewed credentials, unless its entry has another identity", async () => {
+    const lab = { plan, folder: { kubeconfig: join(folder, 'own') } } as DriverLab;
+    const authority = await createAuthority('ca', 0);
+    const issue = async (commonName: string) => {
+      const client = await issueCertificate(authority, { commonName, usages: ['client'] }, 0);
+      const text = kubeconfigText({
+        cluster: 'a',
+        server: 'https://a',
+        user: 'u',
+        ca: authority.cert,
+        client,
+      });
+      await writeFile(lab.folder.kubeconfig, text);
+      return [...text.matchAll(/"client-.*": "(.*)"/g)].map(([, data = '']) => data);
+    };
+    await writeFile(path, THEIRS);
+    const [oldCert = '', oldKey = ''] = await issue('admin');
+    await refreshKubeconfig(lab);
+    assert.equal(await readFile(path, 'utf8'), THEIRS);
+    await merge();
+    const merged = (await readFile(path, 'utf8')).replace(
+      'current-context: kubelab-a',
+      'current-context: other',
+    );
+    await writeFile(path, merged);
+    await issue('jane');
+    await refreshKubeconfig(lab);
+    assert.equal(await readFile(path, 'utf8'), merged);
+    const [cert = '', key = ''] = await issue('admin');
+    await refreshKubeconfig(lab);
+    assert.equal(await readFile(path, 'utf8'), merged.replace(oldCert, cert).replace(oldKey, key));
   });
 
   test('is left alone when it is broken or too large, and a lab that is not in it can go', async () => {

@@ -35,6 +35,17 @@ export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<
   return name;
 }
 
+/** Copies the lab's current certificate and key into the user's kubeconfig, if the lab was merged into it. */
+export async function refreshKubeconfig({ folder, plan }: DriverLab): Promise<void> {
+  const [name, path] = [contextName(plan), userKubeconfig()];
+  const text = await readText(path).catch(() => '');
+  if (!text.includes(name) || !existsSync(folder.kubeconfig)) return;
+  const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
+  if (Object.values(own.users?.[0]?.user ?? {}).every((data) => text.includes(data))) return;
+  const { updateCredentials } = await import('./kubeconfig-text.ts');
+  await changeKubeconfig(path, (current) => updateCredentials(current, path, own, name));
+}
+
 /** Removes the lab's context. If there is none, the file is not written. */
 export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
   const [name, path] = [contextName(plan), userKubeconfig()];

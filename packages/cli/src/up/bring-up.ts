@@ -8,7 +8,6 @@ import { canListen } from '@kubelab/lab/folder/allocate';
 import { claimOf, writeClaim } from '@kubelab/lab/folder/claims';
 import { flushLab } from '@kubelab/lab/folder/flush';
 import { writeNodeFiles } from '@kubelab/lab/folder/node-files';
-import { ensurePki } from '@kubelab/lab/folder/pki';
 import { KUBELAB } from '@kubelab/lab/main-file';
 import type { OpenLab } from '@kubelab/lab/open';
 import { startProxy } from '@kubelab/lab/proxy/control';
@@ -24,6 +23,7 @@ import { explainFailure } from './explain-failure.ts';
 import { FailingMembers } from './failing.ts';
 import { hollowNotice } from './hollow-notice.ts';
 import { tellIfInterrupted } from './interrupt.ts';
+import { renewCertificates } from './renew-certificates.ts';
 import {
   dnsReady,
   nodesLabelled,
@@ -44,7 +44,7 @@ export interface BringUpOptions {
 
 /**
  * Starts every member of the lab that was not stopped on request, and waits until the lab can be used: nodes are Ready and DNS answers.
- * Members that only stand by start last. Running members are left alone. Returns the exit code.
+ * Members that only stand by start last. Running members are left alone, unless their certificates are renewed. Returns the exit code.
  */
 export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<number> {
   const state = (await lab.folder.read()) ?? lab.state;
@@ -55,6 +55,8 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   const startMs = performance.now();
   const sinceMs = (await open.driver.wake?.((line) => process.stderr.write(`${line}\n`))) ?? Date.now();
   await open.driver.clearLeftovers(open);
+  // Running members would keep their old certificates until these expire.
+  if (await renewCertificates(open, sinceMs)) await open.driver.stopAll(open);
   const before = await open.driver.status(open);
   await requireFreePort(open, before);
   const wanted = MEMBER_KINDS.flatMap((kind) => membersOf(open.plan, kind)).filter(
@@ -82,10 +84,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
       {
         title: 'Certificates',
         enabled: () => open.plan.compose === undefined,
-        task: async () => {
-          await ensurePki(open, sinceMs);
-          await writeNodeFiles(open);
-        },
+        task: () => writeNodeFiles(open),
       },
       {
         title: `Network (${open.plan.driver})`,

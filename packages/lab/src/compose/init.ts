@@ -31,7 +31,7 @@ const initFlags = {
 } as const;
 
 /**
- * The init service of `docker-compose.yml`. It creates the certificates and kubeconfigs of all members once, and tells the nodes how the
+ * The init service of `docker-compose.yml`. It creates or renews the certificates and kubeconfigs, and tells the nodes how the
  * machine's engine reaches registries.
  */
 export const composeInit: ComponentOptions<typeof initFlags> = {
@@ -52,7 +52,8 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     const plan = composePlan(flags['api-port'], family);
     if (!existsSync(join(flags.folder, 'kubeconfig')))
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
-    await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now());
+    if (await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now()))
+      log.warn('certificates were renewed; if the lab was running, run "docker compose restart"');
     const registries = registriesOfEngine((await askEngine<EngineRegistryInfo>('/info')) ?? {});
     for (const node of membersOf(plan, 'node')) {
       const settings = engineSettings(plan, node, registries, `${CONTAINER_PATHS.config}/certs`);

@@ -1,4 +1,4 @@
-import { hasProxy, type Proxies } from './proxies.ts';
+import { hasProxy, type Proxies, withoutLoopback } from './proxies.ts';
 import type { RegistrySettings } from './settings.ts';
 
 /** The part of an engine's `/info` that tells how it reaches registries. */
@@ -14,9 +14,9 @@ export interface EngineRegistryInfo {
 }
 
 /** Docker Desktop passes the traffic of all containers through its own proxy and mirror anyway. */
-const OF_DESKTOP = /\.docker\.internal\b/;
+export const OF_DESKTOP = /\.docker\.internal\b/;
 /** An engine hides the login in a proxy's URL behind these letters. */
-const HIDDEN_LOGIN = 'xxxxx:xxxxx@';
+export const HIDDEN_LOGIN = 'xxxxx:xxxxx@';
 
 /** How the machine's engine reaches registries, wherever that was set: in its file, by its flags or by systemd. */
 export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
@@ -42,4 +42,30 @@ export function mergeRegistries(sources: readonly RegistrySettings[]): RegistryS
   const { httpProxy, httpsProxy, noProxy }: Proxies = sources.find(hasProxy) ?? {};
   const all = (key: 'mirrors' | 'insecure') => [...new Set(sources.flatMap((source) => source[key] ?? []))];
   return { mirrors: all('mirrors'), insecure: all('insecure'), httpProxy, httpsProxy, noProxy };
+}
+
+/** The proxies that are set in files. */
+export interface ProxyFiles {
+  /** `registries` in the lab's file. */
+  readonly lab?: RegistrySettings | undefined;
+  /** `/etc/docker/daemon.json` */
+  readonly daemon?: Proxies | undefined;
+  /** `~/.docker/config.json` */
+  readonly client?: Proxies | undefined;
+}
+
+/** The settings that nodes get. A proxy on the machine's loopback is skipped, because nodes cannot reach it. */
+export function nodeRegistries(
+  shell: Proxies,
+  files: ProxyFiles,
+  engine: EngineRegistryInfo,
+): RegistrySettings {
+  const sources: RegistrySettings[] = [
+    files.lab ?? {},
+    shell,
+    files.daemon ?? {},
+    registriesOfEngine(engine),
+    files.client ?? {},
+  ];
+  return mergeRegistries(sources.map((source) => ({ ...source, ...withoutLoopback(source) })));
 }

@@ -1,4 +1,5 @@
 import { mkdir, writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readText } from '@kubelab/component-base/text';
 import {
@@ -90,6 +91,19 @@ export async function writeDaemonConfig(settings: EngineSettings): Promise<void>
 /** The settings of the machine's own Docker engine. */
 export function readMachineConfig(): Promise<unknown> {
   return readJson('/etc/docker/daemon.json');
+}
+
+/** The proxies that the Docker client gives to containers: those for `DOCKER_HOST`, or else the default ones. */
+export async function readClientProxies(env = process.env): Promise<Proxies> {
+  const config = await readJson(join(env.DOCKER_CONFIG || join(homedir(), '.docker'), 'config.json'));
+  const { proxies } = (config ?? {}) as { readonly proxies?: Record<string, Record<string, unknown> | null> };
+  const given = proxies?.[env.DOCKER_HOST || 'unix:///var/run/docker.sock'] ?? proxies?.default;
+  const text = (key: string) => (typeof given?.[key] === 'string' ? given[key] : undefined);
+  return proxiesOf({
+    HTTP_PROXY: text('httpProxy'),
+    HTTPS_PROXY: text('httpsProxy'),
+    NO_PROXY: text('noProxy'),
+  });
 }
 
 /** Returns undefined when there is no readable file. The machine's engine reports errors in it. */

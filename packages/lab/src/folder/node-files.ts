@@ -1,13 +1,18 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type EngineRegistryInfo, mergeRegistries, registriesOfEngine } from '../core/engine-registries.ts';
+import { type EngineRegistryInfo, nodeRegistries, type ProxyFiles } from '../core/engine-registries.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
-import { proxiesOf, proxyVariables, withoutLoopback } from '../core/proxies.ts';
+import { proxiesOf, proxyVariables } from '../core/proxies.ts';
 import type { RegistrySettings } from '../core/settings.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 import { tryRun } from '../run.ts';
 import { privateAuthorities, readCertificates } from './authorities.ts';
-import { type EngineSettings, proxiesOfDaemon, readMachineConfig } from './engine-config.ts';
+import {
+  type EngineSettings,
+  proxiesOfDaemon,
+  readClientProxies,
+  readMachineConfig,
+} from './engine-config.ts';
 
 /** The folder of CA certificates on a machine and in the members' image. */
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
@@ -19,7 +24,10 @@ const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
 export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void> {
   if (plan.driver === 'hollow') return;
   const own = plan.registries ?? {};
-  const registries = mergeRegistries([own, ...(await machineRegistries(plan))]);
+  const info =
+    plan.driver === 'docker' ? await tryRun(['docker', 'info', '--format', '{{json .}}']) : undefined;
+  const engine = JSON.parse(info ?? '{}') as EngineRegistryInfo;
+  const registries = nodeRegistries(proxiesOf(process.env), await readProxyFiles(plan), engine);
   const authorities = [...(own.certificates ?? []).flatMap(readCertificates), ...privateAuthorities()];
   for (const node of membersOf(plan, 'node')) {
     const config = folder.config(node.name);
@@ -34,13 +42,12 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
   }
 }
 
-async function machineRegistries({ driver }: LabPlan): Promise<RegistrySettings[]> {
-  const info = driver === 'docker' ? await tryRun(['docker', 'info', '--format', '{{json .}}']) : undefined;
-  return [
-    withoutLoopback(proxiesOf(process.env)),
-    withoutLoopback(proxiesOfDaemon(await readMachineConfig())),
-    registriesOfEngine(JSON.parse(info ?? '{}') as EngineRegistryInfo),
-  ];
+export async function readProxyFiles(plan: LabPlan | undefined): Promise<ProxyFiles> {
+  return {
+    lab: plan?.registries,
+    daemon: proxiesOfDaemon(await readMachineConfig()),
+    client: await readClientProxies(),
+  };
 }
 
 /** Go programs read all certificates in the folders that `SSL_CERT_DIR` names. Pure. */

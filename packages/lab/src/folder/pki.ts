@@ -1,11 +1,30 @@
+import type { PkiExpiry } from '@kubelab/pki';
 import type { OpenLab } from '../open.ts';
 import { labPkiPlan } from './pki-plan.ts';
 
-/** Creates missing certificates and kubeconfigs. The package is loaded here, because its import is slow. */
-export async function ensurePki({ folder, plan }: OpenLab, membersNowMs = Date.now()): Promise<void> {
-  // A node that joined gets its certificates from the cluster, and the Compose lab from its service `init`.
-  if (plan.joined !== undefined || plan.compose !== undefined) return;
-  const { ensureLabPki } = await import('@kubelab/pki');
+type Lab = Pick<OpenLab, 'folder' | 'plan'>;
+
+/**
+ * Creates missing certificates and kubeconfigs, and renews certificates that expire soon. Returns true if it renewed any: members that
+ * are running then need a restart.
+ */
+export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<boolean> {
+  const { folder, plan } = lab;
+  // A node that joined gets its certificates from the cluster.
+  if (plan.joined !== undefined) return false;
+  const { ensureLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
   // Certificates have to be valid by both clocks.
-  await ensureLabPki(folder.path, labPkiPlan(plan), Math.min(membersNowMs, Date.now()));
+  const nowMs = Math.min(membersNowMs, Date.now());
+  // The files of the Compose lab are created by its service `init`, which does not run when members are started from here.
+  if (plan.compose !== undefined) {
+    const { leavesMs } = await labPkiExpiry(folder.path, labPkiPlan(plan));
+    if (leavesMs - nowMs >= RENEW_BEFORE_MS) return false;
+  }
+  return ensureLabPki(folder.path, labPkiPlan(plan), nowMs);
+}
+
+/** Undefined for a node that joined, whose kubelet renews its own certificates. */
+export async function pkiExpiry({ folder, plan }: Lab): Promise<PkiExpiry | undefined> {
+  if (plan.joined !== undefined) return undefined;
+  return (await import('@kubelab/pki')).labPkiExpiry(folder.path, labPkiPlan(plan));
 }

@@ -1,5 +1,6 @@
 import type { Engine, Host } from '@kubelab/lab/core/engine';
 import type { DriverName } from '@kubelab/lab/core/plan';
+import type { ProxyFiles } from '@kubelab/lab/core/engine-registries';
 import type { Probe } from '@kubelab/lab/drivers/driver';
 
 /** What is known of a machine. A fact that could not be learnt is absent. */
@@ -29,6 +30,10 @@ export interface Facts {
   readonly selinux?: 'enforcing' | 'permissive' | undefined;
   /** The shell's variables for proxies, as they are. */
   readonly proxies: Readonly<Record<string, string>>;
+  /** The proxies of the lab's file, of `daemon.json` and of the Docker client's `config.json`. */
+  readonly proxyFiles?: ProxyFiles | undefined;
+  /** The time until the first of the lab's certificates expire. Negative if that has passed. */
+  readonly certificatesLeft?: { readonly leavesMs: number; readonly authoritiesMs: number } | undefined;
   /** How far the engine's clock is ahead of this machine's. */
   readonly clockSkewMs?: number | undefined;
   readonly wayOut?: { readonly device: string; readonly mtu: number } | undefined;

@@ -36,6 +36,9 @@ function machine(said: EngineAnswers, host: Host = UBUNTU, more: Partial<Facts> 
 }
 
 const ubuntu = (more: Partial<Facts>) => machine(ENGINES.rootful, UBUNTU, more);
+const daysLeft = (leaves: number, authorities: number) => ({
+  certificatesLeft: { leavesMs: leaves * 86_400_000, authoritiesMs: authorities * 86_400_000 },
+});
 const STOPPED =
   'Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?';
 const NO_ENGINE = { nodes: 'wrong', engine: 'wrong' } as const;
@@ -259,6 +262,36 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
     { proxy: 'warning' },
     /loopback/,
   ],
+  [
+    'a proxy whose login the engine hides does not reach the nodes',
+    machine(answers({ HttpsProxy: 'http://xxxxx:xxxxx@proxy:3128' })),
+    { proxy: 'warning' },
+    /hides its login.*HTTPS_PROXY/s,
+  ],
+  [
+    "the engine's proxy on loopback does not reach the nodes",
+    machine(answers({ HttpProxy: 'http://127.0.0.1:3128', HttpsProxy: 'http://127.0.0.1:3128' })),
+    { proxy: 'warning' },
+    /loopback.*HTTPS_PROXY/s,
+  ],
+  [
+    "the Docker client's proxy stands in for one that the nodes cannot use",
+    machine(answers({ HttpsProxy: 'http://127.0.0.1:3128' }), UBUNTU, {
+      proxyFiles: { client: { httpsProxy: 'http://me:secret@172.17.0.1:3128' } },
+    }),
+    {},
+    /client's is http:..\*\*\*@172/,
+  ],
+  [
+    "the engine's plain proxy reaches the nodes",
+    machine(answers({ HttpsProxy: 'http://proxy:3128' })),
+    {},
+    /proxy:3128/,
+  ],
+  ['fresh certificates', ubuntu(daysLeft(300, 3000)), {}, /valid for 300 more days/],
+  ['certificates that expire soon', ubuntu(daysLeft(20, 3000)), { certificates: 'warning' }, /kubelab start/],
+  ['expired certificates', ubuntu(daysLeft(-1, 3000)), { certificates: 'wrong' }, /expired.*kubelab start/s],
+  ['an authority that expires soon', ubuntu(daysLeft(300, 5)), { certificates: 'warning' }, /cannot renew/],
   ['large frames are no fault', ubuntu({ wayOut: { device: 'ens5', mtu: 9001 } }), {}, /9001 on ens5/],
   ['an old kubectl is worth a note', ubuntu({ kubectl: 'v1.20.2' }), { kubectl: 'note' }, /install kubectl/],
 ];

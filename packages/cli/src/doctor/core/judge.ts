@@ -1,5 +1,6 @@
 import { type Obstacle, refusalOf } from '@kubelab/lab/core/engine';
 import type { DriverName } from '@kubelab/lab/core/plan';
+import { certificates } from './certificate-row.ts';
 import { type Facts, fine, type Row, type Verdict } from './facts.ts';
 import { cgroups, disk, inotify, memory, modules, selinux, wsl } from './kernel-rows.ts';
 import { firewall, mtu, ports, proxy, routes } from './network-rows.ts';
@@ -8,7 +9,15 @@ import { buildx, clock, compose, engine, kubectl } from './tool-rows.ts';
 /** A check returns nothing if its subject does not concern this machine. */
 type Check = (facts: Facts, driver: DriverName) => Verdict | undefined;
 
-const FOR_ALL: Readonly<Record<string, Check>> = { nodes, engine, compose, buildx, kubectl, ports };
+const FOR_ALL: Readonly<Record<string, Check>> = {
+  nodes,
+  engine,
+  compose,
+  buildx,
+  kubectl,
+  ports,
+  certificates,
+};
 const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
   cgroups,
   memory,
@@ -24,7 +33,7 @@ const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
   wsl,
 };
 
-/** What the machine has, what is wrong with it and what mends that. Pure. */
+/** What the machine has, what is wrong with it and how to fix that. Pure. */
 export function judge(facts: Facts): Row[] {
   const driver = facts.driver ?? bestDriver(facts);
   const checks = { ...FOR_ALL, ...(facts.driver === 'hollow' ? {} : FOR_REAL_NODES) };

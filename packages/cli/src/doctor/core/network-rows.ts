@@ -1,6 +1,7 @@
 /** The rows about ports, firewalls and the way out. Pure. */
 import { COMPOSE_PORTS } from '@kubelab/lab/compose/plan';
 import { hidePassword, USUAL_MTU } from '@kubelab/lab/core/engine';
+import { HIDDEN_LOGIN, nodeRegistries, OF_DESKTOP } from '@kubelab/lab/core/engine-registries';
 import type { DriverName } from '@kubelab/lab/core/plan';
 import { hasProxy, isLoopbackUrl, proxiesOf } from '@kubelab/lab/core/proxies';
 import { type Facts, fine, type Verdict } from './facts.ts';
@@ -43,24 +44,44 @@ export function firewall(facts: Facts, driver: DriverName): Verdict | undefined 
   return { level: 'wrong', found, problem, mend: 'run "sudo sysctl -w net.ipv4.ip_forward=1"' };
 }
 
-export function proxy({ proxies, engine }: Facts, driver: DriverName): Verdict {
+/** Judges the proxy that nodes will get, which is not always the one that the machine uses. */
+export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: DriverName): Verdict {
   const info = engine.state === 'running' ? engine.info : {};
   const ofEngine = info.HttpsProxy || info.HttpProxy || undefined;
-  const ofShell = Object.entries(proxies).map(([name, value]) => `${name}=${hidePassword(value)}`);
+  const shell = proxiesOf(proxies);
+  const { lab, daemon, client } = proxyFiles;
+  const others = [
+    ["the lab's", lab?.httpsProxy ?? lab?.httpProxy],
+    ["the engine's", ofEngine ?? daemon?.httpsProxy ?? daemon?.httpProxy],
+    ["the Docker client's", client?.httpsProxy ?? client?.httpProxy],
+  ] as const;
   const found = [
-    ...ofShell,
-    ...(ofEngine === undefined ? [] : [`the engine's is ${hidePassword(ofEngine)}`]),
+    ...Object.entries(proxies).map(([name, value]) => `${name}=${hidePassword(value)}`),
+    ...others.flatMap(([whose, url]) => (url === undefined ? [] : `${whose} is ${hidePassword(url)}`)),
   ].join(', ');
-  const set = proxiesOf(proxies);
-  if (isLoopbackUrl(set.httpProxy) || isLoopbackUrl(set.httpsProxy)) {
-    return {
-      level: 'warning',
-      found,
-      problem: "nodes do not reach a proxy on this machine's loopback, and pull without it",
-      mend: 'let the proxy listen on another address of this machine, and name that one',
-    };
+  const given = nodeRegistries(shell, proxyFiles, driver === 'docker' ? info : {});
+  const missed = [shell.httpsProxy ?? shell.httpProxy, ...others.map(([, url]) => url)].filter(
+    (url) => url !== undefined && url !== given.httpProxy && !OF_DESKTOP.test(url),
+  );
+  // Registries are reached by HTTPS.
+  if (given.httpsProxy === undefined && missed.length > 0) {
+    const set = 'set HTTPS_PROXY to its URL when you run "kubelab up"';
+    if (missed.some(isLoopbackUrl)) {
+      const problem =
+        "nodes cannot reach a proxy on this machine's loopback interface, so they pull images without it";
+      return {
+        level: 'warning',
+        found,
+        problem,
+        mend: `let the proxy listen on another address, and ${set}`,
+      };
+    }
+    const why = missed.some((url) => url?.includes(HIDDEN_LOGIN))
+      ? ', because the engine hides its login'
+      : '';
+    return { level: 'warning', found, problem: `nodes pull images without this proxy${why}`, mend: set };
   }
-  if (!hasProxy(set) || ofEngine !== undefined || driver !== 'docker' || engine.state !== 'running')
+  if (!hasProxy(shell) || ofEngine !== undefined || driver !== 'docker' || engine.state !== 'running')
     return fine(found || 'none');
   return {
     level: 'warning',
