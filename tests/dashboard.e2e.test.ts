@@ -230,7 +230,7 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     const savedMs = Date.now();
     await page.getByRole('button', { name: 'Save', exact: true }).click();
     for (const [name, answer] of [
-      ['<b>No', '"<b>No" is no name for a save'],
+      ['<b>No', 'invalid save name "<b>No"'],
       ['by-page', 'Saved as by-page'],
     ] as const) {
       await page.getByLabel('Keep all objects').fill(name);
@@ -246,7 +246,7 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     const secondsAgo = Math.round((Date.now() - savedMs) / 1000) - 2;
     await bar.fill(String(Number(await bar.getAttribute('max')) - 1000 * secondsAgo));
     await page.getByRole('button', { name: 'Go back here' }).click();
-    await page.getByText('The files of claims cannot be restored').waitFor();
+    await page.getByText('Volume data can only be restored from a save').waitFor();
     await page.getByRole('button', { name: 'Go back', exact: true }).click();
     await page.getByText('The objects are as they were at revision').waitFor();
     assert.equal(await uids(), before);

@@ -59,7 +59,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     );
     await reset('after scaling');
     assert.deepEqual(await versions(`${CORE}/pods`), pods);
-    assert.match(await lab.ok(['reset', 'shop', '--restart-pods']), /8 pods made again/);
+    assert.match(await lab.ok(['reset', 'shop', '--restart-pods']), /8 pods recreated/);
     await lab.assertContents(saved, 'after the restart of all pods');
   });
 
@@ -91,7 +91,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     for (const [round, names] of ROUNDS.entries()) {
       for (const name of names) await DAMAGE[name](lab, (things) => things[round % things.length] as never);
       const said = await reset(`after ${names.join(', ')}`);
-      assert.equal(said.includes('the store is made anew'), /store/.test(names.join()), said);
+      assert.equal(said.includes('rebuilding etcd'), /store/.test(names.join()), said);
       for (const { path, informer } of informers) {
         const cached = () =>
           informer.list().map(({ metadata }) => `${metadata?.uid} ${metadata?.resourceVersion}`);
@@ -162,17 +162,27 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     assert.equal(await readFile(file, 'utf8'), 'one');
   });
 
+  test('a reset is undone by "before-reset", which a reset that changes nothing keeps', async () => {
+    await lab.ask('POST', `${CORE}/configmaps`, { metadata: { name: 'later' } });
+    assert.match(await reset('with an undo'), /To undo this reset, run ".*reset before-reset/);
+    assert.doesNotMatch(await reset('a second time'), /undo/);
+    await lab.ok(['reset', 'before-reset']);
+    await lab.ask('GET', `${CORE}/configmaps/later`);
+    await lab.ok(['reset', 'before-reset']);
+    await lab.assertContents(saved, 'after the undo was undone');
+  });
+
   test('saves go into a backup, and a reset without a name brings a stopped lab back to how it was when first ready', async (t) => {
     const copy = new TestLab('resetcopy');
     t.after(() => copy.remove());
     await lab.ok(['reset']);
     await lab.ok(['backup', join(lab.home, 'backup')]);
     await copy.ok(['restore', join(lab.home, 'backup')]);
-    assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods made again/);
+    assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods recreated/);
     await lab.ok(['reset', 'shop']);
     await lab.ok(['stop']);
-    assert.match(await lab.ok(['saves']), /^NAME .*\nfirst-ready .*\nshop .* 1 +2 +\d+ kB\n$/);
-    assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's store does not answer/);
+    assert.match(await lab.ok(['saves']), /^NAME .*\nfirst-ready .*\n(before-reset-2 .*\n)?shop .* 1 +2 +\d+ kB\nbefore-reset .*\n$/);
+    assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
     await lab.ok(['reset']);
     await lab.assertContents(firstReady, 'as when first ready');
   });
@@ -184,12 +194,14 @@ suite('saves and resets', { timeout: 900_000 }, () => {
       return stderr;
     };
     assert.match(await refusal('reset', 'shp'), /no save "shp"\nHint: did you mean shop\?/);
-    assert.match(await refusal('save', '../shop'), /is no name for a save/);
+    assert.match(await refusal('save', '../shop'), /invalid save name/);
+    assert.match(await refusal('reset', ''), /the save name is empty/);
+    assert.match(await refusal('restore', 'shop'), /is a save, not a backup file: .*reset shop/);
     await lab.ok(['saves', '--delete', 'shop']);
     assert.match(await refusal('reset', 'shop'), /no save "shop"/);
     // A lab of an earlier version has no such folder, and "up" must not take its present state for the first.
     await rm(join(lab.folder, 'images/saves'), { recursive: true });
     await lab.ok(['up']);
-    assert.match(await refusal('reset'), /no save of how it was when first ready: an earlier version/);
+    assert.match(await refusal('reset'), /no "first-ready" save: an earlier version/);
   });
 });

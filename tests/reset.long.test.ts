@@ -33,8 +33,8 @@ test(`after each of ${ROUNDS} rounds of random damage a reset gives the saved ob
       await (index === 0 ? damage(lab, pick) : damage(lab, pick).catch(String));
     const { code, stderr } = await lab.kubelab(['reset', 'shop'], { timeoutMs: 2 * WAIT_MS });
     assert.equal(code, 0, `${what}: ${stderr}`);
-    if (stderr.includes('made anew')) renewalCount++;
+    if (stderr.includes('rebuilding etcd')) renewalCount++;
     await lab.assertContents(saved, what);
   }
-  t.diagnostic(`the store was made anew in ${renewalCount} rounds`);
+  t.diagnostic(`etcd was rebuilt in ${renewalCount} rounds`);
 });

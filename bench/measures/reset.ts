@@ -54,7 +54,7 @@ async function resets(context: BenchContext, driver: DriverName, atMost: number)
     const startMs = performance.now();
     const said = await lab.ok(['reset', 'bench']);
     samples.push((performance.now() - startMs) / 1000);
-    if (!said.includes(`${REPLACED} pods made again`))
+    if (!said.includes(`${REPLACED} pods recreated`))
       throw new Error(`the reset did other work than expected: ${said}`);
     context.tell(`${driver}, round ${round + 1}: ${samples.at(-1)?.toFixed(2)} s`);
   }

@@ -70,20 +70,23 @@ export async function checkReset({ kubelab, kubectl }: Commands, scratch: string
   await kubectl('run', 'later', `--image=${TEST_IMAGE}`, '--overrides={"spec": {"nodeName": "node-1"}}');
   await kubectl('wait', '--for=condition=Ready', '--timeout=100s', 'pod/later');
   await kubelab('pause', 'scheduler-1');
-  assert.match(await kubelab('reset', 'by-page'), /2 volumes differed, 1 pod made again/);
+  assert.match(await kubelab('reset', 'by-page'), /2 volumes differed, 1 pod recreated/);
   assert.deepEqual(await pods(), saved);
   assert.equal(await inPod('cat /standard/* /shared/*; stat -c %u:%g /shared/file'), 'one\none\n7:8\n');
   assert.doesNotMatch(await kubelab('docker', 'node-1', '--', 'ps', '--all'), /later/);
 
   await click(`back/${revision}`);
   assert.deepEqual(await pods(), before);
+  await kubelab('reset', 'before-reset');
+  assert.equal(await inPod('cat /standard/* /shared/*'), 'one\none\n');
+  await click(`back/${revision}/no-undo`);
   await kubelab('save', 'then');
   // A store with the alarm of a full one is made anew.
   const alarm = `require('https').request('https://localhost:2379/v3/maintenance/alarm', {method: 'POST', ...Object.fromEntries(
     [['ca', 'ca.crt'], ['cert', 'server.crt'], ['key', 'server.key']].map(([n, f]) => [n, fs.readFileSync(process.argv[1] + f)]))},
     (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).end('{"action": "ACTIVATE", "alarm": "NOSPACE"}')`;
   await kubelab('shell', 'etcd-1', '--', 'node', '-e', alarm, '/etc/kubelab/pki/');
-  assert.match(await kubelab('reset', 'then'), / 0 pods made again/);
+  assert.match(await kubelab('reset', 'then'), / 0 pods recreated/);
   assert.ok(
     Number(await kubectl('get', 'configmap', 'then', '-o', 'jsonpath={.metadata.resourceVersion}')) > 1e11,
   );

@@ -1,32 +1,38 @@
+import { UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab/open';
 import { labSite } from '@kubelab/lab/saves/lab-site';
 import { takeTurn } from '@kubelab/lab/saves/lock';
 import { FIRST_READY } from '@kubelab/lab/saves/save-folder';
+import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
+import { confirmLoss } from '../saves/confirm.ts';
 import { resetLab } from '../saves/reset-lab.ts';
 import { tellIfInterrupted } from '../up/interrupt.ts';
 import { defineCommand } from './command.ts';
-import { counted, tellWaiting } from './save.ts';
+import { counted, saveNameOf, tellWaiting } from './save.ts';
 
 export const reset = defineCommand({
   usage: 'reset [save]',
   summary:
-    'Puts objects, files of claims and nodes back as they were saved, or as they were when the lab was first ready. All members run again.',
+    'Restores objects, volume data and nodes from a save, by default "first-ready". "kubelab reset before-reset" undoes it.',
   flags: {
+    'no-undo': { type: 'boolean', default: false, description: 'do not save the current state as "before-reset" first' },
     'restart-pods': {
       type: 'boolean',
       default: false,
-      description: 'start the pods again that are unchanged, too',
+      description: 'also recreate the pods that have not changed',
     },
     wait: {
       type: 'duration',
       default: 180_000,
-      description: 'how long nodes and pods may each take to be Ready again',
+      description: 'how long to wait for nodes, and then for pods, to become Ready',
     },
   },
   words: [0, 1],
   async run({ flags, words, rest }) {
-    const [name = FIRST_READY] = [...words, ...rest];
+    const name = saveNameOf([...words, ...rest]) ?? FIRST_READY;
+    if (name === '')
+      throw new UsageError('the save name is empty', `to return to the initial state, run "kubelab reset ${FIRST_READY}"`);
     const startMs = performance.now();
     const { saves } = labSite(await openLab(flags.name));
     await using _turn = await takeTurn(saves.path, tellWaiting);
@@ -34,16 +40,24 @@ export const reset = defineCommand({
     const lab = await openLab(flags.name);
     const save = await saves.read(name);
     const tell = (line: string) => process.stderr.write(`${line}\n`);
-    const left = `the lab is half put back, and its controllers may be down; "kubelab reset ${name}${nameFlag(lab.plan)}" finishes it`;
-    const { objectCount, startedPodCount, volumeCount, contested } = await tellIfInterrupted(left, () =>
-      resetLab(lab, save, { restartsPods: flags['restart-pods'], waitMs: flags.wait, tell }),
+    const command = (to: string) => `"kubelab reset ${to}${nameFlag(lab.plan)}"`;
+    const left = `the lab may be partly reset, with its controllers down; run ${command(name)} to finish`;
+    const onFailure = (problem: string) => confirmLoss(problem, 'Reset anyway?');
+    const { objectCount, startedPodCount, volumeCount, contested, undo } = await tellIfInterrupted(left, () =>
+      resetLab(lab, save, {
+        restartsPods: flags['restart-pods'],
+        waitMs: flags.wait,
+        tell,
+        undo: flags['no-undo'] ? undefined : { onFailure, tell },
+      }),
     );
     if (contested.length > 0) tell(`a client keeps changing ${JSON.stringify(contested.slice(0, 10))}`);
     const state = name === FIRST_READY ? 'when first ready' : `at "${name}"`;
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
     const differed = `${counted(objectCount, 'object')} and ${counted(volumeCount, 'volume')} differed`;
-    const counts = `${differed}, ${counted(startedPodCount, 'pod')} made again`;
+    const counts = `${differed}, ${counted(startedPodCount, 'pod')} recreated`;
     process.stdout.write(`lab "${lab.plan.name}" is as it was ${state} (${seconds} s): ${counts}\n`);
+    if (undo !== undefined) tell(asCalled(`To undo this reset, run ${command(undo)}.`));
     return 0;
   },
 });

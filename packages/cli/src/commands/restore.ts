@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { membersOf } from '@kubelab/lab/core/plan';
@@ -8,11 +8,13 @@ import { driverOf } from '@kubelab/lab/drivers/index';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
 import { withdrawClaim } from '@kubelab/lab/folder/claims';
 import { LabFolder } from '@kubelab/lab/folder/folder';
-import type { OpenLab } from '@kubelab/lab/open';
+import { type OpenLab, openLab } from '@kubelab/lab/open';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { asCalled } from '../as-called.ts';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, VOLUMES } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
+import { nameFlag } from '../core/name-flag.ts';
 import { bringUp } from '../up/bring-up.ts';
 import { requireDriver } from '../up/choose-driver.ts';
 import { requireProxyMode } from '../up/proxy-mode.ts';
@@ -21,15 +23,14 @@ import { COMMON, defineCommand } from './command.ts';
 export const restore = defineCommand({
   usage: 'restore <file> [--name other]',
   summary:
-    'Creates a lab from a file that "kubelab backup" wrote, under its old name or another one. It gets ports that are free here.',
+    'Creates a new lab from a "kubelab backup" file, under its original name or another one. For saves, use "kubelab reset".',
   flags: {},
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
-    if (!existsSync(file)) throw new UsageError(`there is no file ${file}`);
+    if (!existsSync(file)) throw new UsageError(`there is no file ${file}`, await hintForSave(flags.name, file));
     const header = await readHeader(file);
     const folder = new LabFolder(flags.name === COMMON.name.default ? header.plan.name : flags.name);
-    if (existsSync(folder.path))
-      throw new UsageError(`${folder.path} is there already`, 'restore under another --name');
+    if (existsSync(folder.path)) throw nameTaken(folder);
     await requireDriver(header.plan.driver, { mayInstall: false, tell });
     await requireProxyMode(header.plan, { mayInstall: false, tell });
     const home = dirname(folder.path);
@@ -53,8 +54,20 @@ export const restore = defineCommand({
   },
 });
 
+async function hintForSave(labName: string, name: string): Promise<string | undefined> {
+  const lab = await openLab(labName).catch(() => undefined);
+  if (lab === undefined || !(await new SaveFolder(lab.folder.images).names()).includes(name)) return undefined;
+  return `"${name}" is a save, not a backup file: restore it with "kubelab reset ${name}${nameFlag(lab.plan)}"`;
+}
+
+const nameTaken = ({ path }: LabFolder) => new UsageError(`${path} is there already`, 'restore under another --name');
+
 /** Creates the lab's folder as it was, or removes it again if that fails. */
 async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratch: string): Promise<OpenLab> {
+  // A lab of this name may have been created while the backup was unpacked. The cleanup below must not remove it.
+  await mkdir(folder.path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+    throw error.code === 'EEXIST' ? nameTaken(folder) : error;
+  });
   try {
     const plan = await claimPlan(folder, undefined, requestOf(before, folder.name), (allocate) =>
       relocatePlan(before, folder.name, allocate),
@@ -74,6 +87,7 @@ async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratc
     if (before.driver === 'docker')
       await (await import('@kubelab/lab/drivers/docker/objects')).removeObjects(folder);
     await folder.remove();
+    await rmdir(folder.path).catch(() => undefined);
     await withdrawClaim(folder.path);
     throw error;
   }

@@ -3,26 +3,33 @@ import { openLab } from '@kubelab/lab/open';
 import { labSite } from '@kubelab/lab/saves/lab-site';
 import { takeTurn } from '@kubelab/lab/saves/lock';
 import { saveLab } from '@kubelab/lab/saves/save';
-import { type Save, SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { FIRST_READY, requireSaveName, type Save, SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { table } from '../core/table.ts';
+import { confirmLoss } from '../saves/confirm.ts';
 import { defineCommand } from './command.ts';
 
 export const save = defineCommand({
   usage: 'save <name>',
   summary:
-    'Keeps the objects, the files of claims and the list of nodes for "kubelab reset". It replaces a save of the same name.',
-  flags: {},
+    'Saves the objects, volume data and list of nodes for "kubelab reset".',
+  flags: {
+    yes: { type: 'boolean', default: false, description: 'replace a save of the same name without asking' },
+  },
   words: [0, 1],
   async run({ flags, words, rest }) {
-    const [name] = [...words, ...rest];
+    const name = saveNameOf([...words, ...rest]);
     if (name === undefined) throw new UsageError('an argument is missing', 'kubelab save <name>');
     const lab = await openLab(flags.name);
-    const { objects, volumes, nodes } = rowOf(await saveLab(labSite(lab), name, tellWaiting));
+    const site = labSite(lab);
+    requireSaveName(name);
+    if (!flags.yes && (await site.saves.names()).includes(name))
+      await confirmLoss(`This replaces the existing save "${name}".`, 'Continue?');
+    const { objects, volumes, nodes } = rowOf(await saveLab(site, name, tellWaiting));
     const counts = `${counted(objects, 'object')}, ${counted(volumes, 'volume')} and ${counted(nodes, 'node')}`;
     process.stdout.write(
-      asCalled(`saved ${counts}; "kubelab reset ${name}${nameFlag(lab.plan)}" goes back here\n`),
+      asCalled(`saved ${counts}; "kubelab reset ${name}${nameFlag(lab.plan)}" restores this state\n`),
     );
     return 0;
   },
@@ -30,18 +37,20 @@ export const save = defineCommand({
 
 export const saves = defineCommand({
   usage: 'saves [--json] [--delete name]',
-  summary: "Lists the lab's saves from the oldest to the newest, or deletes one.",
+  summary: "Lists the lab's saves from oldest to newest, or deletes one.",
   flags: {
     json: {
       type: 'boolean',
       default: false,
       description: 'print JSON: [{name, madeAt, revision, objects, volumes, nodes, bytes}]',
     },
-    delete: { type: 'string', description: 'delete the save of this name' },
+    delete: { type: 'string', description: 'delete the save with this name' },
   },
   async run({ flags }) {
     const folder = new SaveFolder((await openLab(flags.name)).folder.images);
     if (flags.delete !== undefined) {
+      if (flags.delete === FIRST_READY && (await folder.names()).includes(FIRST_READY))
+        await confirmLoss(`"${FIRST_READY}" cannot be recreated, and "kubelab reset" without a name needs it.`, 'Delete it?');
       await using _turn = await takeTurn(folder.path, tellWaiting);
       await folder.delete(flags.delete);
       process.stdout.write(`save "${flags.delete}" deleted\n`);
@@ -49,10 +58,13 @@ export const saves = defineCommand({
     }
     const found: Save[] = [];
     for (const name of await folder.names())
-      await folder.read(name).then(
-        (one) => found.push(one),
-        (error: unknown) => process.stderr.write(`${errorMessage(error)}\n`),
-      );
+      try {
+        const one = await folder.read(name);
+        found.push(one);
+        await folder.checkSize(one);
+      } catch (error) {
+        process.stderr.write(`${errorMessage(error)}\n`);
+      }
     const rows = found.toSorted((a, b) => a.madeAt.localeCompare(b.madeAt)).map(rowOf);
     const cells = rows.map(({ name, madeAt, objects, volumes, nodes, bytes }) =>
       [name, madeAt.replace(/\.\d+/, ''), objects, volumes, nodes, `${Math.ceil(bytes / 1000)} kB`].map(
@@ -60,7 +72,7 @@ export const saves = defineCommand({
       ),
     );
     if (flags.json) process.stdout.write(`${JSON.stringify(rows)}\n`);
-    else if (rows.length === 0) process.stdout.write(asCalled('no saves: "kubelab save NAME" makes one\n'));
+    else if (rows.length === 0) process.stdout.write(asCalled('no saves: "kubelab save NAME" creates one\n'));
     else process.stdout.write(table([['NAME', 'MADE', 'OBJECTS', 'VOLUMES', 'NODES', 'SIZE'], ...cells]));
     return 0;
   },
@@ -77,6 +89,12 @@ function rowOf({ name, madeAt, revision, objectCount, volumes, nodes, bytes }: S
     nodes: Object.keys(nodes).length,
     bytes,
   };
+}
+
+/** The name may stand before or after `--`. */
+export function saveNameOf([name, surplus]: readonly string[]): string | undefined {
+  if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
+  return name;
 }
 
 export function counted(count: number, thing: string): string {

@@ -63,12 +63,13 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
       pause: async (member) => void (await kubelab('pause', member)),
       resume: async (member) => void (await kubelab('resume', member)),
       async save(save = UNNAMED_SAVE) {
-        await kubelab('save', '--', save);
+        await kubelab('save', '--yes', '--', save);
         if (save === UNNAMED_SAVE) usualSave = [save];
       },
       async reset(save, { restartPods = false } = {}) {
         await kubelab(
           'reset',
+          '--no-undo',
           `--restart-pods=${restartPods}`,
           '--',
           ...(save === undefined ? usualSave : [save]),

@@ -1,4 +1,4 @@
-/** Finds out whether a lab's store works, and makes one that does not anew from a save. */
+/** Finds out whether a lab's store works, and rebuilds it from a save if it does not. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -48,7 +48,7 @@ async function noteRenewal(lab: OpenLab, renewal: Renewal): Promise<void> {
 /** Waits until every member of the store answers. Returns what is wrong if they do not, or if the store takes no writes. */
 export async function faultOfStore(lab: OpenLab, store: StoreGateway): Promise<string | undefined> {
   if ((await lastRenewal(lab))?.isDone === false)
-    return 'an earlier reset was interrupted while it made the store anew';
+    return 'an earlier reset was interrupted while rebuilding it';
   const members = membersOf(lab.plan, 'etcd');
   const check = async (url: string) => {
     const failure = await store.probe(url).then(
@@ -71,7 +71,7 @@ export async function faultOfStore(lab: OpenLab, store: StoreGateway): Promise<s
     }
     const states = await lab.driver.status(lab);
     const failing = members.find(({ name }) => states.get(name)?.state === 'restarting');
-    if (failing !== undefined) return `${failing.name} ends whenever it is started`;
+    if (failing !== undefined) return `${failing.name} is crash-looping`;
   }
 }
 
@@ -91,7 +91,7 @@ export async function renewStore(
   const members = membersOf(plan, 'etcd');
   if (members.length === 0 || isUpstream(plan, 'etcd') || members.some(({ host }) => host !== undefined))
     throw new Error(
-      `the store does not work (${fault}), and a reset only makes kubelab's own store anew, outside pods`,
+      `etcd is not working (${fault}), and a reset can only rebuild kubelab's own etcd when it does not run in pods`,
     );
   const last = await lastRenewal(lab);
   const remains = last?.isDone === false ? undefined : await remainsOf(store);

@@ -3,40 +3,54 @@ import { errorMessage } from '@kubelab/component-base';
 import { readApiText } from '@kubelab/lab/api';
 import { listNames } from '@kubelab/lab/core/member-ranges';
 import type { OpenLab } from '@kubelab/lab/open';
+import { VolumeRestore } from '@kubelab/lab/saves/claim-files';
 import { NODES } from '@kubelab/lab/saves/core/objects';
 import { labSite } from '@kubelab/lab/saves/lab-site';
 import { Reset, type ResetOutcome } from '@kubelab/lab/saves/reset';
 import type { Save } from '@kubelab/lab/saves/save-folder';
 import type { Revived } from '@kubelab/lab/saves/site';
 import { StoreGateway, StoreRefusal } from '@kubelab/lab/saves/store-gateway';
+import { type UndoOptions, withUndo } from '@kubelab/lab/saves/undo';
+import { forgetDiscovery } from './kubectl-cache.ts';
 import { faultOfStore, renewStore } from './renew-store.ts';
-import { removedNodes, withoutLaterNodes, withRemovedNodes } from './saved-nodes.ts';
+import { laterNodes, removedNodes, withoutLaterNodes, withRemovedNodes } from './saved-nodes.ts';
 
 export interface ResetLabOptions {
   readonly restartsPods: boolean;
   readonly waitMs: number;
   readonly tell: (line: string) => void;
+  /** Absent: the current state is not saved first. */
+  readonly undo?: UndoOptions | undefined;
 }
 
-/** Brings a lab back to a save, from whatever state it is in: first its members, then its store, then what the store holds. */
+/**
+ * Resets a lab to a save, from any state. Before anything is lost, it validates the save, starts the members, unpacks the volumes and saves
+ * the current state.
+ */
 export async function resetLab(
   opened: OpenLab,
   save: Save,
-  { tell, ...options }: ResetLabOptions,
-): Promise<ResetOutcome> {
-  const { saves } = labSite(opened);
-  // A damaged save is refused before anything is changed.
-  const saved = await saves.objectsOf(save);
-  const files = { volumes: save.volumes, folder: saves.dataOf(save) };
+  { tell, undo, ...options }: ResetLabOptions,
+): Promise<ResetOutcome & { readonly undo: string | undefined }> {
+  const site = labSite(opened);
+  const saved = await site.saves.objectsOf(save);
   const sinceMs = Date.now();
-  let lab = await withoutLaterNodes(opened, save);
-  const revived: Revived[] = [...(await labSite(lab).revive())];
+  let lab = opened;
+  // These are about to be removed, so it does not matter whether they can start.
+  const later = laterNodes(lab, save);
+  const revived: Revived[] = [...(await site.revive(later.map(({ name }) => name)))];
   if (revived.length > 0) tell(`brought back: ${listNames(revived.map(({ name }) => name))}`);
+  await using files = new VolumeRestore(save.volumes, site.saves.dataOf(save));
+  const members = lab.plan.members.filter((member) => !later.includes(member));
+  const places = await labSite({ ...lab, plan: { ...lab.plan, members } }).places();
+  const changed = await files.stage(places).catch((error: unknown) => {
+    throw new Error(`cannot unpack the save, so nothing was reset: ${errorMessage(error)}`, { cause: error });
+  });
   using store = new StoreGateway(await labSite(lab).access());
   let { restartsPods } = options;
 
   const renew = async (fault: string) => {
-    tell(`the store is made anew: ${fault}`);
+    tell(`rebuilding etcd from the save: ${fault}`);
     if (!(await renewStore(lab, store, { objects: saved, revision: save.revision }, fault)))
       restartsPods = true;
     revived.push(...(await labSite(lab).revive()));
@@ -65,15 +79,20 @@ export async function resetLab(
   };
 
   const fault = await faultOfStore(lab, store);
-  if (fault !== undefined) await renew(fault);
-  const outcome = await putBack().catch(async (error: unknown) => {
-    // A store that is nearly full has no room for the revisions of the reset.
-    if (!(error instanceof StoreRefusal && error.message.includes('space exceeded'))) throw error;
-    await renew(error.message);
-    return putBack();
+  const changesMore = changed.length + later.length + removedNodes(lab, save).length > 0;
+  return await withUndo(site, { name: save.name, objects: saved, changesMore }, undo, async () => {
+    lab = await withoutLaterNodes(lab, save);
+    if (fault !== undefined) await renew(fault);
+    const outcome = await putBack().catch(async (error: unknown) => {
+      // A store that is nearly full has no room for the revisions of the reset.
+      if (!(error instanceof StoreRefusal && error.message.includes('space exceeded'))) throw error;
+      await renew(error.message);
+      return putBack();
+    });
+    await apiAnswers(lab, options.waitMs);
+    await forgetDiscovery(lab.folder.kubeconfig);
+    return outcome;
   });
-  await apiAnswers(lab, options.waitMs);
-  return outcome;
 }
 
 /** A list is answered once an API server's cache has the reset's writes, so the caller's next request meets no webhook that is gone. */
@@ -82,6 +101,6 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
     const failure = await readApiText(lab, '/api/v1/namespaces?limit=1').then(() => undefined, errorMessage);
     if (failure === undefined) return;
     if (performance.now() > untilMs)
-      throw new Error(`the objects are as they were saved, but the API does not answer: ${failure}`);
+      throw new Error(`the objects were restored, but the API is not responding: ${failure}`);
   }
 }

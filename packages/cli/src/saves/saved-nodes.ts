@@ -10,8 +10,13 @@ import { inTurns } from '@kubelab/lab/operate';
 import type { Save } from '@kubelab/lab/saves/save-folder';
 import { recordMarks } from '../up/label-nodes.ts';
 
+/** The nodes that were added since the save. */
+export function laterNodes({ plan }: OpenLab, save: Save): MemberPlan[] {
+  return membersOf(plan, 'node').filter(({ name }) => !(name in save.nodes));
+}
+
 export async function withoutLaterNodes(lab: OpenLab, save: Save): Promise<OpenLab> {
-  const later = membersOf(lab.plan, 'node').filter(({ name }) => !(name in save.nodes));
+  const later = laterNodes(lab, save);
   if (later.length === 0) return lab;
   await inTurns(later, (node) => lab.driver.discard(lab, node));
   return withPlan(lab, {

@@ -1,107 +1,131 @@
 /** The files of claims of the lab's own classes: one folder for each volume, on a node or shared by all. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { type FileHandle, open } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { EXACT, HARMLESS } from '../folder/exact-tar.ts';
-
-/** A folder of volumes. */
-export interface Place {
-  /** The name of a node, or `shared`. */
-  readonly name: string;
-  readonly path: string;
-  /** The words before a command that make it run where the folder is. */
-  readonly via: readonly string[];
-  /** True if it is known to hold nothing, which spares a process. */
-  readonly isEmpty?: boolean;
-}
+import { pack, type Place, runAt, unpack } from './volume-archive.ts';
 
 /** For each volume a digest of its files' names, sizes, times, modes and owners. */
 type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
 
-const DIGESTS = `cd "$0" 2>/dev/null || exit 0
+/** First cleans up after a killed reset, whose staging folder may hold the only copy of a volume. `$1` is the caller's own, which stays. */
+const DIGESTS = `[ -e "$0" ] || exit 0
+cd "$0" || exit 2
+for staging in .reset-*; do
+  [ -d "$staging" ] && [ "$staging" != "$1" ] || continue
+  for old in "$staging"/old/pvc-*; do
+    [ ! -d "$old" ] || [ -e "\${old##*/}" ] || mv "$old" . || exit 2
+  done
+  rm -rf --one-file-system "$staging"
+done
 for volume in pvc-*; do
   [ -d "$volume" ] || continue
   printf '%s ' "$volume"
   find "$volume" -type s -o -type d -printf '%p %m %U %G\\0' -o -printf '%p %y %m %U %G %s %T@ %l\\0' | sort -z | sha256sum
 done`;
-/** A loop device would keep the file of a block volume after its removal. */
-const REMOVE = `mkdir -p "$0" && cd "$0" || exit 2
+/**
+ * Replaces each volume with its staged copy, or removes it if there is none. A loop device would keep the old file of a block volume open.
+ * `mv --exchange` needs coreutils 9.5. Without it there are two renames, and `DIGESTS` recovers from a kill between them.
+ */
+const SWAP = `trap '' INT TERM HUP
+cd "$0" && staging=$1 && shift && mkdir -p "$staging/old" || exit 2
 for volume; do
   [ -f "$volume/disk.img" ] && losetup -n -O NAME -j "$volume/disk.img" 2>/dev/null | xargs -r losetup -d
-  rm -rf --one-file-system "$volume" || exit 2
-done`;
+  if [ ! -d "$staging/$volume" ]; then
+    [ ! -e "$volume" ] || mv -T "$volume" "$staging/$volume" || exit 2
+  elif ! mv --exchange -T "$staging/$volume" "$volume" 2>/dev/null; then
+    [ ! -e "$volume" ] || mv -T "$volume" "$staging/old/$volume" || exit 2
+    mv -T "$staging/$volume" "$volume" || exit 2
+  fi
+done
+rm -rf --one-file-system "$staging"
+exit 0`;
 const HANDLE = /^pvc-[0-9a-f-]+$/;
+
+export const archiveOf = (place: string) => `${place}.tar`;
 
 /** Writes one archive into the folder for each place that has volumes. */
 export async function saveFiles(places: readonly Place[], folder: string): Promise<DigestsByPlace> {
-  const saving = places.map(async (place) => {
+  const saved = await atEach(places, async (place) => {
     // A file that changes between the digest and the archive counts as changed at each reset, which does no harm.
     const digests = await digestsAt(place);
     if (Object.keys(digests).length === 0) return [];
-    await using archive = await open(join(folder, `${place.name}.tar`), 'wx', 0o600);
-    const words = ['tar', '--numeric-owner', ...EXACT.create, '-C', place.path, '-cf', '-'];
-    await runAt(place, [...words, ...Object.keys(digests)], { output: archive });
-    await archive.sync();
+    await pack(place, Object.keys(digests), join(folder, archiveOf(place.name)));
     return [[place.name, digests] as const];
   });
-  return Object.fromEntries((await Promise.all(saving)).flat());
+  return Object.fromEntries(saved);
 }
 
 export interface ChangedVolumes {
   readonly place: Place;
-  /** The volumes that were changed, removed or made since the save. */
+  /** The volumes that were changed, removed or created since the save. */
   readonly handles: readonly string[];
-  /** Those of them that the save has. */
-  readonly saved: readonly string[];
 }
 
-export async function changedVolumes(
-  places: readonly Place[],
-  saved: DigestsByPlace,
-): Promise<ChangedVolumes[]> {
-  const comparing = places.map(async (place) => {
-    const [then, now] = [saved[place.name] ?? {}, await digestsAt(place)];
-    const handles = Object.keys({ ...then, ...now }).filter(
-      (one) => HANDLE.test(one) && then[one] !== now[one],
+/**
+ * Restores the volumes of one save. Disposing of it removes what was staged and not used.
+ * RESET-4: a volume has either all of its old files or all of the saved ones, because they are unpacked beside it and renamed into place.
+ */
+export class VolumeRestore implements AsyncDisposable {
+  readonly #saved: DigestsByPlace;
+  readonly #folder: string;
+  /** Unique, because the tar of a killed reset may still be writing to its own folder. */
+  readonly #staging = `.reset-${randomUUID()}`;
+  readonly #staged = new Map<string, ChangedVolumes>();
+
+  /** `folder` holds the save's archives. */
+  constructor(saved: DigestsByPlace, folder: string) {
+    this.#saved = saved;
+    this.#folder = folder;
+  }
+
+  /** Finds the volumes that differ from the save and unpacks their saved files. No volume changes yet. */
+  stage(places: readonly Place[]): Promise<ChangedVolumes[]> {
+    return atEach(places, async (place) => {
+      const [then, now] = [this.#saved[place.name] ?? {}, await digestsAt(place, this.#staging)];
+      const handles = Object.keys({ ...then, ...now }).filter(
+        (one) => HANDLE.test(one) && then[one] !== now[one],
+      );
+      const staged = this.#staged.get(place.name)?.handles ?? [];
+      const missing = handles.filter((one) => one in then && !staged.includes(one));
+      if (missing.length > 0) {
+        this.#staged.set(place.name, { place, handles: [...staged, ...missing] });
+        const archive = join(this.#folder, archiveOf(place.name));
+        await unpack({ ...place, path: join(place.path, this.#staging) }, missing, archive);
+      }
+      return handles.length === 0 ? [] : [{ place, handles }];
+    });
+  }
+
+  /** Takes the result of the last `stage`. No pod may use these volumes, because its mount would keep the old folder. */
+  async swap(changed: readonly ChangedVolumes[]): Promise<void> {
+    await atEach(changed, async ({ place, handles }) => {
+      this.#staged.delete(place.name);
+      await runAt(place, ['sh', '-c', SWAP, place.path, this.#staging, ...handles]);
+      return [];
+    });
+  }
+
+  /** What cannot be removed now is removed by the next save or reset. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled(
+      [...this.#staged.values()].map(({ place }) =>
+        runAt(place, ['rm', '-rf', '--one-file-system', join(place.path, this.#staging)]),
+      ),
     );
-    return handles.length === 0 ? [] : [{ place, handles, saved: handles.filter((one) => one in then) }];
-  });
-  return (await Promise.all(comparing)).flat();
+  }
 }
 
-/** No pod may use these volumes meanwhile. */
-export async function restoreFiles({ place, handles, saved }: ChangedVolumes, folder: string): Promise<void> {
-  await using archive = saved.length === 0 ? undefined : await open(join(folder, `${place.name}.tar`));
-  await runAt(place, ['sh', '-c', REMOVE, place.path, ...handles]);
-  if (archive === undefined) return;
-  const words = ['tar', '--numeric-owner', ...EXACT.extract, '-C', place.path, '-xpf', '-'];
-  await runAt(place, [...words, ...saved], { input: archive });
-}
-
-async function digestsAt(place: Place): Promise<Digests> {
+async function digestsAt(place: Place, ownStaging = ''): Promise<Digests> {
   if (place.isEmpty === true) return {};
-  const lines = (await runAt(place, ['sh', '-c', DIGESTS, place.path])).matchAll(/^(\S+) (\w+) /gm);
+  const lines = (await runAt(place, ['sh', '-c', DIGESTS, place.path, ownStaging])).matchAll(/^(\S+) (\w+) /gm);
   return Object.fromEntries(
     [...lines].flatMap(([, handle = '', digest = '']) => (HANDLE.test(handle) ? [[handle, digest]] : [])),
   );
 }
 
-async function runAt(
-  place: Place,
-  words: readonly string[],
-  { input, output }: { readonly input?: FileHandle; readonly output?: FileHandle } = {},
-): Promise<string> {
-  const [command = '', ...args] = [...place.via, 'env', 'LC_ALL=C', ...words];
-  const child = spawn(command, args, { stdio: [input?.fd ?? 'ignore', output?.fd ?? 'pipe', 'pipe'] });
-  const [said, messages] = [child.stdout, child.stderr].map(async (stream) =>
-    stream === null ? '' : text(stream),
-  );
-  const [code] = (await once(child, 'close')) as [number | null];
-  const lines = (await messages)?.split('\n').filter(Boolean) ?? [];
-  const serious = lines.find((line) => !HARMLESS.test(line));
-  if (code === 0 || (code === 1 && lines.length > 0 && serious === undefined)) return (await said) ?? '';
-  throw new Error(`the files of claims (${place.name}): ${serious ?? `exit ${code}`}`);
+/** Waits for all of the work even if some fails, so that no process is still writing when the caller cleans up. */
+async function atEach<T, R>(things: readonly T[], work: (thing: T) => Promise<R[]>): Promise<R[]> {
+  const running = things.map(work);
+  await Promise.allSettled(running);
+  return (await Promise.all(running)).flat();
 }

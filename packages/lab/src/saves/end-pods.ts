@@ -27,9 +27,11 @@ export async function endPods(
       left.flatMap((key): Change[] => {
         const stored = live.objects.get(key);
         const pod = podOf(stored);
-        if (pod?.spec.nodeName === undefined) return [{ key }];
+        if (pod === undefined) return [{ key }];
+        const { nodeName } = pod.spec;
+        if (nodeName === undefined && (pod.metadata.finalizers ?? []).length === 0) return [{ key }];
         if (pod.metadata.annotations?.[ENDED_BY_RESET] === pod.metadata.uid)
-          return nodes.has(pod.spec.nodeName) ? [] : [{ key }];
+          return nodes.has(nodeName ?? '') ? [] : [{ key }];
         const metadata = {
           ...pod.metadata,
           annotations: { ...pod.metadata.annotations, [ENDED_BY_RESET]: pod.metadata.uid },

@@ -2,7 +2,7 @@
 import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from '../drivers/docker/containers.ts';
 import { docker, tryDocker } from '../drivers/docker/engine.ts';
 import { CONTROLLER_SIGNALS } from '../drivers/docker/shared-container.ts';
-import type { Place } from './claim-files.ts';
+import type { Place } from './volume-archive.ts';
 
 /** The words before a command that give it the volumes of a container, which need not run. */
 export async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {

@@ -10,7 +10,7 @@ import { ensurePki } from '../folder/pki.ts';
 import { storeAccess } from '../folder/store-access.ts';
 import { type OpenLab, setDown } from '../open.ts';
 import { inTurns } from '../operate.ts';
-import type { Place } from './claim-files.ts';
+import type { Place } from './volume-archive.ts';
 import { holdContainers, placesInContainers } from './in-containers.ts';
 import { SaveFolder } from './save-folder.ts';
 import type { Revived, Site } from './site.ts';
@@ -19,7 +19,7 @@ import type { Revived, Site } from './site.ts';
 export function labSite(lab: OpenLab): Site {
   const { plan, driver } = lab;
   if (plan.joined !== undefined)
-    throw new UsageError(`${plan.name} is a node of lab "${plan.joined.lab}"`, 'that lab has the saves');
+    throw new UsageError(`${plan.name} is a node of lab "${plan.joined.lab}"`, 'save or reset that lab instead');
   if (isUpstream(plan, 'apiserver'))
     throw new UsageError(
       `a reset has to read pods and nodes, and the kube-apiserver of lab "${plan.name}" stores them in protobuf`,
@@ -35,7 +35,7 @@ export function labSite(lab: OpenLab): Site {
     nodes: () =>
       Promise.resolve(Object.fromEntries(membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]))),
     places: () => placesOf(lab),
-    revive: () => revive(lab),
+    revive: (except = []) => revive(lab, except),
     async hold(kinds) {
       const members = plan.members.filter(({ kind }) => kinds.includes(kind));
       // The driver's own start would first look whether the members' image has to be built anew.
@@ -67,8 +67,12 @@ async function placesOf(lab: OpenLab): Promise<Place[]> {
   // Other systems lack GNU's tar and find. They only have hollow nodes, whose pods write no files.
   if (process.platform !== 'linux') return [];
   const local = async (name: string, path: string) => {
-    const entries = await readdir(path).catch(() => []);
-    return { name, path, via: [], isEmpty: entries.length === 0 };
+    // A folder that cannot be read must not be saved as empty.
+    const isEmpty = await readdir(path).then(
+      (entries) => entries.length === 0,
+      (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
+    );
+    return { name, path, via: [], isEmpty };
   };
   return Promise.all([
     ...nodes.map(({ name }) => local(name, join(folder.data(name), 'kubelet/volumes'))),
@@ -76,11 +80,11 @@ async function placesOf(lab: OpenLab): Promise<Place[]> {
   ]);
 }
 
-async function revive(lab: OpenLab): Promise<Revived[]> {
+async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[]> {
   const { plan, driver } = lab;
   const states = await driver.status(lab);
   const stateOf = (name: string) => states.get(name)?.state ?? 'down';
-  const members = MEMBER_KINDS.flatMap((kind) => membersOf(plan, kind));
+  const members = MEMBER_KINDS.flatMap((kind) => membersOf(plan, kind)).filter(({ name }) => !except.includes(name));
   const paused = members.filter(({ name }) => stateOf(name) === 'paused');
   const down = members.filter(({ name }) => stateOf(name) === 'down' || stateOf(name) === 'restarting');
   const cut = members.filter(
@@ -88,7 +92,7 @@ async function revive(lab: OpenLab): Promise<Revived[]> {
   );
   const reconnect = () => inTurns(cut, (member) => driver.reconnect(lab, member));
   await inTurns(paused, (member) => driver.resume(lab, member));
-  if (lab.state.down.length > 0) await setDown(lab, () => []);
+  if (lab.state.down.length > 0) await setDown(lab, (names) => names.filter((name) => except.includes(name)));
   if (down.length > 0) await driver.clearLeftovers(lab);
   // A node may be new, or the machine may have been restarted.
   if (plan.compose === undefined && down.some(({ kind }) => kind === 'node')) {

@@ -1,4 +1,4 @@
-import { mkdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, open, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -38,7 +38,9 @@ export async function takeTurn(folder: string, onWait?: () => void): Promise<Asy
 
 async function create(path: string): Promise<boolean> {
   try {
-    await writeFile(path, `${process.pid} ${hostname()}`, { flag: 'wx' });
+    await using file = await open(path, 'wx');
+    // On a full disk the file stays empty, so that a save can still be deleted.
+    await file.writeFile(`${process.pid} ${hostname()}`).catch(() => undefined);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;

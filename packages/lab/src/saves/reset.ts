@@ -1,10 +1,13 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease, Pod } from '@kubelab/api';
+import { rfc3339 } from '@kubelab/component-base';
 import type { MemberKind } from '../core/plan.ts';
 import { logFault } from '../fault-log.ts';
-import { changedVolumes, type DigestsByPlace, restoreFiles } from './claim-files.ts';
+import type { VolumeRestore } from './claim-files.ts';
 import {
+  type Change,
+  deletionMark,
   type Differences,
   differences,
   eventChanges,
@@ -13,6 +16,7 @@ import {
   podsWhere,
   readyEndpoints,
 } from './core/differences.ts';
+import { releasedLeases } from './core/leases.ts';
 import {
   EVENTS,
   hasEnded,
@@ -27,20 +31,18 @@ import {
   PODS,
   SLICES,
   type Stored,
-  toSave,
 } from './core/objects.ts';
 import { endPods, POLL_MS } from './end-pods.ts';
-import { takeTurn } from './lock.ts';
 import type { Revived, Site } from './site.ts';
-import { StoreCopy } from './store-copy.ts';
-import { operationOf, StoreGateway, StoreRefusal } from './store-gateway.ts';
+import { StoreCopy, valuesOf } from './store-copy.ts';
+import { operationOf, type StoreGateway } from './store-gateway.ts';
 
 export interface ResetOptions {
   readonly site: Site;
   readonly store: StoreGateway;
   readonly saved: Objects;
   /** Absent: the files of claims stay as they are. */
-  readonly files?: { readonly volumes: DigestsByPlace; readonly folder: string };
+  readonly files?: VolumeRestore;
   /** The members that were brought back for this reset, which began at `sinceMs`. */
   readonly revived: readonly Revived[];
   readonly sinceMs: number;
@@ -74,6 +76,8 @@ export class Reset {
   readonly #restart = new Set<string>();
   readonly #created = new Set<string>();
   readonly #changed = new Set<string>();
+  /** The pods that have ended and whose Leases have not been released yet. */
+  readonly #ended = new Set<string>();
   #nodes: ReadonlySet<string> = new Set();
   /** Set while the controllers are down: starts them again. */
   #release: (() => Promise<void>) | undefined;
@@ -118,7 +122,7 @@ export class Reset {
     });
     if (awaited.length === 0) return;
     const isLate = (pod: Pod | undefined) => pod !== undefined && !isReady(pod) && !hasEnded(pod);
-    await this.#until('the objects are as they were saved, but these pods are not Ready', async () => {
+    await this.#until('the objects were restored, but these pods are not Ready', async () => {
       await this.#live.read(PODS);
       return awaited.filter((key) => isLate(podOf(objects.get(key)))).map((key) => key.slice(PODS.length));
     });
@@ -148,10 +152,24 @@ export class Reset {
       found = await this.#compare();
     }
     for (const key of keysOf(found)) this.#changed.add(key);
-    for (const step of found.writes) await store.write(step);
+    for (const step of found.writes) {
+      await this.#markDeleted(step);
+      await store.write(step);
+    }
     await beforePods?.();
     await endPods(store, this.#live, found.ending, this.#nodes);
+    for (const key of found.ending) this.#ended.add(key);
     return found;
+  }
+
+  /** Marks the objects that these changes delete. */
+  async #markDeleted(changes: readonly Change[]): Promise<void> {
+    const { store } = this.#options;
+    const keys = changes.flatMap(({ key, value }) => (value === undefined ? [key] : []));
+    const marks: Change[] = [];
+    for await (const [key, stored] of valuesOf(store, keys))
+      marks.push(...deletionMark(key, stored, rfc3339(Date.now())));
+    await store.write(marks);
   }
 
   async #compare(): Promise<Differences> {
@@ -189,17 +207,17 @@ export class Reset {
     });
   }
 
-  /** A pod would not notice that its files were exchanged, so it ends before and starts again afterwards. */
+  /** A pod's mount would keep the replaced folder, so the pod is stopped first and recreated afterwards. */
   async #putFilesBack(): Promise<number> {
     const { site, saved, files } = this.#options;
     if (files === undefined) return 0;
     const places = await site.places();
     for (;;) {
-      const changed = await changedVolumes(places, files.volumes);
+      const changed = await files.stage(places);
       const handles = new Set(changed.flatMap((each) => each.handles));
       const users = podsUsing(saved, handles).filter((key) => !this.#restart.has(key));
       if (users.length === 0) {
-        await Promise.all(changed.map((each) => restoreFiles(each, files.folder)));
+        await files.swap(changed);
         return handles.size;
       }
       // Until they have ended, these pods may change further volumes.
@@ -212,10 +230,17 @@ export class Reset {
   async #converge(): Promise<string[]> {
     for (let round = 1; ; round++) {
       const found = await this.#clear();
+      await this.#releaseLeases(new Set(found.starting.map(({ key }) => key)));
       await this.#options.store.write(found.starting);
       for (const { key } of found.starting) this.#created.add(key);
       if (keysOf(found).length === 0 || round === ROUNDS_MAX) return keysOf(found);
     }
+  }
+
+  async #releaseLeases(starting: ReadonlySet<string>): Promise<void> {
+    if (this.#ended.size + starting.size === 0) return;
+    await this.#options.store.write(releasedLeases(await this.#live.read(LEASES), this.#ended, starting));
+    this.#ended.clear();
   }
 
   async #putEventsBack(): Promise<void> {
@@ -243,34 +268,4 @@ export class Reset {
       await delay(Math.min(POLL_MS_MAX, POLL_MS + waitedMs / 20));
     }
   }
-}
-
-const NODES_BACK_MS = 45_000;
-
-/** Brings back the members, and the objects of a revision that the store still has. Files of claims and the list of nodes stay. */
-export async function goBack(site: Site, revision: number): Promise<ResetOutcome> {
-  await using _turn = await takeTurn(site.saves.path);
-  const sinceMs = Date.now();
-  const revived = await site.revive();
-  using store = new StoreGateway(await site.access());
-  const past = await new StoreCopy(store).read(undefined, { revision }).catch((error: unknown) => {
-    throw error instanceof StoreRefusal
-      ? new Error(`the store does not have revision ${revision}: ${error.message}`)
-      : error;
-  });
-  const present = await new StoreCopy(store).read(NODES);
-  for (const name of Object.keys(await site.nodes())) {
-    const node = past.get(NODES + name) ?? present.get(NODES + name);
-    if (node !== undefined) past.set(NODES + name, node);
-  }
-  const options = {
-    site,
-    store,
-    saved: toSave(past),
-    revived,
-    sinceMs,
-    restartsPods: false,
-    waitMs: NODES_BACK_MS,
-  };
-  return await new Reset(options).run();
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { changedVolumes, restoreFiles, saveFiles } from './claim-files.ts';
+import { saveFiles } from './claim-files.ts';
 import { takeTurn } from './lock.ts';
 import { requireSaveName, SaveFolder } from './save-folder.ts';
 
@@ -45,13 +45,14 @@ test('a save of a newer format, one that is damaged, and one that names other fo
   };
   await assert.rejects(
     readAs(JSON.stringify({ ...save, version: 2 })),
-    /has version 2 of the format: a newer kubelab reads it/,
+    /has format version 2, which needs a newer kubelab/,
   );
   const changes = [
     { data: '../..' },
     { nodes: { '../etcd-1': {} } },
     { nodes: {} },
     { volumes: null },
+    { volumes: { '../node-1': {} } },
     { revision: '5' },
   ];
   const whole = JSON.stringify(save);
@@ -83,11 +84,12 @@ test('a name is no path, flag or markup, and the number of saves has a limit', a
     'a'.repeat(64),
     'first-ready',
   ])
-    assert.throws(() => requireSaveName(name), /is no name for a save|the lab's own save/, name);
+    assert.throws(() => requireSaveName(name), /invalid save name|is reserved/, name);
   requireSaveName('1.before_the-upgrade');
   const folder = await newFolder(t);
   for (let count = 0; count < 100; count++) await writeFile(join(folder.path, `${count}.json`), '');
   await assert.rejects(folder.write(facts(''), noFiles), /at most 100 saves/);
+  await folder.write({ ...facts(''), name: 'before-reset', isUndo: true }, noFiles);
 });
 
 test('RESET-3 a second turn begins when the first has ended, and at once if its process is dead', async (t) => {
@@ -100,32 +102,44 @@ test('RESET-3 a second turn begins when the first has ended, and at once if its 
   await second[Symbol.asyncDispose]();
 });
 
-test('volumes that differ are put back or removed, and others are left alone', {
+test('the data of a save whose file is damaged survives other saves, until that save is deleted', async (t) => {
+  const folder = await newFolder(t);
+  const { data } = await folder.write(facts('YQ=='), noFiles);
+  await writeFile(join(folder.path, 'one.json'), '{');
+  await folder.write({ ...facts('YQ=='), name: 'two' }, noFiles);
+  await folder.write({ ...facts('Yg=='), name: 'two' }, noFiles);
+  await folder.delete('two');
+  assert.deepEqual(await readdir(folder.path), [data, 'one.json']);
+  await folder.delete('one');
+  assert.deepEqual(await readdir(folder.path), []);
+});
+
+test('a truncated, changed or missing archive is found, also in a save without checksums', {
   skip: process.platform !== 'linux',
 }, async (t) => {
-  const { path: archives } = await newFolder(t);
-  const place = { name: 'node-1', path: join(archives, "a node's volumes"), via: [] };
-  const at = (path: string) => join(place.path, path);
-  for (const volume of ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']) {
-    await mkdir(at(volume), { recursive: true });
-    await writeFile(at(`${volume}/two\nlines`), 'one');
+  const folder = await newFolder(t);
+  const place = { name: 'node-1', path: join(folder.path, '../volumes'), via: [] };
+  for (const volume of ['pvc-1', 'pvc-2']) {
+    await mkdir(join(place.path, volume), { recursive: true });
+    await writeFile(join(place.path, volume, 'rows'), 'precious');
   }
-  await symlink('/nowhere', at('pvc-1/link'));
-  const saved = await saveFiles([place], archives);
-  await writeFile(at('pvc-1/two\nlines'), 'two');
-  await chmod(at('pvc-2/two\nlines'), 0o400);
-  await rm(at('pvc-3'), { recursive: true });
-  await mkdir(at('pvc-5'));
-  const changed = await changedVolumes([place], saved);
-  assert.deepEqual(
-    changed.flatMap(({ handles }) => handles),
-    ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-5'],
-  );
-  for (const each of changed) await restoreFiles(each, archives);
-  assert.deepEqual(await changedVolumes([place], saved), []);
-  assert.deepEqual(await readdir(place.path), ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']);
-  assert.deepEqual(
-    [await readFile(at('pvc-1/two\nlines'), 'utf8'), await readlink(at('pvc-1/link'))],
-    ['one', '/nowhere'],
-  );
+  const save = await folder.write(facts('YQ=='), (into) => saveFiles([place], into));
+  const { checksums: _, ...older } = save;
+  const file = join(folder.dataOf(save), 'node-1.tar');
+  const whole = await readFile(file);
+  const rejects = async (one: typeof save, content: Buffer | string) => {
+    await writeFile(file, content);
+    await assert.rejects(folder.objectsOf(one), /the save "one" is damaged/, `${content.length} bytes`);
+  };
+  for (const one of [save, older]) {
+    await writeFile(file, whole);
+    assert.deepEqual(await folder.objectsOf(one), facts('YQ==').objects);
+    for (let length = 0; length < whole.length; length += 256) await rejects(one, whole.subarray(0, length));
+    await rejects(one, Buffer.from(whole).fill(0, whole.indexOf('pvc-2') & ~511));
+    await rejects(one, Buffer.from(whole).fill('x', 0, 10));
+    await rm(file);
+    await assert.rejects(folder.objectsOf(one), /is damaged: node-1.tar/);
+  }
+  const at = whole.indexOf('precious');
+  await rejects(save, Buffer.from(whole).fill('x', at, at + 1));
 });

@@ -6,11 +6,14 @@ import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import type { NodeSettings } from '../core/settings.ts';
-import type { DigestsByPlace } from './claim-files.ts';
+import { checksumOf, readThrough } from './check-data.ts';
+import { archiveOf, type DigestsByPlace } from './claim-files.ts';
 import type { Objects } from './core/objects.ts';
 
 /** The name of the save that a new lab gets by itself. */
 export const FIRST_READY = 'first-ready';
+/** The name of the save that undoes the last reset. */
+export const BEFORE_RESET = 'before-reset';
 
 /** The file `<name>.json`. */
 export interface Save {
@@ -25,7 +28,13 @@ export interface Save {
   readonly volumes: DigestsByPlace;
   /** The folder beside this file with the objects and the archives of volumes. */
   readonly data: string;
+  /** The SHA-256 of each file in that folder. Saves of earlier versions have none. */
+  readonly checksums?: Readonly<Record<string, string>>;
+  /** Set if a reset made this save, and not a user. */
+  readonly isUndo?: true;
 }
+
+export type SaveContents = Pick<Save, 'name' | 'revision' | 'nodes' | 'isUndo'> & { readonly objects: Objects };
 
 /** Names become names of files, also where those ignore case. */
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
@@ -59,23 +68,48 @@ export class SaveFolder {
     const save = await this.#parse(name);
     if (save?.format === 'kubelab-save' && save.version !== 1)
       throw new Error(
-        `the save "${name}" has version ${String(save.version)} of the format: a newer kubelab reads it`,
+        `the save "${name}" has format version ${String(save.version)}, which needs a newer kubelab`,
       );
     if (!isSave(save))
-      throw new Error(`the save "${name}" is damaged: ${this.#fileOf(name)} does not describe one`);
+      throw new Error(`the save "${name}" is damaged: ${this.#fileOf(name)} is not valid`);
     return { ...save, name };
   }
 
+  /** Throws if one of the save's files is missing or truncated. It does not read them. */
+  async checkSize(save: Save): Promise<void> {
+    let bytes = 0;
+    await this.#checkFiles(save, async (path) => void (bytes += (await stat(path)).size));
+    if (bytes !== save.bytes) throw damaged(save, `its files have ${bytes} bytes instead of ${save.bytes}`);
+  }
+
+  /** Validates the whole save, including its volume archives, and returns its objects. */
   async objectsOf(save: Save): Promise<Objects> {
+    await this.checkSize(save);
+    await this.#checkFiles(save, async (path, file, handles) => {
+      if (save.checksums === undefined) await (file === OBJECTS ? undefined : readThrough(path, handles));
+      else if ((await checksumOf(path)) !== save.checksums[file]) throw new Error('wrong checksum');
+    });
     try {
       const packed = await readFile(join(this.dataOf(save), OBJECTS));
       const text = await promisify(gunzip)(packed, { maxOutputLength: OBJECTS_BYTES_MAX });
-      return new Map(
-        (JSON.parse(text.toString()) as [string, string][]).map(([key, value]) => [key, { value }]),
-      );
+      const entries = JSON.parse(text.toString()) as [string, string][];
+      if (entries.length !== save.objectCount || entries.flat().some((part) => typeof part !== 'string'))
+        throw new Error(`it does not contain ${save.objectCount} objects`);
+      return new Map(entries.map(([key, value]) => [key, { value }]));
     } catch (error) {
-      throw new Error(`the save "${save.name}" is damaged: ${errorMessage(error)}`, { cause: error });
+      throw damaged(save, `${OBJECTS}: ${errorMessage(error)}`);
     }
+  }
+
+  async #checkFiles(
+    save: Save,
+    check: (path: string, file: string, handles: readonly string[]) => Promise<void>,
+  ): Promise<void> {
+    const archives = Object.entries(save.volumes).map(([place, digests]) => [archiveOf(place), digests] as const);
+    for (const [file, digests] of [[OBJECTS, {}] as const, ...archives])
+      await check(join(this.dataOf(save), file), file, Object.keys(digests)).catch((error: unknown) => {
+        throw damaged(save, `${file}: ${errorMessage(error)}`);
+      });
   }
 
   dataOf({ data }: Pick<Save, 'data'>): string {
@@ -84,38 +118,54 @@ export class SaveFolder {
 
   /** Replaces a save of the same name. `addFiles` writes the archives of volumes into the folder that it gets. */
   async write(
-    { objects, ...facts }: Pick<Save, 'name' | 'revision' | 'nodes'> & { readonly objects: Objects },
+    { objects, ...facts }: SaveContents,
     addFiles: (folder: string) => Promise<DigestsByPlace>,
   ): Promise<Save> {
-    if ((await this.names()).filter((name) => name !== facts.name).length >= SAVES_MAX)
+    const others = (await this.names()).filter((name) => name !== facts.name && name !== BEFORE_RESET);
+    if (facts.isUndo !== true && others.length >= SAVES_MAX)
       throw new UsageError(
-        `a lab has at most ${SAVES_MAX} saves`,
-        '"kubelab saves --delete NAME" makes room',
+        `a lab can have at most ${SAVES_MAX} saves`,
+        'delete one with "kubelab saves --delete NAME"',
       );
     const data = randomUUID();
     const folder = this.dataOf({ data });
     const privately = { mode: 0o600, flush: true };
+    const replaced = await this.#dataNamed(facts.name);
+    // A save that was killed may have filled the disk.
+    await this.#sweep();
     try {
       await mkdir(folder, { mode: 0o700 });
       const text = JSON.stringify([...objects].map(([key, { value }]) => [key, value]));
       await writeFile(join(folder, OBJECTS), await promisify(gzip)(text, { level: 1 }), privately);
       const volumes = await addFiles(folder);
       let bytes = 0;
-      for (const file of await readdir(folder)) bytes += (await stat(join(folder, file))).size;
+      const checksums: Record<string, string> = {};
+      for (const file of await readdir(folder)) {
+        bytes += (await stat(join(folder, file))).size;
+        checksums[file] = await checksumOf(join(folder, file));
+      }
       const head = { format: 'kubelab-save', version: 1, madeAt: new Date().toISOString() } as const;
-      const save = { ...head, ...facts, objectCount: objects.size, bytes, volumes, data };
+      const save = { ...head, ...facts, objectCount: objects.size, bytes, volumes, data, checksums };
       await writeFile(join(folder, 'save'), JSON.stringify(save), privately);
       await rename(join(folder, 'save'), this.#fileOf(save.name)); // SAVE-1
       return save;
     } finally {
-      await this.#sweep();
+      await this.#sweep(data, replaced);
     }
   }
 
   async delete(name: string): Promise<void> {
     await this.#require(name);
+    const data = await this.#dataNamed(name);
     await rm(this.#fileOf(name));
-    await this.#sweep();
+    await this.#sweep(data);
+  }
+
+  /** Replaces a save that has the new name. */
+  async rename(from: string, to: string): Promise<void> {
+    const replaced = await this.#dataNamed(to);
+    await rename(this.#fileOf(from), this.#fileOf(to));
+    await this.#sweep(replaced);
   }
 
   /** Whether the lab is new and has not been ready yet. */
@@ -143,12 +193,14 @@ export class SaveFolder {
     if (name === FIRST_READY) {
       const why = this.isFirstDue
         ? 'it has not been ready yet'
-        : 'an earlier version of kubelab made it, or that save failed or was deleted';
+        : 'an earlier version of kubelab created the lab, or the save failed or was deleted';
       throw new UsageError(
-        `this lab has no save of how it was when first ready: ${why}`,
-        '"kubelab save NAME" makes one of now',
+        `this lab has no "${FIRST_READY}" save: ${why}`,
+        '"kubelab save NAME" saves the current state',
       );
     }
+    if (name === BEFORE_RESET)
+      throw new UsageError(`no save "${name}"`, 'a reset creates it when it changes something, unless --no-undo is given');
     const near = nearest(name, names);
     const hint = near === undefined ? '"kubelab saves" lists them' : `did you mean ${near}?`;
     throw new UsageError(`no save ${JSON.stringify(name)}`, hint);
@@ -163,23 +215,35 @@ export class SaveFolder {
     }
   }
 
-  /** Removes the data of saves that were replaced, deleted or never finished. */
-  async #sweep(): Promise<void> {
+  async #dataNamed(name: string): Promise<unknown> {
+    return (await this.#parse(name).catch(() => undefined))?.data;
+  }
+
+  /**
+   * Removes the data of saves that were replaced, deleted or never finished. While a save's file is unreadable, any folder may be its data,
+   * so only the `known` ones are removed.
+   */
+  async #sweep(...known: readonly unknown[]): Promise<void> {
     const used = new Set<unknown>();
-    for (const name of await this.names()) used.add((await this.#parse(name))?.data);
+    for (const name of await this.names()) used.add(await this.#dataNamed(name));
     for (const data of await readdir(this.path))
-      if (DATA.test(data) && !used.has(data))
+      if (DATA.test(data) && !used.has(data) && (!used.has(undefined) || known.includes(data)))
         await rm(this.dataOf({ data }), { recursive: true, force: true });
   }
 }
 
+function damaged({ name }: Save, why: string): Error {
+  return new Error(`the save "${name}" is damaged: ${why}`);
+}
+
 /** Throws a usage error for a name that a user may not give to a save. */
 export function requireSaveName(name: string): void {
-  if (name === FIRST_READY) throw new UsageError(`"${name}" is the lab's own save`, 'choose another name');
+  if (name === FIRST_READY)
+    throw new UsageError(`the name "${name}" is reserved for the lab's initial state`, 'choose another name');
   if (NAME.test(name)) return;
   throw new UsageError(
-    `${JSON.stringify(name.slice(0, 80))} is no name for a save: it has up to 63 lower-case letters, digits, ".", "_" and "-", ` +
-      'and starts with a letter or a digit',
+    `invalid save name ${JSON.stringify(name.slice(0, 80))}: use up to 63 lowercase letters, digits, ".", "_" and "-", ` +
+      'starting with a letter or a digit',
   );
 }
 
@@ -194,6 +258,8 @@ function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is
     typeof save.data === 'string' &&
     DATA.test(save.data) &&
     isTable(save.volumes) &&
+    Object.keys(save.volumes).every((place) => NAME.test(place)) &&
+    (save.checksums === undefined || save.checksums instanceof Object) &&
     isTable(save.nodes) &&
     Object.keys(save.nodes).length > 0 &&
     Object.keys(save.nodes).every((name) => /^(node-[1-9]\d{0,3}|controlplane|node01)$/.test(name))

@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { saveFiles } from './claim-files.ts';
-import { objectOf, toSave } from './core/objects.ts';
+import { objectOf, toSave, under, VOLUMES } from './core/objects.ts';
 import { takeTurn } from './lock.ts';
-import { FIRST_READY, requireSaveName, type Save } from './save-folder.ts';
+import { FIRST_READY, requireSaveName, type Save, type SaveContents } from './save-folder.ts';
 import type { Site } from './site.ts';
 import { StoreCopy } from './store-copy.ts';
 import { StoreGateway } from './store-gateway.ts';
+import type { Place } from './volume-archive.ts';
 
 const NAMESPACES = '/registry/namespaces/';
 /** The controller that installs them may be turned off. */
@@ -16,16 +17,19 @@ const POLL_MS = 50;
 export async function saveLab(site: Site, name: string, onWait?: () => void): Promise<Save> {
   requireSaveName(name);
   await using _turn = await takeTurn(site.saves.path, onWait);
-  return await write(site, name, true);
+  return await writeState(site, { ...(await readState(site)), name }, await site.places());
 }
 
-/** Makes the save that `reset` takes without a name. A new lab has no claims, which spares the look at its nodes. */
+/** Makes the save that `reset` takes without a name. */
 export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<void> {
   await using _turn = await takeTurn(site.saves.path);
   // After a failure there is no second try, which would save a lab that has been used.
   await site.saves.setFirstDue(false);
   if (hasGateways) await gatewaysInstalled(site);
-  await write(site, FIRST_READY, false);
+  const state = await readState(site);
+  // Looking at the nodes takes time, and a new lab has no volumes. One whose first `up` was interrupted may have been used since.
+  const places = under(VOLUMES, state.objects).length === 0 ? [] : await site.places();
+  await writeState(site, { ...state, name: FIRST_READY }, places);
 }
 
 /** The kinds of the Gateway API come when the first node is Ready. Without them in the save, each reset would have them installed anew. */
@@ -39,12 +43,14 @@ async function gatewaysInstalled(site: Site): Promise<void> {
   }
 }
 
-async function write(site: Site, name: string, mayHaveFiles: boolean): Promise<Save> {
+export async function readState(site: Site): Promise<Omit<SaveContents, 'name'>> {
   using store = new StoreGateway(await site.access());
   await store.connect();
   const copy = new StoreCopy(store);
   const objects = toSave(await copy.read());
-  const places = mayHaveFiles ? await site.places() : [];
-  const facts = { name, objects, revision: copy.revision, nodes: await site.nodes() };
-  return await site.saves.write(facts, (folder) => saveFiles(places, folder));
+  return { objects, revision: copy.revision, nodes: await site.nodes() };
+}
+
+export function writeState(site: Site, contents: SaveContents, places: readonly Place[]): Promise<Save> {
+  return site.saves.write(contents, (folder) => saveFiles(places, folder));
 }

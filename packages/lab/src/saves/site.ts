@@ -1,6 +1,6 @@
 import type { MemberKind } from '../core/plan.ts';
 import type { NodeSettings } from '../core/settings.ts';
-import type { Place } from './claim-files.ts';
+import type { Place } from './volume-archive.ts';
 import type { SaveFolder } from './save-folder.ts';
 import type { GatewayAccess } from './store-gateway.ts';
 
@@ -11,8 +11,8 @@ export interface Site {
   /** The lab's own nodes by name. */
   nodes(): Promise<Readonly<Record<string, NodeSettings>>>;
   places(): Promise<readonly Place[]>;
-  /** Starts, resumes and reconnects all members that need it. */
-  revive(): Promise<readonly Revived[]>;
+  /** Starts, resumes and reconnects all members that need it, apart from those named. */
+  revive(except?: readonly string[]): Promise<readonly Revived[]>;
   /** Kills the members of these kinds, and returns the function that starts them again. */
   hold(kinds: readonly MemberKind[]): Promise<() => Promise<void>>;
 }

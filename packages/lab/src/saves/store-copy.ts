@@ -27,26 +27,34 @@ export class StoreCopy {
     const found = new Map(kvs.map((kv) => [keyText(kv.key), Number(kv.mod_revision)]));
     for (const key of this.objects.keys())
       if (key.startsWith(prefix) && !found.has(key)) this.objects.delete(key);
-    const changed: object[] = [];
+    const changed: string[] = [];
     for (const [key, revision] of found) {
       if (this.objects.get(key)?.revision === revision) continue;
       if (!this.#needsValue(key)) this.objects.set(key, { value: '', revision });
-      else changed.push({ request_range: { key: keyBytes(key), ...at, revision: this.revision } });
+      else changed.push(key);
     }
     let bytes = 0;
-    while (changed.length > 0) {
-      const { responses } = await this.#store.ask<{ responses: { response_range: Ranged }[] }>('kv/txn', {
-        success: changed.splice(0, VALUES_AT_ONCE),
-      });
-      for (const { key, value = '', mod_revision } of responses.flatMap(
-        (one) => one.response_range.kvs ?? [],
-      )) {
-        this.objects.set(keyText(key), { value, revision: Number(mod_revision) });
-        bytes += value.length;
-      }
-      if (bytes > VALUES_BYTES_MAX)
-        throw new Error('the objects take more than 192 MiB, which a save cannot hold');
+    for await (const [key, stored] of valuesOf(this.#store, changed, { ...at, revision: this.revision })) {
+      this.objects.set(key, stored);
+      bytes += stored.value.length;
+      if (bytes > VALUES_BYTES_MAX) throw new Error('the objects exceed the 192 MiB limit of a save');
     }
     return this.objects;
+  }
+}
+
+/** Reads those of the keys that exist. */
+export async function* valuesOf(
+  store: Pick<StoreGateway, 'ask'>,
+  keys: readonly string[],
+  at: object = {},
+): AsyncGenerator<[string, Stored]> {
+  for (let from = 0; from < keys.length; from += VALUES_AT_ONCE) {
+    const some = keys.slice(from, from + VALUES_AT_ONCE);
+    const { responses } = await store.ask<{ responses: { response_range: Ranged }[] }>('kv/txn', {
+      success: some.map((key) => ({ request_range: { key: keyBytes(key), ...at } })),
+    });
+    for (const { key, value = '', mod_revision } of responses.flatMap((one) => one.response_range.kvs ?? []))
+      yield [keyText(key), { value, revision: Number(mod_revision) }];
   }
 }

@@ -56,7 +56,7 @@ export class StoreGateway implements Disposable {
       return (this.#url = await Promise.any(this.urls.map((url) => this.probe(url).then(() => url))));
     } catch (error) {
       const [reason] = (error as AggregateError).errors as unknown[];
-      throw new Error(`the lab's store does not answer: ${errorMessage(reason)}`, { cause: error });
+      throw new Error(`the lab's etcd is not responding: ${errorMessage(reason)}`, { cause: error });
     }
   }
 
@@ -97,7 +97,7 @@ export class StoreGateway implements Disposable {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const options = { method: 'POST', agent: isPlain ? undefined : this.#agent, timeout: ANSWER_MS };
       const outgoing = request(`${url}/v3/${path}`, options, resolve);
-      outgoing.once('timeout', () => outgoing.destroy(new Error(`${url} is silent`)));
+      outgoing.once('timeout', () => outgoing.destroy(new Error(`${url} timed out`)));
       outgoing.on('error', reject).end(JSON.stringify(body));
     });
     const answer = (await json(response)) as T & { readonly message?: string };

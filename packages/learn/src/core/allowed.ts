@@ -8,7 +8,7 @@ const FAULTS = ['kill', 'stop', 'pause', 'cut'];
 const ON_MEMBERS = [...FAULTS, 'start', 'resume', 'reconnect'];
 const VERBS = ['status', ...ON_MEMBERS, 'logs', 'why', 'trace', 'save', 'saves', 'reset', 'learn', 'version'];
 
-const SWITCHES = ['watch', 'json', 'follow', 'all', 'skip', 'restart-pods'];
+const SWITCHES = ['watch', 'json', 'follow', 'all', 'skip', 'restart-pods', 'no-undo'];
 const WITH_VALUE = ['namespace', 'selector', 'since', 'revision', 'output', 'wait', 'delete'];
 const SHORT: Readonly<Record<string, string>> = {
   '-w': '--watch',

@@ -1,13 +1,24 @@
-/** The page's "Save" and "Go back here". This file is loaded at the first click. */
-import { goBack, type ResetOutcome } from '@kubelab/lab/saves/reset';
+/** The dashboard's "Save" and "Go back here". This file is loaded at the first click. */
+import { goBack } from '@kubelab/lab/saves/go-back';
 import { saveLab } from '@kubelab/lab/saves/save';
 import type { Site } from '@kubelab/lab/saves/site';
 
-export async function saves(site: Site, name: string): Promise<{ readonly objectCount: number }> {
-  return { objectCount: (await saveLab(site, name)).objectCount };
+type Reply = [code: number, body: object];
+
+export async function saves(site: Site, name: string): Promise<Reply> {
+  return [200, { objectCount: (await saveLab(site, name)).objectCount }];
 }
 
-export async function back(site: Site, revision: string): Promise<ResetOutcome> {
-  if (!/^[1-9]\d{0,14}$/.test(revision)) throw new Error('a revision of the store is expected');
-  return await goBack(site, Number(revision));
+class NoUndo extends Error {}
+
+/** If the current state cannot be saved, it fails with the reason `NoUndo`. The dashboard then asks, and repeats it with `no-undo`. */
+export async function back(site: Site, revision: string, option: string): Promise<Reply> {
+  if (!/^[1-9]\d{0,14}$/.test(revision)) throw new Error('expected an etcd revision');
+  const undo = { onFailure: (problem: string) => Promise.reject(new NoUndo(problem)), tell: () => undefined };
+  try {
+    return [200, await goBack(site, Number(revision), option === 'no-undo' ? undefined : undo)];
+  } catch (error) {
+    if (error instanceof NoUndo) return [409, { reason: 'NoUndo', message: error.message }];
+    throw error;
+  }
 }

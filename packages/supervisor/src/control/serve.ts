@@ -70,7 +70,7 @@ export interface PodLog {
 const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 
 /**
- * `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>` and `POST /v1/back/<revision>`.
+ * `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>` and `POST /v1/back/<revision>[/no-undo]`.
  * CTRL-1: only the dashboard's identity is served, and only members of this lab can be operated on. API servers may read members' logs
  * and usage.
  */
@@ -99,7 +99,7 @@ export async function serveControl(
     else if (version === 'v1' && what === 'members' && operation === 'log' && method === 'GET')
       reply(200, (await control.log?.(decodeURIComponent(member), Number(since) || 0)) ?? { entries: [] });
     else if (version === 'v1' && (what === 'saves' || what === 'back') && method === 'POST' && control.site)
-      reply(200, await (await import('./saves.ts'))[what](await control.site(), decodeURIComponent(member)));
+      reply(...(await (await import('./saves.ts'))[what](await control.site(), decodeURIComponent(member), operation)));
     else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });
     else if (method !== 'POST') reply(405, { message: 'POST is expected' });
     else if (!isOperation(operation)) reply(404, { message: `operations: ${OPERATIONS.join(', ')}` });

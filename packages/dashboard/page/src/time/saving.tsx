@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { askJson, sentenceOf } from '../api/http.ts';
+import { ApiError, askJson, sentenceOf } from '../api/http.ts';
 import type { Moment } from '../api/moment.ts';
 
 interface Props {
@@ -14,13 +14,19 @@ export function Saving({ at, onClose }: Props) {
   const [name, setName] = useState(() => `at-${new Date().toTimeString().slice(0, 8).replaceAll(':', '')}`);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');
+  /** Set once the user has been told that the current state cannot be saved. */
+  const [skipsUndo, setSkipsUndo] = useState(false);
   const act = async () => {
-    const path = at === undefined ? `saves/${encodeURIComponent(name)}` : `back/${at.revision}`;
-    const { objectCount } = await askJson<{ objectCount: number }>(`/control/v1/${path}`, { method: 'POST' });
+    const path =
+      at === undefined ? `saves/${encodeURIComponent(name)}` : `back/${at.revision}${skipsUndo ? '/no-undo' : ''}`;
+    const { objectCount, undo } = await askJson<{ objectCount: number; undo?: string }>(`/control/v1/${path}`, {
+      method: 'POST',
+    });
+    const howToUndo = undo === undefined ? '' : ` To undo this, run "kubelab reset ${undo}".`;
     onClose(
       at === undefined
-        ? `Saved as ${name}. The command "kubelab reset ${name}" brings it back, with the files of claims.`
-        : `The objects are as they were at revision ${at.revision}: ${objectCount} differed. The files of claims were not restored.`,
+        ? `Saved as ${name}. To restore it, including volume data, run "kubelab reset ${name}".`
+        : `The objects are as they were at revision ${at.revision}: ${objectCount} differed. Volume data was not restored.${howToUndo}`,
     );
   };
   const onSubmit = (event: Event) => {
@@ -28,15 +34,17 @@ export function Saving({ at, onClose }: Props) {
     setBusy(true);
     setProblem('');
     act().catch((error: unknown) => {
+      if (error instanceof ApiError && error.status?.reason === 'NoUndo') setSkipsUndo(true);
       setProblem(sentenceOf(error));
       setBusy(false);
     });
   };
+  const goBack = skipsUndo ? 'Go back without undo' : 'Go back';
   return (
     <form class="time-question" onSubmit={onSubmit}>
       {at === undefined ? (
         <label>
-          Keep all objects, the files of claims and the list of nodes as{' '}
+          Keep all objects, volume data and the list of nodes as{' '}
           <input
             class="field"
             value={name}
@@ -46,12 +54,12 @@ export function Saving({ at, onClose }: Props) {
         </label>
       ) : (
         <p>
-          All objects become as they were at this moment, and all members run again. The files of claims
-          cannot be restored this way: only a save has them.
+          This restores all objects to this moment and starts any stopped components. Volume data can only be restored from a save.
+          {!skipsUndo && ' The current state is saved first, so you can undo this.'}
         </p>
       )}
       <button type="submit" class="button is-main" disabled={isBusy}>
-        {at === undefined ? 'Keep' : 'Go back'}
+        {at === undefined ? 'Keep' : goBack}
       </button>
       <button type="button" class="button" disabled={isBusy} onClick={() => onClose('')}>
         Cancel

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Comparison, differences, keysOf, podsUsing } from './differences.ts';
+import { type Comparison, deletionMark, differences, keysOf, losesWork, podsUsing } from './differences.ts';
+import { releasedLeases } from './leases.ts';
 import { objectOf, type Objects, toSave, valueOf } from './objects.ts';
 
 const [POD, NODE, MAP] = ['/registry/pods/a/web', '/registry/minions/node-1', '/registry/configmaps/a/web'];
@@ -131,6 +132,54 @@ test('an encrypted value goes back byte for byte, but encrypted pods cannot be s
     () => toSave(objects({ [POD]: 'k8s:enc:one' })),
     /has \/registry\/pods\/a\/web encrypted or in protobuf/,
   );
+});
+
+test('statuses of built-in kinds and renewed Leases are not worth an undo, and any other difference is', () => {
+  const loses = (key: string, then: object | string | undefined, now: object | string | undefined) =>
+    losesWork(objects(then === undefined ? {} : { [key]: then }), objects(now === undefined ? {} : { [key]: now }), new Set());
+  const reported = { metadata: { ...metadata, managedFields: [{ time: 'later' }] }, status: { replicas: 2 } };
+  const lease = '/registry/leases/a/web';
+  assert.ok(!loses('/registry/deployments/a/web', { metadata }, reported));
+  assert.ok(!loses(POD, pod, { ...pod, status: { ...status, conditions: [] } }));
+  assert.ok(!loses(lease, undefined, { metadata, spec: { renewTime: 'now' } }));
+  assert.ok(!loses('/registry/events/a/web', undefined, { metadata }));
+  assert.ok(loses(lease, undefined, { metadata }));
+  assert.ok(loses('/registry/example.com/things/a/web', { metadata }, reported));
+  assert.ok(loses(MAP, { metadata }, { metadata, data: { a: 'b' } }));
+  assert.ok(loses(MAP, { metadata }, { metadata: { ...metadata, uid: '2' } }));
+  assert.ok(loses(MAP, { metadata }, undefined));
+  assert.ok(loses(MAP, 'k8s:enc:one', 'k8s:enc:two'));
+});
+
+test('only an object with finalizers is marked before its deletion, and only once', () => {
+  const marked = (more: object) =>
+    deletionMark(MAP, { value: valueOf({ metadata: { ...metadata, ...more } }) }, 'now').map(
+      ({ value = '' }) => objectOf({ value })?.metadata,
+    );
+  const finalizers = ['example.com/op'];
+  assert.deepEqual(marked({ finalizers, generation: 1 }), [
+    { ...metadata, finalizers, generation: 2, deletionTimestamp: 'now', deletionGracePeriodSeconds: 0 },
+  ]);
+  assert.deepEqual([marked({}), marked({ finalizers, deletionTimestamp: 'earlier' })], [[], []]);
+});
+
+test('a Lease is released if its holder ran in a pod that the reset has removed or recreates', () => {
+  const uuid = '0b7c2f1e-6d0a-4c53-9d55-3f2a1c9e8b70';
+  const elsewhere = '/registry/pods/b/web';
+  const isReleased = (holderIdentity: string, ended: string[], starting: string[] = [], running: string[] = []) => {
+    const live = objects({
+      '/registry/leases/a/web': { metadata, spec: { holderIdentity } },
+      ...Object.fromEntries(running.map((key) => [key, pod])),
+    });
+    return releasedLeases(live, new Set(ended), new Set(starting)).length > 0;
+  };
+  for (const holder of ['web', `web_${uuid}`, `web-${uuid}`]) assert.ok(isReleased(holder, [POD]), holder);
+  for (const holder of ['', 'web-2', 'webs_1', 'laptop_1']) assert.ok(!isReleased(holder, [POD]), holder);
+  assert.ok(isReleased('web_1', [], [POD]));
+  assert.ok(isReleased('web_1', [elsewhere]));
+  assert.ok(isReleased('web_1', [POD], [], [elsewhere]));
+  assert.ok(!isReleased('web_1', [elsewhere], [], [POD]));
+  assert.ok(!isReleased('web', [POD], [POD]));
 });
 
 test('the users of a volume are found by their claims, also by those of ephemeral volumes', () => {

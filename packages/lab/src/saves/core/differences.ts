@@ -22,6 +22,7 @@ import {
   type Stored,
   under,
   valueOf,
+  VOLUMES,
 } from './objects.ts';
 
 export interface Change {
@@ -85,6 +86,38 @@ export function differences(comparison: Comparison): Differences {
 
 export function keysOf({ writes, ending, starting }: Differences): string[] {
   return [...new Set([...ending, ...[...writes.flat(), ...starting].map(({ key }) => key)])];
+}
+
+/** Controllers and kubelets recompute the status of built-in kinds. That of a node or a custom resource may have been written by a user. */
+const HAS_DERIVED_STATUS = /^\/registry\/(?!minions\/)([^./]+|[^/]+\.k8s\.io)\//;
+
+/**
+ * Whether a reset would discard anything that is worth an undo. Statuses and renewed Leases change by themselves right after a reset, and
+ * must not make a second reset replace the undo of the first.
+ */
+export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<string>): boolean {
+  const found = differences({ saved, live, nodes, restart: new Set(), created: new Set() });
+  return keysOf(found).some((key) => {
+    const [then, now] = [objectOf(saved.get(key)), objectOf(live.get(key))];
+    if (key.startsWith(LEASES) && then === undefined) return objectOf<Lease>(live.get(key))?.spec?.renewTime === undefined;
+    if (then === undefined || now === undefined) return true;
+    const lasting = (object: KubeObject) => ({
+      ...object,
+      metadata: { ...object.metadata, managedFields: [] },
+      ...(HAS_DERIVED_STATUS.test(key) && { status: {} }),
+    });
+    return !isDeepStrictEqual(lasting(then), lasting(now));
+  });
+}
+
+/** The API marks an object with finalizers before it is removed, and operators only stop working on it when they see that mark. */
+export function deletionMark(key: string, stored: Stored, deletionTimestamp: string): Change[] {
+  const object = objectOf(stored);
+  if (object === undefined || (object.metadata.finalizers ?? []).length === 0) return [];
+  if (object.metadata.deletionTimestamp !== undefined) return [];
+  const { generation } = object.metadata;
+  const marks = { deletionTimestamp, deletionGracePeriodSeconds: 0, generation: generation && generation + 1 };
+  return [{ key, value: valueOf({ ...object, metadata: { ...object.metadata, ...marks } }) }];
 }
 
 export function eventChanges(saved: Objects, live: Objects): Change[] {
@@ -209,7 +242,7 @@ function anew(key: string, stored: Stored, nodes: ReadonlySet<string>): string {
 /** The keys of the saved pods that mount one of the lab's volumes with these handles. */
 export function podsUsing(saved: Objects, handles: ReadonlySet<string>): string[] {
   const claims = new Set(
-    under('/registry/persistentvolumes/', saved).flatMap(([, stored]) => {
+    under(VOLUMES, saved).flatMap(([, stored]) => {
       const { csi, claimRef } = objectOf<PersistentVolume>(stored)?.spec ?? {};
       return handles.has(csi?.volumeHandle ?? '') ? [`${claimRef?.namespace}/${claimRef?.name}`] : [];
     }),

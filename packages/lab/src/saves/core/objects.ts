@@ -13,6 +13,7 @@ export type Objects = ReadonlyMap<string, Stored>;
 export const REGISTRY = '/registry/';
 export const PODS = '/registry/pods/';
 export const NODES = '/registry/minions/';
+export const VOLUMES = '/registry/persistentvolumes/';
 export const EVENTS = '/registry/events/';
 export const SLICES = '/registry/endpointslices/';
 export const LEASES = '/registry/leases/';

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { saveFiles, VolumeRestore } from './claim-files.ts';
+
+const skip = process.platform !== 'linux';
+const FILE = 'two\nlines';
+
+/** Four saved volumes, of which two were then changed and one was removed, and a fifth that is new. */
+async function changedPlace(t: TestContext) {
+  const root = await mkdtemp(join(tmpdir(), 'kubelab-volumes-'));
+  t.after(() => rm(root, { recursive: true }));
+  const place = { name: 'node-1', path: join(root, "a node's volumes"), via: [] };
+  const at = (...path: string[]) => join(place.path, ...path);
+  for (const volume of ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']) {
+    await mkdir(at(volume), { recursive: true });
+    await writeFile(at(volume, FILE), 'one');
+  }
+  await symlink('/nowhere', at('pvc-1/link'));
+  const saved = await saveFiles([place], root);
+  await writeFile(at('pvc-1', FILE), 'two');
+  await writeFile(at('pvc-1/later'), '');
+  await chmod(at('pvc-2', FILE), 0o400);
+  await rm(at('pvc-3'), { recursive: true });
+  await mkdir(at('pvc-5'));
+  const restore = async (via: readonly string[] = []) => {
+    await using files = new VolumeRestore(saved, root);
+    const changed = await files.stage([{ ...place, via }]);
+    await files.swap(changed);
+    return changed.flatMap(({ handles }) => handles);
+  };
+  return { root, place, at, saved, restore };
+}
+
+test('volumes that differ are restored or removed, and others are left alone', { skip }, async (t) => {
+  const { at, restore } = await changedPlace(t);
+  assert.deepEqual(await restore(), ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-5']);
+  assert.deepEqual(await readdir(at()), ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']);
+  assert.deepEqual(await restore(), []);
+  assert.deepEqual([await readFile(at('pvc-1', FILE), 'utf8'), await readlink(at('pvc-1/link'))], ['one', '/nowhere']);
+});
+
+test('RESET-4 an archive that cannot be unpacked changes no volume and leaves no files', { skip }, async (t) => {
+  const { root, at, restore } = await changedPlace(t);
+  const archive = join(root, 'node-1.tar');
+  await writeFile(archive, (await readFile(archive)).subarray(0, 3000));
+  await assert.rejects(restore(), /volume data \(node-1\): tar/);
+  assert.deepEqual(await readdir(at()), ['pvc-1', 'pvc-2', 'pvc-4', 'pvc-5']);
+  assert.equal(await readFile(at('pvc-1', FILE), 'utf8'), 'two');
+});
+
+test('RESET-4 after a kill at any rename, each volume is whole, and the next reset finishes', { skip }, async (t) => {
+  const mv = spawnSync('sh', ['-c', 'command -v mv'], { encoding: 'utf8' }).stdout.trim();
+  let killCount = 0;
+  for (let isKilled = true; isKilled; killCount++) {
+    const { root, place, at, saved, restore } = await changedPlace(t);
+    // Like an mv without --exchange, but it kills the calling script after some renames.
+    const script = `#!/bin/sh
+      [ "$1" = --exchange ] && exit 1
+      echo >>"$0.calls"; [ "$(wc -l <"$0.calls")" -gt ${killCount} ] && kill -9 $PPID && exit
+      exec ${mv} "$@"`;
+    await writeFile(join(root, 'mv'), script, { mode: 0o755 });
+    const files = new VolumeRestore(saved, root);
+    const changed = await files.stage([{ ...place, via: ['env', `PATH=${root}:${process.env.PATH}`] }]);
+    isKilled = await files.swap(changed).then(() => false, () => true);
+    await saveFiles([place], await mkdtemp(join(root, 'next-')));
+    const state = `${await readFile(at('pvc-1', FILE), 'utf8')} ${(await readdir(at('pvc-1'))).length}`;
+    assert.match(state, /^(one 2|two 3)$/, `after ${killCount} renames`);
+    await restore();
+    assert.deepEqual([await restore(), await readdir(at())], [[], ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']]);
+  }
+  assert.equal(killCount, 7);
+});

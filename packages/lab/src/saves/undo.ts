@@ -1,0 +1,83 @@
+/**
+ * Saves the current state before a reset, so that the reset can be undone.
+ * RESET-5: `before-reset` is never replaced by the state that an unfinished reset left, or while a reset to it may have to be repeated.
+ */
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage } from '@kubelab/component-base';
+import { losesWork } from './core/differences.ts';
+import type { Objects } from './core/objects.ts';
+import { readState, writeState } from './save.ts';
+import { BEFORE_RESET, type SaveFolder } from './save-folder.ts';
+import type { Site } from './site.ts';
+
+export interface UndoOptions {
+  /** Called if the state cannot be saved, with a sentence that says why. The reset continues unless it throws. */
+  readonly onFailure: (problem: string) => Promise<void>;
+  /** Gets a sentence if the state is not saved under the usual name. */
+  readonly tell: (line: string) => void;
+}
+
+export interface Target {
+  /** Absent for a past revision. */
+  readonly name?: string;
+  readonly objects: Objects;
+  /** Whether the reset changes volumes or the list of nodes. */
+  readonly changesMore: boolean;
+}
+
+/** Exists while a reset is unfinished. It holds the name of the save that becomes `before-reset` when a reset to `before-reset` finishes. */
+const UNFINISHED = '.unfinished';
+
+/** Runs a reset. Without options it saves nothing. `undo` in the result names the save that undoes it, if one was made. */
+export async function withUndo<T>(
+  site: Site,
+  target: Target,
+  options: UndoOptions | undefined,
+  reset: () => Promise<T>,
+): Promise<T & { readonly undo: string | undefined }> {
+  const { saves } = site;
+  const mark = join(saves.path, UNFINISHED);
+  const unfinished = await readFile(mark, 'utf8').catch(() => undefined);
+  const earlier = await saves.read(BEFORE_RESET).catch(() => undefined);
+  const isUndoing = target.name === BEFORE_RESET && earlier?.isUndo === true;
+  let whyKept: string | undefined;
+  if (earlier !== undefined && earlier.isUndo !== true) whyKept = `You saved "${BEFORE_RESET}" yourself`;
+  else if (earlier !== undefined && unfinished !== undefined) whyKept = 'The previous reset did not finish';
+
+  let undo: string | undefined;
+  try {
+    const name = isUndoing || whyKept !== undefined ? await spareName(saves) : BEFORE_RESET;
+    if (options !== undefined && (await saveIfDifferent(site, target, name))) undo = name;
+  } catch (error) {
+    const older = earlier === undefined ? '' : ` "${BEFORE_RESET}" holds an older state, from ${earlier.madeAt}.`;
+    await options?.onFailure(
+      `The current state cannot be saved, so this reset cannot be undone: ${errorMessage(error)}.${older}`,
+    );
+  }
+  if (undo !== undefined && whyKept !== undefined)
+    options?.tell(`${whyKept}, so the save "${BEFORE_RESET}" is kept. The current state is saved as "${undo}".`);
+
+  const successor = isUndoing ? (unfinished ?? undo ?? '') : '';
+  // On a full disk the file is created without its content, which is enough to protect the undo.
+  if (successor !== unfinished) await writeFile(mark, successor, { flush: true }).catch(() => undefined);
+  const outcome = await reset();
+  await rm(mark, { force: true });
+  if (!(await saves.names()).includes(successor)) return { ...outcome, undo };
+  await saves.rename(successor, BEFORE_RESET);
+  return { ...outcome, undo: BEFORE_RESET };
+}
+
+async function saveIfDifferent(site: Site, target: Target, name: string): Promise<boolean> {
+  const state = await readState(site);
+  const nodes = new Set(Object.keys(state.nodes));
+  if (!target.changesMore && !losesWork(target.objects, state.objects, nodes)) return false;
+  await writeState(site, { ...state, name, isUndo: true }, await site.places());
+  return true;
+}
+
+async function spareName(saves: SaveFolder): Promise<string> {
+  const taken = await saves.names();
+  for (let number = 2; ; number++)
+    if (!taken.includes(`${BEFORE_RESET}-${number}`)) return `${BEFORE_RESET}-${number}`;
+}

@@ -1,0 +1,50 @@
+/** Packs and unpacks the files of volumes with GNU tar, for saves and backups. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { type FileHandle, open } from 'node:fs/promises';
+import { text } from 'node:stream/consumers';
+import { EXACT, HARMLESS } from '../folder/exact-tar.ts';
+
+/** A folder of volumes. */
+export interface Place {
+  /** Names the place in archives and messages: a node, or `shared`. */
+  readonly name: string;
+  readonly path: string;
+  /** The words before a command that make it run where the folder is. */
+  readonly via: readonly string[];
+  /** True if it is known to be empty, which saves starting a process. */
+  readonly isEmpty?: boolean;
+}
+
+/** Writes these entries of the place to a new archive. */
+export async function pack(place: Place, entries: readonly string[], file: string): Promise<void> {
+  await using archive = await open(file, 'wx', 0o600);
+  const words = ['tar', '--numeric-owner', ...EXACT.create, '-C', place.path, '-cf', '-'];
+  await runAt(place, [...words, ...entries], { output: archive });
+  await archive.sync();
+}
+
+/** Extracts these entries, or all if none is named. Creates the place's folder if it is missing. */
+export async function unpack(place: Place, entries: readonly string[], file: string): Promise<void> {
+  await using archive = await open(file);
+  const script = 'mkdir -p "$0" && exec tar --numeric-owner -C "$0" -xpf - "$@"';
+  await runAt(place, ['sh', '-c', script, place.path, ...EXACT.extract, ...entries], { input: archive });
+}
+
+/** Runs a command where the place is, and returns its output. */
+export async function runAt(
+  place: Place,
+  words: readonly string[],
+  { input, output }: { readonly input?: FileHandle; readonly output?: FileHandle } = {},
+): Promise<string> {
+  const [command = '', ...args] = [...place.via, 'env', 'LC_ALL=C', ...words];
+  const child = spawn(command, args, { stdio: [input?.fd ?? 'ignore', output?.fd ?? 'pipe', 'pipe'] });
+  const [said, messages] = [child.stdout, child.stderr].map(async (stream) =>
+    stream === null ? '' : text(stream),
+  );
+  const [code] = (await once(child, 'close')) as [number | null];
+  const lines = (await messages)?.split('\n').filter(Boolean) ?? [];
+  const serious = lines.find((line) => !HARMLESS.test(line));
+  if (code === 0 || (code === 1 && lines.length > 0 && serious === undefined)) return (await said) ?? '';
+  throw new Error(`volume data (${place.name}): ${serious ?? `exit ${code}`}`);
+}
