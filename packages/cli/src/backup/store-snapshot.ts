@@ -1,16 +1,15 @@
 import { execFile } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { request } from 'node:https';
 import type { IncomingMessage } from 'node:http';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { errorMessage } from '@kubelab/component-base';
-import { fromHost, inside, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
+import { inside, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { gatewayAccess } from '@kubelab/lab/folder/store-access';
+import { StoreGateway } from '@kubelab/lab/saves/store-gateway';
 import { kubelabCommand } from '@kubelab/lab/self';
 
 const SILENCE_MS = 30_000;
@@ -20,35 +19,21 @@ const REVISIONS_BEYOND = 1_000_000_000;
 /** Saves the store's snapshot from the first member that answers, as `etcdctl snapshot save` does. */
 export async function saveSnapshot(lab: DriverLab, path: string): Promise<void> {
   const problems: string[] = [];
-  for (const member of membersOf(lab.plan, 'etcd')) {
+  using store = new StoreGateway(await gatewayAccess(lab));
+  for (const url of store.urls) {
     try {
-      const answer = await askForSnapshot(lab, `https://${fromHost(lab.plan, member, 'client')}`);
+      const answer = await store.send(url, 'maintenance/snapshot', {}, SILENCE_MS);
+      if (answer.statusCode !== 200) throw new Error(`status ${answer.statusCode}`);
       await pipeline(Readable.from(blobsOf(answer)), createWriteStream(path, { mode: 0o600 }));
       return;
     } catch (error) {
-      problems.push(`${member.name}: ${errorMessage(error)}`);
+      problems.push(`${url}: ${errorMessage(error)}`);
     }
   }
-  throw new Error(
-    `no member of the store gives a snapshot: does lab "${lab.plan.name}" run? (${problems.join('; ')})`,
-  );
+  throw new Error(`cannot get a snapshot from etcd: is lab "${lab.plan.name}" running? (${problems.join('; ')})`);
 }
 
-/** Requests the snapshot from the JSON gateway, which streams one part a line. */
-async function askForSnapshot({ folder }: DriverLab, server: string): Promise<IncomingMessage> {
-  const read = (file: string) => readFile(join(folder.path, 'pki/etcd', file));
-  const [ca, cert, key] = await Promise.all([read('ca.crt'), read('admin.crt'), read('admin.key')]);
-  return new Promise((resolve, reject) => {
-    const options = { method: 'POST', ca, cert, key, timeout: SILENCE_MS };
-    const outgoing = request(`${server}/v3/maintenance/snapshot`, options, (answer) =>
-      answer.statusCode === 200 ? resolve(answer) : reject(new Error(`status ${answer.statusCode}`)),
-    );
-    outgoing.once('timeout', () => outgoing.destroy(new Error('no answer')));
-    outgoing.once('error', reject);
-    outgoing.end('{}');
-  });
-}
-
+/** The JSON gateway streams one part per line. */
 async function* blobsOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
   let remaining: string | undefined;
   for await (const line of createInterface({ input: answer })) {
@@ -57,11 +42,11 @@ async function* blobsOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
       readonly result?: { readonly blob?: string; readonly remaining_bytes?: string };
       readonly error?: { readonly message?: string };
     };
-    if (result === undefined) throw new Error(error?.message ?? 'the snapshot broke off');
+    if (result === undefined) throw new Error(error?.message ?? 'the snapshot is incomplete');
     remaining = result.remaining_bytes ?? '0';
     yield Buffer.from(result.blob ?? '', 'base64');
   }
-  if (remaining !== '0') throw new Error('the snapshot broke off');
+  if (remaining !== '0') throw new Error('the snapshot is incomplete');
 }
 
 /** Creates the data of every member of the store from one snapshot. */

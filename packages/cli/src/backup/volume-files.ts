@@ -1,15 +1,14 @@
 /** Data that a lab's containers keep in volumes of the engine, as tar archives: only containers reach it, wherever the engine runs. */
-import { spawn } from 'node:child_process';
-import { createReadStream, createWriteStream, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
 import { dataVolumeName, sharedVolumeName, volumeMount } from '@kubelab/lab/drivers/docker/containers';
 import { ensureImage } from '@kubelab/lab/drivers/docker/image';
 import { imageInUse, labLabels } from '@kubelab/lab/drivers/docker/objects';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { EXACT, HARMLESS } from '@kubelab/lab/folder/exact-tar';
+import { run } from '@kubelab/lab/run';
+import { pack, type Place, runAt, unpack } from '@kubelab/lab/saves/volume-archive';
 
 /** Within a node's volume: the data of claims that pods of this node have. */
 const CLAIMS = 'kubelet/volumes';
@@ -36,64 +35,31 @@ function claimData(plan: LabPlan): ClaimData[] {
 export async function saveClaims(lab: DriverLab, folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const { archive, volume, part } of claimData(lab.plan)) {
+    const place = await placeOf(lab, volume);
     // A node that never had a claim has no such folder.
-    const pack = 'cd /data && mkdir -p "$0" && tar "$@" -cf - "$0"';
-    const tar = await onVolume(lab, volume, ['sh', '-c', pack, part, ...EXACT.create]);
-    await Promise.all([
-      pipeline(tar.child.stdout, createWriteStream(join(folder, archive), { mode: 0o600 })),
-      tar.ended,
-    ]);
+    await runAt(place, ['mkdir', '-p', `${place.path}/${part}`]);
+    await pack(place, [part], join(folder, archive));
   }
 }
 
 /** Fills volumes of a lab that has no containers yet. */
 export async function loadClaims(lab: DriverLab, folder: string): Promise<void> {
   for (const { archive, volume } of claimData(lab.plan)) {
-    if (existsSync(join(folder, archive)))
-      await unpackInto(lab, volume, createReadStream(join(folder, archive)));
+    if (existsSync(join(folder, archive))) await unpack(await placeOf(lab, volume), [], join(folder, archive));
   }
 }
 
-/** Gives a member of the store the data that lies in this folder of the machine. */
+/** Copies an etcd member's data from this folder of the host into the member's volume. */
 export async function loadStoreData(lab: DriverLab, member: MemberPlan, folder: string): Promise<void> {
-  const tar = spawn('tar', ['-C', folder, '-cf', '-', '.'], { stdio: ['ignore', 'pipe', 'inherit'] });
-  await unpackInto(lab, dataVolumeName(lab.plan, member), tar.stdout);
+  // The host's tar may not be GNU's, which `pack` needs.
+  await run(['tar', '-C', folder, '-cf', `${folder}.tar`, '.']);
+  await unpack(await placeOf(lab, dataVolumeName(lab.plan, member)), [], `${folder}.tar`);
 }
 
-async function unpackInto(lab: DriverLab, volume: string, archive: NodeJS.ReadableStream): Promise<void> {
-  const tar = await onVolume(lab, volume, ['tar', '-C', '/data', ...EXACT.extract, '-xpf', '-']);
-  await Promise.all([
-    // tar may leave the padding at the end unread, so only its own exit code counts.
-    pipeline(archive, tar.child.stdin).catch(() => undefined),
-    tar.ended,
-  ]);
-}
-
-/** Runs a program in a container that has the volume at `/data`; the volume is made when it is missing. */
-async function onVolume(lab: DriverLab, volume: string, [program = '', ...args]: readonly string[]) {
+/** Commands run in a container that mounts the volume, which creates it if it is missing. */
+async function placeOf(lab: DriverLab, volume: string): Promise<Place> {
   const mount = volumeMount(volume, '/data', await labLabels(lab));
   const image = (await imageInUse(lab.plan)) ?? (await ensureImage(() => undefined));
-  const words = [
-    'run',
-    '--rm',
-    '--interactive',
-    '--network',
-    'none',
-    ...mount,
-    '--entrypoint',
-    program,
-    image,
-  ];
-  const child = spawn('docker', [...words, ...args], { stdio: ['pipe', 'pipe', 'pipe'] });
-  let messages = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (messages += text));
-  const ended = new Promise<void>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', (code) => {
-      const serious = messages.split('\n').find((line) => line !== '' && !HARMLESS.test(line));
-      if (code === 0 || (code === 1 && serious === undefined)) resolve();
-      else reject(new Error(`volume ${volume}: ${serious ?? `exit ${code}`}`));
-    });
-  });
-  return { child, ended };
+  const options = ['--rm', '--interactive', '--network=none', ...mount, '--entrypoint=env'];
+  return { name: volume, path: '/data', via: ['docker', 'run', ...options, image] };
 }

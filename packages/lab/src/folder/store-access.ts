@@ -1,7 +1,9 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fromHost, membersOf } from '../core/plan.ts';
 import type { OutsideStore } from '../core/upstream.ts';
 import type { DriverLab } from '../drivers/driver.ts';
+import type { GatewayAccess } from '../saves/store-gateway.ts';
 
 /** Where the lab's store is reached from this machine, and the files of its administrator. */
 export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
@@ -14,4 +16,11 @@ export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
       keyFile: file('admin.key'),
     }
   );
+}
+
+/** The same with the files' contents, for a `StoreGateway`. */
+export async function gatewayAccess(lab: DriverLab): Promise<GatewayAccess> {
+  const { urls, caFile, certFile, keyFile } = storeAccess(lab);
+  const read = async (file: string | undefined) => (file === undefined ? undefined : readFile(file, 'utf8'));
+  return { urls, ca: await read(caFile), cert: await read(certFile), key: await read(keyFile) };
 }

@@ -29,6 +29,8 @@ async function changedPlace(t: TestContext) {
   const restore = async (via: readonly string[] = []) => {
     await using files = new VolumeRestore(saved, root);
     const changed = await files.stage([{ ...place, via }]);
+    // A reset saves its undo at this point.
+    await saveFiles([place], await mkdtemp(join(root, 'undo-')));
     await files.swap(changed);
     return changed.flatMap(({ handles }) => handles);
   };
@@ -49,6 +51,15 @@ test('RESET-4 an archive that cannot be unpacked changes no volume and leaves no
   await writeFile(archive, (await readFile(archive)).subarray(0, 3000));
   await assert.rejects(restore(), /volume data \(node-1\): tar/);
   assert.deepEqual(await readdir(at()), ['pvc-1', 'pvc-2', 'pvc-4', 'pvc-5']);
+  assert.equal(await readFile(at('pvc-1', FILE), 'utf8'), 'two');
+});
+
+test('RESET-4 a volume stays if its staged copy has disappeared', { skip }, async (t) => {
+  const { root, place, at, saved } = await changedPlace(t);
+  const files = new VolumeRestore(saved, root);
+  const changed = await files.stage([place]);
+  await files[Symbol.asyncDispose]();
+  await assert.rejects(files.swap(changed), /No such file/);
   assert.equal(await readFile(at('pvc-1', FILE), 'utf8'), 'two');
 });
 

@@ -7,7 +7,10 @@ import { pack, type Place, runAt, unpack } from './volume-archive.ts';
 type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
 
-/** First cleans up after a killed reset, whose staging folder may hold the only copy of a volume. `$1` is the caller's own, which stays. */
+/**
+ * First recovers from a killed reset, whose staging folder may hold the only copy of a volume. A reset passes its own folder as `$1`, and
+ * removes the others. A save removes none, because it may be the undo of a reset that has already staged its files.
+ */
 const DIGESTS = `[ -e "$0" ] || exit 0
 cd "$0" || exit 2
 for staging in .reset-*; do
@@ -15,7 +18,7 @@ for staging in .reset-*; do
   for old in "$staging"/old/pvc-*; do
     [ ! -d "$old" ] || [ -e "\${old##*/}" ] || mv "$old" . || exit 2
   done
-  rm -rf --one-file-system "$staging"
+  [ -z "$1" ] || rm -rf --one-file-system "$staging"
 done
 for volume in pvc-*; do
   [ -d "$volume" ] || continue
@@ -23,14 +26,16 @@ for volume in pvc-*; do
   find "$volume" -type s -o -type d -printf '%p %m %U %G\\0' -o -printf '%p %y %m %U %G %s %T@ %l\\0' | sort -z | sha256sum
 done`;
 /**
- * Replaces each volume with its staged copy, or removes it if there is none. A loop device would keep the old file of a block volume open.
+ * Replaces each `+volume` with its staged copy, and removes each `-volume`. A loop device would keep the old file of a block volume open.
  * `mv --exchange` needs coreutils 9.5. Without it there are two renames, and `DIGESTS` recovers from a kill between them.
  */
 const SWAP = `trap '' INT TERM HUP
 cd "$0" && staging=$1 && shift && mkdir -p "$staging/old" || exit 2
-for volume; do
+for word; do
+  volume=\${word#?}
+  [ "$word" = "-$volume" ] || ls -d "$staging/$volume" >/dev/null || exit 2
   [ -f "$volume/disk.img" ] && losetup -n -O NAME -j "$volume/disk.img" 2>/dev/null | xargs -r losetup -d
-  if [ ! -d "$staging/$volume" ]; then
+  if [ "$word" = "-$volume" ]; then
     [ ! -e "$volume" ] || mv -T "$volume" "$staging/$volume" || exit 2
   elif ! mv --exchange -T "$staging/$volume" "$volume" 2>/dev/null; then
     [ ! -e "$volume" ] || mv -T "$volume" "$staging/old/$volume" || exit 2
@@ -100,12 +105,13 @@ export class VolumeRestore implements AsyncDisposable {
   async swap(changed: readonly ChangedVolumes[]): Promise<void> {
     await atEach(changed, async ({ place, handles }) => {
       this.#staged.delete(place.name);
-      await runAt(place, ['sh', '-c', SWAP, place.path, this.#staging, ...handles]);
+      const words = handles.map((one) => (one in (this.#saved[place.name] ?? {}) ? `+${one}` : `-${one}`));
+      await runAt(place, ['sh', '-c', SWAP, place.path, this.#staging, ...words]);
       return [];
     });
   }
 
-  /** What cannot be removed now is removed by the next save or reset. */
+  /** What cannot be removed now is removed by the next reset. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(
       [...this.#staged.values()].map(({ place }) =>

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { MEMBER_KINDS, membersOf } from '../core/plan.ts';
@@ -7,7 +7,7 @@ import { isUpstream } from '../core/upstream.ts';
 import { containerName } from '../drivers/docker/containers.ts';
 import { writeNodeFiles } from '../folder/node-files.ts';
 import { ensurePki } from '../folder/pki.ts';
-import { storeAccess } from '../folder/store-access.ts';
+import { gatewayAccess } from '../folder/store-access.ts';
 import { type OpenLab, setDown } from '../open.ts';
 import { inTurns } from '../operate.ts';
 import type { Place } from './volume-archive.ts';
@@ -26,12 +26,7 @@ export function labSite(lab: OpenLab): Site {
     );
   return {
     saves: new SaveFolder(lab.folder.images),
-    async access() {
-      const { urls, caFile, certFile, keyFile } = storeAccess(lab);
-      const read = async (file: string | undefined) =>
-        file === undefined ? undefined : readFile(file, 'utf8');
-      return { urls, ca: await read(caFile), cert: await read(certFile), key: await read(keyFile) };
-    },
+    access: () => gatewayAccess(lab),
     nodes: () =>
       Promise.resolve(Object.fromEntries(membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]))),
     places: () => placesOf(lab),

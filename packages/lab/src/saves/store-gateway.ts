@@ -91,15 +91,20 @@ export class StoreGateway implements Disposable {
     await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
   }
 
-  async askMember<T>(url: string, path: string, body: object): Promise<T> {
+  /** Returns the response unread, for requests whose answer is a stream of lines. `silenceMs` limits each pause in it. */
+  async send(url: string, path: string, body: object, silenceMs = ANSWER_MS): Promise<IncomingMessage> {
     const isPlain = url.startsWith('http:');
     const request = isPlain ? (await import('@kubelab/component-base/http')).http.request : requestSecurely;
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const options = { method: 'POST', agent: isPlain ? undefined : this.#agent, timeout: ANSWER_MS };
+    return new Promise((resolve, reject) => {
+      const options = { method: 'POST', agent: isPlain ? undefined : this.#agent, timeout: silenceMs };
       const outgoing = request(`${url}/v3/${path}`, options, resolve);
       outgoing.once('timeout', () => outgoing.destroy(new Error(`${url} timed out`)));
       outgoing.on('error', reject).end(JSON.stringify(body));
     });
+  }
+
+  async askMember<T>(url: string, path: string, body: object): Promise<T> {
+    const response = await this.send(url, path, body);
     const answer = (await json(response)) as T & { readonly message?: string };
     const { statusCode = 0 } = response;
     if (statusCode === 200) return answer;
