@@ -181,7 +181,10 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods recreated/);
     await lab.ok(['reset', 'shop']);
     await lab.ok(['stop']);
-    assert.match(await lab.ok(['saves']), /^NAME .*\nfirst-ready .*\n(before-reset-2 .*\n)?shop .* 1 +2 +\d+ kB\nbefore-reset .*\n$/);
+    assert.match(
+      await lab.ok(['saves']),
+      /^NAME .*\nfirst-ready .*\n(before-reset-2 .*\n)?shop .* 1 +2 +\d+ kB\nbefore-reset .*\n$/,
+    );
     assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
     await lab.ok(['reset']);
     await lab.assertContents(firstReady, 'as when first ready');

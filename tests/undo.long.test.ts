@@ -49,7 +49,10 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   /** Returns the path of a file in the pod's new volume. */
   const runWithClaim = async (name: string, node: string) => {
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-    const { metadata } = await lab.ask('POST', `${CORE}/persistentvolumeclaims`, { metadata: { name }, spec });
+    const { metadata } = await lab.ask('POST', `${CORE}/persistentvolumeclaims`, {
+      metadata: { name },
+      spec,
+    });
     await runPod(name, node, {
       containers: [{ name, image: name, volumeMounts: [{ name, mountPath: '/data' }] }],
       volumes: [{ name, persistentVolumeClaim: { claimName: name } }],
@@ -69,7 +72,10 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   const goBack = async (path: string) => {
     const address = (await lab.ok(['open', '--no-browser'])).trim();
     const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
-    const response = await fetch(new URL(`/control/v1/back/${path}`, address), { method: 'POST', headers: { cookie } });
+    const response = await fetch(new URL(`/control/v1/back/${path}`, address), {
+      method: 'POST',
+      headers: { cookie },
+    });
     return (await response.json()) as { undo?: string; reason?: string };
   };
   const revision = async () => (await lab.ask('GET', `${CORE}/configmaps`)).metadata.resourceVersion;
@@ -79,7 +85,11 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ask('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
     await lab.ask('POST', DEFINITIONS, definitionOf('Tab'));
     await lab.ask('POST', `${CORE}/configmaps`, { metadata: { name: 'state' } });
-    await eventually('the account exists', async () => (await lab.list(`${CORE}/serviceaccounts`)).length > 0, WAIT_MS);
+    await eventually(
+      'the account exists',
+      async () => (await lab.list(`${CORE}/serviceaccounts`)).length > 0,
+      WAIT_MS,
+    );
     rows = await runWithClaim('db', 'node-1');
     await work('saved');
     await lab.ok(['save', 'shop']);
@@ -121,7 +131,9 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ok(['saves', '--delete', 'cut']);
   });
 
-  test('a full disk under the volumes stops the reset before anything changes', { skip: skipWithoutMounts }, async (t) => {
+  test('a full disk under the volumes stops the reset before anything changes', {
+    skip: skipWithoutMounts,
+  }, async (t) => {
     await work('present');
     const undo = await describe('before-reset');
     await fillDiskOf(t, volumes);
@@ -130,7 +142,9 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     assert.deepEqual([await describe('before-reset'), (await readdir(volumes)).length], [undo, 2]);
   });
 
-  test('if the undo cannot be saved, a terminal and the dashboard ask, and a script is warned', { skip: skipWithoutMounts }, async (t) => {
+  test('if the undo cannot be saved, a terminal and the dashboard ask, and a script is warned', {
+    skip: skipWithoutMounts,
+  }, async (t) => {
     const past = await revision();
     await work('unsaved');
     const undo = await describe('before-reset');
@@ -228,9 +242,13 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ask('POST', TABS, { metadata: { name: 'held', finalizers: ['example.com/op'] } });
     const columns = 'jsonpath={.type} {.object.metadata.deletionTimestamp}{"\\n"}';
     const cache = join(lab.home, 'kube-cache');
-    const watch = spawn(lab.kubectlPath, ['get', 'tabs', '-n=shop', '-w', '--output-watch-events', '-o', columns], {
-      env: { ...process.env, KUBECONFIG: lab.kubeconfig, KUBECACHEDIR: cache },
-    });
+    const watch = spawn(
+      lab.kubectlPath,
+      ['get', 'tabs', '-n=shop', '-w', '--output-watch-events', '-o', columns],
+      {
+        env: { ...process.env, KUBECONFIG: lab.kubeconfig, KUBECACHEDIR: cache },
+      },
+    );
     t.after(() => watch.kill());
     let seen = '';
     watch.stdout.setEncoding('utf8').on('data', (text: string) => (seen += text));
@@ -238,13 +256,19 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ok(['reset', 'operator'], { env: { KUBECACHEDIR: cache } });
     await eventually('the deletion is seen', () => seen.includes('DELETED'), WAIT_MS);
     assert.match(seen, /^ADDED \nMODIFIED 2\S+\nDELETED 2\S+\n$/);
-    assert.deepEqual((await lab.ask<{ spec: object }>('GET', `${LEASES}/leader`)).spec, { holderIdentity: '' });
+    assert.deepEqual((await lab.ask<{ spec: object }>('GET', `${LEASES}/leader`)).spec, {
+      holderIdentity: '',
+    });
 
     const [v1] = definitionOf('Tab').spec.versions;
     const versions = [v1, { ...v1, name: 'v2', storage: false }];
     await lab.ask('PATCH', `${DEFINITIONS}/tabs.stable.example.com`, { spec: { versions } });
     const resources = () => lab.kubectlOk(['api-resources']);
-    await eventually('kubectl knows v2', async () => (await resources()).includes('stable.example.com/v2'), WAIT_MS);
+    await eventually(
+      'kubectl knows v2',
+      async () => (await resources()).includes('stable.example.com/v2'),
+      WAIT_MS,
+    );
     await lab.ok(['reset', 'operator'], { env: { KUBECACHEDIR: cache } });
     await lab.kubectlOk(['get', 'tabs']);
   });
@@ -259,7 +283,9 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   });
 
   test(`a save that ${RELEASED} wrote is restored`, {
-    skip: spawnSync('git', ['-C', ROOT, 'cat-file', '-e', RELEASED]).status !== 0 && `this clone lacks ${RELEASED}`,
+    skip:
+      spawnSync('git', ['-C', ROOT, 'cat-file', '-e', RELEASED]).status !== 0 &&
+      `this clone lacks ${RELEASED}`,
   }, async () => {
     // That version's own packages, with today's dependencies.
     const old = join(lab.home, 'released');

@@ -30,7 +30,9 @@ export async function saveSnapshot(lab: DriverLab, path: string): Promise<void> 
       problems.push(`${url}: ${errorMessage(error)}`);
     }
   }
-  throw new Error(`cannot get a snapshot from etcd: is lab "${lab.plan.name}" running? (${problems.join('; ')})`);
+  throw new Error(
+    `cannot get a snapshot from etcd: is lab "${lab.plan.name}" running? (${problems.join('; ')})`,
+  );
 }
 
 /** The JSON gateway streams one part per line. */

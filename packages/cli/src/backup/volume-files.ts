@@ -45,7 +45,8 @@ export async function saveClaims(lab: DriverLab, folder: string): Promise<void> 
 /** Fills volumes of a lab that has no containers yet. */
 export async function loadClaims(lab: DriverLab, folder: string): Promise<void> {
   for (const { archive, volume } of claimData(lab.plan)) {
-    if (existsSync(join(folder, archive))) await unpack(await placeOf(lab, volume), [], join(folder, archive));
+    if (existsSync(join(folder, archive)))
+      await unpack(await placeOf(lab, volume), [], join(folder, archive));
   }
 }
 

@@ -16,7 +16,11 @@ export const reset = defineCommand({
   summary:
     'Restores objects, volume data and nodes from a save, by default "first-ready". "kubelab reset before-reset" undoes it.',
   flags: {
-    'no-undo': { type: 'boolean', default: false, description: 'do not save the current state as "before-reset" first' },
+    'no-undo': {
+      type: 'boolean',
+      default: false,
+      description: 'do not save the current state as "before-reset" first',
+    },
     'restart-pods': {
       type: 'boolean',
       default: false,
@@ -32,7 +36,10 @@ export const reset = defineCommand({
   async run({ flags, words, rest }) {
     const name = saveNameOf([...words, ...rest]) ?? FIRST_READY;
     if (name === '')
-      throw new UsageError('the save name is empty', `to return to the initial state, run "kubelab reset ${FIRST_READY}"`);
+      throw new UsageError(
+        'the save name is empty',
+        `to return to the initial state, run "kubelab reset ${FIRST_READY}"`,
+      );
     const startMs = performance.now();
     const { saves } = labSite(await openLab(flags.name));
     await using _turn = await takeTurn(saves.path, tellWaiting);

@@ -27,7 +27,8 @@ export const restore = defineCommand({
   flags: {},
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
-    if (!existsSync(file)) throw new UsageError(`there is no file ${file}`, await hintForSave(flags.name, file));
+    if (!existsSync(file))
+      throw new UsageError(`there is no file ${file}`, await hintForSave(flags.name, file));
     const header = await readHeader(file);
     const folder = new LabFolder(flags.name === COMMON.name.default ? header.plan.name : flags.name);
     if (existsSync(folder.path)) throw nameTaken(folder);
@@ -56,11 +57,13 @@ export const restore = defineCommand({
 
 async function hintForSave(labName: string, name: string): Promise<string | undefined> {
   const lab = await openLab(labName).catch(() => undefined);
-  if (lab === undefined || !(await new SaveFolder(lab.folder.images).names()).includes(name)) return undefined;
+  if (lab === undefined || !(await new SaveFolder(lab.folder.images).names()).includes(name))
+    return undefined;
   return `"${name}" is a save, not a backup file: restore it with "kubelab reset ${name}${nameFlag(lab.plan)}"`;
 }
 
-const nameTaken = ({ path }: LabFolder) => new UsageError(`${path} is there already`, 'restore under another --name');
+const nameTaken = ({ path }: LabFolder) =>
+  new UsageError(`${path} is there already`, 'restore under another --name');
 
 /** Creates the lab's folder as it was, or removes it again if that fails. */
 async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratch: string): Promise<OpenLab> {

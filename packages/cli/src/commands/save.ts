@@ -12,8 +12,7 @@ import { defineCommand } from './command.ts';
 
 export const save = defineCommand({
   usage: 'save <name>',
-  summary:
-    'Saves the objects, volume data and list of nodes for "kubelab reset".',
+  summary: 'Saves the objects, volume data and list of nodes for "kubelab reset".',
   flags: {
     yes: { type: 'boolean', default: false, description: 'replace a save of the same name without asking' },
   },
@@ -50,7 +49,10 @@ export const saves = defineCommand({
     const folder = new SaveFolder((await openLab(flags.name)).folder.images);
     if (flags.delete !== undefined) {
       if (flags.delete === FIRST_READY && (await folder.names()).includes(FIRST_READY))
-        await confirmLoss(`"${FIRST_READY}" cannot be recreated, and "kubelab reset" without a name needs it.`, 'Delete it?');
+        await confirmLoss(
+          `"${FIRST_READY}" cannot be recreated, and "kubelab reset" without a name needs it.`,
+          'Delete it?',
+        );
       await using _turn = await takeTurn(folder.path, tellWaiting);
       await folder.delete(flags.delete);
       process.stdout.write(`save "${flags.delete}" deleted\n`);

@@ -42,10 +42,15 @@ test('volumes that differ are restored or removed, and others are left alone', {
   assert.deepEqual(await restore(), ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-5']);
   assert.deepEqual(await readdir(at()), ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']);
   assert.deepEqual(await restore(), []);
-  assert.deepEqual([await readFile(at('pvc-1', FILE), 'utf8'), await readlink(at('pvc-1/link'))], ['one', '/nowhere']);
+  assert.deepEqual(
+    [await readFile(at('pvc-1', FILE), 'utf8'), await readlink(at('pvc-1/link'))],
+    ['one', '/nowhere'],
+  );
 });
 
-test('RESET-4 an archive that cannot be unpacked changes no volume and leaves no files', { skip }, async (t) => {
+test('RESET-4 an archive that cannot be unpacked changes no volume and leaves no files', {
+  skip,
+}, async (t) => {
   const { root, at, restore } = await changedPlace(t);
   const archive = join(root, 'node-1.tar');
   await writeFile(archive, (await readFile(archive)).subarray(0, 3000));
@@ -63,7 +68,9 @@ test('RESET-4 a volume stays if its staged copy has disappeared', { skip }, asyn
   assert.equal(await readFile(at('pvc-1', FILE), 'utf8'), 'two');
 });
 
-test('RESET-4 after a kill at any rename, each volume is whole, and the next reset finishes', { skip }, async (t) => {
+test('RESET-4 after a kill at any rename, each volume is whole, and the next reset finishes', {
+  skip,
+}, async (t) => {
   const mv = spawnSync('sh', ['-c', 'command -v mv'], { encoding: 'utf8' }).stdout.trim();
   let killCount = 0;
   for (let isKilled = true; isKilled; killCount++) {
@@ -76,7 +83,10 @@ test('RESET-4 after a kill at any rename, each volume is whole, and the next res
     await writeFile(join(root, 'mv'), script, { mode: 0o755 });
     const files = new VolumeRestore(saved, root);
     const changed = await files.stage([{ ...place, via: ['env', `PATH=${root}:${process.env.PATH}`] }]);
-    isKilled = await files.swap(changed).then(() => false, () => true);
+    isKilled = await files.swap(changed).then(
+      () => false,
+      () => true,
+    );
     await saveFiles([place], await mkdtemp(join(root, 'next-')));
     const state = `${await readFile(at('pvc-1', FILE), 'utf8')} ${(await readdir(at('pvc-1'))).length}`;
     assert.match(state, /^(one 2|two 3)$/, `after ${killCount} renames`);

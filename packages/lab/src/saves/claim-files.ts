@@ -123,7 +123,9 @@ export class VolumeRestore implements AsyncDisposable {
 
 async function digestsAt(place: Place, ownStaging = ''): Promise<Digests> {
   if (place.isEmpty === true) return {};
-  const lines = (await runAt(place, ['sh', '-c', DIGESTS, place.path, ownStaging])).matchAll(/^(\S+) (\w+) /gm);
+  const lines = (await runAt(place, ['sh', '-c', DIGESTS, place.path, ownStaging])).matchAll(
+    /^(\S+) (\w+) /gm,
+  );
   return Object.fromEntries(
     [...lines].flatMap(([, handle = '', digest = '']) => (HANDLE.test(handle) ? [[handle, digest]] : [])),
   );

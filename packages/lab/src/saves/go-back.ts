@@ -29,6 +29,14 @@ export async function goBack(
     if (node !== undefined) past.set(NODES + name, node);
   }
   const saved = toSave(past);
-  const reset = new Reset({ site, store, saved, revived, sinceMs, restartsPods: false, waitMs: NODES_BACK_MS });
+  const reset = new Reset({
+    site,
+    store,
+    saved,
+    revived,
+    sinceMs,
+    restartsPods: false,
+    waitMs: NODES_BACK_MS,
+  });
   return await withUndo(site, { objects: saved, changesMore: false }, undo, () => reset.run());
 }

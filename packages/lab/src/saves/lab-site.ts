@@ -19,7 +19,10 @@ import type { Revived, Site } from './site.ts';
 export function labSite(lab: OpenLab): Site {
   const { plan, driver } = lab;
   if (plan.joined !== undefined)
-    throw new UsageError(`${plan.name} is a node of lab "${plan.joined.lab}"`, 'save or reset that lab instead');
+    throw new UsageError(
+      `${plan.name} is a node of lab "${plan.joined.lab}"`,
+      'save or reset that lab instead',
+    );
   if (isUpstream(plan, 'apiserver'))
     throw new UsageError(
       `a reset has to read pods and nodes, and the kube-apiserver of lab "${plan.name}" stores them in protobuf`,
@@ -79,7 +82,9 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
   const { plan, driver } = lab;
   const states = await driver.status(lab);
   const stateOf = (name: string) => states.get(name)?.state ?? 'down';
-  const members = MEMBER_KINDS.flatMap((kind) => membersOf(plan, kind)).filter(({ name }) => !except.includes(name));
+  const members = MEMBER_KINDS.flatMap((kind) => membersOf(plan, kind)).filter(
+    ({ name }) => !except.includes(name),
+  );
   const paused = members.filter(({ name }) => stateOf(name) === 'paused');
   const down = members.filter(({ name }) => stateOf(name) === 'down' || stateOf(name) === 'restarting');
   const cut = members.filter(

@@ -34,7 +34,9 @@ export interface Save {
   readonly isUndo?: true;
 }
 
-export type SaveContents = Pick<Save, 'name' | 'revision' | 'nodes' | 'isUndo'> & { readonly objects: Objects };
+export type SaveContents = Pick<Save, 'name' | 'revision' | 'nodes' | 'isUndo'> & {
+  readonly objects: Objects;
+};
 
 /** Names become names of files, also where those ignore case. */
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
@@ -70,8 +72,7 @@ export class SaveFolder {
       throw new Error(
         `the save "${name}" has format version ${String(save.version)}, which needs a newer kubelab`,
       );
-    if (!isSave(save))
-      throw new Error(`the save "${name}" is damaged: ${this.#fileOf(name)} is not valid`);
+    if (!isSave(save)) throw new Error(`the save "${name}" is damaged: ${this.#fileOf(name)} is not valid`);
     return { ...save, name };
   }
 
@@ -105,7 +106,9 @@ export class SaveFolder {
     save: Save,
     check: (path: string, file: string, handles: readonly string[]) => Promise<void>,
   ): Promise<void> {
-    const archives = Object.entries(save.volumes).map(([place, digests]) => [archiveOf(place), digests] as const);
+    const archives = Object.entries(save.volumes).map(
+      ([place, digests]) => [archiveOf(place), digests] as const,
+    );
     for (const [file, digests] of [[OBJECTS, {}] as const, ...archives])
       await check(join(this.dataOf(save), file), file, Object.keys(digests)).catch((error: unknown) => {
         throw damaged(save, `${file}: ${errorMessage(error)}`);
@@ -200,7 +203,10 @@ export class SaveFolder {
       );
     }
     if (name === BEFORE_RESET)
-      throw new UsageError(`no save "${name}"`, 'a reset creates it when it changes something, unless --no-undo is given');
+      throw new UsageError(
+        `no save "${name}"`,
+        'a reset creates it when it changes something, unless --no-undo is given',
+      );
     const near = nearest(name, names);
     const hint = near === undefined ? '"kubelab saves" lists them' : `did you mean ${near}?`;
     throw new UsageError(`no save ${JSON.stringify(name)}`, hint);

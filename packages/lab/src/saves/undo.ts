@@ -14,7 +14,7 @@ import type { Site } from './site.ts';
 export interface UndoOptions {
   /** Called if the state cannot be saved, with a sentence that says why. The reset continues unless it throws. */
   readonly onFailure: (problem: string) => Promise<void>;
-  /** Gets a sentence if the state is not saved under the usual name. */
+  /** Gets a sentence if the state is not saved under the usual name, or the reset fails. */
   readonly tell: (line: string) => void;
 }
 
@@ -26,7 +26,7 @@ export interface Target {
   readonly changesMore: boolean;
 }
 
-/** Exists while a reset is unfinished. It holds the name of the save that becomes `before-reset` when a reset to `before-reset` finishes. */
+/** Exists while a reset is unfinished. During an undo, it names the save that becomes `before-reset` at the end. */
 const UNFINISHED = '.unfinished';
 
 /** Runs a reset. Without options it saves nothing. `undo` in the result names the save that undoes it, if one was made. */
@@ -50,18 +50,24 @@ export async function withUndo<T>(
     const name = isUndoing || whyKept !== undefined ? await spareName(saves) : BEFORE_RESET;
     if (options !== undefined && (await saveIfDifferent(site, target, name))) undo = name;
   } catch (error) {
-    const older = earlier === undefined ? '' : ` "${BEFORE_RESET}" holds an older state, from ${earlier.madeAt}.`;
+    const older =
+      earlier === undefined ? '' : ` "${BEFORE_RESET}" holds an older state, from ${earlier.madeAt}.`;
     await options?.onFailure(
       `The current state cannot be saved, so this reset cannot be undone: ${errorMessage(error)}.${older}`,
     );
   }
   if (undo !== undefined && whyKept !== undefined)
-    options?.tell(`${whyKept}, so the save "${BEFORE_RESET}" is kept. The current state is saved as "${undo}".`);
+    options?.tell(
+      `${whyKept}, so the save "${BEFORE_RESET}" is kept. The current state is saved as "${undo}".`,
+    );
 
   const successor = isUndoing ? (unfinished ?? undo ?? '') : '';
   // On a full disk the file is created without its content, which is enough to protect the undo.
   if (successor !== unfinished) await writeFile(mark, successor, { flush: true }).catch(() => undefined);
-  const outcome = await reset();
+  const outcome = await reset().catch((error: unknown) => {
+    if (undo !== undefined) options?.tell(`The reset failed. The state before it is saved as "${undo}".`);
+    throw error;
+  });
   await rm(mark, { force: true });
   if (!(await saves.names()).includes(successor)) return { ...outcome, undo };
   await saves.rename(successor, BEFORE_RESET);

@@ -99,7 +99,11 @@ export async function serveControl(
     else if (version === 'v1' && what === 'members' && operation === 'log' && method === 'GET')
       reply(200, (await control.log?.(decodeURIComponent(member), Number(since) || 0)) ?? { entries: [] });
     else if (version === 'v1' && (what === 'saves' || what === 'back') && method === 'POST' && control.site)
-      reply(...(await (await import('./saves.ts'))[what](await control.site(), decodeURIComponent(member), operation)));
+      reply(
+        ...(await (
+          await import('./saves.ts')
+        )[what](await control.site(), decodeURIComponent(member), operation)),
+      );
     else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });
     else if (method !== 'POST') reply(405, { message: 'POST is expected' });
     else if (!isOperation(operation)) reply(404, { message: `operations: ${OPERATIONS.join(', ')}` });

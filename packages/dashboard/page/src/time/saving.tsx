@@ -18,10 +18,15 @@ export function Saving({ at, onClose }: Props) {
   const [skipsUndo, setSkipsUndo] = useState(false);
   const act = async () => {
     const path =
-      at === undefined ? `saves/${encodeURIComponent(name)}` : `back/${at.revision}${skipsUndo ? '/no-undo' : ''}`;
-    const { objectCount, undo } = await askJson<{ objectCount: number; undo?: string }>(`/control/v1/${path}`, {
-      method: 'POST',
-    });
+      at === undefined
+        ? `saves/${encodeURIComponent(name)}`
+        : `back/${at.revision}${skipsUndo ? '/no-undo' : ''}`;
+    const { objectCount, undo } = await askJson<{ objectCount: number; undo?: string }>(
+      `/control/v1/${path}`,
+      {
+        method: 'POST',
+      },
+    );
     const howToUndo = undo === undefined ? '' : ` To undo this, run "kubelab reset ${undo}".`;
     onClose(
       at === undefined
@@ -54,7 +59,8 @@ export function Saving({ at, onClose }: Props) {
         </label>
       ) : (
         <p>
-          This restores all objects to this moment and starts any stopped components. Volume data can only be restored from a save.
+          This restores all objects to this moment and starts any stopped components. Volume data can only be
+          restored from a save.
           {!skipsUndo && ' The current state is saved first, so you can undo this.'}
         </p>
       )}

@@ -136,7 +136,11 @@ test('an encrypted value goes back byte for byte, but encrypted pods cannot be s
 
 test('statuses of built-in kinds and renewed Leases are not worth an undo, and any other difference is', () => {
   const loses = (key: string, then: object | string | undefined, now: object | string | undefined) =>
-    losesWork(objects(then === undefined ? {} : { [key]: then }), objects(now === undefined ? {} : { [key]: now }), new Set());
+    losesWork(
+      objects(then === undefined ? {} : { [key]: then }),
+      objects(now === undefined ? {} : { [key]: now }),
+      new Set(),
+    );
   const reported = { metadata: { ...metadata, managedFields: [{ time: 'later' }] }, status: { replicas: 2 } };
   const lease = '/registry/leases/a/web';
   assert.ok(!loses('/registry/deployments/a/web', { metadata }, reported));
@@ -166,7 +170,12 @@ test('only an object with finalizers is marked before its deletion, and only onc
 test('a Lease is released if its holder ran in a pod that the reset has removed or recreates', () => {
   const uuid = '0b7c2f1e-6d0a-4c53-9d55-3f2a1c9e8b70';
   const elsewhere = '/registry/pods/b/web';
-  const isReleased = (holderIdentity: string, ended: string[], starting: string[] = [], running: string[] = []) => {
+  const isReleased = (
+    holderIdentity: string,
+    ended: string[],
+    starting: string[] = [],
+    running: string[] = [],
+  ) => {
     const live = objects({
       '/registry/leases/a/web': { metadata, spec: { holderIdentity } },
       ...Object.fromEntries(running.map((key) => [key, pod])),

@@ -99,7 +99,8 @@ export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<stri
   const found = differences({ saved, live, nodes, restart: new Set(), created: new Set() });
   return keysOf(found).some((key) => {
     const [then, now] = [objectOf(saved.get(key)), objectOf(live.get(key))];
-    if (key.startsWith(LEASES) && then === undefined) return objectOf<Lease>(live.get(key))?.spec?.renewTime === undefined;
+    if (key.startsWith(LEASES) && then === undefined)
+      return objectOf<Lease>(live.get(key))?.spec?.renewTime === undefined;
     if (then === undefined || now === undefined) return true;
     const lasting = (object: KubeObject) => ({
       ...object,
@@ -116,7 +117,11 @@ export function deletionMark(key: string, stored: Stored, deletionTimestamp: str
   if (object === undefined || (object.metadata.finalizers ?? []).length === 0) return [];
   if (object.metadata.deletionTimestamp !== undefined) return [];
   const { generation } = object.metadata;
-  const marks = { deletionTimestamp, deletionGracePeriodSeconds: 0, generation: generation && generation + 1 };
+  const marks = {
+    deletionTimestamp,
+    deletionGracePeriodSeconds: 0,
+    generation: generation && generation + 1,
+  };
   return [{ key, value: valueOf({ ...object, metadata: { ...object.metadata, ...marks } }) }];
 }
 
