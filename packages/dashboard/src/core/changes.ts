@@ -1,3 +1,4 @@
+import { differences } from '@kubelab/inspect/differences';
 import type { Meta } from '@kubelab/inspect/objects';
 
 /** The difference of an object between two moments. */
@@ -37,19 +38,12 @@ function uidOf({ metadata }: Comparable): string {
   return metadata.uid ?? `${metadata.namespace ?? ''}/${metadata.name}`;
 }
 
-/** The shortest paths at which two values differ. */
-export function differingFields(a: unknown, b: unknown, path = ''): string[] {
-  if (Object.is(a, b)) return [];
-  if (!isRecord(a) || !isRecord(b)) return JSON.stringify(a) === JSON.stringify(b) ? [] : [path];
-  const found: string[] = [];
-  for (const key of new Set([...Object.keys(a), ...Object.keys(b)])) {
-    if (IGNORED_FIELDS.has(key)) continue;
-    found.push(...differingFields(a[key], b[key], path === '' ? key : `${path}.${key}`));
-    if (found.length >= FIELDS_MAX) return found.slice(0, FIELDS_MAX);
-  }
-  return found;
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+/** The first few paths at which two values differ. A path ends at a list, so that it stays short. */
+export function differingFields(a: unknown, b: unknown): string[] {
+  const paths = differences(a, b).flatMap(({ path }) => {
+    const end = path.findIndex((step) => step.startsWith('['));
+    const fields = end < 0 ? path : path.slice(0, end);
+    return fields.some((field) => IGNORED_FIELDS.has(field)) ? [] : [fields.join('.')];
+  });
+  return [...new Set(paths)].slice(0, FIELDS_MAX);
 }
