@@ -65,8 +65,11 @@ export interface TraceStep {
   readonly generation?: number | undefined;
   /** The uid of the object's controller, or else of its first owner. */
   readonly owner?: string | undefined;
-  /** `mark`: the write began a deletion. `finalizers`: it changed them and not the generation. */
-  readonly change?: 'mark' | 'finalizers' | undefined;
+  /**
+   * `mark`: the write began a deletion. `finalizers`: it changed them and not the generation. `metadata`: it changed labels or annotations,
+   * and not the desired state. `status`: it changed only the status of a custom resource that has no status subresource.
+   */
+  readonly change?: 'mark' | 'finalizers' | 'metadata' | 'status' | undefined;
   /** A few words about the new state, such as `2 of 3 ready`. */
   readonly state?: string | undefined;
   /** The revision that a watch has sent. */

@@ -47,3 +47,19 @@ export async function loggedFaults(images: string): Promise<LoggedFault[]> {
     text.match(/^\{"atMs":\d+,"operation":"\w+","members":\[("[\w.-]+"(,"[\w.-]+")*)?\]\}$/gm) ?? [];
   return lines.map((line) => JSON.parse(line) as LoggedFault).sort((a, b) => a.atMs - b.atMs);
 }
+
+/** The revisions that etcd had before and after a reset. A reset bypasses the API servers, so traces know its writes only from this. */
+export interface LoggedReset {
+  readonly atMs: number;
+  readonly revisions: readonly [after: number, last: number];
+}
+
+export async function logResetWrites(images: string, { atMs, revisions }: LoggedReset): Promise<void> {
+  await append(join(images, FILE), `${JSON.stringify({ atMs, revisions })}\n`).catch(() => undefined);
+}
+
+export async function loggedResets(images: string): Promise<LoggedReset[]> {
+  const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
+  const lines = text.match(/^\{"atMs":\d+,"revisions":\[\d+,\d+\]\}$/gm) ?? [];
+  return lines.map((line) => JSON.parse(line) as LoggedReset);
+}

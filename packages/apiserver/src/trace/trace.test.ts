@@ -66,6 +66,20 @@ suite('the ring of an API server', () => {
     );
   });
 
+  test('a write that changes only labels or annotations is marked', async () => {
+    const metadata = { name: 'noted', annotations: { a: '1' } };
+    await api.make(MAPS, { metadata: { name: 'noted' } });
+    const steps = await stepsOf(async () => {
+      await api.ask(`PUT ${MAPS}/noted`, { body: { metadata } });
+      await api.ask(`PUT ${MAPS}/noted`, { body: { metadata, data: { a: '1' } } });
+      await api.ask(`PUT ${MAPS}/noted`, { body: { metadata: { name: 'noted' }, data: { a: '2' } } });
+    });
+    assert.deepEqual(
+      steps.map(({ change }) => change),
+      ['metadata', undefined, undefined],
+    );
+  });
+
   test('a refusal is kept without its message if the request names its causes', async () => {
     const body = { metadata: { name: 'bad' }, data: { 'no key': 'secret' } };
     const steps = await stepsOf(async () => {

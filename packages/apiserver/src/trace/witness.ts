@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { ApiError, KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { TRACE_HEADER, TRACE_LIMITS, type TraceStep } from '@kubelab/api/trace';
@@ -152,17 +153,20 @@ function agentOf({ headers }: ApiRequest): string | undefined {
   return textOf(headers['user-agent']?.split(/[/ ]/, 1)[0]);
 }
 
-function changeOf(
-  verb: string,
-  object: KubeObject | undefined,
-  { metadata: old }: KubeObject,
-): TraceStep['change'] {
+function changeOf(verb: string, object: KubeObject | undefined, before: KubeObject): TraceStep['change'] {
   // An update removes an object by taking its last finalizer.
   if (object === undefined) return verb.startsWith('delete') ? undefined : 'finalizers';
-  const { metadata } = object;
+  const [{ metadata }, { metadata: old }] = [object, before];
   if (metadata.deletionTimestamp !== old.deletionTimestamp) return 'mark';
   const areSame = String(metadata.finalizers ?? '') === String(old.finalizers ?? '');
-  return areSame || metadata.generation !== old.generation ? undefined : 'finalizers';
+  if (!areSame && metadata.generation === old.generation) return 'finalizers';
+  const [now, then] = [object, before].map(({ metadata: { labels, annotations } }) => [labels, annotations]);
+  const isRelabeled = !isDeepStrictEqual(now, then);
+  const hasNewStatus = () => !isDeepStrictEqual(Reflect.get(object, 'status'), Reflect.get(before, 'status'));
+  if (!isRelabeled && (metadata.generation === old.generation || !hasNewStatus())) return undefined;
+  const rest = { metadata: undefined, status: undefined, apiVersion: undefined, kind: undefined };
+  if (!isDeepStrictEqual({ ...object, ...rest }, { ...before, ...rest })) return undefined;
+  return isRelabeled ? 'metadata' : 'status';
 }
 
 function tenths(ms: number): number {

@@ -1,4 +1,4 @@
-import { buildTrace, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
+import { buildTrace, notesWithHint, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { readTraces } from './read-traces.ts';
 
@@ -11,13 +11,13 @@ export async function findTrace(
   const data = await readTraces(lab);
   const found = buildTrace(data, subject, { revision });
   if (found === undefined) throw new Error([whyNone(subject, revision), ...data.missing].join('\n'));
-  if (!found.isKnown && found.spans.length === 1) throw new Error(found.notes.join('\n'));
+  if (!found.isKnown && found.spans.length === 1) throw new Error(notesWithHint(found).join('\n'));
   return found;
 }
 
 function whyNone({ kind, namespace, name }: TraceSubject, revision: number | undefined): string {
   const key = namespace === undefined ? name : `${namespace}/${name}`;
   return revision === undefined
-    ? `there is no ${kind} ${key}, and no API server has a change of it in its ring`
-    : `no API server has revision ${revision} in its ring`;
+    ? `there is no ${kind} ${key}, and no API server has a change of it in its trace buffer`
+    : `no API server has revision ${revision} in its trace buffer`;
 }

@@ -1,6 +1,7 @@
 import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
 import type { TraceData } from '@kubelab/inspect/trace';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import { loggedResets } from '@kubelab/lab/fault-log';
 import { adminClient } from '../cluster/clients.ts';
 import { pageAddress } from '../cluster/page-address.ts';
 
@@ -12,11 +13,12 @@ export async function readTraces(lab: DriverLab): Promise<TraceData> {
   const nothing = {
     steps: [],
     cursor: '',
-    missing: ['Neither the dashboard nor an API server gave its traces.'],
+    missing: ['Neither the dashboard nor an API server returned traces.'],
   };
-  return fromDashboard(lab)
+  const data = await fromDashboard(lab)
     .catch(() => fromBalancer(lab))
     .catch(() => nothing);
+  return { ...data, resets: await loggedResets(lab.folder.images) };
 }
 
 async function fromDashboard(lab: DriverLab): Promise<TraceData> {

@@ -102,7 +102,7 @@ function requireAccepted({ origin }: URL, { status, text }: Answer): string {
   if (response === undefined)
     throw new Error(`${origin} is not an OTLP receiver: it responded with ${status} and "${quote(text)}"`);
   const { rejectedSpans = 0, errorMessage: message } = response.partialSuccess ?? {};
-  const why = message ? quote(String(message)) : '';
+  const why = typeof message === 'string' ? quote(message) : '';
   if (Number(rejectedSpans) > 0)
     throw new Error(`${origin} rejected ${Number(rejectedSpans)} of the spans: ${why || 'no reason given'}`);
   return why === '' ? '' : `Warning from the receiver: ${why}\n`;

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease, Pod } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import type { MemberKind } from '../core/plan.ts';
-import { logFault } from '../fault-log.ts';
+import { logFault, logResetWrites } from '../fault-log.ts';
 import type { VolumeRestore } from './claim-files.ts';
 import {
   type Change,
@@ -79,6 +79,8 @@ export class Reset {
   /** The pods that have ended and whose Leases have not been released yet. */
   readonly #ended = new Set<string>();
   #nodes: ReadonlySet<string> = new Set();
+  /** The revision of etcd before the first write of this reset. */
+  #firstRevision: number | undefined;
   /** Set while the controllers are down: starts them again. */
   #release: (() => Promise<void>) | undefined;
 
@@ -106,6 +108,8 @@ export class Reset {
       const volumeCount = await this.#putFilesBack();
       const contested = await this.#converge();
       await this.#putEventsBack();
+      const revisions = [this.#firstRevision ?? 0, this.#live.revision] as const;
+      await logResetWrites(dirname(site.saves.path), { atMs: this.#options.sinceMs, revisions });
       return { objectCount: this.#changed.size, startedPodCount: this.#created.size, volumeCount, contested };
     } finally {
       await this.#release?.();
@@ -147,6 +151,7 @@ export class Reset {
   async #clear(beforePods?: () => Promise<void>): Promise<Differences> {
     const { store } = this.#options;
     let found = await this.#compare();
+    this.#firstRevision ??= this.#live.revision;
     if (this.#release === undefined && keysOf(found).length > 0) {
       await this.#holdControllers();
       found = await this.#compare();

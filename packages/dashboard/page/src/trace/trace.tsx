@@ -38,7 +38,7 @@ export function TraceTab({ subject }: { readonly subject: TraceSubject }) {
       {error !== undefined && <p class="notice is-bad">{error}</p>}
       {data === undefined && error === undefined && <p class="quiet">Reading …</p>}
       {data !== undefined && trace === undefined && (
-        <p class="quiet">No API server has this write in its ring.</p>
+        <p class="quiet">No API server has this write in its trace buffer.</p>
       )}
       {trace !== undefined && (trace.isKnown || trace.spans.length > 1) && (
         <Waterfall trace={trace} isChosen={revision !== undefined} />

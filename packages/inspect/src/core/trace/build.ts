@@ -1,7 +1,7 @@
 /** Makes the trace of one write from the steps of all API servers, for `kubelab trace` and the page. */
-import type { Step, TraceData } from './data.ts';
+import type { Reset, Step, TraceData } from './data.ts';
 import { STEP_FILES } from './files.ts';
-import { actorOf, objectWords, workWords, writeWords } from './words.ts';
+import { actorOf, objectWords, timeWords, workWords, writeWords } from './words.ts';
 import { type Inference, type TraceSubject, UNKNOWN, type Write, Writes } from './writes.ts';
 
 /** One line of a trace. Times are of the wall clock. */
@@ -29,6 +29,8 @@ export interface Trace {
   readonly isKnown: boolean;
   /** The write that has caused it in turn. */
   readonly cause?: { readonly revision: number; readonly text: string } | undefined;
+  /** The revision of the same object's change before this one. */
+  readonly previous?: number | undefined;
   /** The first is the root, and each comes after its parent. */
   readonly spans: readonly Span[];
   /** Sentences that say what is missing. */
@@ -44,11 +46,11 @@ export interface TraceChoice {
 
 /** Undefined if nothing is known of such a write. */
 export function buildTrace(
-  { steps, missing }: TraceData,
+  { steps, missing, resets = [] }: TraceData,
   subject: TraceSubject,
   choice: TraceChoice = {},
 ): Trace | undefined {
-  const writes = new Writes(steps, subject);
+  const writes = new Writes(steps, subject, resets);
   const root =
     choice.revision === undefined
       ? writes.lastChange(subject, choice.untilRevision ?? Infinity)
@@ -69,7 +71,9 @@ export function buildTrace(
   const later = spansOfEffects(effects, writes);
   const firstMs = later.reduce((least, { startMs }) => Math.min(least, startMs), later[0]?.startMs ?? 0);
   const spans = [
-    ...(isKnown ? spansOfWrite(root, idOf(root), undefined) : [unknownSpan(root, firstMs)]),
+    ...(isKnown
+      ? spansOfWrite(root, idOf(root), undefined)
+      : [unknownSpan(root, firstMs, writes.resetOf(root))]),
     ...later,
   ];
   const cause = writes.at(writes.causesOf(root)[0] ?? 0);
@@ -83,8 +87,13 @@ export function buildTrace(
           ? `a write of ${objectWords(cause)}`
           : `${actorOf(cause)} ${writeWords(cause).text}`,
     },
+    previous: writes.lastChange(root, root.revision - 1)?.revision,
     spans: inOrderOfTime(spans),
-    notes: [...missing, ...notesOf(root, [...members.values()], writes)],
+    notes: [
+      ...missing,
+      ...notesOf(root, [...members.values()], writes),
+      ...deletionNotes(root, subject, writes, resets),
+    ],
   };
 }
 
@@ -175,8 +184,12 @@ function spansOfWrite(step: Step, id: string, parent: string | undefined, inferr
   ];
 }
 
-function unknownSpan(step: Write, atMs: number): Span {
-  const words = { actor: 'somebody', text: `wrote ${objectWords(step)}`, file: STEP_FILES.unknown };
+function unknownSpan(step: Write, atMs: number, reset: Reset | undefined): Span {
+  const words = {
+    actor: reset === undefined ? 'somebody' : 'a reset',
+    text: `wrote ${objectWords(step)}`,
+    file: STEP_FILES.unknown,
+  };
   return { id: idOf(step), parent: undefined, type: 'write', ...words, startMs: atMs, endMs: atMs, step };
 }
 
@@ -195,10 +208,17 @@ function inOrderOfTime(spans: readonly Span[]): Span[] {
 function notesOf(root: Write, members: readonly Write[], writes: Writes): string[] {
   const notes: string[] = [];
   const why =
-    'An API server keeps only its newest steps, loses them in a restart, and has none for its own writes or those made in the store';
-  if (root.verb === UNKNOWN)
+    'An API server keeps only its newest steps, loses them when it restarts, ' +
+    'and has none for its own writes or for direct writes to etcd, such as those of a reset';
+  const reset = writes.resetOf(root);
+  if (reset !== undefined)
     notes.push(
-      `The last change of ${objectWords(root)}, at revision ${root.revision} or before, is in no API server's ring. ${why}.`,
+      `The reset at ${timeWords(reset.atMs)} wrote ${objectWords(root)} (revision ${root.revision}). ` +
+        'A reset writes directly to etcd, so there is no API request to trace.',
+    );
+  else if (root.verb === UNKNOWN)
+    notes.push(
+      `The last change of ${objectWords(root)}, at revision ${root.revision} or before, is not in any API server's trace buffer. ${why}.`,
     );
   const uids = new Set(members.map(({ uid }) => uid));
   const unknown = writes.all.filter(
@@ -210,17 +230,34 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes): string
     );
   if (members.some(({ verb, raft }) => verb !== UNKNOWN && raft === undefined))
     notes.push(
-      "Raft indexes are missing: the store is not kubelab's own, was not reached, or no longer has those entries.",
+      "Raft indexes are missing: etcd is not kubelab's own implementation, was unreachable, or no longer has those entries.",
     );
   const silent = new Set(
     members.filter((write) => write !== root && writes.inferenceOf(write) !== undefined).map(actorOf),
   );
   if (silent.size > 0)
     notes.push(
-      `These name no causes: ${[...silent].join(', ')}. The line of each write says how it is attached. ` +
-        'Writes that cannot be attached in such a way are missing.',
+      `These writers report no causes: ${[...silent].join(', ')}. Each of their lines says how it was attached. ` +
+        'Writes that could not be attached are missing.',
     );
   return notes;
+}
+
+/** A reset deletes an object without leaving a step, so the trace of an earlier write would look current. */
+function deletionNotes(
+  root: Write,
+  subject: TraceSubject,
+  writes: Writes,
+  resets: readonly Reset[],
+): string[] {
+  if (subject.metadata !== undefined || subject.name !== root.name || subject.resource !== root.resource)
+    return [];
+  const last = writes.all.findLast(({ uid }) => uid === root.uid) ?? root;
+  const reset = resets.find(({ revisions }) => revisions[1] > last.revision);
+  if (last.verb === 'delete' || reset === undefined) return [];
+  return [
+    `${objectWords(root)} no longer exists. It was probably deleted by the reset at ${timeWords(reset.atMs)}.`,
+  ];
 }
 
 function idOf({ revision }: Step): string {

@@ -13,6 +13,13 @@ export interface TraceData {
   /** Sentences that say which steps could not be read. */
   readonly missing: readonly string[];
   readonly cursor: string;
+  readonly resets?: readonly Reset[] | undefined;
+}
+
+/** A reset writes directly to etcd, so its writes are only known by their revisions: those after the first, up to the second. */
+export interface Reset {
+  readonly atMs: number;
+  readonly revisions: readonly [after: number, last: number];
 }
 
 /** More than the rings of two API servers hold. */

@@ -1,6 +1,7 @@
 /** Lays a trace out as rows, for the terminal and the page. */
 import { plainText } from '../plain-text.ts';
 import type { Span, Trace } from './build.ts';
+import { timeWords } from './words.ts';
 
 export interface Row {
   readonly span: Span;
@@ -76,13 +77,21 @@ export function extentOf({ spans }: Trace): { readonly startMs: number; readonly
   return { startMs, lengthMs: spans.reduce((most, { endMs }) => Math.max(most, endMs - startMs), 0) };
 }
 
+function effectCount({ spans }: Trace): number {
+  return spans.filter(({ type, step }) => type === 'write' && step?.revision !== undefined).length - 1;
+}
+
+/** A write without effects is often not the one that the user is looking for. */
+export function notesWithHint(trace: Trace): readonly string[] {
+  const { notes, previous } = trace;
+  if (previous === undefined || effectCount(trace) > 0) return notes;
+  return [...notes, `To trace the previous change of this object, add --revision ${previous}.`];
+}
+
 export function summaryOf(trace: Trace): string {
-  const count =
-    trace.spans.filter(({ type, step }) => type === 'write' && step?.revision !== undefined).length - 1;
+  const count = effectCount(trace);
   const { startMs, lengthMs } = extentOf(trace);
-  const when = trace.isKnown
-    ? ` of ${new Date(startMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`
-    : '';
+  const when = trace.isKnown ? ` of ${timeWords(startMs)}` : '';
   const effects =
     count === 0
       ? 'no other write'
@@ -110,7 +119,8 @@ export function renderTrace(trace: Trace, isWide: boolean): string {
     ];
     return `${times.join(' ')}  ${branches}${oneLine(words.filter(Boolean).join(' '))}`;
   });
-  const { cause, notes } = trace;
+  const { cause } = trace;
+  const notes = notesWithHint(trace);
   const head =
     cause === undefined ? [] : [oneLine(`Its own cause is revision ${cause.revision}: ${cause.text}.`)];
   const foot = notes.length === 0 ? [] : ['', ...notes.map(oneLine)];

@@ -149,7 +149,7 @@ test('a change that no ring has is said to be missing, and no older one is shown
   assert.deepEqual(shape(steps, 'deployment/web', live('22', 2)), ['20', ' 21', ' 22']);
   assert.match(
     traceOf(steps, 'deployment/web')?.notes.join() ?? '',
-    /at revision 20 or before, is in no API server's ring/,
+    /at revision 20 or before, is not in any API server's trace buffer/,
   );
   assert.equal(traceOf([], 'deployment/web', live('22', 2))?.isKnown, false);
   assert.equal(traceOf([made], 'deployment/web', live('30', 2))?.revision, 30);
@@ -193,7 +193,48 @@ test('an operator’s writes are attached by object, owner or watch and say so, 
     trace?.spans.find(({ type }) => type === 'watch')?.actor,
     'manager (system:serviceaccount:ops:sites)',
   );
-  assert.match(trace.notes.join(), /These name no causes: manager \(system:serviceaccount:ops:sites\)/);
+  assert.match(
+    trace.notes.join(),
+    /These writers report no causes: manager \(system:serviceaccount:ops:sites\)/,
+  );
+});
+
+test('an operator’s own annotations and status are not the last change, and a person’s are', () => {
+  const kopf = { agent: 'kopf' };
+  const steps = [
+    write(10, 'create', 'thing/z'),
+    write(10, 'watch', 'thing/z', { ...kopf, revision: undefined, sent: 10 }),
+    write(11, 'create', 'configmap/z', kopf),
+    write(12, 'update', 'thing/z', { ...kopf, change: 'metadata' }),
+  ];
+  assert.deepEqual(shape(steps, 'thing/z'), ['10', ' 11 watch', ' 12 object']);
+  steps.push(write(13, 'update', 'thing/z', { ...kopf, change: 'status' }));
+  assert.equal(traceOf(steps, 'thing/z')?.revision, 10);
+  for (const agent of ['kubectl', 'helm']) {
+    const trace = traceOf(
+      [...steps, write(14, 'update', 'thing/z', { agent, change: 'metadata' })],
+      'thing/z',
+    );
+    assert.equal(trace?.revision, 14);
+    assert.match(renderTrace(trace, false), /previous change of this object, add --revision 10\./);
+  }
+});
+
+test('a write of a reset is the last change, and is named as such', () => {
+  const steps = [write(10, 'create', 'deployment/web', { generation: 1 })];
+  const data = { steps, missing: [], cursor: '', resets: [{ atMs: 5000, revisions: [20, 30] as const }] };
+  const at = (resourceVersion?: string) =>
+    buildTrace(data, {
+      ...subjectOf('deployment/web'),
+      metadata:
+        resourceVersion === undefined ? undefined : { uid: 'deployment/web', resourceVersion, generation: 1 },
+    });
+  assert.match(
+    at('30')?.notes.join() ?? '',
+    /^The reset at 1970-01-01 00:00:05 UTC wrote deployment\/web \(revision 30\)/,
+  );
+  assert.deepEqual([at('20')?.revision, at('31')?.revision], [10, 10]);
+  assert.match(at()?.notes.join() ?? '', /no longer exists. It was probably deleted by the reset/);
 });
 
 test('a chain of thousands of writes is continued at the left margin', () => {

@@ -47,6 +47,10 @@ export function objectWords({ kind, name }: Pick<Step, 'kind' | 'name'>): string
   return name === '' ? `a ${kind.toLowerCase()}` : `${kind.toLowerCase()}/${name}`;
 }
 
+export function timeWords(ms: number): string {
+  return `${new Date(ms).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
+}
+
 export function writeWords(step: Step): Words {
   const object = objectWords(step);
   const state = step.state === undefined ? '' : `: ${step.state}`;
@@ -60,7 +64,7 @@ function actionOf({ verb, subresource, change }: Step): string {
   if (verb === 'delete') return 'deletes';
   if (change === 'mark') return 'begins to delete';
   if (change === 'finalizers') return 'changes the finalizers of';
-  if (subresource === 'status') return 'writes the status of';
+  if (subresource === 'status' || change === 'status') return 'writes the status of';
   return subresource === 'binding'
     ? 'binds'
     : subresource === 'scale'

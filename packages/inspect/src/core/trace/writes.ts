@@ -5,7 +5,7 @@
  *           and never by its time
  *   TREE-2  a cause is older than the write that names it, so no header can make a circle
  */
-import type { Step } from './data.ts';
+import type { Reset, Step } from './data.ts';
 
 export interface TraceSubject {
   readonly group: string;
@@ -47,12 +47,19 @@ export class Writes {
   readonly #inferred = new Map<Step, { readonly revision: number; readonly by: Inference }>();
   /** What the watches of each user have sent, oldest first. The JavaScript client watches under another agent than it writes. */
   readonly #sent: ReadonlyMap<string, readonly Sent[]>;
+  readonly #resets: readonly Reset[];
 
-  constructor(steps: readonly Step[], subject: TraceSubject) {
+  constructor(steps: readonly Step[], subject: TraceSubject, resets: readonly Reset[] = []) {
+    this.#resets = resets;
     const known = steps.filter((step): step is Write => step.revision !== undefined);
     for (const write of known) this.#byRevision.set(write.revision, write);
     for (const write of known)
-      this.#addUnknown(write, write.previous, write.uid, isReaction(write) ? write.generation : undefined);
+      this.#addUnknown(
+        write,
+        write.previous,
+        write.uid,
+        keepsGeneration(write) ? write.generation : undefined,
+      );
     const { uid, resourceVersion, generation } = subject.metadata ?? {};
     this.#addUnknown(subject, Number(resourceVersion), uid, generation);
     this.all = [...this.#byRevision.values()].toSorted((a, b) => a.revision - b.revision);
@@ -66,6 +73,12 @@ export class Writes {
 
   at(revision: number): Write | undefined {
     return this.#byRevision.get(revision);
+  }
+
+  /** The reset that made this write, if one did. */
+  resetOf({ verb, revision }: Write): Reset | undefined {
+    if (verb !== UNKNOWN) return undefined;
+    return this.#resets.findLast(({ revisions: [after, last] }) => revision > after && revision <= last);
   }
 
   /** The revisions that have caused a step, the newest first. A controller is also woken by its own writes, which come last. */
@@ -127,15 +140,35 @@ export class Writes {
   #infer(): void {
     // Whoever creates dependents of an object or answers to it is its controller. Others who change a dependent act on their own.
     const controllers = new Set<string>();
+    const watchers = new Set(
+      [...this.#sent.values()].flat().map((step) => `${writerOf(step)} ${this.at(step.sent)?.uid}`),
+    );
+    const creators = new Map<string | undefined, string>();
     for (const write of this.all) {
+      const pair = `${writerOf(write)} ${write.uid}`;
+      if (write.verb === 'create') creators.set(write.uid, writerOf(write));
+      // An operator such as kopf may keep its progress in annotations, and write nothing else to the object.
+      if (write.change === 'metadata' && watchers.has(pair) && creators.get(write.uid) !== writerOf(write))
+        controllers.add(pair);
       if (write.verb === 'create' && write.owner !== undefined)
         controllers.add(`${writerOf(write)} ${write.owner}`);
-      else if (isReaction(write)) controllers.add(`${writerOf(write)} ${write.uid}`);
+      else if (isReaction(write)) controllers.add(pair);
     }
     const controls = (write: Write, { uid }: Write) => controllers.has(`${writerOf(write)} ${uid}`);
     const lastChanges = new Map<string | undefined, Write>();
+    const reacts = (write: Write) => {
+      if (write.change !== 'metadata' || write.note !== undefined) return isReaction(write);
+      // People edit labels and annotations too, and a person who once removed a finalizer passes for a controller.
+      const last = lastChanges.get(write.uid);
+      return (
+        controls(write, write) &&
+        write.agent?.startsWith('kubectl') !== true &&
+        last !== undefined &&
+        writerOf(last) !== writerOf(write)
+      );
+    };
     const causeOf = (write: Write): readonly [Write | undefined, Inference] => {
-      if (isReaction(write)) return [lastChanges.get(write.uid), 'object'];
+      if (reacts(write)) return [lastChanges.get(write.uid), 'object'];
       const owner = write.owner === undefined ? undefined : lastChanges.get(write.owner);
       if (owner !== undefined && (controls(write, owner) || (isEnd(write) && isEnd(owner))))
         return [owner, 'owner'];
@@ -152,8 +185,11 @@ export class Writes {
       const [cause, by] = write.note === undefined && write.verb !== UNKNOWN ? causeOf(write) : [];
       if (cause !== undefined && by !== undefined)
         this.#inferred.set(write, { revision: cause.revision, by });
-      if (write.verb === UNKNOWN ? !mayBeChange(write, lastChanges.get(write.uid)) : isReaction(write))
-        continue;
+      const isChange =
+        write.verb === UNKNOWN
+          ? this.resetOf(write) !== undefined || mayBeChange(write, lastChanges.get(write.uid))
+          : !reacts(write);
+      if (!isChange) continue;
       lastChanges.set(write.uid, write);
       this.#changes.add(write);
     }
@@ -164,8 +200,12 @@ function writerOf({ user, agent }: Step): string {
   return `${user} ${agent}`;
 }
 
-/** Whether it is of the writes with which controllers answer to an object. */
-function isReaction({ subresource, change }: Step): boolean {
+/** Whether this is the kind of write with which a controller responds to an object. */
+function isReaction(step: Step): boolean {
+  return step.change === 'status' || keepsGeneration(step);
+}
+
+function keepsGeneration({ subresource, change }: Step): boolean {
   return (
     subresource === 'status' ||
     subresource === 'binding' ||
