@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
-import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { appendFile, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import { Deployment, type KubeObject, Secret } from '@kubelab/api';
 import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
 import { must, realClock, realRandom, silentLogger } from '@kubelab/component-base';
@@ -44,6 +45,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       const stringData = { password, pin: planted[2] };
       const annotations = {
         'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ kind: 'Secret', stringData }),
+        'kopf.zalando.org/last-handled-configuration': JSON.stringify({ data: { pin: base64('tiny!') } }),
       };
       await create(`${CORE}/secrets`, { name: 'login', labels, annotations }, { stringData });
       if (password === planted[0]) await client.delete(Secret, { namespace: 'default', name: 'login' });
@@ -56,7 +58,9 @@ suite('a recording', { timeout: 900_000 }, () => {
     const key = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
     const kubeconfig = await readFile(lab.kubeconfig, 'utf8');
     planted.push(must(key.split('\n')[1]), key, must(/client-key-data"?: "?([\w+/]+)/.exec(kubeconfig)?.[1]));
-    const data = { key, kubeconfig, copy: `join with abc123.${planted[3]} or ${planted[0]}` };
+    const release = gzipSync('password: first-password').toString('base64');
+    planted.push(release);
+    const data = { key, kubeconfig, release, copy: `join with abc123.${planted[3]} or ${planted[0]}` };
     await create(
       `${CORE}/configmaps`,
       { name: 'careless', labels },
@@ -129,6 +133,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     await create(`${CORE}/services`, { name: 'web' }, { spec: { selector: labels, ports: [{ port: 80 }] } });
     await eventually('the pods are ready', areReady, WAIT_MS);
     await plantSecrets();
+    await appendFile(join(lab.folder, 'logs/supervisor.log'), `leaked ${planted[0]}\n`);
     await makeWidget();
     await lab.ok(['kill', 'node-2', '--watch']);
     recording = await recordLab(lab);
@@ -143,6 +148,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     const text = html + unpackedText(html);
     for (const value of planted) assert.ok(!text.includes(value) && !text.includes(base64(value)), value);
     assert.deepEqual(namesIn(recording, '/api/v1/secrets'), ['login', 'bootstrap-token-abc123']);
+    assert.match(text, /leaked \(left out\)/);
     assert.equal((await stat(file)).mode & 0o777, 0o600);
   });
 
@@ -209,7 +215,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       await go('#/recording');
       await sees(
         '[aria-label="What is missing"]',
-        /The logs of default\/web-.* are missing, because their nodes do not run/,
+        /The logs of default\/web-.* are missing, because their nodes are down/,
       );
       await page.click('main >> text=node-2 killed');
       await sees('[data-node=node-2]', 'just ended');
@@ -297,7 +303,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     assert.deepEqual(namesIn(halfDead, WIDGETS), ['one']);
     assert.match(
       halfDead.missing.join('\n'),
-      /^Most members of the store[^]*Versions of secrets are missing, because they are encrypted[^]*logs of pods are missing, because the store has no majority/,
+      /^Most etcd members[^]*Versions of secrets are missing, because they are encrypted[^]*logs of pods are missing, because etcd has no quorum/,
     );
     assert.deepEqual(
       halfDead.faults.map(({ members, operation }) => `${operation} ${members.join()}`),
@@ -308,7 +314,10 @@ suite('a recording', { timeout: 900_000 }, () => {
   test("a lab that is stopped is read from the store's files", async () => {
     await lab.ok(['stop']);
     const stopped = await recordLab(lab, '--logs=false');
-    assert.match(stopped.missing.join('\n'), /^No member of the store answers[^]*All logs were left out/);
+    assert.match(
+      stopped.missing.join('\n'),
+      /^No etcd member responds[^]*All logs were left out[^]*some Secrets could not be read/,
+    );
     assert.deepEqual([namesIn(stopped, WIDGETS), stopped.logs], [['one'], []]);
     assert.deepEqual(
       namesIn(stopped, `${CORE}/pods?${exact(recording.history.last)}`),

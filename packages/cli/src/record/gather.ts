@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, type Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { askPlacements } from '@kubelab/inspect/placement';
-import { Cleaner, type History, idOf, type Recording } from '@kubelab/inspect/recording';
+import { type History, idOf, type Recording } from '@kubelab/inspect/recording';
 import { readApiText } from '@kubelab/lab/api';
 import { leadsUnelected } from '@kubelab/lab/core/light';
 import { type MemberKind, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
@@ -16,7 +16,8 @@ import { storeOfFolder, StoreReader } from '@kubelab/supervisor/control/store-st
 import { adminClient } from '../cluster/clients.ts';
 import { boardOf } from '../cluster/question-board.ts';
 import { readTraces } from '../trace/read-traces.ts';
-import { finishHistory, readHistory } from './read-history.ts';
+import { cleanRecording } from './clean-recording.ts';
+import { readHistory, SECRET_TYPE } from './read-history.ts';
 import { memberLogs, podLogs } from './read-logs.ts';
 import { openStore } from './store-source.ts';
 
@@ -57,10 +58,11 @@ export async function gatherRecording(
   const options = { tell, read: (path: string) => withApi(() => readApiText(lab, path)) };
 
   // 2. The objects, before the questions to the scheduler add writes of their own.
+  const secrets: (object | undefined)[] = [];
   const history = await attempt('All objects', NO_HISTORY, async () => {
     using store = await openStore(lab, isUp);
     if (store.caveat !== undefined) tell(store.caveat);
-    return await readHistory(store, options);
+    return await readHistory(store, { ...options, onSecret: (secret) => secrets.push(secret) });
   });
   const lastOf = (resource: string) => {
     const own = history.versions.filter(
@@ -76,12 +78,6 @@ export async function gatherRecording(
   });
   missing.push(...traces.missing);
   const steps = traces.steps.filter(({ revision = 0 }) => revision <= history.last);
-  const writtenMs = new Map(
-    steps.map(({ revision = 0, atMs, admitMs = 0, storeMs = 0 }) => [
-      revision,
-      Math.round(atMs + admitMs + storeMs),
-    ]),
-  );
   const pods = lastOf('pods').filter(({ object }) => object === undefined || !isMemberPod(object as Pod));
   const newest = pods.toSorted((a, b) => b.revision - a.revision).map(({ key }) => key);
   const placements = await attempt("The scheduler's tables", [], () =>
@@ -102,9 +98,10 @@ export async function gatherRecording(
     : [];
   if (!hasLogs) tell('All logs were left out on request.');
 
-  // 4. Everything but the logs is cleaned.
-  const cleaner = new Cleaner(history.versions.flatMap(({ object }) => object ?? []));
-  return {
+  // 4. Everything is cleaned. The logs are newer than the history, so they may quote Secrets that were written since.
+  const latest = noApi === undefined ? await presentSecrets(lab).catch(() => [undefined]) : [];
+  if (history === NO_HISTORY) secrets.push(undefined);
+  const raw: Recording = {
     lab: plan.name,
     driver: plan.driver,
     madeAtMs,
@@ -130,24 +127,30 @@ export async function gatherRecording(
       };
     }),
     raft,
-    history: finishHistory(history, cleaner, writtenMs),
+    history,
     faults,
-    placements: cleaner.clean(placements),
-    traces: cleaner.clean({ ...traces, steps }),
+    placements,
+    traces: { ...traces, steps },
     logs,
-    missing: cleaner.clean(missing),
+    missing,
   };
+  return cleanRecording(raw, [...secrets, ...latest]);
+}
+
+async function presentSecrets(lab: OpenLab): Promise<object[]> {
+  const { items } = JSON.parse(await readApiText(lab, '/api/v1/secrets')) as { items: object[] };
+  return items.map((item) => ({ ...item, ...SECRET_TYPE }));
 }
 
 /** Undefined if the API answers. It is only asked if the members' states let it. */
 async function whyNoApi(lab: OpenLab, countUp: (kind: MemberKind) => number): Promise<string | undefined> {
   if (countUp('apiserver') === 0) return 'no API server can be reached';
-  if (countUp('lb') === 0) return "the API's balancer cannot be reached";
+  if (countUp('lb') === 0) return 'the API load balancer cannot be reached';
   if (lab.plan.store === undefined && countUp('etcd') <= membersOf(lab.plan, 'etcd').length / 2)
-    return 'the store has no majority';
+    return 'etcd has no quorum';
   return readApiText(lab, '/api/v1/namespaces?limit=1').then(
     () => undefined,
-    (error: unknown) => `the API fails (${errorMessage(error).slice(0, 200)})`,
+    (error: unknown) => `API requests fail (${errorMessage(error).slice(0, 200)})`,
   );
 }
 
@@ -172,8 +175,8 @@ async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<
 }
 
 async function tablesOf(lab: OpenLab, pods: readonly string[], hasScheduler: boolean) {
-  if (isUpstream(lab.plan, 'scheduler')) throw new Error("upstream's scheduler keeps none");
-  if (!hasScheduler) throw new Error('no scheduler runs');
+  if (isUpstream(lab.plan, 'scheduler')) throw new Error("upstream's scheduler does not keep them");
+  if (!hasScheduler) throw new Error('no scheduler is running');
   using client = await adminClient(lab);
   const ask = async () => {
     const tables = [];
@@ -192,6 +195,6 @@ async function tablesOf(lab: OpenLab, pods: readonly string[], hasScheduler: boo
 
 async function inTime<T extends object>(asked: Promise<T>): Promise<T> {
   const answer = await Promise.race([asked, delay(ANSWER_MS, undefined, { ref: false })]);
-  if (answer === undefined) throw new Error(`they were not given within ${ANSWER_MS / 1000} s`);
+  if (answer === undefined) throw new Error(`there was no response within ${ANSWER_MS / 1000} s`);
   return answer;
 }

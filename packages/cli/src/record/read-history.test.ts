@@ -51,8 +51,8 @@ test("upstream's protobuf is read, and what cannot be read is named without its 
   );
   assert.deepEqual(missing, [
     'The revisions after 7 are missing: the member has died.',
-    'Versions of configmaps are missing, because they are no objects (1).',
-    'Versions of secrets are missing, because they are encrypted, and the API does not give them (1).',
-    'The revisions before 5 are missing, because the store has compacted them.',
+    'Versions of configmaps are missing, because they are not valid objects (1).',
+    'Versions of secrets are missing, because they are encrypted, and the API server did not return them (1).',
+    'The revisions before 5 are missing, because etcd has compacted them.',
   ]);
 });

@@ -19,15 +19,22 @@ import type { StoreSource } from './store-source.ts';
 const REVISIONS_MAX = 200_000;
 /** Encrypted values are read from the API one by one, for this long. */
 const DECRYPTING_MS = 60_000;
+/** The cleaner recognizes a Secret by these fields, which a value that was written directly to etcd may lack. */
+export const SECRET_TYPE = { apiVersion: 'v1', kind: 'Secret' };
 
 export interface HistoryOptions {
   /** Reads a path of the API; rejects at once if there is no API. */
   readonly read: (path: string) => Promise<string>;
   readonly tell: (missing: string) => void;
+  /** Gets each version of a Secret, including those that the history drops, and undefined for one that cannot be read. */
+  readonly onSecret?: (secret: KubeObject | undefined) => void;
 }
 
 /** The versions have neither their times nor their cells yet, and are not cleaned. */
-export async function readHistory(store: StoreSource, { read, tell }: HistoryOptions): Promise<History> {
+export async function readHistory(
+  store: StoreSource,
+  { read, tell, onSecret }: HistoryOptions,
+): Promise<History> {
   const { last } = store;
   const first = Math.max(store.first, last - REVISIONS_MAX);
   const kinds = [describeKind('', 'pods', undefined).kind, describeKind('', 'events', undefined).kind];
@@ -50,13 +57,13 @@ export async function readHistory(store: StoreSource, { read, tell }: HistoryOpt
     }
     history.last = last;
   } catch (error) {
+    onSecret?.(undefined);
     tell(`The revisions after ${history.last} are missing: ${errorMessage(error)}.`);
   }
   for (const [why, count] of unread) tell(`Versions of ${why} (${count}).`);
   if (history.first > store.first)
     tell(`The revisions before ${history.first} were dropped, because the history is too long.`);
-  else if (first > 1)
-    tell(`The revisions before ${first} are missing, because the store has compacted them.`);
+  else if (first > 1) tell(`The revisions before ${first} are missing, because etcd has compacted them.`);
   return { ...history, kinds, versions: versions.filter(({ revision }) => revision <= history.last) };
 
   function dropOlderHalf(): void {
@@ -72,6 +79,7 @@ export async function readHistory(store: StoreSource, { read, tell }: HistoryOpt
     const { group, resource, key } = place;
     let kind = kinds.findIndex((each) => each.group === group && each.resource === resource);
     if (kind < 0) kind = kinds.push(describeKind(group, resource, definitionOf(present, place)).kind) - 1;
+    const isSecret = group === '' && resource === 'secrets';
     const version = { revision: kv.modRevision, timeMs: 0, kind, key };
     if (kv.version === 0) {
       if (present.delete(storeKey)) versions.push(version);
@@ -82,16 +90,18 @@ export async function readHistory(store: StoreSource, { read, tell }: HistoryOpt
       const parsed = JSON.parse(text) as KubeObject;
       if (typeof parsed.metadata.name !== 'string') throw new TypeError();
       const { resourceVersion: _, ...metadata } = parsed.metadata;
-      const delta = deltaOf(present.get(storeKey), { ...parsed, metadata });
+      const delta = deltaOf(present.get(storeKey), { ...parsed, ...(isSecret && SECRET_TYPE), metadata });
       const object = withDelta(present.get(storeKey), delta) as KubeObject;
       characters += JSON.stringify(delta ?? {}).length;
       present.set(storeKey, object);
       versions.push({ ...version, object });
+      if (isSecret) onSecret?.(object);
     } catch (error) {
+      if (isSecret) onSecret?.(undefined);
       // The message of a parser quotes the value.
       const reason =
         error instanceof SyntaxError || error instanceof TypeError
-          ? 'they are no objects'
+          ? 'they are not valid objects'
           : errorMessage(error);
       const why = `${resource} are missing, because ${reason}`;
       unread.set(why, (unread.get(why) ?? 0) + 1);
@@ -106,12 +116,13 @@ export async function readHistory(store: StoreSource, { read, tell }: HistoryOpt
     key: string,
     at: number,
   ): Promise<string> {
-    if (performance.now() > untilMs) throw new Error('they are encrypted, and too many to ask the API for');
+    if (performance.now() > untilMs)
+      throw new Error('they are encrypted, and there are too many to read from the API');
     const [name = '', namespace] = key.split('/').reverse();
     const base = `${group === '' ? '/api' : `/apis/${group}`}/${version}${namespace === undefined ? '' : `/namespaces/${namespace}`}`;
     const query = `fieldSelector=metadata.name%3D${encodeURIComponent(name)}&resourceVersion=${at}&resourceVersionMatch=Exact`;
     const text = await read(`${base}/${resource}?${query}`).catch((cause: unknown) => {
-      throw new Error('they are encrypted, and the API does not give them', { cause });
+      throw new Error('they are encrypted, and the API server did not return them', { cause });
     });
     const { kind, apiVersion, items } = JSON.parse(text) as {
       kind: string;
@@ -164,7 +175,8 @@ export function finishHistory(
     const printer = described[version.kind]?.printer;
     return { ...version, timeMs, object, cells: object && printer && cellsOf(printer, object, timeMs) };
   });
-  return { ...history, kinds: described.map(({ kind }) => kind), versions };
+  const kinds = described.map(({ kind }) => ({ ...kind, columns: cleaner.cleanStrings(kind.columns) }));
+  return { ...history, kinds, versions };
 }
 
 /** A time that is further ahead is taken for a user's invention. */

@@ -1,4 +1,4 @@
-/** The logs of a recording. They are kept as they were written. */
+/** The logs of a recording. They are not cleaned yet. */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isMemberPod, type Pod } from '@kubelab/api';
@@ -37,7 +37,7 @@ export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<Re
     const { text, isOk } = await outputOf(words, lengthMax);
     // The dashboard logs its address, whose key would let a reader into the lab.
     if (isOk) logs.set(name, text.replaceAll(/(?<=\/\?key=)[\w.%-]+/g, LEFT_OUT));
-    else tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'it was not given in time'}`);
+    else tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'reading it timed out'}`);
   });
   const found = commands.flatMap(({ name }) =>
     logs.has(name) ? [{ name, text: logs.get(name) ?? '' }] : [],
@@ -81,14 +81,14 @@ export async function podLogs(
   const miss = (why: string, name: string) => unread.set(why, [...(unread.get(why) ?? []), name]);
 
   await eachOf(nodes, async ({ name: node, isUp, keepsLogs }) => {
-    let silence = isUp ? undefined : 'their nodes do not run or are cut off';
+    let silence = isUp ? undefined : 'their nodes are down or cut off';
     /** A node that has not answered once is not waited for again. */
     const ask = async (path: string) => {
       if (performance.now() > untilMs) silence ??= 'reading them takes too long';
       if (silence !== undefined) throw new Error(silence);
       return read(path).catch((error: unknown) => {
-        if (errorMessage(error).includes('no answer')) silence = 'their nodes do not answer';
-        throw new Error(silence ?? 'their nodes do not give them', { cause: error });
+        if (errorMessage(error).includes('no answer')) silence = 'their nodes do not respond';
+        throw new Error(silence ?? 'their nodes did not return them', { cause: error });
       });
     };
     for (const { metadata, status = {} } of byNode.get(node) ?? []) {
@@ -126,7 +126,9 @@ export async function podLogs(
   const logs = [...runs].map(([name, texts]) => ({ name, text: [...new Set(texts)].sort().join('') }));
   const long = logs.filter(({ name }) => runs.get(name)?.some((text) => text.split('\n').length > LINES_MAX));
   if (long.length > 0)
-    tell(`The logs of ${someOf(long.map(({ name }) => name))} have their last ${LINES_MAX} lines only.`);
+    tell(
+      `The logs of ${someOf(long.map(({ name }) => name))} were truncated to their last ${LINES_MAX} lines.`,
+    );
   return cut(
     logs.sort((a, b) => a.name.localeCompare(b.name)),
     lengthMax,
@@ -140,7 +142,8 @@ function shareOf(count: number): number {
 
 function cut(logs: readonly RecordedLog[], lengthMax: number, tell: LogOptions['tell']): RecordedLog[] {
   const long = logs.filter(({ text }) => text.length > lengthMax).map(({ name }) => name);
-  if (long.length > 0) tell(`The logs of ${someOf(long)} have their last ${lengthMax / 1000} kB only.`);
+  if (long.length > 0)
+    tell(`The logs of ${someOf(long)} were truncated to their last ${lengthMax / 1000} kB.`);
   return logs.map(({ name, text }) => ({ name, text: lastLines(text, lengthMax) }));
 }
 

@@ -44,7 +44,7 @@ export async function openStore(lab: DriverLab, isUp: (member: MemberPlan) => bo
   const running = urls.length === 0 ? undefined : await ofRunning(lab, urls);
   if (running !== undefined) return running;
   if (lab.plan.store !== undefined || isUpstream(lab.plan, 'etcd'))
-    throw new Error("no member of the store answers, and etcd's own files cannot be read");
+    throw new Error("no etcd member responds, and the files of upstream's etcd cannot be read");
   let newest: StoreSource | undefined;
   const problems: string[] = [];
   for (const member of members) {
@@ -54,7 +54,7 @@ export async function openStore(lab: DriverLab, isUp: (member: MemberPlan) => bo
     if (found !== undefined && found.last > (newest?.last ?? 0)) newest = found;
   }
   if (newest === undefined)
-    throw new Error(`no member of the store answers or has files (${problems.join('; ')})`);
+    throw new Error(`no etcd member responds or has readable files (${problems.join('; ')})`);
   return newest;
 }
 
@@ -95,12 +95,12 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
     last,
     caveat: hasMajority
       ? undefined
-      : 'Most members of the store do not answer, and one of them may have later writes.',
+      : 'Most etcd members do not respond, and one of them may have later writes.',
     keysAt: (revision) => keysAt(channel, revision),
     async *writesAfter(revision) {
       if (revision >= last) return;
       for await (const { events, canceled } of watchFrom(channel, revision + 1, READ_MS)) {
-        if (canceled) throw new Error('the store was compacted while it was read');
+        if (canceled) throw new Error('etcd was compacted while it was being read');
         for (const { kv } of events) yield kv;
         // Each revision has a write of some key, which is why all keys are watched.
         if ((events.at(-1)?.kv.modRevision ?? 0) >= last) return;
@@ -156,7 +156,7 @@ async function ofFiles({ plan, folder }: DriverLab, member: MemberPlan): Promise
     return {
       first: Math.max(1, store.compactRevision),
       last: store.revision,
-      caveat: `No member of the store answers. The objects are from the files of ${member.name}, which may lack the last writes.`,
+      caveat: `No etcd member responds. The objects were read from the files of ${member.name}, which may lack the last writes.`,
       keysAt: async (revision) => store.range({ start: '', end: '\u0100' }, revision).kvs,
       writesAfter(revision) {
         const { log, start } = store.changesSince(revision + 1);

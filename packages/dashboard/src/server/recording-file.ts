@@ -50,7 +50,7 @@ export function packRecording(
     if (shorter === undefined) {
       const needed = Math.ceil((bytesMax - room + data.length) / 1000);
       throw new Error(
-        `the page and the present objects alone need ${needed} kB, which is more than the recording may have`,
+        `the dashboard and the current objects alone need ${needed} kB, which exceeds --max-size`,
       );
     }
     recording = { ...shorter, missing: [...whole.missing, ...whatWent(whole, shorter, bytesMax)] };

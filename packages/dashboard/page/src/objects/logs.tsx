@@ -79,9 +79,7 @@ export function Logs({ kind, object }: { kind: Kind; object: AnyObject }) {
           />{' '}
           Stay at the end
         </label>
-        {pageSource.isReadOnly && (
-          <span class="quiet">The whole log, as it was written: it is not cleaned.</span>
-        )}
+        {pageSource.isReadOnly && <span class="quiet">The whole log, with known Secret values removed.</span>}
       </div>
       <div class="log-box card" ref={box} role="log" tabIndex={0}>
         {lines.map(({ id, source, text }) => (

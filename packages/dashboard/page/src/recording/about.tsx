@@ -37,7 +37,8 @@ export function About({ replay }: { replay: Replay }) {
           ))}
           {missing.length === 0 && <p>Everything could be read.</p>}
           <p class="quiet">
-            Values of Secrets, tokens and keys are left out of the objects. Logs are not cleaned.
+            The data of Secrets is left out. Known copies of it were removed from objects and logs, as were
+            compressed data and, on a best-effort basis, other credentials.
           </p>
         </section>
         <section class="card block" aria-label="Faults">

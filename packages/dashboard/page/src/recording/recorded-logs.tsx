@@ -27,7 +27,7 @@ export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
     <section>
       <header class="objects-head">
         <h1>Logs</h1>
-        <span class="quiet">They are not cleaned, and may hold passwords and tokens.</span>
+        <span class="quiet">Known Secret values were removed. Other credentials may remain.</span>
         <div class="filters">
           <select
             class="field"

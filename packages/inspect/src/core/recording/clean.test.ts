@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { rootCertificates } from 'node:tls';
+import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
 import { Cleaner, LEFT_OUT } from './clean.ts';
 
@@ -9,6 +11,8 @@ const VALUE = 'planted-4711';
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 const pem = (kind: string) => `-----BEGIN ${kind}-----\n${VALUE}\n-----END ${kind}-----\n`;
 const secret = (data: object, rest = {}) => ({ kind: 'Secret', metadata: { name: 's' }, data, ...rest });
+const CERTIFICATE = `${rootCertificates[0]}\n`;
+const knowing = (...values: string[]) => new Cleaner(values.map((value) => secret({ a: base64(value) })));
 const applied = (object: object) => ({
   annotations: { 'last-applied-configuration': `${JSON.stringify(object)}\n` },
 });
@@ -39,6 +43,25 @@ suite('cleaning', () => {
     'a header': { httpHeaders: [{ name: 'Authorization', value: `Basic ${base64(VALUE)}` }] },
     'a flag': { args: [`--token=${VALUE}`, '--api-key', VALUE, `run --password '${VALUE}'`] },
     'an address': `postgres://app:${VALUE}@db/app`,
+    'a private key in base64 in a command': `echo ${base64(pem('PRIVATE KEY'))} | base64 -d`,
+    'flow YAML': `db: {user: app, password: ${VALUE}}`,
+    'a quoted key': `db:\n  'password': ${VALUE}\n`,
+    'aligned TOML': `user       = "app"\npassword   = "${VALUE}"\n`,
+    'an XML element': `<db><password>${VALUE}</password></db>`,
+    'an XML property': `<property name="db.password" value="${VALUE}"/>`,
+    'a variable in a text': `env:\n- name: DB_PASS\n  value: ${VALUE}\n`,
+    'an env file': `DB_PASS=${VALUE}\nSECRET_KEY_BASE=${VALUE}\nexport SIGNING_KEY="${VALUE}"\n`,
+    'a Basic header in a command': `curl -H 'Authorization: Basic ${base64(VALUE)}' x`,
+    'a password with a slash in a URL': `postgres://app:a/${VALUE}@db/app`,
+    'a token in a URL': `git clone https://${VALUE}@example.com/a.git`,
+    'redis.conf': `port 6379\nrequirepass ${VALUE}\n`,
+    "MySQL's -p": [`mysqladmin ping -uroot -p${VALUE}`, ['mysql', '-uroot', `-p${VALUE}`]],
+    "curl's -u": [`curl -s -u app:${VALUE} x`, ['curl', '-u', `app:${VALUE}`]],
+    'a Docker configuration': [
+      { auths: { a: { auth: base64(VALUE) } } },
+      `config={"auth":"${base64(VALUE)}"}`,
+    ],
+    "a ConfigMap's binary data": { kind: 'ConfigMap', binaryData: { a: base64(VALUE) } },
     'text that is nested very deeply': `${'['.repeat(20_000)}"${VALUE}"${']'.repeat(20_000)}`,
   };
   for (const [what, value] of Object.entries(cases))
@@ -63,6 +86,73 @@ suite('cleaning', () => {
     ]);
   });
 
+  test('REC-1 only allowlisted fields of a Secret are kept', () => {
+    const time = '2020-01-01T00:00:00Z';
+    const withText = (text: string, more = {}, entry = {}) => ({
+      kind: 'Secret',
+      type: 'Opaque',
+      data: { pw: text },
+      metadata: {
+        name: 's',
+        labels: { 'app.kubernetes.io/name': 'shop', hash: text },
+        annotations: { 'kopf.zalando.org/last-handled-configuration': text },
+        managedFields: [{ manager: 'kopf', time, ...entry }],
+      },
+      ...more,
+    });
+    const given = withText('eA==', { future: 'x' }, { fieldsV1: { 'f:data': {} } });
+    assert.deepEqual(new Cleaner([]).clean(given), withText(LEFT_OUT));
+    const reference = { involvedObject: { kind: 'Secret', name: 's', apiVersion: 'v1' } };
+    assert.equal(new Cleaner([]).clean(reference), reference);
+  });
+
+  test('REC-1 compressed data is removed without being unpacked, in any encoding', () => {
+    const text = `${VALUE} ${CERTIFICATE}`;
+    const cleaner = new Cleaner([]);
+    for (const compress of [gzipSync, deflateSync, zstdCompressSync, brotliCompressSync]) {
+      const bytes = compress(text);
+      const encoded = bytes.toString('base64');
+      const wrapped = encoded.replace(/.{76}(?=.)/g, '$&\n  ');
+      const escaped = bytes.toString('hex').replace(/../g, '%$&');
+      for (const blob of [
+        encoded,
+        wrapped,
+        base64(encoded),
+        bytes.toString('base64url'),
+        bytes.toString('hex'),
+      ])
+        assert.equal(cleaner.clean(`before ${blob} after`), `before ${LEFT_OUT} after`);
+      for (const blob of [escaped, bytes.toString()]) assert.ok(cleaner.clean(blob).length < 200);
+    }
+  });
+
+  test('a short word or number is removed as a whole word, and a name is never changed', () => {
+    const values = ['admin', 'true', 'postgres', 'bob7', 'carol', '4711', 'abc', '20201231', 'replicas'];
+    const objects = [{ metadata: { name: 'cluster-admin' } }, { metadata: { name: 'postgresql-0' } }];
+    const cleaner = new Cleaner(
+      [...objects, ...values.map((a) => secret({ a: base64(a) }))],
+      ['readyReplicas', 'replicas'],
+    );
+    const kept = { replicas: 4711, a: 'admin true postgres abc', b: 'caroline 147110' };
+    assert.equal(cleaner.clean(kept), kept);
+    assert.deepEqual(cleaner.clean({ carol: 'to:carol, xbob7y', 4711: [20201231, base64('xcaroline')] }), {
+      [LEFT_OUT]: [LEFT_OUT, LEFT_OUT],
+      [`${LEFT_OUT} 1`]: `to:${LEFT_OUT}, x${LEFT_OUT}y`,
+    });
+  });
+
+  test('REC-1 a log keeps its lines and times, and loses lines of values, parts of values and wrapped base64', () => {
+    const cleaner = knowing('first line\r\n  second line\n', 'DB_PASSWORD=inner-part\nPORT=1', VALUE);
+    const wrapped = base64(`${'-'.repeat(50)}${VALUE}`).split(/(?<=^.{76})/);
+    const logOf = (...lines: string[]) => lines.map((line) => `2020-01-01T00:00:00.5Z ${line}\n`).join('');
+    assert.equal(
+      cleaner.cleanLog(
+        logOf('got second line', 'täst inner-part', ...wrapped, `{"a":"x\\n${base64(VALUE)}"}`),
+      ),
+      logOf(`got ${LEFT_OUT}`, `täst ${LEFT_OUT}`, LEFT_OUT, LEFT_OUT, `{"a":"x${LEFT_OUT}"}`),
+    );
+  });
+
   test('what is no secret stays as it is', () => {
     const pod = {
       metadata: { name: 'postgresql', ...applied({ a: 1 }) },
@@ -74,12 +164,17 @@ suite('cleaning', () => {
       },
       status: [
         'failed to fetch token: secret "login" not found',
-        pem('CERTIFICATE'),
+        CERTIFICATE,
+        base64(CERTIFICATE),
+        'requiredDuringSchedulingIgnoredDuringExecution IPv6DualStackNoUpgrade KUBE-SVC-NPX46M4PTMTKRN6Y',
+        '/var/lib/kubelet/pods/0b9f6c1e-52d4-4c0a-9d0e-3f1a2b3c4d5e/volumes/kubernetes.io~secret',
+        `sha256:${'9f86d081884c7d65'.repeat(4)}`,
+        'curl -s https://a/b; mkdir -p /data; date +%d%b; echo "a\\tb"',
         'system:bootstrappers:x',
         'https://a:443/b@c',
       ],
     };
-    const data = { host: base64('postgresql'), short: base64('login'), ca: base64(pem('CERTIFICATE')) };
+    const data = { host: base64('postgresql'), short: base64('log'), ca: base64(CERTIFICATE) };
     const token = secret(
       { 'auth-extra-groups': base64('system:bootstrappers:x') },
       { type: 'bootstrap.kubernetes.io/token' },
@@ -95,9 +190,31 @@ suite('cleaning', () => {
         (value) => void new Cleaner([{ value }]).clean([value, JSON.stringify(value)]),
       ),
     );
-    for (const part of [' ', '-', 'eyJ', 'token', '://a:', 'a', '\n', 'kind: Secret ', '--a']) {
-      const text = `!${part.repeat(200_000 / part.length)}!`;
-      assert.equal(new Cleaner([]).clean(text), text);
-    }
+    const parts = [
+      ' ',
+      '-',
+      'eyJ',
+      'token',
+      '://a:',
+      'a',
+      '\n',
+      'kind: Secret ',
+      '--a',
+      '1 ',
+      '\\',
+      '%25',
+      'curl ',
+      '<token>',
+    ];
+    const cleaner = knowing(VALUE);
+    for (const part of parts)
+      assert.ok(!cleaner.clean(`!${part.repeat(100_000 / part.length)}!${VALUE}`).includes(VALUE), part);
+  });
+
+  test('REC-1 thousands of values with a common beginning are removed from a long log', () => {
+    const values = Array.from({ length: 5000 }, (_, index) => `the-same-beginning-${index}!`);
+    const logOf = (words: string[]) =>
+      words.map((word) => `request failed with ${word}\n`.repeat(5)).join('');
+    assert.ok(knowing(...values).cleanLog(logOf(values)) === logOf(values.map(() => LEFT_OUT)));
   });
 });

@@ -1,155 +1,175 @@
 /**
- * Takes the values of Secrets, tokens and keys out of what a recording keeps. Pure.
+ * Removes the values of Secrets, binary data and likely credentials from what a recording keeps. Pure.
+ * docs/recording.md states the rules exactly.
  * Invariants
- *   REC-1  no version of an object holds a value of a Secret, a token or a private key, in plain text or in base64
+ *   REC-1  a recording keeps only allowlisted fields of a Secret, and no copy of its values in any nesting of the known encodings
  */
-import { fieldOf, isFields } from './delta.ts';
+import { fieldOf } from './delta.ts';
+import { bytesOf, fromBase64, TextCache, textOf } from './redact/bytes.ts';
+import { isCredentialField, isSecretManifest } from './redact/credentials.ts';
+import { KnownValues, VALUE_BYTES_MIN } from './redact/known-values.ts';
+import { Search } from './redact/search.ts';
+import { harmlessPartOf, isSecret, keysOnly, LEFT_OUT, partsOf, valuesOf } from './redact/secret.ts';
 
-export const LEFT_OUT = '(left out)';
+export { LEFT_OUT };
 
-/** Names of fields, variables, flags and headers whose values are credentials. etcd's cluster token is only a name. */
-const WORDS =
-  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|private|secret)[._-]?key|key-data';
-const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');
-const SECRET_VARIABLE = /_(?:KEY|PASS|PWD)$/;
-const QUOTED = String.raw`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`;
-/** The first group of each pattern stays, and the rest of its match is left out. */
-const PATTERNS = [
-  /()-----BEGIN [A-Z ]{0,20}PRIVATE KEY[^]*?(?:-----END [A-Z ]{0,40}-----|$)/g,
-  // A JSON Web Token, or a signature in that form.
-  /()(?<![\w-])eyJ[\w-]{8,}\.[\w-]*\.[\w-]{8,}/g,
-  /(:\/\/[^\s:/@]*:)[^\s/@]+(?=@)/g,
-  /(\bBearer )[\w.~+/=-]{8,}/g,
-  new RegExp(`((?:${WORDS})=|--[\\w-]{0,40}(?:${WORDS}) (?!-))(?:${QUOTED}|[^\\s&]+)`, 'gi'),
-  new RegExp(`((?:${WORDS})"[ \\t]*:[ \\t]*)(?:${QUOTED})`, 'gi'),
-  // A line of YAML, as in a kubeconfig, or of an INI file. A block of YAML goes on in the lines that are indented further.
-  new RegExp(
-    `^(([ \\t]{0,80})(?:- )?[\\w.-]{0,80}(?:${WORDS})(?::| =)[ \\t]+)(?:[|>].*(?:\\r?\\n\\2[ \\t].*)*|\\S.*)`,
-    'gim',
-  ),
+/** Words that the dashboard needs in order to read objects and traces, besides those in the API's schemas. */
+const COMMON_WORDS = [
+  'true false null True False Unknown None Ready Normal Warning',
+  'create update patch delete watch report binding eviction finalize mark',
 ];
-const SECRET_MANIFEST = /^[ \t-]*kind: ["']?Secret["']?\s*$/m;
-const BASE64 = /^[A-Za-z0-9+/]{12,}={0,2}$/;
-/** A shorter value of a Secret is left out of the Secret only: elsewhere, the same letters are likely to mean something else. */
-const KNOWN_LENGTH_MIN = 8;
-/** What is nested deeper is left out unread. */
+const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)`;
+const ONLY_TIME = new RegExp(`^${TIME}$`);
+const LEADING_TIME = new RegExp(`^${TIME} `);
+/** Smaller numbers are ports, counts and sizes. */
+const SECRET_NUMBER_MIN = 100_000;
+/** Anything nested deeper is removed unread. */
 const DEPTH_MAX = 200;
 
-/** Cleans any JSON value. It needs all objects first, because a Secret's value may stand in an object that is older than the Secret. */
 export class Cleaner {
-  /** The values of Secrets by their first characters, so that a text is searched for all of them in one pass. */
-  readonly #known: ReadonlyMap<string, readonly string[]>;
+  readonly #search: Search;
+  /** A field that consists of one of these is never changed, so references between objects stay intact. */
+  readonly #names: Set<string>;
   /** The versions of an object share most of their parts, and so do the cleaned ones. */
   readonly #cleaned = new WeakMap<object, unknown>();
+  readonly #texts = new TextCache<string>();
 
-  constructor(objects: readonly object[]) {
-    // A Secret often holds a host or a user that is also the name of an object or an image. The recording shows these anyway.
-    const names = [...new Set(objects.flatMap(namesIn))].join('\n');
-    const values = [...new Set(objects.flatMap(secretValuesIn))]
-      .filter((value) => value.length >= KNOWN_LENGTH_MIN && !names.includes(value))
-      .sort((a, b) => b.length - a.length);
-    this.#known = Map.groupBy(values, (value) => value.slice(0, KNOWN_LENGTH_MIN));
+  /**
+   * Needs every version of every object, because a Secret's value may be in an object that is older than the Secret.
+   * A value that is part of a name or of one of the `publicWords` is not searched for, because the recording shows it anyway.
+   */
+  constructor(objects: readonly object[], publicWords: readonly string[] = []) {
+    const known = new KnownValues();
+    const added = new TextCache<boolean>();
+    for (const value of objects.filter(isSecret).flatMap(valuesOf)) {
+      if (added.get(value) === true) continue;
+      added.set(value, true);
+      for (const part of partsOf(fromBase64(value))) known.add(part);
+    }
+    this.#names = new Set([...COMMON_WORDS, ...publicWords, ...objects.flatMap(namesIn)]);
+    for (const name of this.#names) known.forgetThoseIn(bytesOf(name));
+    for (const object of objects) this.#names.add(String(fieldOf(fieldOf(object, 'metadata'), 'uid')));
+    this.#search = new Search(known);
   }
 
-  /** Returns the value itself if there is nothing to take out. */
+  /** Cleans the keys and values of any JSON. Returns the value itself if there is nothing to remove. */
   clean<T>(value: T, depth = 0): T {
     if (typeof value === 'string') return this.#text(value, depth) as T;
+    if (typeof value === 'number')
+      return value >= SECRET_NUMBER_MIN && this.#isUnsafe(String(value)) ? (LEFT_OUT as T) : value;
     if (typeof value !== 'object' || value === null) return value;
     if (depth > DEPTH_MAX) return LEFT_OUT as T;
-    if (!this.#cleaned.has(value)) {
-      const entries = Object.keys(value).map((key) => [key, this.#field(value, key, depth + 1)] as const);
-      const isSame = entries.every(([key, inner]) => inner === fieldOf(value, key));
-      const rebuilt = () =>
-        Array.isArray(value) ? entries.map(([, inner]) => inner) : Object.fromEntries(entries);
-      this.#cleaned.set(value, isSame ? value : rebuilt());
-    }
+    if (!this.#cleaned.has(value))
+      this.#cleaned.set(
+        value,
+        Array.isArray(value)
+          ? this.#list(value, depth + 1)
+          : this.#fields(isSecret(value) ? harmlessPartOf(value) : value, depth + 1),
+      );
     return this.#cleaned.get(value) as T;
+  }
+
+  /** For kubelab's own data, such as traces, in which keys and numbers do not come from users. */
+  cleanStrings<T>(value: T): T {
+    if (typeof value === 'string') return this.#text(value, 0) as T;
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map((item: unknown) => this.cleanStrings(item)) as T;
+    return Object.fromEntries(
+      Object.entries(value).map(([key, inner]) => [key, this.cleanStrings(inner)]),
+    ) as T;
+  }
+
+  /** Keeps every line and its timestamp. The search does not see the timestamps, so it finds values that span several lines. */
+  cleanLog(log: string): string {
+    const lines = log.split('\n');
+    const times = lines.map((line) => LEADING_TIME.exec(line)?.[0] ?? '');
+    const text = lines.map((line, index) => line.slice(times[index]?.length)).join('\n');
+    const cleaned = this.#redacted(text, true, (part) => part.replace(/[^\n]+/g, LEFT_OUT));
+    if (cleaned === text) return log;
+    return cleaned
+      .split('\n')
+      .map((line, index) => times[index] + line)
+      .join('\n');
+  }
+
+  #list(list: readonly unknown[], depth: number): readonly unknown[] {
+    const isBytes = list.length >= VALUE_BYTES_MIN && list.every((item) => typeof item === 'number');
+    if (isBytes && this.#isUnsafe(list.join())) return [LEFT_OUT];
+    const items = list.map((_, index) => this.#field(list, String(index), depth));
+    return items.every((item, index) => item === list[index]) ? list : items;
+  }
+
+  #fields(owner: object, depth: number): object {
+    const fields = new Map<string, unknown>();
+    let isSame = true;
+    for (const key of Object.keys(owner)) {
+      const [name, value] = [this.#text(key, depth), this.#field(owner, key, depth)];
+      isSame &&= name === key && value === fieldOf(owner, key);
+      fields.set(fields.has(name) ? `${name} ${fields.size}` : name, value);
+    }
+    return isSame ? owner : Object.fromEntries(fields);
   }
 
   #field(owner: object, key: string, depth: number): unknown {
     const value = fieldOf(owner, key);
-    // Managed fields are large, and hold names only.
-    if (key === 'fieldsV1') return value;
-    if (fieldOf(owner, 'kind') === 'Secret' && (key === 'data' || key === 'stringData') && isFields(value))
-      return Object.fromEntries(Object.keys(value).map((name) => [name, LEFT_OUT]));
-    const name = typeof value === 'string' && value !== '' ? nameOf(owner, key) : '';
-    return SECRET_NAME.test(name) || SECRET_VARIABLE.test(name) ? LEFT_OUT : this.clean(value, depth);
+    if (typeof value === 'string' && value !== '' && isCredentialField(owner, key, value)) return LEFT_OUT;
+    const isBinary = key === 'binaryData' && fieldOf(owner, 'kind') === 'ConfigMap';
+    return this.clean(isBinary ? keysOnly(value) : value, depth);
   }
 
   #text(text: string, depth: number): string {
-    if (text.length < KNOWN_LENGTH_MIN) return text;
-    const json = jsonIn(text);
-    if (json !== undefined) {
-      const cleaned = this.clean(json, depth + 1);
-      return this.#withoutKnown(cleaned === json ? text : JSON.stringify(cleaned));
-    }
-    const decoded = BASE64.test(text) ? fromBase64(text) : '';
-    if (SECRET_MANIFEST.test(text) || this.#text(decoded, depth + 1) !== decoded) return LEFT_OUT;
-    return PATTERNS.reduce(
-      (left, pattern) => left.replace(pattern, `$1${LEFT_OUT}`),
-      this.#withoutKnown(text),
-    );
+    if (text.length < 2 || this.#names.has(text) || ONLY_TIME.test(text)) return text;
+    return this.#texts.get(text) ?? this.#texts.set(text, this.#newText(text, depth));
   }
 
-  #withoutKnown(text: string): string {
-    let cleaned = '';
-    let from = 0;
-    for (let at = 0; this.#known.size > 0 && at + KNOWN_LENGTH_MIN <= text.length; at++) {
-      const found = this.#known
-        .get(text.slice(at, at + KNOWN_LENGTH_MIN))
-        ?.find((value) => text.startsWith(value, at));
-      if (found === undefined) continue;
-      cleaned += text.slice(from, at) + LEFT_OUT;
-      from = at + found.length;
-      at = from - 1;
-    }
-    return cleaned + text.slice(from);
+  #newText(text: string, depth: number): string {
+    if (isSecretManifest(text)) return LEFT_OUT;
+    // The text is searched before it is parsed, because a Secret's value may itself be JSON.
+    if (jsonIn(text) === undefined) return this.#redacted(text, true);
+    const searched = this.#redacted(text, false);
+    const json = jsonIn(searched);
+    if (json === undefined) return LEFT_OUT;
+    const cleaned = this.clean(json, depth + 1);
+    return cleaned === json ? searched : JSON.stringify(cleaned);
   }
-}
 
-/** Variables and headers are pairs of a name and a value, and a word of a command is named by the flag before it. */
-function nameOf(owner: object, key: string): string {
-  const before = Array.isArray(owner) ? fieldOf(owner, String(Number(key) - 1)) : undefined;
-  if (typeof before === 'string' && /^--?[\w-]+$/.test(before)) return before;
-  const name = key === 'value' ? fieldOf(owner, 'name') : undefined;
-  return typeof name === 'string' ? name : key;
+  #isUnsafe(text: string): boolean {
+    return this.#search.spansIn(text, false).length > 0;
+  }
+
+  #redacted(text: string, findsCredentials: boolean, replace = (_part: string) => LEFT_OUT): string {
+    const bytes = bytesOf(text);
+    const spans = this.#search.spansIn(bytes, findsCredentials);
+    if (spans.length === 0) return text;
+    let [kept, from] = ['', 0];
+    for (const [start, end] of spans) {
+      // The base64 after `\n` seems to begin with the `n`, and a lone backslash would break the JSON around it.
+      let cut = start;
+      while (cut > from && bytes[cut - 1] === '\\') cut--;
+      kept += bytes.slice(from, cut) + replace(bytes.slice(cut, end));
+      from = end;
+    }
+    return textOf(kept + bytes.slice(from));
+  }
 }
 
 function namesIn(object: object): string[] {
-  const containers = fieldOf(fieldOf(object, 'spec'), 'containers');
-  const images = Array.isArray(containers) ? containers.map((container) => fieldOf(container, 'image')) : [];
-  return [fieldOf(fieldOf(object, 'metadata'), 'name'), ...images].filter((name) => typeof name === 'string');
+  const [metadata, spec] = [fieldOf(object, 'metadata'), fieldOf(object, 'spec')];
+  const containers = fieldOf(object, 'kind') === 'Pod' ? ['containers', 'initContainers'] : [];
+  return [
+    ...['apiVersion', 'kind'].map((key) => fieldOf(object, key)),
+    ...['name', 'namespace', 'creationTimestamp'].map((key) => fieldOf(metadata, key)),
+    ...containers
+      .flatMap((key) => fieldOf(spec, key))
+      .flatMap((container) => [fieldOf(container, 'name'), fieldOf(container, 'image')]),
+  ].filter((name) => typeof name === 'string');
 }
 
-/** Each value in base64 and as text. */
-function secretValuesIn(object: object): string[] {
-  const data = fieldOf(object, 'data');
-  if (fieldOf(object, 'kind') !== 'Secret' || !isFields(data)) return [];
-  // The other entries of a bootstrap token are its public id, its groups and its end.
-  const values =
-    fieldOf(object, 'type') === 'bootstrap.kubernetes.io/token'
-      ? [data['token-secret']]
-      : Object.values(data);
-  return values.flatMap((value) => {
-    const text = typeof value === 'string' ? fromBase64(value).trim() : '';
-    const isCertificate = text.startsWith('-----BEGIN CERTIFICATE') && !text.includes('PRIVATE KEY');
-    return text.length < KNOWN_LENGTH_MIN || isCertificate ? [] : [value as string, text];
-  });
-}
-
-/** The object or list that a text such as `last-applied-configuration` holds. */
+/** The object or list in a text such as `last-applied-configuration`. */
 function jsonIn(text: string): unknown {
   try {
     return /^\s*[[{]/.test(text) ? JSON.parse(text) : undefined;
   } catch {
     return undefined;
-  }
-}
-
-function fromBase64(text: string): string {
-  try {
-    return new TextDecoder().decode(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)));
-  } catch {
-    return '';
   }
 }

@@ -192,6 +192,6 @@ suite('a recording', () => {
       kept.logs.map(({ text }) => text.slice(-8)),
       ['the end\n', 'is well\n'],
     );
-    assert.throws(() => packRecording(template, whole, 1000), /the present objects alone need \d+ kB/);
+    assert.throws(() => packRecording(template, whole, 1000), /the current objects alone need \d+ kB/);
   });
 });

@@ -1,0 +1,36 @@
+/** The single step between what was read from a lab and what may be written to a file. */
+import { apiWords } from '@kubelab/api/vocabulary';
+import { Cleaner, type Recording } from '@kubelab/inspect/recording';
+import { finishHistory } from './read-history.ts';
+
+const UNREAD_SECRETS =
+  'Warning: some Secrets could not be read, so copies of their values may remain in other objects and in logs.';
+
+/** `secrets` has versions that the history may lack, and undefined for each that could not be read. */
+export function cleanRecording(raw: Recording, secrets: readonly (object | undefined)[]): Recording {
+  const { history, members, traces } = raw;
+  const cleaner = new Cleaner(
+    [...history.versions.map(({ object }) => object), ...secrets].filter((object) => object !== undefined),
+    [...apiWords(), ...history.kinds.map(({ resource }) => resource), ...members.map(({ name }) => name)],
+  );
+  const writtenMs = new Map(
+    traces.steps.map(({ revision = 0, atMs, admitMs = 0, storeMs = 0 }) => [
+      revision,
+      Math.round(atMs + admitMs + storeMs),
+    ]),
+  );
+  // Each field is named, so that a new one does not compile until it is either cleaned or known to be harmless.
+  return {
+    lab: raw.lab,
+    driver: raw.driver,
+    madeAtMs: raw.madeAtMs,
+    members,
+    faults: raw.faults,
+    raft: cleaner.cleanStrings(raw.raft),
+    history: finishHistory(history, cleaner, writtenMs),
+    placements: cleaner.cleanStrings(raw.placements),
+    traces: cleaner.cleanStrings(traces),
+    logs: raw.logs.map(({ name, text }) => ({ name, text: cleaner.cleanLog(text) })),
+    missing: [...cleaner.cleanStrings(raw.missing), ...(secrets.includes(undefined) ? [UNREAD_SECRETS] : [])],
+  };
+}

@@ -1,0 +1,61 @@
+/** Checks the arguments that describe a recording's file before anything is read, and writes the file. */
+import { access, constants, mkdir, open, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { quantityValue } from '@kubelab/api/quantity';
+import { errorMessage, UsageError } from '@kubelab/component-base';
+import { RECORDING_HEAD } from '@kubelab/dashboard/recording';
+
+const BYTES_MIN = 500_000;
+const BYTES_MAX = 200_000_000;
+/** What people type who expect a recorder that has to be switched on and off. */
+const SUBCOMMANDS = /^(?:start|stop|begin|end|on|off|status|pause|resume)$/i;
+
+/** Takes a Kubernetes quantity (`2M`, `2Mi`), and the usual ways to write a file size (`2MB`, `2 MiB`, `500kb`). */
+export function parseSize(text: string): number {
+  const [, number, unit = '', binary = ''] = /^([\d.]+) ?(?:([kmg])(i?))?b?$/i.exec(text.trim()) ?? [];
+  const prefix = binary === '' && /k/i.test(unit) ? 'k' : unit.toUpperCase() + binary.toLowerCase();
+  const bytes = quantityValue(number === undefined ? text : number + prefix) ?? 0;
+  if (bytes < BYTES_MIN || bytes > BYTES_MAX)
+    throw new UsageError(`invalid argument "${text}" for "--max-size" flag`, 'a size from 500kB to 200MB');
+  return bytes;
+}
+
+/** Only an earlier recording or an empty file may be overwritten. */
+export async function requireOutputFile(file: string): Promise<void> {
+  const found = await stat(file).catch(() => undefined);
+  if (file === '') throw new UsageError('the file name is empty', 'a file name, such as run.html');
+  if (/(?:^|\/)\.{0,2}$/.test(file) || found?.isDirectory() === true)
+    throw new UsageError(`"${file}" is a directory`, `a file name, such as ${join(file, 'run.html')}`);
+  if (found === undefined && SUBCOMMANDS.test(file))
+    throw new UsageError(
+      'there is nothing to start or stop: a lab always keeps its history, and "record" writes it to a file',
+      'kubelab record run.html',
+    );
+  if (found !== undefined && !(found.isFile() && (found.size === 0 || (await isRecording(file)))))
+    throw new UsageError(
+      `"${file}" already exists and is not a recording`,
+      'choose a new file, such as run.html',
+    );
+  try {
+    await mkdir(dirname(file), { recursive: true });
+    await access(dirname(file), constants.W_OK);
+  } catch (cause) {
+    throw new Error(`cannot write to the directory "${dirname(file)}": ${errorMessage(cause)}`, { cause });
+  }
+}
+
+async function isRecording(file: string): Promise<boolean> {
+  await using handle = await open(file);
+  const { buffer } = await handle.read(Buffer.alloc(RECORDING_HEAD.length));
+  return buffer.toString() === RECORDING_HEAD;
+}
+
+export async function writeWhole(file: string, text: string): Promise<void> {
+  const part = `${file}.${process.pid}.part`;
+  try {
+    await writeFile(part, text, { mode: 0o600, flag: 'wx', flush: true });
+    await rename(part, file);
+  } finally {
+    await rm(part, { force: true });
+  }
+}

@@ -1,0 +1,90 @@
+/** Recognizes credentials that are in no Secret, by their form or by the name beside them. This is best effort. */
+import { fieldOf } from '../delta.ts';
+import type { Span } from './bytes.ts';
+
+/** The endings of names whose values are credentials. etcd's cluster token is only a name. */
+const WORDS =
+  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|private|secret)[._-]?key|key-data|' +
+  'secret_key_base|requirepass|masterauth|[._-]pass';
+/** These count in capitals only, because `cache_key` and `topologyKey` are harmless. */
+const VARIABLES = '_(?:KEY|PASS|PWD)';
+const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');
+const SECRET_VARIABLE = new RegExp(`${VARIABLES}$`);
+const QUOTED = String.raw`"(?:[^"\\\n]|\\.){0,4096}"|'[^'\n]{0,4096}'`;
+const AFTER_QUOTED_KEY = String.raw`["'][ \t]{0,80}[:=][ \t]{0,80}(?![{[ \t]|null\b|true\b|false\b)`;
+const MYSQL = String.raw`\b(?:mysql|mariadb)[\w-]{0,10}`;
+
+/** The ways to give a value to a name that ends in `name`. */
+function assignments(name: string, flags: string): RegExp[] {
+  return [
+    // `name=x`, `name = x` and `"name": x`.
+    String.raw`(?:${name})(?:=|[ \t]{1,80}=[ \t]{1,80}|${AFTER_QUOTED_KEY})(?<value>${QUOTED}|[^\s&]+)`,
+    // A line of YAML or of an INI file. A block of YAML continues in the lines that are indented further.
+    String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?::|[ \t]{1,80}=)[ \t]+(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
+    // Flow YAML.
+    String.raw`[{,] {0,8}[\w.-]{0,80}(?:${name}): {1,80}(?![{[ ])(?<value>${QUOTED}|[^\s,}]+)`,
+    // An XML element.
+    String.raw`<[\w:.-]{0,80}(?:${name})(?: [^<>]{0,200})?>(?<value><!\[CDATA\[[^\]]{0,4096}|[^<]+(?=</))`,
+    // A pair of a name and a value in YAML, JSON or XML.
+    String.raw`(?:${name})(?:["',\s]{1,80}value["']? ?[:=] {0,80}|</name>\s{0,80}<value>)(?<value>${QUOTED}|[^\s<,}]+)`,
+  ].map((source) => new RegExp(source, `dgm${flags}`));
+}
+
+/** Every repetition that can fail is bounded or cannot restart inside its own match, so the time is linear. */
+const PATTERNS = [
+  /(?<value>-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-{0,5}(?:[^-]|-(?!----)){0,16384}(?:-----END [A-Z ]{0,40}-----)?)/dg,
+  // A JSON Web Token, or a signature in that form.
+  /(?<![\w-])(?<value>eyJ[\w-]{8,}\.[\w-]*\.[\w-]{8,})/dg,
+  // A URL's password, which is not a port followed by a path, and a token in place of a user.
+  /:\/\/[^\s:/@]{0,256}:(?!\d+\/)(?<value>[^\s"]{1,256})@/dg,
+  /\bhttps?:\/\/(?<value>[^\s:/@"]{1,256})@/dg,
+  /\bBearer (?<value>[\w.~+/=-]{8,})/dg,
+  /authorization["']?[:=] {0,8}\[?["']?(?:Basic|Token) (?<value>[\w.~+/=-]+)/dgi,
+  // A Docker configuration or an .npmrc.
+  /(?:"auth" {0,8}: {0,8}"|\b_auth ?= ?|^ {0,80}auth: )(?<value>[\w+/]{8,}={0,2})/dgm,
+  new RegExp(
+    String.raw`(?:--[\w-]{0,40}(?:${WORDS})|\b(?:requirepass|masterauth))[ \t]{1,80}(?!-)(?<value>${QUOTED}|\S+)`,
+    'dgi',
+  ),
+  new RegExp(String.raw`${MYSQL} (?:[^\n]{0,200}? )?-p(?<value>${QUOTED}|\S+)`, 'dg'),
+  /\bcurl (?:[^\n]{0,200}?\s{1,80})?(?:-[a-zA-Z]{0,5}u ?|--user[ =])["']?[^\s:]{0,256}:(?<value>[^\s"']+)/dg,
+  /"kind": ?"Secret"[^\n]{0,4096}?"(?:data|stringData)": ?\{(?<value>[^{}]+)/dg,
+  ...assignments(WORDS, 'i'),
+  ...assignments(VARIABLES, ''),
+];
+/** Most texts have none of these, which is much quicker to find out than trying each pattern. */
+const HINT = /pass|token|secret|credential|auth|key|_pwd|eyJ|@|bearer|mysql|mariadb|curl/i;
+
+export function credentialSpans(bytes: string): Span[] {
+  if (!HINT.test(bytes)) return [];
+  return PATTERNS.flatMap((pattern) => {
+    const spans: Span[] = [];
+    for (let match = pattern.exec(bytes); match !== null; match = pattern.exec(bytes)) {
+      const [start, end] = match.indices?.groups?.['value'] ?? [0, 0];
+      // The quotes stay, so that a line of JSON remains valid.
+      const quotes = Number(/^(["']).*\1$/.test(bytes.slice(start, end)));
+      if (end - start > 2 * quotes) spans.push([start + quotes, end - quotes]);
+    }
+    return spans;
+  });
+}
+
+/** Whether a string field is a credential, judging by its key, by the `name` beside a `value`, or by the arguments before it. */
+export function isCredentialField(owner: object, key: string, value: string): boolean {
+  const isSecret = (name: unknown) =>
+    typeof name === 'string' && (SECRET_NAME.test(name) || SECRET_VARIABLE.test(name));
+  if (!Array.isArray(owner))
+    return (
+      isSecret(key) ||
+      (key === 'value' && isSecret(fieldOf(owner, 'name'))) ||
+      (key === 'auth' && /^[\w+/]{8,}={0,2}$/.test(value))
+    );
+  const before = fieldOf(owner, String(Number(key) - 1));
+  if (before === '-u' || before === '--user') return /^[^:]*:\D/.test(value);
+  if (/^-p./.test(value)) return /mysql|mariadb/.test(String(owner[0]).slice(-40));
+  return typeof before === 'string' && /^--?[\w-]+$/.test(before) && isSecret(before);
+}
+
+export function isSecretManifest(text: string): boolean {
+  return /^[ \t-]*kind: ["']?Secret["']?[ \t\r]*$/m.test(text);
+}

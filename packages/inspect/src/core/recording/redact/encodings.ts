@@ -1,0 +1,84 @@
+/** Finds the parts of a text that may be base64, hex or a list of bytes, and decodes them. */
+import { fromBase64, type Span } from './bytes.ts';
+
+export interface Encoding {
+  /** The shortest match holds four bytes. */
+  readonly pattern: RegExp;
+  /** Matches the next line of a wrapped run. Group 1 is its data. */
+  readonly continuation?: RegExp;
+  /** Decodes at each alignment, because the encoded data may directly follow other characters of the same alphabet. */
+  readonly decode: (run: string) => readonly string[];
+  /** For a run that does not decode to text: whether it is binary data, rather than a name, a path or a digest. */
+  readonly isBlob: (run: string) => boolean;
+}
+
+const BLOB_CHARACTERS_MIN = 20;
+/** The length of SHA-512 in hex. */
+const DIGEST_CHARACTERS_MAX = 128;
+
+const fromNumbers = (numbers: readonly number[]) => [Buffer.from(numbers).toString('latin1')];
+
+export const ENCODINGS: readonly Encoding[] = [
+  {
+    pattern: /[\w+/-]{6,}={0,2}/g,
+    // Neither a PEM boundary nor the next key or item of YAML continues a run.
+    continuation: /(?<!=)\r?\n[ \t]*(?!-----|- )([\w+/-]+={0,2})(?![\w+/-]|:\s)/y,
+    decode: (run) => [0, 1, 2, 3].map((skip) => fromBase64(run.slice(skip))),
+    isBlob: looksRandom,
+  },
+  {
+    pattern: /[\da-fA-F]{8,}/g,
+    continuation: /\r?\n[ \t]*([\da-fA-F]+)/y,
+    decode: (run) => [0, 1].map((skip) => Buffer.from(run.slice(skip), 'hex').toString('latin1')),
+    isBlob: (run) => run.length > DIGEST_CHARACTERS_MAX,
+  },
+  // `68:75:6e:74` and `0x68, 0x75, 0x6e, 0x74`.
+  {
+    pattern: /\b(?:0x[\da-f]{1,2}|[\da-f]{2})(?:[ :,]{1,2}(?:0x[\da-f]{1,2}|[\da-f]{2})\b){3,}/gi,
+    decode: (run) => fromNumbers(run.split(/[ :,]+/).map((digits) => Number.parseInt(digits, 16))),
+    isBlob: () => false,
+  },
+  // `[104 117 110 116]`, which is how Go prints the data of a Secret.
+  {
+    pattern: /\b\d{1,3}(?:[ ,]{1,2}\d{1,3}\b){3,}/g,
+    decode: (run) => fromNumbers(run.split(/[ ,]+/).map(Number)),
+    isBlob: () => false,
+  },
+];
+
+/** Random base64 is 40% capitals and 40% small letters, with few that form words. Names and paths are mostly words, or of one case. */
+function looksRandom(run: string): boolean {
+  if (run.length < BLOB_CHARACTERS_MIN) return false;
+  const shareOf = (pattern: RegExp) => 1 - run.replace(pattern, '').length / run.length;
+  return (
+    shareOf(/[A-Z]+/g) >= 1 / 6 &&
+    (shareOf(/[a-z]+/g) >= 1 / 8 || run.length > DIGEST_CHARACTERS_MAX) &&
+    shareOf(/[A-Z]?[a-z]{3,}/g) < 1 / 2
+  );
+}
+
+/** Tools wrap base64 and hex at 60 to 76 columns. */
+const WRAPPED_CHARACTERS_MIN = 40;
+
+/** The runs of an encoding in a text. A run that is wrapped over several lines is one run. */
+export function* runsIn(
+  bytes: string,
+  { pattern, continuation }: Encoding,
+): Generator<readonly [run: string, span: Span]> {
+  for (let end = 0; ; ) {
+    pattern.lastIndex = end;
+    const match = pattern.exec(bytes);
+    if (match === null) return;
+    let [run] = match;
+    end = match.index + run.length;
+    for (let line = run; line.length >= WRAPPED_CHARACTERS_MIN; run += line) {
+      if (continuation === undefined) break;
+      continuation.lastIndex = end;
+      const next = continuation.exec(bytes);
+      if (next === null) break;
+      line = next[1] ?? '';
+      end += next[0].length;
+    }
+    yield [run, [match.index, end]];
+  }
+}

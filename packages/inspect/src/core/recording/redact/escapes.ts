@@ -1,0 +1,71 @@
+/** Removes one level of escaping from a text, and maps positions in the result back to the original. */
+import { bytesOf, type Span } from './bytes.ts';
+
+export interface Escaping {
+  readonly pattern: RegExp;
+  readonly decode: (escape: string) => string;
+}
+
+const CONTROLS: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+};
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+
+const byteOf = (digits: string, base: number) => String.fromCharCode(Number.parseInt(digits, base));
+const characterOf = (code: number) => (code > 0x10ffff ? '' : bytesOf(String.fromCodePoint(code)));
+
+/** Each is decoded on its own, because a value may itself contain what looks like an escape of another kind. */
+export const ESCAPINGS: readonly Escaping[] = [
+  // JSON, and string literals of Go, C, Python and shells.
+  {
+    pattern:
+      /\\(?:u[dD][89abAB][\da-fA-F]{2}\\u[\da-fA-F]{4}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|x[\da-fA-F]{2}|[0-3][0-7]{2}|[abfnrtv -/:-@[-`{-~])/g,
+    decode(escape) {
+      const letter = escape.charAt(1);
+      if (escape.length === 2) return CONTROLS[letter] ?? letter;
+      if (letter === 'u') return bytesOf(JSON.parse(`"${escape}"`) as string);
+      if (letter === 'U') return characterOf(Number.parseInt(escape.slice(2), 16));
+      return letter === 'x' ? byteOf(escape.slice(2), 16) : byteOf(escape.slice(1), 8);
+    },
+  },
+  // URLs.
+  { pattern: /%[\da-fA-F]{2}/g, decode: (escape) => byteOf(escape.slice(1), 16) },
+  // XML and HTML.
+  {
+    pattern: /&(?:amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});/g,
+    decode: (escape) => ENTITIES[escape.slice(1, -1)] ?? characterOf(Number(`0${escape.slice(2, -1)}`)),
+  },
+  // A quote inside single quotes, in YAML, SQL and shells.
+  { pattern: /'\\''|'"'"'|''/g, decode: () => "'" },
+  // ASCII in UTF-16.
+  { pattern: /\0/g, decode: () => '' },
+];
+
+/** Matches wherever one of the escapings might. */
+export const MAYBE_ESCAPED = /[\\\0]|%[\da-fA-F]{2}|&[#a-z]\w{1,7};|'['"]/;
+
+export function unescaped(bytes: string, { pattern, decode }: Escaping): string {
+  return bytes.replace(pattern, decode);
+}
+
+/** Maps sorted, disjoint spans of `unescaped(bytes, escaping)` to spans of `bytes`. An escape is covered whole or not at all. */
+export function beforeUnescaping(spans: readonly Span[], bytes: string, escaping: Escaping): Span[] {
+  const escapes = bytes.matchAll(escaping.pattern);
+  let next = escapes.next().value;
+  let shift = 0;
+  const sourceOf = (at: number): Span => {
+    for (; next !== undefined && at + shift >= next.index; next = escapes.next().value) {
+      const { length } = escaping.decode(next[0]);
+      if (at + shift < next.index + length) return [next.index, next.index + next[0].length];
+      shift += next[0].length - length;
+    }
+    return [at + shift, at + shift + 1];
+  };
+  return spans.map(([start, end]) => [sourceOf(start)[0], sourceOf(end - 1)[1]]);
+}

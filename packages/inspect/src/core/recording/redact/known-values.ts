@@ -1,0 +1,78 @@
+/** Finds any of the Secrets' values in a text. The time depends on the length of the text, and not on the number of values. */
+import type { Span } from './bytes.ts';
+
+/** A shorter value would match all over the recording by chance. */
+export const VALUE_BYTES_MIN = 4;
+/** A longer value is stored in pieces of this size, so a copy that was truncated or wrapped is mostly found too. */
+const PIECE_BYTES = 32;
+/** Such a value is likely to be part of unrelated words and numbers, so in plain text it only matches a whole word. */
+const SHORT_WORD = /^(?:[A-Za-z]{1,7}|\d{1,7})$/;
+const ALPHANUMERIC = /[A-Za-z\d]/;
+const TABLE_BITS = 21;
+
+export class KnownValues {
+  readonly #pieces = new Set<string>();
+  /** For each hash of four bytes, a bit for each length that a piece with this beginning has. */
+  readonly #lengths = new Int32Array(2 ** TABLE_BITS);
+  /** Marks the hash of each piece's first and last four bytes, which rules out most candidates without a lookup in the set. */
+  readonly #ends = new Uint8Array(2 ** TABLE_BITS);
+
+  add(bytes: string): void {
+    const value = withSpaces(bytes);
+    const length = Math.min(value.length, PIECE_BYTES);
+    if (length < VALUE_BYTES_MIN) return;
+    for (let at = 0; at < value.length; at += length) {
+      const start = Math.min(at, value.length - length);
+      const piece = value.slice(start, start + length);
+      if (/^[\t\n\r ]*$/.test(bytes.slice(start, start + length))) continue;
+      const slot = slotAt(piece, 0);
+      this.#pieces.add(piece);
+      this.#ends[slot ^ (slotAt(piece, length - VALUE_BYTES_MIN) >> 1)] = 1;
+      this.#lengths[slot] = (this.#lengths[slot] ?? 0) | (1 << (length - VALUE_BYTES_MIN));
+    }
+  }
+
+  /** Stops looking for the values that occur in this text. */
+  forgetThoseIn(bytes: string): void {
+    this.#search(bytes, false, (piece) => this.#pieces.delete(piece));
+  }
+
+  /** If `isEncoded`, the text was decoded from base64 or the like, and short values match inside words too. */
+  find(bytes: string, isEncoded: boolean): Span[] {
+    const spans: [number, number][] = [];
+    this.#search(bytes, isEncoded, ({ length }, at) => {
+      const last = spans.at(-1);
+      if (last !== undefined && at <= last[1]) last[1] = Math.max(last[1], at + length);
+      else spans.push([at, at + length]);
+    });
+    return spans;
+  }
+
+  #search(bytes: string, isEncoded: boolean, onFound: (piece: string, at: number) => void): void {
+    if (this.#pieces.size === 0) return;
+    const text = withSpaces(bytes);
+    for (let at = 0; at + VALUE_BYTES_MIN <= text.length; at++) {
+      const slot = slotAt(text, at);
+      for (let bits = this.#lengths[slot] ?? 0; bits !== 0; bits &= bits - 1) {
+        const end = at + VALUE_BYTES_MIN + 31 - Math.clz32(bits & -bits);
+        if (end > text.length) break;
+        if (this.#ends[slot ^ (slotAt(text, end - VALUE_BYTES_MIN) >> 1)] === 0) continue;
+        const piece = text.slice(at, end);
+        if (!this.#pieces.has(piece)) continue;
+        const isInWord = ALPHANUMERIC.test(text.charAt(at - 1) + text.charAt(at + piece.length));
+        if (isEncoded || !isInWord || !SHORT_WORD.test(piece)) onFound(piece, at);
+      }
+    }
+  }
+}
+
+/** A URL's query has `+` for a space, so both count as the same character. */
+function withSpaces(bytes: string): string {
+  return bytes.replaceAll('+', ' ');
+}
+
+function slotAt(bytes: string, at: number): number {
+  let word = 0;
+  for (let index = at; index < at + VALUE_BYTES_MIN; index++) word = (word << 8) | bytes.charCodeAt(index);
+  return Math.imul(word, 0x9e3779b1) >>> (32 - TABLE_BITS);
+}

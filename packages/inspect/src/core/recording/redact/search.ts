@@ -1,0 +1,106 @@
+/** Finds the parts of a text that have to be removed, by decoding it in every known way and searching each result. */
+import { binarySpans, hasSignature, isCertificate, isText, isZlib } from './binary.ts';
+import { merged, type Span, TextCache } from './bytes.ts';
+import { credentialSpans, isSecretManifest } from './credentials.ts';
+import { ENCODINGS, type Encoding, runsIn } from './encodings.ts';
+import { beforeUnescaping, ESCAPINGS, MAYBE_ESCAPED, unescaped } from './escapes.ts';
+import type { KnownValues } from './known-values.ts';
+
+/** A run or a line may decode to this many times its own size in total. If it needs more, it is removed. */
+const EFFORT_MAX = 100;
+
+interface Context {
+  /** The text was decoded from base64 or the like. */
+  readonly isEncoded: boolean;
+  /** False for the noise that decoding an ordinary word gives. */
+  readonly isText: boolean;
+  /** False for JSON whose fields were already judged by their names. */
+  readonly findsCredentials: boolean;
+  /** Shared by all nested decodings of one run or line. */
+  readonly budget?: Budget;
+}
+
+interface Budget {
+  bytesLeft: number;
+}
+
+export class Search {
+  readonly #known: KnownValues;
+  readonly #encodings = ENCODINGS.map((encoding) => ({ encoding, verdicts: new TextCache<boolean>() }));
+
+  constructor(known: KnownValues) {
+    this.#known = known;
+  }
+
+  /** The spans are sorted and disjoint. */
+  spansIn(bytes: string, findsCredentials: boolean): Span[] {
+    return merged(this.#withEscapes(bytes, { isEncoded: false, isText: true, findsCredentials }));
+  }
+
+  #withEscapes(bytes: string, context: Context): Span[] {
+    const spans = this.#asWritten(bytes, context);
+    if (!MAYBE_ESCAPED.test(bytes)) return spans;
+    let at = 0;
+    for (const line of bytes.split('\n')) {
+      if (MAYBE_ESCAPED.test(line)) {
+        const budget = context.budget ?? budgetFor(line);
+        const found = this.#unescaping(line, { ...context, budget }, new Set([line]));
+        for (const [start, end] of budget.bytesLeft < 0 ? [[0, line.length] as const] : found)
+          spans.push([at + start, at + end]);
+      }
+      at += line.length + 1;
+    }
+    return spans;
+  }
+
+  /** Tries the escapings in every order. Most orders lead to a text that was already `seen`. */
+  #unescaping(bytes: string, context: Context & { readonly budget: Budget }, seen: Set<string>): Span[] {
+    return ESCAPINGS.flatMap((escaping) => {
+      if (context.budget.bytesLeft < 0) return [];
+      const plain = unescaped(bytes, escaping);
+      if (plain.length === bytes.length || seen.has(plain)) return [];
+      seen.add(plain);
+      context.budget.bytesLeft -= bytes.length;
+      const found = [...this.#asWritten(plain, context), ...this.#unescaping(plain, context, seen)];
+      return found.length === 0 ? [] : beforeUnescaping(merged(found), bytes, escaping);
+    });
+  }
+
+  #asWritten(bytes: string, context: Context): Span[] {
+    const spans = this.#known
+      .find(bytes, context.isEncoded)
+      .concat(
+        context.isText ? binarySpans(bytes) : [],
+        context.isText && context.findsCredentials ? credentialSpans(bytes) : [],
+      );
+    for (const { encoding, verdicts } of this.#encodings)
+      for (const [run, span] of runsIn(bytes, encoding)) {
+        let isUnsafe = verdicts.get(run);
+        if (isUnsafe === undefined) {
+          const budget = context.budget ?? budgetFor(run);
+          isUnsafe = this.#isUnsafe(run, encoding, budget);
+          // An exhausted budget says nothing about this run in another place.
+          if (budget.bytesLeft >= 0) verdicts.set(run, isUnsafe);
+        }
+        if (isUnsafe) spans.push(span);
+      }
+    return spans;
+  }
+
+  #isUnsafe(run: string, encoding: Encoding, budget: Budget): boolean {
+    if (budget.bytesLeft < 0) return true;
+    const decodings = encoding.decode(run);
+    const [first = ''] = decodings;
+    if (decodings.some(hasSignature) || (isZlib(first) && !isText(first))) return true;
+    if (!decodings.some(isText) && !isCertificate(first) && encoding.isBlob(run)) return true;
+    return decodings.some((bytes) => {
+      budget.bytesLeft -= bytes.length;
+      const context = { isEncoded: true, isText: isText(bytes), findsCredentials: true, budget };
+      return isSecretManifest(bytes) || this.#withEscapes(bytes, context).length > 0 || budget.bytesLeft < 0;
+    });
+  }
+}
+
+function budgetFor({ length }: string): Budget {
+  return { bytesLeft: EFFORT_MAX * length };
+}

@@ -1,0 +1,107 @@
+/** What a recording keeps of a Secret, and which of its values are searched for elsewhere. */
+import { fieldOf, type Fields, isFields } from '../delta.ts';
+import { isText } from './binary.ts';
+import { fromBase64 } from './bytes.ts';
+import { credentialSpans } from './credentials.ts';
+
+export const LEFT_OUT = '(left out)';
+
+const METADATA = new Set([
+  'name',
+  'generateName',
+  'namespace',
+  'uid',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'finalizers',
+  'ownerReferences',
+]);
+const MANAGED_FIELDS = new Set(['manager', 'operation', 'apiVersion', 'time', 'subresource']);
+/** The labels and annotations whose values are kept. Operators put copies of the whole Secret into others. */
+const HARMLESS = new Set([
+  ...['name', 'instance', 'component', 'part-of', 'managed-by', 'version'].map(
+    (key) => `app.kubernetes.io/${key}`,
+  ),
+  'kubernetes.io/service-account.name',
+  'kubernetes.io/service-account.uid',
+  'meta.helm.sh/release-name',
+  'meta.helm.sh/release-namespace',
+]);
+
+/** A reference to a Secret has the same `kind`, and so may a custom resource. */
+export function isSecret(value: object): boolean {
+  const isCustom = String(fieldOf(value, 'apiVersion')).includes('/');
+  const fields = isCustom ? ['data', 'stringData'] : ['data', 'stringData', 'metadata'];
+  return fieldOf(value, 'kind') === 'Secret' && fields.some((key) => isFields(fieldOf(value, key)));
+}
+
+/** An allowlist: a field that is not named here is dropped. */
+export function harmlessPartOf(secret: object): Fields {
+  return mapFields(secret, (key, value) => {
+    if (key === 'data' || key === 'stringData') return keysOnly(value);
+    if (key === 'metadata') return mapFields(value, harmlessMetadata);
+    return ['apiVersion', 'kind', 'type', 'immutable'].includes(key) ? value : undefined;
+  });
+}
+
+function harmlessMetadata(key: string, value: unknown): unknown {
+  if (key === 'labels' || key === 'annotations')
+    return mapFields(value, (name, text) => (HARMLESS.has(name) ? text : LEFT_OUT));
+  if (key === 'managedFields' && Array.isArray(value))
+    return value.map((entry) =>
+      mapFields(entry, (name, text) => (MANAGED_FIELDS.has(name) ? text : undefined)),
+    );
+  return METADATA.has(key) ? value : undefined;
+}
+
+export function keysOnly(value: unknown): Fields {
+  return mapFields(value, () => LEFT_OUT);
+}
+
+function mapFields(value: unknown, map: (key: string, inner: unknown) => unknown): Fields {
+  const entries = Object.entries(isFields(value) ? value : {}).map(([key, inner]) => [key, map(key, inner)]);
+  return Object.fromEntries(entries.filter(([, inner]) => inner !== undefined)) as Fields;
+}
+
+/** These entries of a bootstrap token are public, and other objects refer to them. */
+const PUBLIC_IN_BOOTSTRAP_TOKEN = /^(?:token-id|expiration|auth-extra-groups|usage-bootstrap-\w+)$/;
+
+/** The values of a Secret, in base64. */
+export function valuesOf(secret: object): string[] {
+  const data = fieldOf(secret, 'data');
+  const isToken = fieldOf(secret, 'type') === 'bootstrap.kubernetes.io/token';
+  return Object.entries(isFields(data) ? data : {}).flatMap(([key, value]) =>
+    typeof value !== 'string' || (isToken && PUBLIC_IN_BOOTSTRAP_TOKEN.test(key)) ? [] : [value],
+  );
+}
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s+MI[A-Za-z\d+/=\s]+-----END CERTIFICATE-----/;
+const BASE64_DEPTH_MAX = 3;
+
+/** The parts of a value that may appear on their own: its lines, the credentials in it, and what it encodes. Certificates are public. */
+export function* partsOf(bytes: string, depth = 0): Generator<string> {
+  for (const part of bytes.split(CERTIFICATE).map(trimmed)) {
+    yield part;
+    if (!isText(part)) continue;
+    if (/[\r\n]/.test(part))
+      for (const line of part.split(/[\r\n]+/))
+        if (/[A-Za-z\d\x80-\xff]/.test(line) && !/^-----[A-Z ]+-----$/.test(line)) yield trimmed(line);
+    const credentials = credentialSpans(part).map(([start, end]) => part.slice(start, end));
+    yield* credentials;
+    for (const text of depth < BASE64_DEPTH_MAX ? new Set([part, ...credentials]) : []) {
+      const decoded = /^[\w+/-]{8,}={0,2}$/.test(text) ? fromBase64(text) : '';
+      if (decoded === '' || !isText(decoded)) continue;
+      yield* partsOf(decoded, depth + 1);
+      // `user:password`, as in a Docker configuration.
+      yield trimmed(decoded.slice(decoded.indexOf(':') + 1));
+    }
+  }
+}
+
+/** `String.trim` would also take the byte 0xA0 for a space. */
+function trimmed(bytes: string): string {
+  return /[^\t-\r ](?:[^]*[^\t-\r ])?/.exec(bytes)?.[0] ?? '';
+}
