@@ -3,7 +3,7 @@ import { appendFile, mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { logFault, loggedFaults } from './fault-log.ts';
+import { logFault, loggedFaults, loggedResets, logResetWrites } from './fault-log.ts';
 
 test('faults that succeed are logged, also side by side, and the oldest go when the log is full', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-faults-'));
@@ -12,7 +12,9 @@ test('faults that succeed are logged, also side by side, and the oldest go when 
   const names = async () => (await loggedFaults(folder)).flatMap(({ members }) => members).sort();
   await Promise.all([kill('a'), kill('b')]);
   await assert.rejects(logFault(folder, 'cut', [{ name: 'c' }], () => Promise.reject(new Error('refused'))));
-  assert.deepEqual(await names(), ['a', 'b']);
+  const reset = { atMs: 5, revisions: [20, 30] as const };
+  await logResetWrites(folder, reset);
+  assert.deepEqual([await names(), await loggedResets(folder)], [['a', 'b'], [reset]]);
 
   const file = join(folder, 'faults.jsonl');
   await appendFile(file, '{"atMs":1,"oper\n'.repeat(70_000));

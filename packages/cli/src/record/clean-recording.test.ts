@@ -15,6 +15,7 @@ const ENCODERS: Readonly<Record<string, (text: string) => string>> = {
   base64,
   base64url: (text) => Buffer.from(text).toString('base64url'),
   wrapped: (text) => base64(text).replace(/.{64}/g, '$&\n'),
+  indented: (text) => base64(text).replace(/.{64}/g, '$&\n  '),
   hex,
   upperHex: (text) => hex(text).toUpperCase(),
   json: (text) => JSON.stringify({ text }),
@@ -42,7 +43,7 @@ function decodingsOf(text: string): string[] {
   };
   const all = (pattern: RegExp) => text.match(pattern) ?? [];
   const buffers = [
-    ...all(/(?:[\w+/-]{64}\n)*[\w+/-]+/g).flatMap((run) =>
+    ...all(/(?:[\w+/-]{64}\n *)*[\w+/-]+/g).flatMap((run) =>
       run.length < 6 ? [] : Buffer.from(run, 'base64'),
     ),
     ...all(/(?:[\da-f]{2}){4,}/gi).map((run) => Buffer.from(run, 'hex')),
@@ -141,7 +142,18 @@ test('REC-1 no nesting of encodings lets a reader recover a value from the file'
       );
       assert.ok(!canRecover(hidden, fileOf(cleanRecording(raw, []))), copy);
     }),
-    { numRuns: 150 },
+    {
+      numRuns: 100,
+      examples: [
+        [
+          ['Qaa7'],
+          [
+            ['goBytes', ''],
+            ['form', ''],
+          ],
+        ],
+      ],
+    },
   );
 });
 

@@ -34,14 +34,14 @@ export const ENCODINGS: readonly Encoding[] = [
   },
   // `68:75:6e:74` and `0x68, 0x75, 0x6e, 0x74`.
   {
-    pattern: /\b(?:0x[\da-f]{1,2}|[\da-f]{2})(?:[ :,]{1,2}(?:0x[\da-f]{1,2}|[\da-f]{2})\b){3,}/gi,
-    decode: (run) => fromNumbers(run.split(/[ :,]+/).map((digits) => Number.parseInt(digits, 16))),
+    pattern: /\b(?:0x[\da-f]{1,2}|[\da-f]{2})(?:[ :,+]{1,2}(?:0x[\da-f]{1,2}|[\da-f]{2})\b){3,}/gi,
+    decode: (run) => fromNumbers(run.split(/[ :,+]+/).map((digits) => Number.parseInt(digits, 16))),
     isBlob: () => false,
   },
   // `[104 117 110 116]`, which is how Go prints the data of a Secret.
   {
-    pattern: /\b\d{1,3}(?:[ ,]{1,2}\d{1,3}\b){3,}/g,
-    decode: (run) => fromNumbers(run.split(/[ ,]+/).map(Number)),
+    pattern: /\b\d{1,3}(?:[ ,+]{1,2}\d{1,3}\b){3,}/g,
+    decode: (run) => fromNumbers(run.split(/[ ,+]+/).map(Number)),
     isBlob: () => false,
   },
 ];

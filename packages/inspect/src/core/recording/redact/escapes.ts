@@ -3,6 +3,8 @@ import { bytesOf, type Span } from './bytes.ts';
 
 export interface Escaping {
   readonly pattern: RegExp;
+  /** A text without this is left as it is. */
+  readonly requires?: string;
   readonly decode: (escape: string) => string;
 }
 
@@ -36,6 +38,12 @@ export const ESCAPINGS: readonly Escaping[] = [
   },
   // URLs.
   { pattern: /%[\da-fA-F]{2}/g, decode: (escape) => byteOf(escape.slice(1), 16) },
+  // Forms, in which `+` is a space.
+  {
+    pattern: /%[\da-fA-F]{2}|\+/g,
+    requires: '%',
+    decode: (escape) => (escape === '+' ? ' ' : byteOf(escape.slice(1), 16)),
+  },
   // XML and HTML.
   {
     pattern: /&(?:amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});/g,
@@ -50,8 +58,8 @@ export const ESCAPINGS: readonly Escaping[] = [
 /** Matches wherever one of the escapings might. */
 export const MAYBE_ESCAPED = /[\\\0]|%[\da-fA-F]{2}|&[#a-z]\w{1,7};|'['"]/;
 
-export function unescaped(bytes: string, { pattern, decode }: Escaping): string {
-  return bytes.replace(pattern, decode);
+export function unescaped(bytes: string, { pattern, requires = '', decode }: Escaping): string {
+  return bytes.includes(requires) ? bytes.replace(pattern, decode) : bytes;
 }
 
 /** Maps sorted, disjoint spans of `unescaped(bytes, escaping)` to spans of `bytes`. An escape is covered whole or not at all. */

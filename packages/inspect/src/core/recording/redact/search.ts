@@ -58,7 +58,7 @@ export class Search {
     return ESCAPINGS.flatMap((escaping) => {
       if (context.budget.bytesLeft < 0) return [];
       const plain = unescaped(bytes, escaping);
-      if (plain.length === bytes.length || seen.has(plain)) return [];
+      if (seen.has(plain)) return [];
       seen.add(plain);
       context.budget.bytesLeft -= bytes.length;
       const found = [...this.#asWritten(plain, context), ...this.#unescaping(plain, context, seen)];
