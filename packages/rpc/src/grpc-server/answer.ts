@@ -1,9 +1,9 @@
 import type { OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Connection } from './connection.ts';
 import { ACCEPTED_ENCODINGS, CONTENT_TYPE } from './headers.ts';
-import { OK_TRAILERS, sendTrailers } from './node-internals/trailers.ts';
 import type { Sender } from './outbox.ts';
 
+export const OK_TRAILERS: OutgoingHttpHeaders = { 'grpc-status': '0' };
 const RESPONSE_HEADERS: OutgoingHttpHeaders = { ':status': 200, 'content-type': CONTENT_TYPE };
 /** The same headers as an array, which Node does not have to copy. */
 const RESPONSE_LIST = [':status', '200', 'content-type', CONTENT_TYPE];
@@ -101,8 +101,7 @@ export class Answer implements Sender {
     this.#connection.sent();
     const frames = this.#frames;
     const trailers = this.#trailers;
-    const isFirst = !stream.headersSent;
-    if (isFirst) {
+    if (!stream.headersSent) {
       if (trailers !== undefined && frames.length === 0) {
         answerWithoutMessages(stream, trailers);
         this.#lingerUnlessEnded();
@@ -120,19 +119,12 @@ export class Answer implements Sender {
       return;
     }
     this.#lingerUnlessEnded();
-    stream.on('wantTrailers', trailers === OK_TRAILERS ? sendOk : () => sendTrailers(stream, trailers));
-    if (isFirst) {
-      // `end(chunk)` would end the stream only after the chunk has left, and the trailers would wait for that.
-      stream._write(chunk, 'buffer' as BufferEncoding, ignore);
-      stream.end();
-    } else stream.end(chunk);
+    stream.on('wantTrailers', () => {
+      // The client may have cancelled while the last bytes were on their way.
+      if (!stream.destroyed && !stream.closed) stream.sendTrailers(trailers);
+    });
+    stream.end(chunk);
   }
-}
-
-function ignore(): void {}
-
-function sendOk(this: ServerHttp2Stream): void {
-  sendTrailers(this, OK_TRAILERS);
 }
 
 /** Sends headers and trailers in one frame. */

@@ -183,3 +183,27 @@ describe('a gRPC server lives on', () => {
     session.destroy();
   });
 });
+
+test('a client that half-closes after the answer has begun may read it slowly', async (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const { server, events } = echoServer();
+  t.after(() => server.stop(0));
+  const url = `http://127.0.0.1:${await server.listen('127.0.0.1:0')}`;
+  const session = await connectRaw(url, { settings: { initialWindowSize: 0 } });
+  t.after(() => session.destroy());
+  const stream = session.request({
+    ':method': 'POST',
+    ':path': '/etcdserverpb.Maintenance/Status',
+    'content-type': 'application/grpc',
+  });
+  let status: unknown;
+  stream.on('trailers', (trailers) => (status = trailers['grpc-status']));
+  stream.write(Buffer.alloc(5));
+  await once(stream, 'response');
+  await new Promise((resolve) => stream.end(() => resolve(undefined)));
+  for (let i = 0; i < 2; i++) await new Promise((resolve) => session.ping(resolve));
+  t.mock.timers.tick(15_000);
+  session.settings({ initialWindowSize: 2 ** 20 });
+  await once(stream.resume(), 'close');
+  assert.deepEqual([events.length, status], [1, '0']);
+});
