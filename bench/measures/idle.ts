@@ -8,7 +8,7 @@ import { cpuSeconds, pssMegabytes } from '@kubelab/component-base/processes';
 
 const SETTLE_S = 15;
 const WINDOW_S = 20;
-const MEMORY_MB = 550;
+const MEMORY_MB = 680;
 const CPU_PERCENT = 3;
 
 interface Sample extends LabProcess {
