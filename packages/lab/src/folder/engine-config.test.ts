@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { nodeRegistries } from '../core/engine-registries.ts';
+import { hasProxy } from '../core/proxies.ts';
+import { readClientProxies } from './engine-config.ts';
+
+test("nodes get the Docker client's proxy if they cannot use the engine's", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-docker-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const read = async (config: unknown, env = {}) => {
+    await writeFile(join(folder, 'config.json'), `\uFEFF${JSON.stringify(config)}`);
+    return readClientProxies({ DOCKER_CONFIG: folder, ...env });
+  };
+  const proxies = { default: { httpsProxy: 'http://a:1', noProxy: '.x, .y' }, 'tcp://other': { httpsProxy: 'http://b:1' } };
+  const client = await read({ proxies });
+  for (const HttpsProxy of ['http://127.0.0.1:3128', 'http://xxxxx:xxxxx@proxy']) {
+    const { httpsProxy, noProxy } = nodeRegistries({}, { client }, { HttpsProxy });
+    assert.deepEqual([httpsProxy, noProxy], ['http://a:1', ['.x', '.y']]);
+  }
+  assert.equal((await read({ proxies }, { DOCKER_HOST: 'tcp://other' })).httpsProxy, 'http://b:1');
+  for (const odd of [null, { proxies: null }, { proxies: { default: { httpsProxy: 1 } } }])
+    assert.equal(hasProxy(await read(odd)), false);
+});
