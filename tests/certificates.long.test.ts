@@ -15,7 +15,9 @@ async function age({ folder }: TestLab, days: number): Promise<void> {
   await ensureLabPki(folder, labPkiPlan(plan), Date.now() - days * 86_400_000);
 }
 
-test('up and start renew old certificates, and two downs at once succeed', { timeout: 300_000 }, async (t) => {
+test('up and start renew old certificates, and two downs at once succeed', {
+  timeout: 300_000,
+}, async (t) => {
   const lab = new TestLab('renewal');
   t.after(() => lab.remove());
   const merged = join(lab.home, 'merged');
@@ -25,7 +27,8 @@ test('up and start renew old certificates, and two downs at once succeed', { tim
     const { rows } = JSON.parse(stdout) as { rows: { name: string; level: string }[] };
     return rows.find(({ name }) => name === 'certificates')?.level;
   };
-  const keyIn = async (path: string) => /client-key-data"?: "?([\w+/=]+)/.exec(await readFile(path, 'utf8'))?.[1];
+  const keyIn = async (path: string) =>
+    /client-key-data"?: "?([\w+/=]+)/.exec(await readFile(path, 'utf8'))?.[1];
   const pid = async () => (await lab.status()).members[0]?.pid;
 
   await lab.ok(['up', '--light', '--driver', 'hollow', '--merge-kubeconfig'], options);

@@ -6,14 +6,20 @@ import { LabFolder } from '../folder/folder.ts';
 import { processSpec } from './process-spec.ts';
 
 test("upstream's programs reach the lab's networks without the shell's proxy, and keep its exceptions", (t) => {
-  const upstream = { etcd: '/etcd', apiserver: '/api', scheduler: '/scheduler', 'controller-manager': '/manager' };
+  const upstream = {
+    etcd: '/etcd',
+    apiserver: '/api',
+    scheduler: '/scheduler',
+    'controller-manager': '/manager',
+  };
   const plan: LabPlan = { ...composePlan(undefined, 'dual'), driver: 'netns', upstream };
   const lab = { plan, folder: new LabFolder('a', '/labs') };
   const members = plan.members.filter(({ kind }) => kind in upstream);
   assert.ok(members.length >= 4);
   const env = t.mock.property(process, 'env', { https_proxy: 'http://proxy:3128', no_proxy: '.corp' });
   const list = `.corp,${plan.memberCidr},${plan.clusterCidr},${plan.serviceCidr},.svc,.cluster.local`;
-  for (const member of members) assert.deepEqual(processSpec(lab, member).env, { NO_PROXY: list, no_proxy: list });
+  for (const member of members)
+    assert.deepEqual(processSpec(lab, member).env, { NO_PROXY: list, no_proxy: list });
   env.mock.mockImplementation({});
   for (const member of members) assert.deepEqual(processSpec(lab, member).env, {});
 });

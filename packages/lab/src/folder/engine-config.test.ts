@@ -14,7 +14,10 @@ test("nodes get the Docker client's proxy if they cannot use the engine's", asyn
     await writeFile(join(folder, 'config.json'), `\uFEFF${JSON.stringify(config)}`);
     return readClientProxies({ DOCKER_CONFIG: folder, ...env });
   };
-  const proxies = { default: { httpsProxy: 'http://a:1', noProxy: '.x, .y' }, 'tcp://other': { httpsProxy: 'http://b:1' } };
+  const proxies = {
+    default: { httpsProxy: 'http://a:1', noProxy: '.x, .y' },
+    'tcp://other': { httpsProxy: 'http://b:1' },
+  };
   const client = await read({ proxies });
   for (const HttpsProxy of ['http://127.0.0.1:3128', 'http://xxxxx:xxxxx@proxy']) {
     const { httpsProxy, noProxy } = nodeRegistries({}, { client }, { HttpsProxy });

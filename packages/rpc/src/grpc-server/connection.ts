@@ -115,7 +115,8 @@ export class Connection {
   /** Called periodically: closes the streams that have lingered since the previous call. */
   closeLingering(): void {
     // A client that has half-closed since then may still be reading a large response.
-    for (const stream of this.#lingeredLong) if (!stream.readableEnded) stream.close(constants.NGHTTP2_NO_ERROR);
+    for (const stream of this.#lingeredLong)
+      if (!stream.readableEnded) stream.close(constants.NGHTTP2_NO_ERROR);
     this.#lingeredLong = this.#lingering;
     this.#lingering = new Set();
   }
