@@ -1,6 +1,7 @@
 /** Makes the trace of one write from the steps of all API servers, for `kubelab trace` and the page. */
 import type { Reset, Step, TraceData } from './data.ts';
 import { STEP_FILES } from './files.ts';
+import { joinRemovals } from './removals.ts';
 import { actorOf, objectWords, timeWords, workWords, writeWords } from './words.ts';
 import { type Inference, type TraceSubject, UNKNOWN, type Write, Writes } from './writes.ts';
 
@@ -46,15 +47,16 @@ export interface TraceChoice {
 
 /** Undefined if nothing is known of such a write. */
 export function buildTrace(
-  { steps, missing, resets = [] }: TraceData,
+  { steps: recorded, missing, resets = [] }: TraceData,
   subject: TraceSubject,
   choice: TraceChoice = {},
 ): Trace | undefined {
+  const { steps, revisionOf } = joinRemovals(recorded);
   const writes = new Writes(steps, subject, resets);
   const root =
     choice.revision === undefined
       ? writes.lastChange(subject, choice.untilRevision ?? Infinity)
-      : writes.at(choice.revision);
+      : writes.at(revisionOf(choice.revision));
   if (root === undefined) return undefined;
 
   // Causes are older than their effects, so one pass in the order of revisions finds all. A step stands under the first of its causes.

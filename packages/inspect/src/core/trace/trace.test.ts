@@ -273,3 +273,14 @@ test('every file that a step names exists, and every controller is named with it
     [],
   );
 });
+
+test('the two writes that remove a pod are one step, which has the reactions to both', () => {
+  const steps = [
+    write(10, 'update', 'pod/a', { change: 'mark', atMs: 1100 }),
+    write(11, 'create', 'pod/b', by('replicaset', 10)),
+    write(12, 'delete', 'pod/a', { previous: 10, atMs: 1100 }),
+    write(13, 'update', 'resourcequota/q', by('quota', 12)),
+  ];
+  assert.deepEqual(shape(steps, 'pod/a'), ['10', ' 11', ' 13']);
+  assert.equal(traceOf(steps, 'pod/a', undefined, { revision: 12 })?.spans[0]?.step?.verb, 'delete');
+});

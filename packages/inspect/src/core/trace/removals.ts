@@ -1,0 +1,41 @@
+import type { Step } from './data.ts';
+
+/**
+ * A request that removes a pod writes twice: it sets the deletionTimestamp, and then deletes the pod. Controllers react to either write,
+ * so both become one step. It has the first revision, which is older than all reactions. `revisionOf` maps the second one to it.
+ */
+export function joinRemovals(steps: readonly Step[]): {
+  readonly steps: Step[];
+  readonly revisionOf: (revision: number) => number;
+} {
+  const byRevision = new Map(steps.map((step) => [step.revision, step]));
+  const firstOf = new Map<number | undefined, number>();
+  const joined = new Map<Step, Step>();
+  for (const step of steps) {
+    const mark = step.verb === 'delete' ? byRevision.get(step.previous ?? 0) : undefined;
+    if (mark?.revision === undefined || mark.verb !== 'update' || !isSameRequest(mark, step)) continue;
+    firstOf.set(step.revision, mark.revision);
+    // Both are measured from the start of the request.
+    const storeMs = (step.admitMs ?? 0) + (step.storeMs ?? 0) - (mark.admitMs ?? 0);
+    joined.set(mark, {
+      ...mark,
+      verb: 'delete',
+      change: undefined,
+      state: undefined,
+      storeMs: Math.round(storeMs * 10) / 10,
+    });
+  }
+  const revisionOf = (revision: number) => firstOf.get(revision) ?? revision;
+  const withJoinedCauses = (step: Step): Step => {
+    const { note } = step;
+    if (note === undefined || !note.causes.some(({ revision }) => firstOf.has(revision))) return step;
+    const causes = note.causes.map((cause) => ({ ...cause, revision: revisionOf(cause.revision) }));
+    return { ...step, note: { ...note, causes } };
+  };
+  const kept = steps.filter(({ revision }) => !firstOf.has(revision));
+  return { steps: kept.map((step) => withJoinedCauses(joined.get(step) ?? step)), revisionOf };
+}
+
+function isSameRequest(a: Step, b: Step): boolean {
+  return a.resource === 'pods' && a.server === b.server && a.user === b.user && a.atMs === b.atMs;
+}
