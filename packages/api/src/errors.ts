@@ -174,8 +174,8 @@ export const errors = {
     return failure(404, 'NotFound', 'the server could not find the requested resource', {});
   },
 
-  alreadyExists(rt: NamedResource, name: string): ApiError {
-    const message = `${qualifiedResource(rt)} "${name}" already exists`;
+  alreadyExists(rt: NamedResource, name: string, isBeingDeleted = false): ApiError {
+    const message = `${isBeingDeleted ? 'object is being deleted: ' : ''}${qualifiedResource(rt)} "${name}" already exists`;
     return failure(409, 'AlreadyExists', message, detailsOf(name, rt.group, rt.resource));
   },
 

@@ -36,6 +36,8 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   prepareForCreate?(object: T): void;
   /** Prepares an update of the object itself. */
   prepareForUpdate?(object: T, old: T): void;
+  /** The metadata that a write to `status` can neither change nor own. */
+  readonly statusIgnores?: readonly ClientMetadata[];
   /** For each subresource, takes from `old` what it may not change. `status` only has to add to the common rule. */
   readonly subresources?: Readonly<Record<string, Method<[object: T, old: T], void>>>;
 
@@ -57,8 +59,6 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   /** Problems that are accepted. */
   warnings?(object: T, old: T | undefined): Iterable<string>;
 
-  /** Changes the object before its first DELETE is processed. */
-  prepareForDelete?(object: T): void;
   readonly deletion?: DeletionRules<T>;
   readonly scale?: ScaleRules<T> | undefined;
   readonly fields?: FieldRules<T>;
@@ -66,6 +66,9 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   /** The columns of `kubectl get`. Default: name and time of creation. */
   readonly printer?: TablePrinter<T> | undefined;
 }
+
+export const CLIENT_METADATA = ['labels', 'annotations', 'finalizers', 'ownerReferences'] as const;
+type ClientMetadata = (typeof CLIENT_METADATA)[number];
 
 /** A function with the type of a method. Only so can the rules of one kind stand where those of any kind are expected. */
 type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): Result }['call'];
@@ -92,6 +95,13 @@ export interface Conversion {
   validateNew?(object: KubeObject): Iterable<FieldError>;
 }
 
+export interface DeletionOptions {
+  readonly gracePeriodSeconds?: number | undefined;
+  readonly propagationPolicy?: string | undefined;
+  /** The deprecated form of Orphan (true) and Background (false). */
+  readonly orphanDependents?: boolean | undefined;
+}
+
 export interface DeletionRules<T extends KubeObject = KubeObject> {
   /** Returns the reason if the cluster cannot do without the object of this name. */
   refusal?(name: string): string | undefined;
@@ -101,8 +111,8 @@ export interface DeletionRules<T extends KubeObject = KubeObject> {
   readonly warningWithoutPolicy?: string;
   /** The seconds that the object gets to end. Without this rule it gets none. */
   gracePeriod?(object: T, askedSeconds: number | undefined): number;
-  /** Returns the object as it waits for its removal. Default: it gets the time and its grace period. */
-  mark?(object: T, deletionTimestamp: string): KubeObject;
+  /** For kinds whose content is deleted first. Their first DELETE only stores the result, and later ones follow the common rules. */
+  mark?(object: T, deletionTimestamp: string, options: DeletionOptions): KubeObject;
   /** Whether something other than `metadata.finalizers` keeps the object. */
   isHeld?(object: T): boolean;
   /** Whether a DELETE that removes the object answers with it, and not with a Status. */

@@ -141,6 +141,7 @@ test('eviction spends the disruption budget, then answers 429', async () => {
   assert.match(blocked.json.message, /^Cannot evict pod as it would violate the pod's disruption budget\./);
   assert.equal((await api.ask(`GET ${budgets}/b`)).json.status.disruptionsAllowed, 0);
   const spent = (await api.ask(`GET ${budgets}/b`)).json;
+  assert.equal(spent.status.conditions[0].reason, 'InsufficientPods');
   const message = 'jobs.batch does not implement the scale subresource';
   const lastTransitionTime = '2026-01-01T00:00:00Z';
   const conditions = [

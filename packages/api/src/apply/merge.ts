@@ -78,8 +78,11 @@ function pruneAt(place: Place, value: unknown, gone: FieldSet, kept: FieldSet | 
     const below = gone.children.get(element);
     const left =
       below === undefined ? part.value : pruneAt(part.place, part.value, below, kept?.children.get(element));
-    const isHollow = isContainer(left) && Object.keys(left).length === 0 && left !== part.value;
-    if (left !== undefined && !(isHollow && part.isDeclared && !hasOwner(kept, element)))
+    // As in upstream, a declared field that loses its last owner is removed together with the parts that never had one.
+    const isAbandoned = below !== undefined && part.isDeclared && !hasOwner(kept, element);
+    const isEmptied = isContainer(left) && Object.keys(left).length === 0;
+    // An applied object always has a name, so its metadata is never abandoned.
+    if (left !== undefined && !(isAbandoned && (element !== 'f:metadata' || isEmptied)))
       entries.push([element, left]);
   }
   return assemble(place, entries);

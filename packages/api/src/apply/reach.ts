@@ -1,9 +1,10 @@
 /** The fields that can be written through each endpoint. A manager cannot own a field that its request could not have set. */
 import type { NamedResource } from '../errors.ts';
-import { qualifiedResource } from '../errors.ts';
+import type { WithRules } from '../kind-rules.ts';
+import { rulesOf } from '../kinds/index.ts';
 import { childOf, difference, emptySet, type FieldSet } from './field-set.ts';
 
-interface Resource extends NamedResource {
+interface Resource extends NamedResource, WithRules {
   readonly hasStatus: boolean;
 }
 
@@ -24,9 +25,8 @@ export function withinReach(set: FieldSet, resource: Resource, subresource: stri
   const kept = emptySet();
   for (const path of paths) graft(set, kept, path);
   if (subresource !== 'status') return kept;
-  const isDeployment = qualifiedResource(resource) === 'deployments.apps';
-  const reported = without(kept, ['f:metadata', 'f:ownerReferences']);
-  return isDeployment ? without(reported, ['f:metadata', 'f:labels']) : reported;
+  const ignored = rulesOf(resource).statusIgnores ?? [];
+  return ignored.reduce((left, field) => without(left, ['f:metadata', `f:${field}`]), kept);
 }
 
 /** Copies the branch of `from` at `path` into `to`. */

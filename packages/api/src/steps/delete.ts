@@ -4,30 +4,29 @@
  *   DEL-1  a second delete never extends the grace period
  *   DEL-2  an object with finalizers is never removed
  */
-import { assert, rfc3339 } from '@kubelab/component-base';
+import { rfc3339 } from '@kubelab/component-base';
 import { errors, type NamedKind, type NamedResource } from '../errors.ts';
 import { type FieldError, invalid, notSupported } from '../field-errors.ts';
-import type { DeletionRules, WithRules } from '../kind-rules.ts';
+import { semanticEqual } from '../helpers/semantic-equal.ts';
+import type { DeletionOptions, DeletionRules, WithRules } from '../kind-rules.ts';
 import { rulesOf } from '../kinds/index.ts';
+import {
+  FOREGROUND_FINALIZER,
+  ORPHAN_FINALIZER,
+  withFinalizers,
+  withPolicy,
+} from '../kinds/shared/finalizers.ts';
 import type { KubeObject } from '../meta.ts';
 
-export interface DeletionOptions {
-  readonly gracePeriodSeconds?: number | undefined;
-  readonly propagationPolicy?: string | undefined;
-  /** The deprecated form of Orphan (true) and Background (false). */
-  readonly orphanDependents?: boolean | undefined;
-}
+export { type DeletionOptions, FOREGROUND_FINALIZER, ORPHAN_FINALIZER };
 
 export type DeletionPlan =
-  /** `object`: the answer, if it has marks that the stored object lacks. */
+  /** If there is an `object`, store it first: watchers see a pod's deletionTimestamp even if it has no grace period. */
   | { readonly action: 'remove'; readonly object?: KubeObject }
   /** Store this object instead, which has a deletionTimestamp and waits. */
   | { readonly action: 'mark'; readonly object: KubeObject }
   /** The object is already being deleted, and this request changes nothing. */
   | { readonly action: 'none' };
-
-export const ORPHAN_FINALIZER = 'orphan';
-export const FOREGROUND_FINALIZER = 'foregroundDeletion';
 
 type DeletedResource = NamedResource & WithRules;
 
@@ -42,28 +41,35 @@ export function planDeletion(
 ): DeletionPlan {
   checkDeletionOptions(options);
   const rules = deletionOf(rt);
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = object.metadata;
+  if (deletionTimestamp === undefined && rules.mark !== undefined)
+    return { action: 'mark', object: rules.mark(object, rfc3339(nowMs), options) };
+  if (rules.isHeld?.(object) === true) return { action: 'none' };
+
   const finalizers = finalizersFor(rules, object, options);
-  const isWaiting = object.metadata.deletionTimestamp !== undefined;
-  const marked = isWaiting ? shortened(object, options) : freshlyMarked(rt, object, options, nowMs);
-  const after = marked ?? object;
-  if (finalizers.length === 0 && waitsForNothingElse(rules, after)) {
-    // A kind that has grace periods is marked even if the object has no time left.
-    return rules.gracePeriod === undefined ? { action: 'remove' } : { action: 'remove', object: after };
-  }
-  if (marked === undefined && sameFinalizers(finalizers, object.metadata.finalizers))
-    return { action: 'none' };
-  return { action: 'mark', object: withFinalizers(after, finalizers) };
+  const isGraceful =
+    rules.gracePeriod !== undefined && (deletionTimestamp === undefined || deletionGracePeriodSeconds !== 0);
+  if (!isGraceful && finalizers.length === 0) return { action: 'remove' };
+  const marked =
+    deletionTimestamp === undefined
+      ? freshlyMarked(rt, object, options, nowMs)
+      : isGraceful
+        ? shortened(object, options, nowMs)
+        : withDeadline(object, Math.min(Date.parse(deletionTimestamp), nowMs), 0);
+  // During a grace period, a request that does not shorten it cannot change the propagation policy either.
+  if (marked === undefined) return { action: 'none' };
+  const after = withFinalizers(marked, finalizers);
+  if (isReadyToRemove(rt, after)) return { action: 'remove', object: after };
+  return semanticEqual(after.metadata, object.metadata)
+    ? { action: 'none' }
+    : { action: 'mark', object: after };
 }
 
 /** Whether an object that is being deleted can be removed after an update: its last finalizer is gone and its grace period is over. */
 export function isReadyToRemove(rt: DeletedResource, object: KubeObject): boolean {
   const { deletionTimestamp, finalizers } = object.metadata;
   if (deletionTimestamp === undefined || (finalizers ?? []).length > 0) return false;
-  return waitsForNothingElse(deletionOf(rt), object);
-}
-
-function waitsForNothingElse(rules: DeletionRules, object: KubeObject): boolean {
-  return (object.metadata.deletionGracePeriodSeconds ?? 0) === 0 && rules.isHeld?.(object) !== true;
+  return (object.metadata.deletionGracePeriodSeconds ?? 0) === 0 && deletionOf(rt).isHeld?.(object) !== true;
 }
 
 /** The grace period in seconds for a first delete. */
@@ -78,41 +84,43 @@ function freshlyMarked(
   nowMs: number,
 ): KubeObject {
   const seconds = gracePeriodOf(rt, object, options.gracePeriodSeconds);
-  const deletionTimestamp = rfc3339(nowMs + seconds * 1000);
-  const metadata = { ...object.metadata, deletionTimestamp, deletionGracePeriodSeconds: seconds };
-  if (metadata.generation !== undefined && metadata.generation > 0) metadata.generation += 1;
-  return deletionOf(rt).mark?.(object, deletionTimestamp) ?? { ...object, metadata };
+  const marked = withDeadline(object, nowMs + seconds * 1000, seconds);
+  const { generation = 0 } = object.metadata;
+  if (generation > 0) marked.metadata.generation = generation + 1;
+  return marked;
 }
 
 /** DEL-1: returns undefined if the request would not shorten the grace period. */
-function shortened(object: KubeObject, options: DeletionOptions): KubeObject | undefined {
-  const current = object.metadata.deletionGracePeriodSeconds ?? 0;
+function shortened(object: KubeObject, options: DeletionOptions, nowMs: number): KubeObject | undefined {
+  const { deletionTimestamp = '', deletionGracePeriodSeconds: current = 0 } = object.metadata;
   const asked = options.gracePeriodSeconds;
-  if (asked === undefined || current === 0) return undefined;
+  if (asked === undefined) return undefined;
   const seconds = asked < 0 ? 1 : asked;
   if (seconds >= current) return undefined;
-  assert(seconds < current, 'DEL-1');
-  const deletionTimestamp = earlier(object.metadata.deletionTimestamp ?? '', current - seconds);
-  return {
-    ...object,
-    metadata: { ...object.metadata, deletionTimestamp, deletionGracePeriodSeconds: seconds },
-  };
+  const deadlineMs = Date.parse(deletionTimestamp) - (current - seconds) * 1000;
+  // The deadline never moves into the past. One second keeps the deletion graceful, so that the kubelet still confirms it.
+  return deadlineMs < nowMs
+    ? withDeadline(object, nowMs, Math.min(seconds, 1))
+    : withDeadline(object, deadlineMs, seconds);
 }
 
-function earlier(timestamp: string, seconds: number): string {
-  return rfc3339(Date.parse(timestamp) - seconds * 1000);
+function withDeadline(
+  object: KubeObject,
+  deadlineMs: number,
+  deletionGracePeriodSeconds: number,
+): KubeObject {
+  const deletionTimestamp = rfc3339(deadlineMs);
+  return { ...object, metadata: { ...object.metadata, deletionTimestamp, deletionGracePeriodSeconds } };
 }
 
 /** The finalizers that the propagation policy requires. */
 function finalizersFor(rules: DeletionRules, object: KubeObject, options: DeletionOptions): string[] {
   const existing = object.metadata.finalizers ?? [];
   if (rules.dependents === 'none') return existing;
-  const kept = existing.filter(
-    (finalizer) => finalizer !== ORPHAN_FINALIZER && finalizer !== FOREGROUND_FINALIZER,
-  );
-  if (wantsOrphans(rules, existing, options)) kept.push(ORPHAN_FINALIZER);
-  if (wantsForeground(existing, options)) kept.push(FOREGROUND_FINALIZER);
-  return kept;
+  return withPolicy(existing, {
+    orphans: wantsOrphans(rules, existing, options),
+    foreground: wantsForeground(existing, options),
+  });
 }
 
 function wantsOrphans(rules: DeletionRules, existing: readonly string[], options: DeletionOptions): boolean {
@@ -127,16 +135,6 @@ function wantsForeground(existing: readonly string[], options: DeletionOptions):
   if (options.orphanDependents !== undefined) return false;
   if (options.propagationPolicy !== undefined) return options.propagationPolicy === 'Foreground';
   return existing.includes(FOREGROUND_FINALIZER) && !existing.includes(ORPHAN_FINALIZER);
-}
-
-function sameFinalizers(a: readonly string[], b: readonly string[] | undefined): boolean {
-  return a.length === (b ?? []).length && a.every((finalizer) => b?.includes(finalizer));
-}
-
-function withFinalizers(object: KubeObject, finalizers: string[]): KubeObject {
-  const metadata = { ...object.metadata, finalizers };
-  if (finalizers.length === 0) delete (metadata as Partial<typeof metadata>).finalizers;
-  return { ...object, metadata };
 }
 
 const POLICIES = ['Foreground', 'Background', 'Orphan'];

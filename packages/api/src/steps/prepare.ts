@@ -55,7 +55,7 @@ export function prepareForUpdate(
     if (rt.hasStatus) setOrDelete(object, 'status', old.status);
     rules.prepareForUpdate?.(object, old);
   } else {
-    if (subresource === 'status') keepToStatus(object, old);
+    if (subresource === 'status') keepToStatus(rules, object, old);
     rules.subresources?.[subresource]?.(object, old);
   }
   const generation = isReport(subresource) ? old.metadata.generation : nextGeneration(rules, object, old);
@@ -73,10 +73,9 @@ function keepIdentity({ metadata }: KubeObject, old: KubeObject): void {
 }
 
 /** STR-1. */
-function keepToStatus(object: WithStatus, old: KubeObject): void {
+function keepToStatus(rules: KindRules, object: WithStatus, old: KubeObject): void {
   replaceAll(object, { ...old, metadata: object.metadata, status: object.status });
-  // Otherwise owners could be changed with a permission for the status alone.
-  object.metadata.ownerReferences = old.metadata.ownerReferences;
+  for (const field of rules.statusIgnores ?? []) setOrDelete(object.metadata, field, old.metadata[field]);
 }
 
 /** Controllers copy the generation to `status.observedGeneration`, which tells clients whether their change has been seen. */

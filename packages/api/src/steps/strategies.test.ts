@@ -90,7 +90,7 @@ test('STR-1 STR-2 /status keeps the spec and the generation', () => {
   assert.deepEqual(update, {
     ...old,
     status: { replicas: 2 },
-    metadata: { ...old.metadata, ownerReferences: undefined },
+    metadata: old.metadata,
   });
 });
 
@@ -173,6 +173,14 @@ test('DEL-1 a pod is marked first; a second delete can only shorten its time', (
   assert(second.action === 'mark');
   assert.equal(second.object.metadata.deletionTimestamp, '2026-01-31T09:00:10Z');
   assert.equal(planDeletion(pods, first.object, { gracePeriodSeconds: 0 }, NOW).action, 'remove');
+});
+
+test('DEL-1 a shortened grace period does not end in the past', () => {
+  const deleted = pod({}, { deletionTimestamp: '2026-01-31T09:00:10Z', deletionGracePeriodSeconds: 30 });
+  const plan = planDeletion(pods, deleted, { gracePeriodSeconds: 5 }, NOW);
+  assert(plan.action === 'mark');
+  const { deletionTimestamp, deletionGracePeriodSeconds } = plan.object.metadata;
+  assert.deepEqual([deletionTimestamp, deletionGracePeriodSeconds], ['2026-01-31T09:00:00Z', 1]);
 });
 
 test('DEL-2 finalizers hold an object back, whatever grace was asked', () => {
@@ -266,20 +274,17 @@ test('a service account only keeps the names of its secrets', () => {
   assert.deepEqual((account as object as ServiceAccount).secrets, [{ name: 'a' }]);
 });
 
-test('the kinds that extend the API pass the common steps: /status changes no owner, and clients set no generation', () => {
+test('the kinds that extend the API pass the common steps: clients set no generation, and /status changes no owner of an APIService', () => {
   const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'n', uid: 'o' };
-  for (const [group, resource, generation] of [
-    ['apiextensions.k8s.io', 'customresourcedefinitions', 1],
-    ['apiregistration.k8s.io', 'apiservices', undefined],
+  for (const [group, resource, generation, owners] of [
+    ['apiextensions.k8s.io', 'customresourcedefinitions', 1, [owner]],
+    ['apiregistration.k8s.io', 'apiservices', undefined, undefined],
   ] as const) {
     const rt = { group, resource, hasStatus: true };
     const created = object({ spec: {} }, { generation: 7 });
     prepareForCreate(rt, created);
     const reported = object({ spec: {} }, { ownerReferences: [owner] });
     prepareForUpdate(rt, reported, created, 'status');
-    assert.deepEqual(
-      [reported.metadata.generation, reported.metadata.ownerReferences],
-      [generation, undefined],
-    );
+    assert.deepEqual([reported.metadata.generation, reported.metadata.ownerReferences], [generation, owners]);
   }
 });

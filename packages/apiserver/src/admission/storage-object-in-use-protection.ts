@@ -1,20 +1,21 @@
-import { type AdmissionPlugin, isCore } from './plugin.ts';
+import { qualifiedResource } from '@kubelab/api';
+import type { AdmissionPlugin } from './plugin.ts';
 
-const FINALIZERS = {
+const FINALIZERS: Readonly<Record<string, string>> = {
   persistentvolumes: 'kubernetes.io/pv-protection',
   persistentvolumeclaims: 'kubernetes.io/pvc-protection',
-} as const;
+  'volumeattributesclasses.storage.k8s.io': 'kubernetes.io/vac-protection',
+};
 
-/** Adds a finalizer to volumes and claims, so that they remain while they are in use. Controllers remove it afterwards. */
+/** Adds a finalizer to volumes, claims and attribute classes, so that they remain while in use. Controllers remove it afterwards. */
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',
   admit(attributes) {
     const { operation, subresource, object } = attributes;
     if (operation !== 'CREATE' || subresource !== '' || object === undefined) return;
-    for (const [resource, finalizer] of Object.entries(FINALIZERS)) {
-      if (!isCore(attributes, resource)) continue;
-      const finalizers = object.metadata.finalizers ?? [];
-      if (!finalizers.includes(finalizer)) object.metadata.finalizers = [...finalizers, finalizer];
-    }
+    const finalizer = FINALIZERS[qualifiedResource(attributes.resource)];
+    const finalizers = object.metadata.finalizers ?? [];
+    if (finalizer !== undefined && !finalizers.includes(finalizer))
+      object.metadata.finalizers = [...finalizers, finalizer];
   },
 };

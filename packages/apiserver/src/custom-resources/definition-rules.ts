@@ -7,25 +7,13 @@ import type { Schema } from './schema.ts';
 import { innerOf, rootPlace } from './schema-places.ts';
 import { validateDefinition } from './validate-definition.ts';
 
-export function definitionRules(now: () => string): KindRules<CustomResourceDefinition> {
+export function definitionRules(): KindRules<CustomResourceDefinition> {
   return {
     applyDefaults,
     firstStatus: () => ({ acceptedNames: { plural: '', kind: '' }, storedVersions: [] }),
     prepareForCreate: rememberStorage,
     prepareForUpdate: rememberStorage,
-    // Adds a finalizer, which the controller removes when all objects are deleted.
-    prepareForDelete: (crd) => {
-      if (crd.metadata.deletionTimestamp !== undefined) return;
-      const finalizers = crd.metadata.finalizers ?? [];
-      if (!finalizers.includes(CLEANUP_FINALIZER))
-        crd.metadata.finalizers = [...finalizers, CLEANUP_FINALIZER];
-      const message = 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon';
-      crd.status = withCondition(
-        crd.status,
-        { type: 'Terminating', status: 'True', reason: 'InstanceDeletionPending', message },
-        now(),
-      );
-    },
+    deletion: { mark: markDefinition },
     warnings: (crd, old) => {
       const before = unknownFormats(old);
       return [...unknownFormats(crd)]
@@ -34,6 +22,15 @@ export function definitionRules(now: () => string): KindRules<CustomResourceDefi
     },
     validate: validateDefinition,
   };
+}
+
+/** Adds a finalizer, which the controller removes when all objects are deleted. */
+function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string): CustomResourceDefinition {
+  const finalizers = [...new Set([...(crd.metadata.finalizers ?? []), CLEANUP_FINALIZER])];
+  const message = 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon';
+  const pending = { type: 'Terminating', status: 'True', reason: 'InstanceDeletionPending', message };
+  const status = withCondition(crd.status, pending, deletionTimestamp);
+  return { ...crd, metadata: { ...crd.metadata, deletionTimestamp, finalizers }, status };
 }
 
 /** The formats of strings that have no effect. */
@@ -67,13 +64,10 @@ function rememberStorage(crd: CustomResourceDefinition): void {
 }
 
 /** Completes the rules of CustomResourceDefinitions. They are here because they need CEL. */
-export function withOwnRules(
-  resources: readonly ServedResource[],
-  now: () => string,
-): readonly ServedResource[] {
+export function withOwnRules(resources: readonly ServedResource[]): readonly ServedResource[] {
   return resources.map((resource) =>
     qualifiedResource(resource) === qualifiedResource(CustomResourceDefinition)
-      ? { ...resource, rules: { ...resource.rules, ...definitionRules(now) } }
+      ? { ...resource, rules: { ...resource.rules, ...definitionRules() } }
       : resource,
   );
 }

@@ -1,5 +1,4 @@
 import { Event, Pod } from '@kubelab/api';
-import { rfc3339 } from '@kubelab/component-base';
 import type { Context } from '../context.ts';
 import { withOwnRules } from '../custom-resources/definition-rules.ts';
 import { Served } from '../custom-resources/served.ts';
@@ -38,7 +37,7 @@ export async function createStorage(plain: Store, context: Context<ApiServerFlag
   const enabled = enabledResources(flags['runtime-config']).filter(({ group }) => !unguarded.includes(group));
   const gated = new GatedRules(features);
   const published = withStoredVersions(gated.served(enabled));
-  const builtIn = [...withOwnRules(published, () => rfc3339(clock.now())), ...METRICS_RESOURCES];
+  const builtIn = [...withOwnRules(published), ...METRICS_RESOURCES];
 
   const objects = new Objects({ ...context, store }, builtIn);
   const lookup = new Lookup(objects);

@@ -132,7 +132,9 @@ async function pretendToCreate(
   const { resource } = attributes;
   const key = keyOf(resource, object);
   await admission.charge(attributes);
-  if (objects.of(resource).get(key) !== undefined) throw errors.alreadyExists(resource, object.metadata.name);
+  const existing = objects.of(resource).get(key)?.object.metadata;
+  if (existing !== undefined)
+    throw errors.alreadyExists(resource, existing.name, existing.deletionTimestamp !== undefined);
   await objects.checkClaims(claims);
   return CacheEntry.fromStored(key, 0, encodeForStore(object), 'ADDED');
 }

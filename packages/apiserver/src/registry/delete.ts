@@ -6,13 +6,12 @@ import {
   deletionWarnings,
   planDeletion,
 } from '@kubelab/api/server';
-import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { listOptions } from '../core/list-options.ts';
 import type { Outcome } from '../core/messages.ts';
 import { isDryRun } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { attributesOf } from './create.ts';
-import { type Changed, nameOf } from './objects.ts';
+import { type Change, type Changed, nameOf } from './objects.ts';
 import { listObjects } from './read.ts';
 import type { Registry } from './registry.ts';
 import { unstored } from './replace.ts';
@@ -32,6 +31,8 @@ export async function deleteObject(call: Call, registry: Registry): Promise<Outc
   checkDeletable(call.resource, call.info.name);
   for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const { entry, type } = await deleteByKey(call, registry, keyOfCall(call), options);
+  // As in upstream, only a client that uses the deprecated option learns from the code that the object still exists.
+  if (type !== 'delete' && options.orphanDependents === false) return { kind: 'entry', code: 202, entry };
   if (type !== 'delete' || call.resource.rules.deletion?.answersWithObject === true)
     return { kind: 'entry', code: 200, entry };
   const { group, resource } = call.resource;
@@ -74,11 +75,15 @@ export async function deleteByKey(
   const { resource } = call;
   const { objects, admission } = registry;
   const dryRun = isDryRun([...(options.dryRun ?? []), ...call.query.getAll('dryRun')], OPTIONS_DEFINITION);
+  const removal = (object: KubeObject): Change => ({
+    type: 'delete',
+    with: registry.allocators.find((one) => one.handles(resource))?.release(object),
+  });
   let dry: Changed | undefined;
-  let removed: { readonly object: KubeObject; readonly current: CacheEntry } | undefined;
+  let isRemovedNext = false;
   const changed = await objects.updateFor(call, resource, key, async (current) => {
     if (current === undefined) throw errors.notFound(resource, nameOf(key));
-    const object = prepareForDelete(resource, current);
+    const { object } = current;
     checkPreconditions(call, object, options);
     const attributes = {
       ...attributesOf(call, 'DELETE', undefined, object),
@@ -89,34 +94,33 @@ export async function deleteByKey(
     await admission.admit(attributes);
     await admission.validate(attributes);
     const plan = planDeletion(resource, object, options, objects.clock.now());
+    const marked = plan.action === 'none' ? undefined : plan.object;
     if (dryRun) {
-      const marked = plan.action === 'mark' ? unstored(plan.object, current) : current;
-      dry = { type: plan.action === 'remove' ? 'delete' : 'put', entry: marked };
+      const entry = marked === undefined ? current : unstored(marked, current);
+      dry = { type: plan.action === 'remove' ? 'delete' : 'put', entry };
       return { type: 'none' };
     }
-    switch (plan.action) {
-      case 'none':
-        return { type: 'none' };
-      case 'mark':
-        return { type: 'put', object: plan.object };
-      case 'remove':
-        removed = plan.object === undefined ? undefined : { object: plan.object, current };
-        return {
-          type: 'delete',
-          with: registry.allocators.find((one) => one.handles(resource))?.release(object),
-        };
-    }
+    isRemovedNext = plan.action === 'remove' && marked !== undefined;
+    if (marked !== undefined) return { type: 'put', object: marked };
+    return plan.action === 'remove' ? removal(object) : { type: 'none' };
   });
-  if (dry !== undefined || changed.type !== 'delete' || removed === undefined) return dry ?? changed;
-  const stored = encodeForStore(removed.object, removed.current);
-  return { ...changed, entry: CacheEntry.fromStored(key, changed.entry.revision, stored, 'DELETED') };
-}
-
-function prepareForDelete({ rules }: Call['resource'], current: CacheEntry): KubeObject {
-  if (rules.prepareForDelete === undefined) return current.object;
-  const object = current.copy();
-  rules.prepareForDelete(object);
-  return object;
+  if (!isRemovedNext) return dry ?? changed;
+  try {
+    const { uid } = changed.entry.object.metadata;
+    return await objects.updateFor(
+      { witness: call.witness, known: changed.entry },
+      resource,
+      key,
+      (current) => {
+        if (current?.object.metadata.uid !== uid) throw errors.notFound(resource, nameOf(key));
+        return removal(changed.entry.object);
+      },
+    );
+  } catch (error) {
+    // Another client has seen the deletionTimestamp and removed the object first.
+    if (isStatus(error, 'NotFound')) return { type: 'delete', entry: changed.entry };
+    throw error;
+  }
 }
 
 export function checkPreconditions(

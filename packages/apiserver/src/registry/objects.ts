@@ -196,7 +196,7 @@ export class Objects {
     });
     if (!result.succeeded) {
       const [existing, ...taken] = result.found;
-      if (existing !== undefined) throw errors.alreadyExists(resource, object.metadata.name);
+      if (existing !== undefined) throw alreadyExists(resource, key, existing);
       const claim = claims[taken.findIndex((kv) => kv !== undefined)];
       if (claim === undefined) throw new AmendmentConflictError(storeKey);
       throw new ClaimTakenError(claim.key);
@@ -241,14 +241,14 @@ export class Objects {
     return this.updateFor({}, resource, key, decide);
   }
 
-  /** Like `update`, for a request, whose write is traced. */
+  /** Like `update`, for a request, whose write is traced. `known` is a state that the caller has just written, which the cache may lack. */
   async updateFor(
-    { witness }: { readonly witness?: Witness | undefined },
+    { witness, known }: { readonly witness?: Witness | undefined; readonly known?: CacheEntry },
     resource: ServedResource,
     key: string,
     decide: Decide,
   ): Promise<Changed> {
-    let current = this.of(resource).get(key);
+    let current = known ?? this.of(resource).get(key);
     let isFresh = false;
     for (let attempt = 0; attempt < UPDATE_ATTEMPTS_MAX; attempt++) {
       const change = await this.#decide(resource, decide, current, isFresh);
@@ -368,6 +368,13 @@ function entryOf(key: string, stored: KeyValue, type: WatchEventType): CacheEntr
   const entry = CacheEntry.fromStored(key, kv.modRevision, kv.value, type);
   if (kv.isOutdated === true) OUTDATED.add(entry);
   return entry;
+}
+
+function alreadyExists(resource: ServedResource, key: string, existing: KeyValue): Error {
+  const isReadable = inOwnForm(existing).unreadable === undefined;
+  const isBeingDeleted =
+    isReadable && entryOf(key, existing, 'ADDED').object.metadata.deletionTimestamp !== undefined;
+  return errors.alreadyExists(resource, nameOf(key), isBeingDeleted);
 }
 
 /** The object in the version of the request. */

@@ -22,6 +22,7 @@ import { type Call, keyOfCall } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
 import { checkPreconditions, deleteByKey, type DeleteOptions } from '../registry/delete.ts';
 import { type Lookup, served } from '../registry/lookup.ts';
+import { ownersAfterUpdate, withManagedFields } from '../registry/ownership.ts';
 import type { Registry } from '../registry/registry.ts';
 
 const DISRUPTED_PODS_MAX = 2000;
@@ -140,6 +141,8 @@ function unreadyMayGo({ spec, status }: PodDisruptionBudget): boolean {
   return (status?.currentHealthy ?? 0) >= (status?.desiredHealthy ?? 0) && (status?.desiredHealthy ?? 0) > 0;
 }
 
+const SPENT = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '' };
+
 /** Uses one allowed disruption of the budget before the pod is deleted. Throws 429 if none is left. */
 async function spend(
   budget: PodDisruptionBudget,
@@ -178,7 +181,19 @@ async function spend(
     }
     if (isDry) return { type: 'none' };
     status.disruptionsAllowed = left - 1;
-    status.disruptedPods = { ...disrupted, [pod.metadata.name]: rfc3339(objects.clock.now()) };
-    return { type: 'put', object: changed };
+    const nowText = rfc3339(objects.clock.now());
+    status.disruptedPods = { ...disrupted, [pod.metadata.name]: nowText };
+    if (left === 1)
+      status.conditions = setCondition(
+        status.conditions,
+        { ...SPENT, lastTransitionTime: nowText, observedGeneration: status.observedGeneration },
+        nowText,
+      );
+    const tracking = { manager: 'kube-apiserver', subresource: 'status', nowText };
+    const owners = ownersAfterUpdate(served(PodDisruptionBudget), changed, current, {
+      sent: undefined,
+      tracking,
+    });
+    return { type: 'put', object: withManagedFields(changed, owners) };
   });
 }

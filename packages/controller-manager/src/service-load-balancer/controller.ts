@@ -47,7 +47,7 @@ export function serviceLoadBalancerController(
       const service = services.get(key);
       if (service === undefined) return done;
       const current = addressesOf(service);
-      if (current.length > 0) justGiven.delete(key);
+      if (current.length > 0 || !isBalanced(service)) justGiven.delete(key);
       if (!isBalanced(service)) {
         if (current.some(isOurs)) await publish(service, []);
         return done;

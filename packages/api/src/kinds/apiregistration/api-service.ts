@@ -1,6 +1,6 @@
 import { invalid, required } from '../../field-errors.ts';
 import type { APIService } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { dns1035LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
 import type { Errors } from '../shared/checks.ts';
 import { finalizerWarnings } from '../shared/metadata.ts';
@@ -11,6 +11,7 @@ const VERSION_PRIORITY_MAX = 1000;
 const HTTPS_PORT = 443;
 
 export const apiServiceRules: KindRules<APIService> = {
+  statusIgnores: CLIENT_METADATA,
   acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,
   applyDefaults: ({ spec }) => {

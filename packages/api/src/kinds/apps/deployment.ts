@@ -33,11 +33,7 @@ export const deploymentRules: KindRules<Deployment> = {
   applyDefaults: defaultDeployment,
   // Annotations count, because they contain the information for rollbacks and change causes.
   desiredState: ({ spec, metadata }) => [spec, metadata.annotations],
-  subresources: {
-    status: ({ metadata }, old) => {
-      metadata.labels = old.metadata.labels;
-    },
-  },
+  statusIgnores: ['labels'],
   validate: validateDeployment,
   validateStatus: validateDeploymentStatus,
   warnings: onNewSpec(namedWorkloadWarnings),

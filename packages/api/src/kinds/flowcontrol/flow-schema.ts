@@ -15,7 +15,7 @@ import type {
 } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
 import { dnsLabel, dnsSubdomain, type Errors, oneOf } from '../shared/checks.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
@@ -23,6 +23,7 @@ import { validateConditionTypes } from './conditions.ts';
 
 /** A flow schema says which requests belong to a priority level. */
 export const flowSchemaRules: KindRules<FlowSchema> = {
+  statusIgnores: CLIENT_METADATA,
   applyDefaults: defaultFlowSchema,
   desiredState: ({ spec }) => spec,
   validate: validateFlowSchema,

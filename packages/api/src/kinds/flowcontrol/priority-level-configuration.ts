@@ -5,13 +5,14 @@ import type {
   QueuingConfiguration,
 } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { type Errors, oneOf } from '../shared/checks.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
 import { validateConditionTypes } from './conditions.ts';
 
 /** A priority level limits how many of its requests are served at once. */
 export const priorityLevelRules: KindRules<PriorityLevelConfiguration> = {
+  statusIgnores: CLIENT_METADATA,
   applyDefaults: defaultPriorityLevel,
   desiredState: ({ spec }) => spec,
   validate: validatePriorityLevel,

@@ -6,6 +6,7 @@ import type {
   DeviceToleration,
   OpaqueDeviceConfiguration,
 } from '../../generated/types.ts';
+import { CLIENT_METADATA } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
 import {
@@ -218,6 +219,5 @@ export function* shareId(id: string | undefined, path: string): Errors {
 
 /** The status of these kinds comes without any metadata. */
 export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
-  for (const field of ['labels', 'annotations', 'finalizers'] as const)
-    Object.assign(metadata, { [field]: old.metadata[field] });
+  for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });
 }

@@ -1,6 +1,6 @@
 import { forbidden, required, tooLong } from '../../field-errors.ts';
 import type { VolumeAttachment } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { validateInlineVolume } from '../core/persistent-volume/validation.ts';
 import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
 import { withNameAndAge } from '../shared/table.ts';
@@ -10,7 +10,9 @@ const METADATA_BYTES_MAX = 256 * 1024;
 const ERROR_BYTES_MAX = 1024;
 
 export const volumeAttachmentRules: KindRules<VolumeAttachment> = {
+  statusIgnores: CLIENT_METADATA,
   allowsUnconditionalUpdate: false,
+  firstStatus: () => ({ attached: false }),
   validate: validateVolumeAttachment,
   validateStatus: validateVolumeAttachment,
   deletion: { answersWithObject: true },

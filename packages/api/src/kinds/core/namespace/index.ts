@@ -1,8 +1,10 @@
 import { invalid } from '../../../field-errors.ts';
 import type { Namespace } from '../../../generated/types.ts';
-import type { KindRules } from '../../../kind-rules.ts';
+import type { DeletionOptions, KindRules } from '../../../kind-rules.ts';
+import type { KubeObject } from '../../../meta.ts';
 import { dns1123LabelErrors } from '../../../names.ts';
 import type { Errors } from '../../shared/checks.ts';
+import { withFinalizers, withPolicy } from '../../shared/finalizers.ts';
 import { validateFinalizers } from '../../shared/metadata.ts';
 import { replaceAll } from '../../shared/subresources.ts';
 import { withNameAndAge } from '../../shared/table.ts';
@@ -20,15 +22,37 @@ export const namespaceRules: KindRules<Namespace> = {
   // A namespace becomes Terminating and waits for `spec.finalizers`, because its controller has to delete its content first.
   deletion: {
     isHeld: ({ spec }) => (spec?.finalizers ?? []).length > 0,
-    mark: (namespace, deletionTimestamp) => ({
-      ...namespace,
-      metadata: { ...namespace.metadata, deletionTimestamp },
-      status: { ...namespace.status, phase: 'Terminating' },
-    }),
+    mark: markNamespace,
+    answersWithObject: true,
   },
   fields: namespaceFields,
   printer: withNameAndAge(['Name', 'Status', 'Age'], ({ status }) => [status?.phase ?? '']),
 };
+
+function markNamespace(
+  namespace: Namespace,
+  deletionTimestamp: string,
+  options: DeletionOptions,
+): KubeObject {
+  const { metadata, status } = namespace;
+  const marked = {
+    ...namespace,
+    metadata: { ...metadata, deletionTimestamp },
+    status: { ...status, phase: 'Terminating' },
+  };
+  // Unlike for other kinds, `orphanDependents: false` means Foreground.
+  const { orphanDependents, propagationPolicy } = options;
+  const policy =
+    orphanDependents === undefined ? propagationPolicy : orphanDependents ? 'Orphan' : 'Foreground';
+  if (policy === undefined) return marked;
+  return withFinalizers(
+    marked,
+    withPolicy(metadata.finalizers ?? [], {
+      orphans: policy === 'Orphan',
+      foreground: policy === 'Foreground',
+    }),
+  );
+}
 
 function defaultNamespace(namespace: Namespace): void {
   namespace.spec ??= {};

@@ -23,6 +23,7 @@ export const podRules: KindRules<Pod> = {
     mergeLabelKeys(pod);
   },
   prepareForUpdate: (pod) => mirrorServiceAccount(pod.spec),
+  statusIgnores: ['ownerReferences'],
   subresources: { ephemeralcontainers: keepToEphemeralContainers, resize: keepToResources },
   validate: validatePod,
   validateStatus: validatePodStatus,

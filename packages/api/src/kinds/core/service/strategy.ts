@@ -14,6 +14,7 @@ export function prepareServiceUpdate(service: Service, old: Service): void {
   normalizeClusterIPs(service.spec, old.spec);
   keepAllocated(service.spec, old.spec);
   dropWhatTypeNoLongerHas(service.spec, old.spec);
+  if (service.spec.type !== 'LoadBalancer') service.status = { ...service.status, loadBalancer: {} };
 }
 
 /** `clusterIP` equals `clusterIPs[0]`, so a change of one of them applies to both. */

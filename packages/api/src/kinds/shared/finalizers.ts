@@ -1,0 +1,23 @@
+import type { KubeObject } from '../../meta.ts';
+
+export const ORPHAN_FINALIZER = 'orphan';
+export const FOREGROUND_FINALIZER = 'foregroundDeletion';
+
+/** Adds or removes the garbage collector's finalizers. Those that remain keep their order. */
+export function withPolicy(
+  finalizers: readonly string[],
+  { orphans, foreground }: { readonly orphans: boolean; readonly foreground: boolean },
+): string[] {
+  const wanted = new Map([
+    [ORPHAN_FINALIZER, orphans],
+    [FOREGROUND_FINALIZER, foreground],
+  ]);
+  const added = [...wanted.keys()].filter((name) => wanted.get(name) === true && !finalizers.includes(name));
+  return [...finalizers.filter((name) => wanted.get(name) !== false), ...added];
+}
+
+export function withFinalizers(object: KubeObject, finalizers: string[]): KubeObject {
+  const metadata = { ...object.metadata, finalizers };
+  if (finalizers.length === 0) delete (metadata as Partial<typeof metadata>).finalizers;
+  return { ...object, metadata };
+}
