@@ -14,7 +14,7 @@ const ON_PURPOSE: readonly Known[] = [
       'Answers are the stored JSON, which leaves out what Go writes as an empty struct. Clients read both alike.',
   },
   {
-    line: /\.(currentMetrics|boundObjectRef|rules|apiGroup) \| kubelab \(absent\) \| upstream null$/,
+    line: /\.(currentMetrics|boundObjectRef|rules|apiGroup|topologyKeys) \| kubelab \(absent\) \| upstream null$/,
     reason:
       "Go's nulls are written for pods, claims, Events and slices. Clients read these rarer ones like a field that is left out.",
   },
@@ -24,7 +24,7 @@ const ON_PURPOSE: readonly Known[] = [
       "A new definition has no conditions. Upstream's null makes `kubectl wait` fail if it comes before the controller.",
   },
   {
-    line: /^node-without-kubelet: .*status(\.(nodeInfo|daemonEndpoints)\.\S+ \| kubelab \(absent\) \| upstream 0?| \| kubelab \{\} .*)$/,
+    line: /^(node-without-kubelet|watch nodes\/v1): .*status(\.(nodeInfo|daemonEndpoints)\.\S+ \| kubelab \(absent\) \| upstream 0?| \| kubelab \{\} .*)$/,
     reason: 'Empty structs are left out in the same way from a node for which no kubelet has reported.',
   },
   {
@@ -54,6 +54,29 @@ const ON_PURPOSE: readonly Known[] = [
     line: /^conversion-webhook: .* cause \.spec\.\w+ FieldManagerConflict /,
     reason:
       "Managed fields are not converted between versions, which would take a call of the webhook for each manager. A conflict names the field of the request's version.",
+  },
+  {
+    line: /^watch events\/v1: .*\.reporting(Component|Instance) \| kubelab \(absent\) \| upstream $/,
+    reason: 'Go writes these two strings even if they are empty. Clients read both alike.',
+  },
+  {
+    line: /^watch .*: scale-zero\.events\.1\.managers /,
+    reason:
+      'A client that scales to 0 becomes the manager of `replicas`, as for other numbers. Upstream records no manager, because a Scale omits the 0.',
+  },
+  {
+    line: /^watch custom resources with subresources: scale-applied\b/,
+    reason: 'Server-side apply to the scale of a custom resource works. Upstream responds with 500.',
+  },
+  {
+    line: /^watch services\/v1: types\.events\.\d\.object\.spec\.internalTrafficPolicy \| kubelab \(absent\)/,
+    reason:
+      'An ExternalName Service has no internalTrafficPolicy. Upstream removes it from responses, but not from watch events.',
+  },
+  {
+    line: /^watch customresourcedefinitions: things\.collection\./,
+    reason:
+      'A deletecollection of definitions deletes their objects first, as a DELETE does. Upstream skips the cleanup finalizer.',
   },
 ];
 

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually } from '@kubelab/component-base/testing';
-import type { Answer, Call, Cluster, Item } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
+import { type Answer, type Call, type Item, PATCHES } from './connection.ts';
 import { knownDifference } from './differences.ts';
 import { type Difference, differencesOf, type Facts, factsOf, withoutChance } from './facts.ts';
 import { pathOf } from './paths.ts';
@@ -11,12 +12,6 @@ const REACH_MS = 120_000;
 /** Controllers get this long to finish their work before a difference counts. */
 const SETTLE_MS = 20_000;
 const POLL_MS = 1000;
-const PATCHES = {
-  strategic: 'application/strategic-merge-patch+json',
-  merge: 'application/merge-patch+json',
-  json: 'application/json-patch+json',
-  apply: 'application/apply-patch+yaml',
-} as const;
 
 /** Does each step of a scenario on both clusters, in a namespace of the scenario's name, and collects what differs. */
 export class Stage {

@@ -27,11 +27,14 @@ export async function servingCertificate(): Promise<KeyPair & { readonly ca: str
   };
 }
 
-/** Starts the two programs of `assets` with the files, flags and checks of controller-runtime's envtest. */
+/**
+ * Starts the two programs of `assets` with the files, flags and checks of controller-runtime's envtest. `isUpstream` says that they are
+ * the real etcd and kube-apiserver.
+ */
 export async function startEnvtest(
   t: TestContext,
   assets: string,
-  more: { etcd?: string[]; apiserver?: string[] } = {},
+  more: { etcd?: string[]; apiserver?: string[]; isUpstream?: boolean } = {},
 ) {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab envtest '));
   const children: ChildProcess[] = [];
@@ -43,7 +46,7 @@ export async function startEnvtest(
 
   async function start(name: string, probed: string, args: readonly string[], health: string) {
     const help = must(`${name} --help`, await execute(join(assets, name), ['--help'], { env }));
-    assert.doesNotMatch(help, new RegExp(`^\\s*--${probed}\\b`, 'm'));
+    if (more.isUpstream !== true) assert.doesNotMatch(help, new RegExp(`^\\s*--${probed}\\b`, 'm'));
     const child = spawn(join(assets, name), args, {
       env,
       detached: true,
@@ -107,6 +110,8 @@ export async function startEnvtest(
     issueCertificate(users, { commonName, organizations, usages: ['client'] }, Date.now());
   return {
     folder,
+    url,
+    ca: serving.ca,
     addUser,
     clientWith,
     admin: clientWith(await addUser('admin', ['system:masters'])),

@@ -1,0 +1,163 @@
+/** Runs cases on one API server, and turns the watch events and responses of each object into facts. */
+import assert from 'node:assert/strict';
+import { createInterface } from 'node:readline';
+import { mergePatch } from '@kubelab/api/server';
+import type { Answer, Connection, Item } from '../connection.ts';
+import { type Facts, factsOf } from '../facts.ts';
+import type { Cases, Subject } from './steps.ts';
+
+export interface Watched {
+  readonly collection: string;
+  /** A selector, as a query. */
+  readonly query?: string;
+  /** An object that the watch selects. It is created last, so its event shows that all others have arrived. */
+  readonly last: Subject['object'];
+}
+
+export interface Group {
+  readonly collection: string;
+  readonly objectFor: (name: string) => Subject['object'];
+  readonly cases: Cases;
+  /** More watches, by name. The collection itself is always watched, with and without a label selector. */
+  readonly watches?: Readonly<Record<string, Watched>>;
+  /** The server's own controllers write the status, in an order that varies. */
+  readonly isStatusRacy?: boolean;
+}
+
+interface Event {
+  readonly type: string;
+  readonly object: Item;
+  readonly receivedMs: number;
+}
+
+const WATCH_MS = 180_000;
+/** The cases use grace periods that are far below this, or multiples of it. */
+export const LONG_GRACE_SECONDS = 1000;
+
+export async function observe(api: Connection, group: Group): Promise<Facts> {
+  const { collection, objectFor, cases } = group;
+  const last = objectFor('last');
+  const watched = Object.entries<Watched>({
+    all: { collection, last },
+    labelled: { collection, last, query: 'labelSelector=watched%3Dyes' },
+    ...group.watches,
+  });
+  const watches = await Promise.all(watched.map(([, one]) => watch(api, one)));
+  const answers = new Map<string, (Answer | undefined)[]>();
+  for (const [name, steps] of Object.entries(cases)) {
+    const object = objectFor(name);
+    const subject = { api, collection, object, path: `${collection}/${object.metadata.name}` };
+    const received = [];
+    for (const step of steps) received.push(await step(subject));
+    answers.set(object.metadata.name, received);
+  }
+  for (const [, one] of watched) {
+    const { code, body } = await api.ask({ method: 'POST', path: one.collection, body: one.last });
+    assert.ok(code === 201 || body.reason === 'AlreadyExists', JSON.stringify(body));
+  }
+  const seen = await Promise.all(watches.map(({ events }) => events));
+  const facts: Record<string, unknown> = {};
+  for (const [name, received] of answers) {
+    const [all = [], ...others] = seen.map((events) =>
+      events.filter(({ object }) => object.metadata.name === name),
+    );
+    const events = group.isStatusRacy === true ? withoutStatusWrites(all) : all;
+    const versions = events.map(({ object }) => object.metadata.resourceVersion);
+    facts[name] = {
+      types: typesOf(events),
+      events: events.map(eventFacts),
+      responses: received.map((answer) => answer && answerFacts(answer, versions, group)),
+    };
+    if (group.isStatusRacy === true) continue;
+    for (const [i, other] of others.entries()) {
+      const [title, one] = watched[i + 1] ?? [];
+      // Which write an event of a selector belongs to, and whether it has the state from before or after it.
+      const summary = other.map(({ object }) => ({
+        version: versions.indexOf(object.metadata.resourceVersion),
+        metadata: withoutOwners(object).metadata,
+      }));
+      facts[`${name} ${title}`] = {
+        types: typesOf(other),
+        events: one?.collection === collection ? summary : other.map(eventFacts),
+      };
+    }
+  }
+  return factsOf(facts);
+}
+
+/** Resolves when the watch has started. `events` are those before the event of `last`. */
+async function watch(
+  api: Connection,
+  { collection, query = '', last }: Watched,
+): Promise<{ events: Promise<Event[]> }> {
+  const { body } = await api.ask({ method: 'GET', path: collection });
+  const path = `${collection}?watch=true&resourceVersion=${body.metadata.resourceVersion}&${query}`;
+  const response = await api.send({ method: 'GET', path }, AbortSignal.timeout(WATCH_MS));
+  assert.equal(response.statusCode, 200, path);
+  const read = async () => {
+    const events: Event[] = [];
+    for await (const line of createInterface({ input: response })) {
+      const event = JSON.parse(line) as Event;
+      assert.notEqual(event.type, 'ERROR', line);
+      if (event.object.metadata.name === last.metadata.name) return events;
+      events.push({ ...event, receivedMs: Date.now() });
+    }
+    throw new Error(`${path} ended early`);
+  };
+  const events = read().finally(() => response.destroy());
+  // The caller awaits it after the cases have run.
+  events.catch(() => undefined);
+  return { events };
+}
+
+const typesOf = (events: readonly Event[]) => events.map(({ type }) => type).join(' ');
+const withoutOwners = (object: Item) =>
+  mergePatch(structuredClone(object), { metadata: { managedFields: null } });
+
+function eventFacts({ object, receivedMs }: Event, i: number, events: readonly Event[]): object {
+  const {
+    resourceVersion,
+    deletionTimestamp,
+    managedFields = [],
+  } = object.metadata as Item['metadata'] & { managedFields?: Record<string, string>[] };
+  const before = events[i - 1]?.object.metadata;
+  return {
+    object,
+    isNewVersion: before === undefined || Number(resourceVersion) > Number(before.resourceVersion),
+    deletedIn:
+      deletionTimestamp &&
+      Math.round((Date.parse(deletionTimestamp) - receivedMs) / 1000 / LONG_GRACE_SECONDS),
+    managers: managedFields
+      .map(({ manager, operation, subresource = '' }) => `${manager}/${operation}/${subresource}`)
+      .toSorted()
+      .join(' '),
+  };
+}
+
+/** `version` is the index of the event that has the version of the response. */
+function answerFacts({ code, body }: Answer, versions: readonly string[], { isStatusRacy }: Group): object {
+  if (code >= 300)
+    return {
+      code,
+      reason: body.reason,
+      isBeingDeleted: String(body.message).startsWith('object is being deleted: '),
+    };
+  if (body.items !== undefined) return { code, items: body.items.length };
+  if (isStatusRacy === true) return { code, kind: body.kind };
+  return { code, version: versions.indexOf(body.metadata.resourceVersion), body };
+}
+
+/** Leaves out the status, and the events that change nothing else. */
+function withoutStatusWrites(events: readonly Event[]): Event[] {
+  const stripped = events.map((event) => ({
+    ...event,
+    object: { ...withoutOwners(event.object), status: undefined },
+  }));
+  const texts = stripped.map(({ type, object }) =>
+    JSON.stringify([
+      type === 'DELETED',
+      { ...object, metadata: { ...object.metadata, resourceVersion: '' } },
+    ]),
+  );
+  return stripped.filter((_, i) => texts[i] !== texts[i - 1]);
+}

@@ -1,0 +1,146 @@
+/** The requests from which the cases are built. Each is sent for one object, whose name is that of its case. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { mergePatch } from '@kubelab/api/server';
+import { eventually } from '@kubelab/component-base/testing';
+import { type Answer, type Connection, PATCHES } from '../connection.ts';
+
+export interface Subject {
+  readonly api: Connection;
+  /** The path of the collection. */
+  readonly collection: string;
+  readonly path: string;
+  /** A valid object with its kind, name and labels. */
+  readonly object: {
+    readonly apiVersion: string;
+    readonly kind: string;
+    readonly metadata: { readonly name: string };
+  };
+}
+
+/** Returns the response if it is to be compared. */
+export type Step = (subject: Subject) => Promise<Answer | undefined>;
+export type Cases = Readonly<Record<string, readonly Step[]>>;
+
+export const DRY = '?dryRun=All';
+const WAIT_MS = 60_000;
+
+const merged = (object: object, changes: object) =>
+  mergePatch(structuredClone(object), structuredClone(changes));
+
+export const create =
+  (changes: object = {}, query = ''): Step =>
+  ({ api, collection, object }) =>
+    api.ask({ method: 'POST', path: collection + query, body: merged(object, changes) });
+
+/** Reads the object, changes it and sends it with PUT. `suffix` is a subresource, a query or both. */
+export const update =
+  (changes: object = {}, suffix = ''): Step =>
+  async ({ api, path, object }) => {
+    for (let attempt = 1; ; attempt++) {
+      const { code, body } = await api.ask({
+        method: 'GET',
+        path: suffix.startsWith('/scale') ? `${path}/scale` : path,
+      });
+      const answer = await api.ask({
+        method: 'PUT',
+        path: path + suffix,
+        body: merged(code === 200 ? body : object, changes),
+      });
+      // A controller inside the server may have written in between.
+      if (answer.code !== 409 || attempt === 3) return answer;
+    }
+  };
+
+export const patch =
+  (body: object, suffix = '', type: keyof typeof PATCHES = 'merge'): Step =>
+  ({ api, path }) =>
+    api.ask({ method: 'PATCH', path: path + suffix, body, headers: { 'content-type': PATCHES[type] } });
+
+/** Applies the whole object with these changes. */
+export const apply =
+  (changes: object = {}, query = 'fieldManager=one'): Step =>
+  (subject) =>
+    patch(merged(subject.object, changes), `?${query}`, 'apply')(subject);
+
+/** Applies only these fields. */
+export const applyOnly =
+  (fields: object, suffix = '?fieldManager=two'): Step =>
+  (subject) => {
+    const { apiVersion, kind, metadata } = subject.object;
+    return patch(
+      merged({ apiVersion, kind, metadata: { name: metadata.name } }, fields),
+      suffix,
+      'apply',
+    )(subject);
+  };
+
+export const remove =
+  (options: object = {}, query = ''): Step =>
+  ({ api, path }) =>
+    api.ask({ method: 'DELETE', path: path + query, body: query === '' ? options : undefined });
+
+/** A deletecollection that selects the object. */
+export const removeAll =
+  (options: object = {}): Step =>
+  ({ api, collection, object }) =>
+    api.ask({
+      method: 'DELETE',
+      path: `${collection}?fieldSelector=metadata.name%3D${object.metadata.name}`,
+      body: options,
+    });
+
+const post =
+  (subresource: string, fields: object): Step =>
+  ({ api, path, object }) =>
+    api.ask({
+      method: 'POST',
+      path: `${path}/${subresource}`,
+      body: merged({ metadata: { name: object.metadata.name } }, fields),
+    });
+
+export const evict = (deleteOptions?: object, query = '') =>
+  post(`eviction${query}`, {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    ...(deleteOptions && { deleteOptions }),
+  });
+
+export const bind = (fields: object = {}, query = '') =>
+  post(`binding${query}`, { apiVersion: 'v1', kind: 'Binding', target: { name: 'node-1' }, ...fields });
+
+export const sleep =
+  (ms: number): Step =>
+  () =>
+    delay(ms, undefined);
+
+/** Waits for a controller that runs inside the API server. */
+export const until =
+  (isReached: (answer: Answer) => boolean): Step =>
+  async ({ api, path }) => {
+    await eventually(
+      `${path} has settled`,
+      async () => isReached(await api.ask({ method: 'GET', path })),
+      WAIT_MS,
+    );
+    return undefined;
+  };
+
+/** Sends the steps for another object. Their responses are not compared. */
+export const onOther =
+  (
+    other: (subject: Subject) => { readonly collection: string; readonly object: Subject['object'] },
+    ...steps: readonly Step[]
+  ): Step =>
+  async (subject) => {
+    const { collection, object } = other(subject);
+    for (const step of steps)
+      await step({ ...subject, collection, object, path: `${collection}/${object.metadata.name}` });
+    return undefined;
+  };
+
+export const labels = (values: object | null) => ({ metadata: { labels: values } });
+export const finalizers = (...names: readonly string[]) => ({ metadata: { finalizers: names } });
+export const policy = (propagationPolicy: string) => ({ propagationPolicy });
+export const grace = (gracePeriodSeconds: number) => ({ gracePeriodSeconds });
+export const HELD = finalizers('example.com/a');
+export const release = patch(finalizers());
