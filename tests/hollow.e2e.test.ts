@@ -13,6 +13,7 @@ import { installedKubectls, ownName, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 import { labTraces } from './support/traces.ts';
 import { repeatSession, sessionsOf } from './support/transcript.ts';
+import { checkWhy } from './why/command.ts';
 
 /** Tests the command line, and especially its errors, in a lab that needs nothing but Node. */
 const kubectls = installedKubectls(['1.33', '1.32', '1.31', '1.30', '1.29', '1.28', '1.27']);
@@ -132,6 +133,12 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods']);
     assert.equal(new Set(items.map(({ spec }) => spec.nodeName)).size, 3);
   });
+
+  test(
+    'why explains a problem, and its next step fixes it',
+    { skip: kubectl === undefined ? 'no kubectl is installed' : false },
+    () => checkWhy(lab),
+  );
 
   test('every installed kubectl does the work of every day', {
     skip: kubectl === undefined ? 'no kubectl is installed' : false,

@@ -95,7 +95,8 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
   });
 
   test("what needs kubelab's own part says so, and a wrong flag changes nothing", async () => {
-    await refuses(lab, ['why', 'pod/web'], /only kubelab's own scheduler keeps a table/);
+    const pod = await lab.kubectlOk(['get', 'pods', '-o', 'jsonpath={.items[0].metadata.name}']);
+    assert.match((await lab.kubelab(['why', pod])).stderr, /only kubelab's own scheduler keeps a table/);
     await refuses(lab, ['trace', 'deployment/web'], /only kubelab's own API server keeps traces/);
     await refuses(lab, ['backup', join(lab.home, 'lab.tar')], /kubelab's own parts/);
     await refuses(lab, ['cut', 'etcd-1'], /only kubelab's own programs can be cut off/);

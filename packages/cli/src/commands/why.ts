@@ -1,75 +1,118 @@
 import { randomBytes } from 'node:crypto';
 import type { KubeClient } from '@kubelab/client';
-import { errorMessage, UsageError } from '@kubelab/component-base';
-import { askPlacement, renderPlacement } from '@kubelab/inspect/placement';
+import { errorMessage } from '@kubelab/component-base';
+import { askPlacement, type PlacementTable, renderPlacement } from '@kubelab/inspect/placement';
 import {
-  explain,
-  findKind,
+  type Diagnosis,
+  diagnose,
   gather,
+  pathOf,
   PODS,
   type Read,
-  renderExplanation,
+  renderDiagnosis,
   type Subject,
 } from '@kubelab/inspect/why';
 import { requireOwnPart } from '@kubelab/lab/core/upstream';
 import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { openLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';
+import {
+  chooseNamespace,
+  chooseOutput,
+  findSubject,
+  OBJECT_FLAGS,
+  type ObjectWords,
+  parseObject,
+  UnknownKindError,
+} from '../cluster/object-arguments.ts';
 import { boardOf } from '../cluster/question-board.ts';
 import { readerOf } from '../cluster/reader.ts';
+import { nameFlag } from '../core/name-flag.ts';
 import { defineCommand } from './command.ts';
+
+const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis, table?: PlacementTable) => string>> = {
+  text: (diagnosis, table) =>
+    [renderDiagnosis(diagnosis), table ? renderPlacement(table) : []].flat().join('\n'),
+  json: (diagnosis, table) =>
+    `${JSON.stringify({ ...table, ...diagnosis, explanation: diagnosis.explanation ?? null })}\n`,
+};
 
 export const why = defineCommand({
   usage: 'why <kind>/<name> [-n <namespace>]',
   summary:
-    'Explains why a pod does not run or is gone, a rollout is stuck, a Service has no endpoints, or a deleted object stays. ' +
-    'For a pod it also shows how the scheduler judged each node.',
+    'Explains what blocks an object and suggests the next step, or says that it is healthy or could not be examined. ' +
+    'For a pod it also shows how the scheduler rated each node.',
   flags: {
-    namespace: { type: 'string', default: 'default', description: 'the namespace of the object (-n)' },
-    json: { type: 'boolean', default: false, description: 'print the table and the explanation as JSON' },
+    ...OBJECT_FLAGS,
+    output: { type: 'string', default: 'text', description: 'text or json (-o)' },
   },
-  words: [1, 1],
-  async run({ flags, words: [word = ''] }) {
-    if (!/^[^/]+(\/[^/]+)?$/.test(word)) throw new UsageError(`"${word}" is not an object`, '<kind>/<name>');
+  words: [1, 2],
+  async run({ flags, words }) {
+    const isBareName = words.length === 1 && words[0]?.includes('/') === false;
+    const object = parseObject(isBareName ? ['pod', ...words] : words);
+    const render = chooseOutput(flags, OUTPUTS);
     const lab = await openLab(flags.name);
-    const client = await adminClient(lab);
-    try {
-      const read = readerOf(client);
-      const subject = await subjectOf(read, word, flags.namespace);
-      const facts = await gather(read, subject, Date.now());
-      const explanation = explain(facts);
-      const key = [subject.namespace ?? [], subject.name].flat().join('/');
-      const isPod = subject.group === '' && subject.kind === 'Pod';
-      if (!isPod && facts.isGone) throw new Error(`there is no ${subject.kind} ${key}`);
-      // A missing table is only an error where there is nothing else to say.
-      const table = !isPod
-        ? undefined
-        : await tableOf(lab, client, key).catch((error: unknown) => {
-            if (explanation === undefined) throw error;
-            if (!facts.isGone) process.stderr.write(`${errorMessage(error)}\n`);
-            return undefined;
-          });
-      const texts = [table && renderPlacement(table), explanation && renderExplanation(explanation)];
-      const text = texts.filter(Boolean).join('\n') || `Nothing holds up ${subject.kind} ${key}.\n`;
-      process.stdout.write(flags.json ? `${JSON.stringify({ ...table, explanation })}\n` : text);
-      return 0;
-    } finally {
-      client.close();
-    }
+    using client = await adminClient(lab);
+    const read = readerOf(client);
+    const subject = await subjectOf(
+      read,
+      object,
+      await chooseNamespace(lab, flags.namespace),
+      words.length === 1,
+    );
+    const facts = await gather(read, subject, Date.now());
+    const diagnosis = forLab(diagnose(facts), lab);
+    const key = [subject.namespace ?? [], subject.name].flat().join('/');
+    const isPod = subject.group === '' && subject.kind === 'Pod';
+    // The answer is useful without the table, and the scheduler may still have one for a pod that is gone.
+    const table = !isPod
+      ? undefined
+      : await tableOf(lab, client, key).catch((error: unknown) => {
+          if (!facts.isGone) process.stderr.write(`Note: ${errorMessage(error)}\n`);
+          return undefined;
+        });
+    if (facts.isGone && diagnosis.explanation === undefined && table === undefined)
+      throw new Error(
+        `there is no ${subject.kind} ${key}${isBareName ? `. For another kind, write <kind>/${subject.name}` : ''}`,
+      );
+    process.stdout.write(render(diagnosis, table));
+    return diagnosis.outcome === 'unknown' && diagnosis.unread.length > 0 ? 1 : 0;
   },
 });
 
-/** `deployment/web` as kubectl takes it, or a pod given as `web-1` or `default/web-1`. */
-async function subjectOf(read: Read, word: string, namespace: string): Promise<Subject> {
-  const [first = '', name] = word.split('/');
-  if (name === undefined || /^(pods?|po)$/.test(first)) return { ...PODS, namespace, name: name ?? first };
+/** Besides kubectl's forms, one word can name a pod as `NAMESPACE/NAME`. */
+async function subjectOf(
+  read: Read,
+  object: ObjectWords,
+  namespace: string,
+  isOneWord: boolean,
+): Promise<Subject> {
+  const { kind: first, name } = object;
+  if (/^(pods?|po)$/.test(first)) return { ...PODS, namespace, name };
+  if (!isOneWord) return findSubject(read, object, namespace);
+  const exists = (path: string) => read(path).then(Boolean, () => false);
   // A namespace may be named like a kind, so a pod in it comes first.
-  const pod = await read(`/api/v1/namespaces/${encodeURIComponent(first)}/pods/${encodeURIComponent(name)}`);
-  const kind = pod === undefined ? await findKind(read, first) : undefined;
-  if (kind !== undefined) return { ...kind, namespace: kind.isNamespaced ? namespace : undefined, name };
-  if ((await read(`/api/v1/namespaces/${encodeURIComponent(first)}`)) === undefined)
-    throw new Error(`"${first}" is neither a kind of object nor a namespace`);
-  return { ...PODS, namespace: first, name };
+  if (await exists(`${pathOf(PODS, first)}/${encodeURIComponent(name)}`))
+    return { ...PODS, namespace: first, name };
+  return findSubject(read, object, namespace).catch(async (error: unknown) => {
+    if (
+      error instanceof UnknownKindError &&
+      (await exists(`/api/v1/namespaces/${encodeURIComponent(first)}`))
+    )
+      return { ...PODS, namespace: first, name };
+    throw error;
+  });
+}
+
+/** Adds `--name` to the kubelab commands in the next step, so that they act on this lab. */
+function forLab(diagnosis: Diagnosis, { plan }: DriverLab): Diagnosis {
+  const { explanation } = diagnosis;
+  const next =
+    explanation?.next.replace(
+      /`(kubelab [^`]+)`/g,
+      (_, command: string) => `\`${command}${nameFlag(plan)}\``,
+    ) ?? '';
+  return { ...diagnosis, explanation: explanation && { ...explanation, next } };
 }
 
 async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {
@@ -78,6 +121,6 @@ async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {
   const table = await askPlacement(boardOf(client), key, randomBytes(6).toString('hex'));
   if (table !== undefined) return table;
   throw new Error(
-    `the scheduler remembers no decision about ${key}: it keeps the last 1,000, since it began to lead`,
+    `the scheduler has no scores for ${key}. It keeps its last 1,000 decisions, and loses them when it restarts.`,
   );
 }

@@ -1,48 +1,86 @@
 import { useEffect, useState } from 'preact/hooks';
-import { explain, type Explanation, gather, type Subject } from '@kubelab/inspect/why';
-import { ApiError } from '../api/http.ts';
+import { type Diagnosis, diagnose, gather, type Subject } from '@kubelab/inspect/why';
+import { ApiError, sentenceOf } from '../api/http.ts';
 import { kubeAt, moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 
 const REFRESH_MS = 5000;
+/** The search for an object's dependents lists many kinds, so an answer that took many requests is refreshed less often. */
+const REFRESH_MS_PER_READ = 400;
 
-/** What holds up an object, as `kubelab why` says it. Shows nothing while all is well, or to a user who may not read the facts. */
+/** The answer of `kubelab why`: a card for a problem, and a note for an object that is healthy or was not examined. */
 export function Explained({ subject }: { subject: Subject }) {
-  const [explanation, setExplanation] = useState<Explanation | undefined>();
+  const [diagnosis, setDiagnosis] = useState<Diagnosis | undefined>();
   const at = useStore(moment);
+  useEffect(() => setDiagnosis(undefined), [JSON.stringify(subject)]);
   useEffect(() => {
     let isShown = true;
-    const ask = async () => {
-      const found = await gather(read, subject, at?.timeMs ?? source.replay?.endMs ?? Date.now()).then(
-        explain,
-        () => undefined,
-      );
-      if (isShown) setExplanation(found);
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const ask = async (isFirst = false) => {
+      let readCount = 0;
+      const counted = <T,>(path: string) => {
+        readCount++;
+        return read<T>(path);
+      };
+      if (isFirst || !document.hidden) {
+        const found = await diagnosisOf(counted, subject, at?.timeMs ?? source.replay?.endMs ?? Date.now());
+        if (isShown) setDiagnosis(found);
+      }
+      if (isShown)
+        timer = setTimeout(() => void ask(), Math.max(REFRESH_MS, readCount * REFRESH_MS_PER_READ));
     };
-    void ask();
-    const timer = setInterval(() => void (document.hidden || ask()), REFRESH_MS);
+    void ask(true);
     return () => {
       isShown = false;
-      clearInterval(timer);
+      clearTimeout(timer);
     };
   }, [JSON.stringify(subject), at]);
-  if (explanation === undefined) return null;
-  const { answer, evidence, next } = explanation;
+  if (diagnosis === undefined) return null;
+  const { outcome, summary, details, unread, explanation } = diagnosis;
+  const lines = [...(explanation?.evidence ?? details), ...unread].map((line) => (
+    <p key={line} class="quiet">
+      {line}
+    </p>
+  ));
+  if (outcome !== 'problem' || explanation === undefined)
+    return (
+      <section class="diagnosis" aria-label="Why">
+        <p>
+          <b>{outcome === 'healthy' ? 'No problem found:' : 'Health unknown:'}</b> {summary}
+        </p>
+        {lines}
+      </section>
+    );
   return (
     <section class="card block explanation" aria-label="Why">
-      <p class="why-head">{answer}</p>
-      {evidence.map((line) => (
-        <p key={line} class="quiet">
-          {line}
-        </p>
-      ))}
+      <p class="why-head">{summary}</p>
+      {lines}
       <p>
         <b>Next:</b>{' '}
-        {next.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}
+        {explanation.next
+          .split('`')
+          .map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}
       </p>
     </section>
   );
+}
+
+/** Undefined for an object that does not exist and has left no trace, because its page already says so. */
+async function diagnosisOf(...question: Parameters<typeof gather>): Promise<Diagnosis | undefined> {
+  try {
+    const facts = await gather(...question);
+    const diagnosis = diagnose(facts);
+    return facts.isGone && diagnosis.explanation === undefined ? undefined : diagnosis;
+  } catch (error) {
+    return {
+      outcome: 'unknown',
+      summary: 'The object could not be examined.',
+      details: [],
+      unread: [sentenceOf(error)],
+      explanation: undefined,
+    };
+  }
 }
 
 function read<T>(path: string): Promise<T | undefined> {

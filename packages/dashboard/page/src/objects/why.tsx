@@ -33,7 +33,7 @@ export function Why({ pod }: { pod: AnyObject }) {
         setTable(found);
         setNote(
           found === undefined
-            ? 'The scheduler remembers no decision about this pod: it keeps the last 1,000, since it began to lead. A new pod of the same workload will have a table.'
+            ? 'The scheduler has no scores for this pod. It keeps its last 1,000 decisions, and loses them when it restarts.'
             : '',
         );
       },

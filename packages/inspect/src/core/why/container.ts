@@ -3,9 +3,11 @@ import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/ap
 import { because, eventText, type Explanation, type Facts, findEvent, kubectl, said } from './facts.ts';
 
 const IMAGE_STEPS: Readonly<Record<string, string>> = {
-  InvalidImageName: 'Correct the name of the image.',
-  ErrImageNeverPull: 'Give the nodes the image with `kubelab load`, or change `imagePullPolicy: Never`.',
-  ErrImagePull: "Check the image's name and the pod's `imagePullSecrets`, or use `kubelab load`.",
+  InvalidImageName: 'Correct the image name.',
+  ErrImageNeverPull:
+    'Load the image onto the nodes with `kubelab load IMAGE`, or change `imagePullPolicy: Never`.',
+  ErrImagePull:
+    "Check the image name and the pod's `imagePullSecrets`, or load a local image with `kubelab load IMAGE`.",
 };
 /** Exit codes after SIGKILL and SIGTERM. */
 const KILLED = new Set([137, 143]);
@@ -30,15 +32,21 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
   const probe = status.started === true ? 'Readiness' : 'Startup';
   const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
   if (running !== undefined && failure !== undefined) {
-    const answer = `${who} runs, but fails its ${probe.toLowerCase()} probe.`;
-    return because('probe', answer, [eventText(failure)], `Compare the probe with what ${logs} shows.`);
+    const answer = `${who} is running, but fails its ${probe.toLowerCase()} probe.`;
+    return because(
+      'probe',
+      answer,
+      [eventText(failure)],
+      `Check the probe's port, path or command, and read ${logs}.`,
+    );
   }
   if (running !== undefined && last !== undefined) return whyEnded(facts, status, last);
-  const answer = running === undefined ? `${who} is being created.` : `${who} runs, and is not ready yet.`;
+  const answer =
+    running === undefined ? `${who} is being created.` : `${who} is running, but is not ready yet.`;
   return because('starting', answer, [eventText(own.events[0])], running ? `Wait, or see ${logs}.` : 'Wait.');
 }
 
-/** Explains the end of a container's run. */
+/** Explains why a container exited. */
 export function whyEnded(
   facts: Facts<Pod>,
   { name, restartCount, state }: ContainerStatus,
@@ -50,7 +58,7 @@ export function whyEnded(
   const logs = kubectl(facts, 'logs', facts.subject.name, '-c', name, ...previous);
   if (end.reason === 'OOMKilled') {
     const limit = (spec?.resources?.limits ?? facts.object?.spec.resources?.limits)?.['memory'];
-    const what = limit === undefined ? 'was left' : `its limit of ${limit}`;
+    const what = limit === undefined ? 'its node had left' : `its limit of ${limit}`;
     const next = `Raise \`resources.${limit === undefined ? 'requests' : 'limits'}.memory\`, or make the program use less.`;
     return because('memory', `${who} was killed because it needed more memory than ${what}.`, [ended], next);
   }
@@ -62,7 +70,7 @@ export function whyEnded(
     const probe = kill.message?.includes('liveness') === true ? 'Liveness' : 'Startup';
     const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
     const answer = `${who} was killed because it failed its ${probe.toLowerCase()} probe.`;
-    const next = `Compare the probe with what ${logs} shows. A slow program needs a higher \`failureThreshold\`.`;
+    const next = `Check the probe's port, path or command, and read ${logs}. A slow program needs a higher \`failureThreshold\`.`;
     return because('probe', answer, [eventText(failure ?? kill), ended], next);
   }
   const hook = findEvent(own, ['FailedPostStartHook']);
@@ -71,19 +79,19 @@ export function whyEnded(
     return because('start', answer, [eventText(hook), ended], 'Correct `lifecycle.postStart`.');
   }
   if (end.exitCode !== 0)
-    return because('crash', `${who} ended with exit code ${end.exitCode}.`, [ended], `Read ${logs}.`);
+    return because('crash', `${who} exited with code ${end.exitCode}.`, [ended], `Read ${logs}.`);
   if (facts.object?.spec.restartPolicy !== 'Always')
-    return because('completed', `${who} has done its work.`, [ended], `Read ${logs}.`);
+    return because('completed', `${who} has completed.`, [ended], `Read ${logs}.`);
   const next = 'Give it a command that keeps running, or run it as a Job.';
-  return because('crash', `${who} ended without an error, but is expected to keep running.`, [ended], next);
+  return because('crash', `${who} exited without an error, but is expected to keep running.`, [ended], next);
 }
 
-/** What the whole pod needs before any container is created. Only events tell of it. */
+/** What the whole pod needs before any container is created. Only events report it. */
 function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
   const needs: Readonly<Record<string, readonly [cause: string, what: string]>> = {
     FailedMount: ['volume', 'a volume cannot be mounted'],
     FailedAttachVolume: ['volume', 'a volume cannot be attached to its node'],
-    FailedCreatePodSandBox: ['sandbox', 'its node cannot make its sandbox'],
+    FailedCreatePodSandBox: ['sandbox', 'its node cannot create its sandbox'],
     FailedPrepareDynamicResources: ['device', 'its devices cannot be prepared'],
   };
   // A container that was created since shows that the trouble is over.
@@ -91,7 +99,7 @@ function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
   const [cause, what] = needs[event?.reason ?? ''] ?? [];
   if (cause === undefined) return undefined;
   const answer = `Pod ${facts.subject.name} does not start because ${what}.`;
-  const next = 'Mend what the event names. The kubelet keeps trying.';
+  const next = 'Fix the error in the event. The kubelet retries automatically.';
   return (
     missingObject(facts, event?.message, eventText(event)) ?? because(cause, answer, [eventText(event)], next)
   );
@@ -106,7 +114,7 @@ function missingObject(facts: Facts, message = '', evidence?: string): Explanati
     const next = `Add it with ${kubectl(facts, 'edit', cause, keyOwner)}. The pod then starts by itself.`;
     return because(
       cause,
-      `${pod} needs the key ${key}, which ${keyKind} ${keyOwner} lacks.`,
+      `${pod} needs the key ${key}, which is missing from ${keyKind} ${keyOwner}.`,
       [evidence],
       next,
     );
@@ -115,7 +123,12 @@ function missingObject(facts: Facts, message = '', evidence?: string): Explanati
   const [kind, ...type] = word === 'secret' ? ['Secret', 'generic'] : ['ConfigMap'];
   const create = kubectl(facts, 'create', word, ...type, name, '--from-literal=KEY=VALUE');
   const next = `Create it, for example with ${create}. The pod then starts by itself.`;
-  return because(word, `${pod} needs the ${kind} ${name}, which its namespace lacks.`, [evidence], next);
+  return because(
+    word,
+    `${pod} needs the ${kind} ${name}, which does not exist in its namespace.`,
+    [evidence],
+    next,
+  );
 }
 
 /** `own` has only the events about this container. */

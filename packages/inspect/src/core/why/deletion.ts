@@ -1,102 +1,109 @@
-/** Why an object that was deleted is still there. Pure. */
-import type { Namespace, Pod } from '@kubelab/api';
+/** Why an object that was deleted still exists. */
+import type { PersistentVolume, Pod } from '@kubelab/api';
+import { isLeaving } from '../objects.ts';
+import { dependentsOf } from './dependents.ts';
 import {
   address,
   type AnyObject,
   because,
+  CHECK_CONTROLLER,
   type Explanation,
   type Facts,
   kubectl,
-  said,
+  kubectlIn,
+  nameOf,
+  some,
   through,
   title,
 } from './facts.ts';
-import { whyNodeIsSilent } from './pod.ts';
+import { PODS } from './kinds.ts';
+import { claimsOf, hasFinished } from './pods.ts';
+import type { Rules } from './rules.ts';
+
+const CLAIM_PROTECTION = 'kubernetes.io/pvc-protection';
+const VOLUME_PROTECTION = 'kubernetes.io/pv-protection';
+const FOREGROUND = 'foregroundDeletion';
 
 /** The finalizers of Kubernetes' own controllers: what each waits for, and the next step. */
 const FINALIZERS = new Map<string, readonly [until: string, next: string]>([
-  ['kubernetes.io/pvc-protection', ['no pod uses it', 'Delete those pods.']],
-  ['kubernetes.io/pv-protection', ['no claim is bound to it', 'Delete the claim in its `spec.claimRef`.']],
-  ['foregroundDeletion', ['the objects that it owns are gone', 'Ask why they do not go.']],
-  [
-    'orphan',
-    ['the objects that it owns are released', '`kubelab status` shows whether a controller manager runs.'],
-  ],
-  [
-    'batch.kubernetes.io/job-tracking',
-    ['its Job has counted it', '`kubelab status` shows whether a controller manager runs.'],
-  ],
-  [
-    'customresourcecleanup.apiextensions.k8s.io',
-    ['all objects of its kind are gone', 'Ask why they do not go.'],
-  ],
+  [CLAIM_PROTECTION, ['no pod uses it', CHECK_CONTROLLER]],
+  [VOLUME_PROTECTION, ['no claim is bound to it', CHECK_CONTROLLER]],
+  [FOREGROUND, ['the objects that it owns are deleted', CHECK_CONTROLLER]],
+  ['orphan', ['the objects that it owns are orphaned', CHECK_CONTROLLER]],
+  ['batch.kubernetes.io/job-tracking', ['its Job has counted it', CHECK_CONTROLLER]],
+  ['customresourcecleanup.apiextensions.k8s.io', ['all objects of its kind are deleted', 'Wait.']],
   [
     'resource.kubernetes.io/delete-protection',
-    ['no pod has its devices', 'Delete the pods in its `status.reservedFor`.'],
+    ['no pod uses its devices', 'Delete the pods in its `status.reservedFor`.'],
   ],
 ]);
 
-/** `awaited` explains an object that has to go first. */
-export function whyStays(facts: Facts, object: AnyObject, awaited?: Explanation): Explanation {
-  const { finalizers = [], deletionTimestamp } = object.metadata;
-  const since = `deletionTimestamp: ${deletionTimestamp}`;
-  const ending =
-    facts.subject.kind === 'Pod' ? whyPodStays(facts as Facts<Pod>, object as Pod, since) : undefined;
-  if (ending !== undefined) return ending;
-  const troubles = facts.subject.kind === 'Namespace' ? troublesOf(object as Namespace) : [];
-  const evidence = troubles.map(({ type, message }) => said(`condition ${type}`, message));
-  if (awaited !== undefined)
-    return through(`${title(facts)} waits for another object.`, awaited, ...evidence);
-  if (troubles.some(({ type }) => type === 'NamespaceDeletionDiscoveryFailure')) {
-    const answer = `${title(facts)} cannot be emptied while an API group does not answer.`;
-    return because(
-      'api-group',
-      answer,
-      evidence,
-      'Mend or delete what `kubectl get apiservices` shows as not available.',
+export const deletionRules: Rules<AnyObject, { users: readonly string[] }> = {
+  async gather(object, look) {
+    const { finalizers = [], name, uid } = object.metadata;
+    if (finalizers.includes(FOREGROUND)) {
+      const blocking = (await dependentsOf(object, look, 'all')).find((each) =>
+        each.object.metadata.ownerReferences?.some(
+          (owner) => owner.uid === uid && owner.blockOwnerDeletion === true,
+        ),
+      )?.subject;
+      if (blocking !== undefined)
+        return { awaited: await look.in(blocking.namespace).about(blocking, blocking.name) };
+    }
+    if (!finalizers.includes(CLAIM_PROTECTION)) return {};
+    const pods = (await look.list<Pod>(PODS)).filter(
+      (pod) => pod.spec.nodeName !== undefined && claimsOf(pod).includes(name),
     );
-  }
-  // One that none of Kubernetes' controllers removes is the likelier obstacle.
-  const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
-  if (finalizer === undefined || troubles.length > 0) {
-    const next = 'Wait. `kubelab status` shows whether a controller manager runs.';
-    return because('ending', `${title(facts)} is being removed.`, [since, ...evidence], next);
-  }
-  const users = (facts.pods ?? []).map(({ metadata }) => metadata.name).slice(0, 5);
-  const held = [
-    since,
-    `finalizers: ${finalizers.join(', ')}`,
-    users.length > 0 ? `pods: ${users.join(', ')}` : undefined,
-  ];
-  const known = FINALIZERS.get(finalizer);
-  if (known !== undefined)
-    return because('finalizer', `${title(facts)} stays until ${known[0]}.`, held, known[1]);
-  const path = `/metadata/finalizers/${finalizers.indexOf(finalizer)}`;
-  const patch = JSON.stringify([
-    { op: 'test', path, value: finalizer },
-    { op: 'remove', path },
-  ]);
-  const remove = kubectl(facts, 'patch', address(facts), '--type=json', '-p', patch);
-  const next = `Start the controller that it belongs to. To go without that one's clean-up: ${remove}.`;
-  return because(
-    'finalizer',
-    `${title(facts)} stays until its finalizer ${finalizer} is removed.`,
-    held,
-    next,
-  );
-}
+    const users = pods.filter((pod) => !isLeaving(pod));
+    return {
+      users: users.toSorted((a, b) => Number(hasFinished(a)) - Number(hasFinished(b))).map(nameOf),
+      awaited: users.length > 0 ? undefined : await look.about(PODS, pods[0]?.metadata.name),
+    };
+  },
+  explain(facts, awaited) {
+    const { object, users = [] } = facts;
+    const { finalizers = [], deletionTimestamp } = object.metadata;
+    const since = `deletionTimestamp: ${deletionTimestamp}`;
+    const held = [since, `finalizers: ${finalizers.join(', ')}`];
+    const waiting = whyAwaited(facts, awaited, ...held);
+    if (waiting !== undefined) return waiting;
+    const until = (what: string) => `${title(facts)} is stuck in Terminating until ${what}.`;
+    if (users.length > 0) {
+      const remove = kubectl(facts, 'delete', 'pod', ...users.slice(0, 5));
+      const next = `Delete those pods with ${remove}. Scale down a workload that would recreate them.`;
+      return because('finalizer', until('no pod uses it'), [...held, `pods: ${some(users)}`], next);
+    }
+    const { spec, status } = object as PersistentVolume;
+    if (finalizers.includes(VOLUME_PROTECTION) && status?.phase === 'Bound') {
+      const next = `Delete the claim with ${kubectlIn(spec?.claimRef?.namespace, 'delete', 'pvc', spec?.claimRef?.name ?? '')}.`;
+      return because('finalizer', until('no claim is bound to it'), held, next);
+    }
+    // A finalizer that none of Kubernetes' controllers removes is the likelier obstacle.
+    const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
+    if (finalizer === undefined)
+      return because('ending', `${title(facts)} is being deleted.`, [since], CHECK_CONTROLLER);
+    const known = FINALIZERS.get(finalizer);
+    if (known !== undefined) return because('finalizer', until(known[0]), held, known[1]);
+    const path = `/metadata/finalizers/${finalizers.indexOf(finalizer)}`;
+    const change = JSON.stringify([
+      { op: 'test', path, value: finalizer },
+      { op: 'remove', path },
+    ]);
+    const next = `Start the controller that owns this finalizer. To skip its cleanup, run ${kubectl(facts, 'patch', address(facts), '--type=json', '-p', change)}.`;
+    return because('finalizer', until(`its finalizer ${finalizer} is removed`), held, next);
+  },
+};
 
-export function troublesOf({ status }: Namespace) {
-  return (status?.conditions ?? []).filter((condition) => condition.status === 'True');
-}
-
-/** Undefined once the kubelet has confirmed the pod's end, which sets its grace period to zero. */
-function whyPodStays(facts: Facts<Pod>, { metadata }: Pod, since: string): Explanation | undefined {
-  const seconds = metadata.deletionGracePeriodSeconds ?? 0;
-  if (seconds === 0) return undefined;
-  const silent = whyNodeIsSilent(facts);
-  if (silent !== undefined)
-    return through(`The end of pod ${metadata.name} cannot be confirmed.`, silent, since);
-  const answer = `${title(facts)} was deleted, and its containers have ${seconds} s to end.`;
-  return because('ending', answer, [since], 'Wait. A program that ends on SIGTERM goes sooner.');
+/** Explains a deletion that waits for `facts.awaited` to be deleted first. `problem` is that object's own. */
+export function whyAwaited(
+  facts: Facts,
+  problem: Explanation | undefined,
+  ...evidence: (string | undefined)[]
+): Explanation | undefined {
+  const { awaited } = facts;
+  if (awaited?.object === undefined || awaited.isGone) return undefined;
+  const waits = `${title(facts)} is waiting for ${title(awaited)} to be deleted.`;
+  if (problem !== undefined && isLeaving(awaited.object)) return through(waits, problem, ...evidence);
+  const next = `Wait. If nothing changes, ${kubectl(awaited, 'delete', address(awaited))} deletes it or shows what prevents that.`;
+  return because('ending', waits, evidence, next);
 }

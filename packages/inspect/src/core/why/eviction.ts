@@ -1,4 +1,4 @@
-/** Who has ended a pod from outside, and why. Pure. */
+/** What evicted or terminated a pod, and why. Pure. */
 import type { Pod } from '@kubelab/api';
 import { conditionOf } from '../objects.ts';
 import { because, eventText, type Explanation, type Facts, findEvent, said } from './facts.ts';
@@ -8,26 +8,26 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
   [
     /^Evicted: .*The node had condition/,
     'node-pressure',
-    'was refused by its node, which was short of resources',
-    '`kubectl describe node` shows the pressure. A new pod is taken when it has ended.',
+    'was rejected by its node, which was short of resources',
+    '`kubectl describe node` shows the pressure. The node accepts new pods when the pressure is over.',
   ],
   [
     /^Evicted: The node was low on resource: memory/,
     'node-pressure',
     'was evicted because its node was short of memory',
-    'Pods that use more than they request go first: raise `resources.requests.memory`, or add a node.',
+    'Pods that use more than they request are evicted first: raise `resources.requests.memory`, or add a node.',
   ],
   [
     /^Evicted: The node was low on resource: pids/,
     'node-pressure',
-    'was evicted because its node was short of process ids',
+    'was evicted because its node was short of process IDs',
     'Find the program that starts so many processes, or give this pod a higher priority.',
   ],
   [
     /^Evicted: The node was low on resource/,
     'node-pressure',
     "was evicted because its node's disk was nearly full",
-    'Free the disk, and request `ephemeral-storage` for what the pod writes.',
+    'Free up disk space, and request `ephemeral-storage` for what the pod writes.',
   ],
   [
     /^Evicted: Usage of EmptyDir/,
@@ -44,14 +44,14 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
   [
     /^DeadlineExceeded/,
     'deadline',
-    'was ended because its time was over',
+    'was terminated because it exceeded its deadline',
     'Raise `activeDeadlineSeconds`, or find what makes it slow.',
   ],
   [
     /^(Terminated|NodeShutdown)/,
     'node-shutdown',
-    'was ended because its node shut down',
-    'Start the node with `kubelab start`. Only a pod of a workload is replaced.',
+    'was terminated because its node shut down',
+    'Start the node with `kubelab start`, and recreate the pod unless a workload manages it.',
   ],
   [
     /^(PreemptionByScheduler|Preempted)/,
@@ -62,14 +62,14 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
   [
     /^(EvictionByEvictionAPI)/,
     'drain',
-    'was evicted through the API, as `kubectl drain` does it',
+    'was evicted through the API, for example by `kubectl drain`',
     '`kubectl get nodes` shows cordoned nodes. A PodDisruptionBudget limits such evictions.',
   ],
   [
     /^(DeletionByTaintManager|TaintManagerEviction: Marking)/,
     'taint',
-    'was evicted by a NoExecute taint of its node, which a node also gets when it stops answering',
-    '`kubelab status` shows whether the node runs, and `kubectl describe node` its taints. A toleration lets a pod stay.',
+    'was evicted by a NoExecute taint of its node, which a node also gets when it stops responding',
+    '`kubelab status` shows whether the node is running, and `kubectl describe node` shows its taints. A toleration lets a pod stay.',
   ],
   [
     /^(DeletionByDeviceTaintManager|DeviceTaintManagerEviction: Marking)/,
@@ -81,13 +81,13 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
     /^DeletionByPodGC/,
     'node-deleted',
     'was removed because its node was deleted',
-    'Create it again. Only a pod of a workload is replaced.',
+    'Recreate the pod unless a workload manages it.',
   ],
   [
     /^\S+: Pod was rejected/,
     'refused',
-    'was refused by its node',
-    'Leave `nodeName` to the scheduler, or give the node what the message names.',
+    'was rejected by its node',
+    'Recreate the pod without `nodeName` so that the scheduler chooses a node, or provide what the message says is missing.',
   ],
 ];
 
@@ -95,7 +95,7 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
 export function whyEvicted(facts: Facts<Pod>): Explanation | undefined {
   const { status, metadata } = facts.object ?? {};
   const disruption = conditionOf({ status }, 'DisruptionTarget');
-  // An eviction that was called off leaves its event behind, so events only count for a pod that does go.
+  // An eviction that was called off leaves its event behind, so events only count for a pod that is being deleted.
   const isGoing = facts.isGone || metadata?.deletionTimestamp !== undefined;
   const reasons = [
     'Evicted',

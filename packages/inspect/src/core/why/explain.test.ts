@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import { ConfigMap, Event, Node, Pod, type PodCondition } from '@kubelab/api';
+import { ConfigMap, Event, Node, Pod, type PodCondition, RuntimeClass, Secret } from '@kubelab/api';
 import { must, realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { evictionMessage, pressureRefusal } from '../../../../kubelet/src/core/eviction.ts';
@@ -46,6 +46,12 @@ suite('why a pod does not run', () => {
       assert.match(textOf(factsOf(name)), wanted);
       return must(factsOf(name).object);
     });
+  /** Recreates a pod, which is how most of its fields are corrected, and waits until it has no problem. */
+  const recreate = async (...words: Parameters<typeof testPod>) => {
+    await node.client.delete(Pod, named(words[0]), { gracePeriodSeconds: 0 });
+    return run(...words);
+  };
+  const named = (name: string) => ({ name, namespace: 'default' });
   const run = async (...words: Parameters<typeof testPod>) => {
     await node.client.create(Pod, testPod(...words));
     return answers(words[0], /^$/);
@@ -56,7 +62,10 @@ suite('why a pod does not run', () => {
     const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'few', key: 'a' } } }];
     const cases = [
       [testPod('image', {}, { image: 'absent:1' }), /^image: .*"absent:1"\.\n.*not found ␛\[2J\nNext: Check/],
-      [testPod('key', {}, { env }), /^configmap: .*key a, which ConfigMap few lacks[^]*edit configmap few`/],
+      [
+        testPod('key', {}, { env }),
+        /^configmap: .*key a, which is missing from ConfigMap few[^]*edit configmap few`/,
+      ],
       [
         testPod('mount', { volumes: [{ name: 'v', secret: { secretName: 'a b' } }] }),
         /^secret: .*\n {2}event FailedMount.*\n.*create secret generic 'a b' /,
@@ -69,6 +78,21 @@ suite('why a pod does not run', () => {
     ] as const;
     for (const [pod] of cases) await node.client.create(Pod, pod);
     for (const [pod, wanted] of cases) await answers(must(pod.metadata.name), wanted);
+    assert.match(
+      textOf({ ...factsOf('image'), isGone: true }),
+      /^deleted: .*\n {2}before that: .* cannot get its image/,
+    );
+
+    await node.client.patch(ConfigMap, named('few'), { data: { a: 'b' } }, { type: 'merge' });
+    await node.client.create(Secret, { metadata: named('a b') });
+    await node.client.create(RuntimeClass, { metadata: { name: 'none' }, handler: 'runc' });
+    const { status, ...gate } = must(factsOf('gate').object);
+    const conditions = [...(status?.conditions ?? []), { type: 'lb', status: 'True' }];
+    await node.client.updateStatus(Pod, { ...gate, status: { ...status, conditions } });
+    await recreate('image');
+    await recreate('big', {}, { resources: { requests: { cpu: '1m' } } });
+    await recreate('late', { activeDeadlineSeconds: 600 });
+    for (const name of ['key', 'mount', 'class', 'gate']) await answers(name, /^$/);
   });
 
   test('an init container that fails is blamed, and not the containers that wait for it', async () => {
@@ -77,8 +101,9 @@ suite('why a pod does not run', () => {
     await node.client.create(Pod, { ...pod, metadata: { ...pod.metadata, annotations } });
     await answers(
       'init',
-      /^crash: Init container setup of pod init ended with exit code 7[^]*-c setup --previous`/,
+      /^crash: Init container setup of pod init exited with code 7[^]*-c setup --previous`/,
     );
+    await recreate('init', pod.spec);
   });
 
   test("each of the kubelet's evictions has its own answer", async () => {
@@ -93,7 +118,7 @@ suite('why a pod does not run', () => {
     const cases = [
       [short('memory.available'), /^node-pressure: .*short of memory/],
       [short('nodefs.inodesFree'), /^node-pressure: .*disk was nearly full/],
-      [short('pid.available'), /^node-pressure: .*short of process ids/],
+      [short('pid.available'), /^node-pressure: .*short of process IDs/],
       [pressureRefusal(model, new Set(['DiskPressure']), true), /^node-pressure: .*refused by its node/],
       [storageProblem(model, written), /^storage-limit: .*files and logs/],
     ] as const;
@@ -104,13 +129,10 @@ suite('why a pod does not run', () => {
       await eventually('its event', () => factsOf(name).events.some(({ reason }) => reason === 'Evicted'));
       assert.match(textOf({ ...factsOf(name), object: undefined, isGone: true }), wanted);
     }
-  });
-
-  test('a pod that is gone tells what was wrong with it', () => {
-    assert.match(
-      textOf({ ...factsOf('image'), isGone: true }),
-      /^deleted: .*\n {2}before that: .* cannot get its image/,
-    );
+    // The next steps: the pressure ends, and the limit is raised.
+    assert.equal(pressureRefusal(model, new Set(), true), undefined);
+    const raised = await recreate('model', {}, { resources: { limits: { 'ephemeral-storage': '4Ki' } } });
+    assert.equal(storageProblem(raised, written), undefined);
   });
 
   test('an answer has two sentences at most, however many objects lie between', () => {
@@ -126,7 +148,7 @@ suite('why a pod does not run', () => {
     const pod = about('Pod', '', { spec: {} }, about('PersistentVolumeClaim', '', undefined));
     assert.match(
       textOf(about('Deployment', 'apps', { spec: { replicas: 1 } }, pod)),
-      /^claim: Deployment x waits for a pod\. PersistentVolumeClaim x does not exist\.\n.*\n {2}Pod x waits for a volume\.\n/,
+      /^claim: Deployment x is waiting for a pod\. PersistentVolumeClaim x does not exist\.\n.*\n {2}Pod x is waiting for a volume\.\n/,
     );
   });
 
@@ -142,13 +164,13 @@ suite('why a pod does not run', () => {
       },
     });
     const graceful = { deletionGracePeriodSeconds: 30 };
-    assert.match(textOf(leaving(graceful)), /^ending: .*have 30 s to end/);
+    assert.match(textOf(leaving(graceful)), /^ending: .*have 30 s to exit/);
     assert.match(
       textOf(leaving({ finalizers: ['orphan', 'a/b'] })),
       /^finalizer: .* a\/b [^]*finalizers\/1"/,
     );
     const silent = { ...must(facts.node), status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
-    assert.match(textOf({ ...leaving(graceful), node: silent }), /^node: The end .* cannot be confirmed/);
+    assert.match(textOf({ ...leaving(graceful), node: silent }), /^node: .* only its kubelet can confirm/);
     assert.match(textOf({ ...facts, node: silent }), /^node: .*not ready[^]*`kubelab start node-1`/);
     const causes = ['PreemptionByScheduler', 'DeletionByDeviceTaintManager', 'DeletionByPodGC'].map(
       (reason) => explain(leaving(graceful, [{ type: 'DisruptionTarget', status: 'True', reason }]))?.cause,

@@ -1,44 +1,92 @@
-/** The answer of `kubelab why` and of the page. Pure. */
-import type { PersistentVolumeClaim, Pod, Service } from '@kubelab/api';
+/** The answer of `kubelab why` and of the dashboard. Pure. */
+import type { Pod } from '@kubelab/api';
+import { humanDuration } from '@kubelab/api/age';
 import { plainText } from '../plain-text.ts';
-import { whyStays } from './deletion.ts';
-import { whyEvicted } from './eviction.ts';
-import type { Explanation, Facts } from './facts.ts';
-import { whyClaim, whyPod } from './pod.ts';
-import { whyRollout, type Workload, WORKLOADS } from './rollout.ts';
-import { whyNoEndpoints } from './service.ts';
+import { rulesFor } from './all-rules.ts';
+import {
+  type Explanation,
+  eventText,
+  type Facts,
+  type Finding,
+  isProblem,
+  timeOf,
+  title,
+  unknown,
+} from './facts.ts';
+import { isKind, PODS } from './kinds.ts';
+import { whyGone } from './pod.ts';
 
 const CHARACTERS_MAX = 1000;
+const WARNINGS_MAX = 3;
 
-/** Undefined if nothing is wrong with the object, or if nothing is known of it. */
-export function explain(facts: Facts): Explanation | undefined {
-  const found = find(facts);
-  if (found === undefined) return undefined;
-  // Messages may contain what a container has printed.
-  const safe = (text: string) => plainText(text.replace(/\s+/g, ' '), CHARACTERS_MAX);
-  const { cause, answer, evidence, next } = found;
-  return { cause, answer: safe(answer), evidence: evidence.map(safe), next: safe(next) };
+export interface Diagnosis {
+  /** `unknown` means that the object was not examined, or only in part. */
+  readonly outcome: 'problem' | 'healthy' | 'unknown';
+  readonly summary: string;
+  /** For an outcome other than `problem`: what was examined, and earlier Warning events. */
+  readonly details: readonly string[];
+  /** The reads that failed. */
+  readonly unread: readonly string[];
+  /** Always set for a problem. A pod that has completed has one too. */
+  readonly explanation: Explanation | undefined;
 }
 
-function find(facts: Facts): Explanation | undefined {
-  const { object, subject } = facts;
-  const kind = subject.group === '' || subject.group === 'apps' ? subject.kind : '';
-  const awaited = facts.awaited && find(facts.awaited);
-  if (!facts.isGone && object?.metadata.deletionTimestamp !== undefined) {
-    const stays = whyStays(facts, object, awaited);
-    // While a pod goes as it should, the question is who has ended it.
-    return (
-      (kind === 'Pod' && stays.cause === 'ending' ? whyEvicted(facts as Facts<Pod>) : undefined) ?? stays
-    );
+/** WHY-1: the outcome is `healthy` only if the kind has rules and every read succeeded. */
+export function diagnose(facts: Facts): Diagnosis {
+  const found = find(facts);
+  const unread = (facts.unread ?? []).map(safe);
+  if ('cause' in found) {
+    const { cause, answer, evidence, next } = found;
+    const explanation = { cause, answer: safe(answer), evidence: evidence.map(safe), next: safe(next) };
+    if (isProblem(explanation) || unread.length === 0)
+      return {
+        outcome: cause === 'completed' ? 'healthy' : 'problem',
+        summary: safe(answer),
+        details: [],
+        unread,
+        explanation,
+      };
   }
-  if (kind === 'Pod') return whyPod(facts as Facts<Pod>);
-  if (object === undefined) return undefined;
-  if (kind === 'PersistentVolumeClaim') return whyClaim(facts as Facts<PersistentVolumeClaim>);
-  if (kind === 'Service') return whyNoEndpoints(facts, object as Service, awaited);
-  return WORKLOADS.has(kind) ? whyRollout(facts, object as Workload, awaited) : undefined;
+  if ('cause' in found || unread.length > 0) {
+    const summary = safe(`${title(facts)} could not be fully examined, so its health is unknown.`);
+    return { outcome: 'unknown', summary, details: [], unread, explanation: undefined };
+  }
+  const warnings = facts.events
+    .filter(({ type }) => type === 'Warning')
+    .slice(0, WARNINGS_MAX)
+    .map((event) => `${humanDuration(Math.max(0, facts.nowMs - timeOf(event)))} ago, ${eventText(event)}`);
+  const details = [`examined: ${found.examined}`, ...warnings].map(safe);
+  return { outcome: found.outcome, summary: safe(found.summary), details, unread, explanation: undefined };
+}
+
+/** Undefined both for a healthy object and for one that was not examined. `diagnose` tells them apart. */
+export function explain(facts: Facts): Explanation | undefined {
+  return diagnose(facts).explanation;
+}
+
+export function find(facts: Facts): Finding {
+  const { object, subject, noController } = facts;
+  const missing = unknown(`${title(facts)} does not exist.`, 'nothing');
+  if (facts.isGone || object === undefined)
+    return (isKind(subject, PODS) ? whyGone(facts as Facts<Pod>) : undefined) ?? missing;
+  if (noController !== undefined) return noController;
+  if (facts.isIncomplete === true) return unknown(`${title(facts)} was not examined.`, 'nothing');
+  const awaited = facts.awaited && find(facts.awaited);
+  return rulesFor(subject, object).explain({ ...facts, object }, isProblem(awaited) ? awaited : undefined);
+}
+
+/** Messages may contain what a container has printed. */
+function safe(text: string): string {
+  return plainText(text.replace(/\s+/g, ' '), CHARACTERS_MAX);
 }
 
 /** The explanation as text, for a terminal. */
 export function renderExplanation({ answer, evidence, next }: Explanation): string {
   return [answer, ...evidence.map((line) => `  ${line}`), `Next: ${next}`, ''].join('\n');
+}
+
+export function renderDiagnosis({ summary, details, unread, explanation }: Diagnosis): string {
+  if (explanation !== undefined)
+    return renderExplanation({ ...explanation, evidence: [...explanation.evidence, ...unread] });
+  return [summary, ...[...details, ...unread].map((line) => `  ${line}`), ''].join('\n');
 }

@@ -1,4 +1,5 @@
-import type { EndpointSlice, Event, Node, ObjectMeta, Pod } from '@kubelab/api';
+import type { Event, Node, ObjectMeta } from '@kubelab/api';
+import type { Condition } from '../objects.ts';
 
 /** What a question is about. */
 export interface Subject {
@@ -15,7 +16,7 @@ export interface AnyObject {
   readonly metadata: ObjectMeta;
 }
 
-/** Everything that an explanation is made from. `gather.ts` says which parts are read for which kind. */
+/** What an explanation is made from. The rules of each kind add the related objects that they need. */
 export interface Facts<T = AnyObject> {
   readonly subject: Subject;
   readonly nowMs: number;
@@ -24,12 +25,16 @@ export interface Facts<T = AnyObject> {
   readonly isGone: boolean;
   /** The newest first. */
   readonly events: readonly Event[];
+  /** The node of a pod. */
   readonly node?: Node | undefined;
-  readonly slices?: readonly EndpointSlice[];
-  /** The pods that the object selects, owns or is used by. */
-  readonly pods?: readonly Pod[];
   /** The other object that this one waits for: a claim of a pod, a pod of a workload or Service, an object in a namespace. */
   readonly awaited?: Facts | undefined;
+  /** What could not be read, with the reason. */
+  readonly unread?: readonly string[];
+  /** A read that the rules depend on has failed, so they must not be applied. */
+  readonly isIncomplete?: boolean;
+  /** Set if the object depends on a controller manager and none is running. */
+  readonly noController?: Explanation | undefined;
 }
 
 export interface Explanation {
@@ -44,6 +49,32 @@ export interface Explanation {
   readonly next: string;
 }
 
+/** The rules found no problem. */
+export interface Clear {
+  /** `unknown` if the rules cannot tell whether the object works. */
+  readonly outcome: 'healthy' | 'unknown';
+  readonly summary: string;
+  /** What was examined, as a list in words. */
+  readonly examined: string;
+}
+
+export type Finding = Explanation | Clear;
+
+export function isProblem(finding: Finding | undefined): finding is Explanation {
+  return finding !== undefined && 'cause' in finding && finding.cause !== 'completed';
+}
+
+export function healthy(summary: string, examined: string): Clear {
+  return { outcome: 'healthy', summary, examined };
+}
+
+export function unknown(summary: string, examined: string): Clear {
+  return { outcome: 'unknown', summary, examined };
+}
+
+export const CHECK_CONTROLLER =
+  'Wait. If nothing changes, check with `kubelab status` that a controller manager is running.';
+
 /** Leaves out the pieces of evidence that are missing. */
 export function because(
   cause: string,
@@ -55,7 +86,11 @@ export function because(
 }
 
 /** The explanation of the object that is waited for, behind a sentence about the one that waits. Objects in between become evidence. */
-export function through(sentence: string, inner: Explanation, ...evidence: string[]): Explanation {
+export function through(
+  sentence: string,
+  inner: Explanation,
+  ...evidence: (string | undefined)[]
+): Explanation {
   const [between, cause = inner.answer] = inner.sentences ?? [];
   const all = [...evidence, between, ...inner.evidence];
   return { ...because(inner.cause, `${sentence} ${cause}`, all, inner.next), sentences: [sentence, cause] };
@@ -70,6 +105,46 @@ export function eventText(event: Event | undefined): string | undefined {
   return event && said(`event ${event.reason}`, event.message);
 }
 
+/** The Warning events since the object was last edited. Earlier ones may be about a mistake that has been fixed. */
+export function currentWarnings({ events, object }: Facts): Event[] {
+  const { managedFields = [], generation, resourceVersion } = object?.metadata ?? {};
+  const edits = managedFields.filter(({ subresource }) => subresource !== 'status');
+  const editedMs = Math.max(0, ...edits.map(({ time }) => Date.parse(time ?? '') || 0));
+  const isCurrent = (event: Event) =>
+    generation === 1 ||
+    event.involvedObject.resourceVersion === resourceVersion ||
+    !(timeOf(event) <= editedMs);
+  return events.filter((event) => event.type === 'Warning' && isCurrent(event));
+}
+
+export function timeOf({ series, lastTimestamp, eventTime, metadata }: Event): number {
+  return Date.parse(
+    series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '',
+  );
+}
+
+export function conditionText(condition: Condition | undefined): string | undefined {
+  if (condition === undefined) return undefined;
+  const { type, status, reason, message } = condition;
+  return said(`condition ${type}=${status}${reason ? ` (${reason})` : ''}`, message);
+}
+
+const NAMES_MAX = 5;
+
+/** `a, b, c, d, e and 3 more` */
+export function some(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
+  return `${names.slice(0, NAMES_MAX).join(', ')}${more}`;
+}
+
+export function nameOf({ metadata }: AnyObject): string {
+  return metadata.name;
+}
+
+export function newestFirst(a: AnyObject, b: AnyObject): number {
+  return Date.parse(b.metadata.creationTimestamp ?? '') - Date.parse(a.metadata.creationTimestamp ?? '');
+}
+
 export function said(source: string, message: string | undefined): string {
   return message === undefined || message.trim() === '' ? source : `${source}: ${message.trim()}`;
 }
@@ -80,15 +155,28 @@ export function title({ subject }: Facts): string {
 }
 
 /** A command for the subject's namespace, in backticks. A shell takes each word as it is. */
-export function kubectl({ subject: { namespace } }: Facts, ...words: string[]): string {
-  const all = [...(namespace === undefined ? [] : ['-n', namespace]), ...words];
+export function kubectl({ subject }: Facts, ...words: string[]): string {
+  return kubectlIn(subject.namespace, ...words);
+}
+
+/** Without a namespace, the command is for a cluster-scoped object. */
+export function kubectlIn(namespace: string | undefined, ...words: string[]): string {
+  return `\`${shellWords('kubectl', ...(namespace === undefined ? [] : ['-n', namespace]), ...words)}\``;
+}
+
+export function shellWords(...all: string[]): string {
   const quoted = all.map((word) =>
     /^[\w./=,:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`,
   );
-  return `\`kubectl ${quoted.join(' ')}\``;
+  return quoted.join(' ');
 }
 
 /** `deployments.apps/web`, as kubectl takes it. */
 export function address({ subject: { resource, group, name } }: Facts): string {
   return `${resource}${group === '' ? '' : `.${group}`}/${name}`;
+}
+
+/** The command that applies a merge patch to the subject. */
+export function patch(facts: Facts, change: object): string {
+  return kubectl(facts, 'patch', address(facts), '--type=merge', '-p', JSON.stringify(change));
 }

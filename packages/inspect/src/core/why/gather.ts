@@ -1,133 +1,173 @@
-/** Reads the facts about an object through a function of the caller: only those that its explanation can need. */
-import type {
-  EndpointSlice,
-  Event,
-  Namespace,
-  Node,
-  PersistentVolumeClaim,
-  Pod,
-  Service,
-} from '@kubelab/api';
-import { controllerOf, isLeaving, isReady } from '../objects.ts';
-import { troublesOf } from './deletion.ts';
-import type { AnyObject, Facts, Subject } from './facts.ts';
+/** Reads the facts about an object through a function of the caller. The rules of its kind say which related objects they need. */
+import type { Event, Lease, Pod } from '@kubelab/api';
+import { discoverResources } from '@kubelab/api/discovery';
+import { isMemberPod, isReady } from '../objects.ts';
+import { rulesFor } from './all-rules.ts';
+import { find } from './explain.ts';
 import {
-  CLAIMS,
-  EVENTS,
-  findKind,
-  type Kind,
-  pathOf,
-  PODS,
-  type Read,
-  REPLICA_SETS,
-  SLICES,
-} from './kinds.ts';
-import { progressOf, type Workload, WORKLOADS } from './rollout.ts';
-import { isServed, selectorText } from './service.ts';
+  type AnyObject,
+  because,
+  type Explanation,
+  type Facts,
+  isProblem,
+  type Subject,
+  timeOf,
+} from './facts.ts';
+import { EVENTS, isKind, type Kind, LEASES, pathOf, PODS, type Read } from './kinds.ts';
+import { hasExpired, memberOf } from './node.ts';
+import type { Lookup } from './rules.ts';
 
+/** The most objects that one question examines. */
+const OBJECTS_MAX = 200;
+
+/** Rejects only if the object itself cannot be read. Other failures are listed in `unread`. */
 export async function gather(read: Read, subject: Subject, nowMs: number): Promise<Facts> {
-  const { group, kind, namespace, name } = subject;
-  const list = async <T>(what: Kind, query: Record<string, string>, where = namespace) =>
-    (await read<{ items: T[] | null }>(`${pathOf(what, where)}?${new URLSearchParams(query).toString()}`))
-      ?.items ?? [];
-  const about = (what: Kind, other: string | undefined, where = namespace) =>
-    other === undefined ? undefined : gather(read, { ...what, namespace: where, name: other }, nowMs);
+  const question = new Question(read, nowMs);
+  return { ...(await question.about(subject, [])), unread: [...question.unread] };
+}
 
-  const object = await read<AnyObject>(`${pathOf(subject, namespace)}/${encodeURIComponent(name)}`);
-  const facts: Facts = { subject, nowMs, object, isGone: object === undefined, events: [] };
-  if (group === '' && kind === 'Pod') return { ...facts, ...(await ofPod(object as Pod | undefined)) };
-  if (object === undefined) return facts;
-  if (group === 'apps' && WORKLOADS.has(kind)) return { ...facts, ...(await ofWorkload(object as Workload)) };
-  if (group !== '') return facts;
-  if (kind === 'Service' && !isLeaving(object)) return { ...facts, ...(await ofService(object as Service)) };
-  if (kind === 'Namespace') return { ...facts, awaited: await leftIn(object as Namespace) };
-  if (kind !== 'PersistentVolumeClaim') return facts;
-  const pods = isLeaving(object) ? await list<Pod>(PODS, {}) : [];
-  return { ...facts, events: await events(), pods: pods.filter((pod) => claimsOf(pod).includes(name)) };
+/** The reads for one question. Each path is read once, however many objects need it. */
+class Question {
+  readonly unread = new Set<string>();
+  readonly #source: Read;
+  readonly #nowMs: number;
+  readonly #answers = new Map<string, Promise<unknown>>();
+  #objectCount = 0;
 
-  /** Of several objects that have had this name, only the last one's. */
-  async function events(): Promise<Event[]> {
-    const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name}`;
-    const found = (await list<Event>(EVENTS, { fieldSelector })).toSorted(newestFirst);
-    const uid = object?.metadata.uid ?? found[0]?.involvedObject.uid;
-    return found.filter(({ involvedObject }) => (involvedObject.uid ?? uid) === uid);
+  constructor(read: Read, nowMs: number) {
+    this.#source = read;
+    this.#nowMs = nowMs;
   }
 
-  async function ofPod(pod: Pod | undefined): Promise<Partial<Facts>> {
-    const told = await events();
-    if (pod === undefined) return { events: told, object: await lastState(told) };
-    const { nodeName } = pod.spec;
-    if (nodeName !== undefined) return { events: told, node: await read<Node>(`/api/v1/nodes/${nodeName}`) };
-    const claims = await Promise.all(claimsOf(pod).map(async (claim) => about(CLAIMS, claim)));
-    const isUnbound = (claim?: Facts) =>
-      (claim?.object as PersistentVolumeClaim | undefined)?.status?.phase !== 'Bound';
-    const isWaiting = (claim?: Facts) => claim?.events[0]?.reason?.startsWith('WaitFor') === true;
-    return { events: told, awaited: claims.find((claim) => isUnbound(claim) && !isWaiting(claim)) };
+  readonly #read: Read = <T>(path: string) => {
+    const answer = this.#answers.get(path) ?? this.#source(path);
+    this.#answers.set(path, answer);
+    return answer as Promise<T | undefined>;
+  };
+
+  /** `chain` has the objects that led to this one. */
+  async about(subject: Subject, chain: readonly Subject[]): Promise<Facts> {
+    const first = this.#lookup(subject, chain, subject.namespace);
+    const object = await first.get<AnyObject>(subject, subject.name);
+    const events = (await first.optional(eventsOf(first, object))) ?? [];
+    const look = { ...first, events };
+    const facts: Facts = { subject, nowMs: this.#nowMs, object, isGone: object === undefined, events };
+    if (object === undefined)
+      return isKind(subject, PODS)
+        ? { ...facts, object: await look.optional(this.#lastState(facts)) }
+        : facts;
+    const rules = rulesFor(subject, object);
+    const [related, noController] = await Promise.all([
+      rules.gather === undefined ? {} : look.optional(rules.gather(object, look)),
+      rules.needsController === true ? look.optional(whyNoController(look, this.#nowMs)) : undefined,
+    ]);
+    return { ...facts, ...related, isIncomplete: related === undefined, noController };
   }
 
-  /** An event names the version of the pod that it is about, and the API can list that version until the store is compacted. */
-  async function lastState(told: readonly Event[]): Promise<Pod | undefined> {
+  /** An event names the version of the pod that it is about, and the API can list that version until etcd is compacted. */
+  async #lastState({ subject, events }: Facts): Promise<Pod | undefined> {
     const version = Math.max(
       0,
-      ...told.map(({ involvedObject }) => Number(involvedObject.resourceVersion) || 0),
+      ...events.map(({ involvedObject }) => Number(involvedObject.resourceVersion) || 0),
     );
     if (version === 0) return undefined;
-    const at = { resourceVersion: String(version), resourceVersionMatch: 'Exact' };
-    return (await list<Pod>(PODS, { fieldSelector: `metadata.name=${name}`, ...at }))[0];
+    const query = {
+      fieldSelector: `metadata.name=${subject.name}`,
+      resourceVersion: String(version),
+      resourceVersionMatch: 'Exact',
+    };
+    return (await this.#read<{ items: Pod[] | null }>(listPath(PODS, subject.namespace, query)))?.items?.[0];
   }
 
-  async function ofWorkload(workload: Workload): Promise<Partial<Facts>> {
-    if (!isLeaving(workload) && progressOf(kind, workload).isComplete) return {};
-    const query = { labelSelector: selectorText(workload.spec.selector?.matchLabels) };
-    const ownedBy = (owners: readonly AnyObject[]) => (owned: AnyObject) =>
-      owners.some(({ metadata }) => metadata.uid === controllerOf(owned)?.uid);
-    const owners =
-      kind === 'Deployment'
-        ? (await list<AnyObject>(REPLICA_SETS, query)).filter(ownedBy([workload]))
-        : [workload];
-    const pods = (await list<Pod>(PODS, query)).filter(ownedBy(owners));
-    return { events: await events(), awaited: await about(PODS, inTrouble(pods)) };
-  }
-
-  async function ofService(service: Service): Promise<Partial<Facts>> {
-    const slices = await list<EndpointSlice>(SLICES, { labelSelector: `kubernetes.io/service-name=${name}` });
-    const labelSelector = selectorText(service.spec?.selector);
-    if (labelSelector === '' || isServed(service, slices)) return { slices };
-    const pods = await list<Pod>(PODS, { labelSelector });
-    return { slices, pods, awaited: await about(PODS, inTrouble(pods)) };
-  }
-
-  /** One of the objects that the namespace's controller still waits for. A pod comes first, because claims and owners wait for pods. */
-  async function leftIn(ending: Namespace): Promise<Facts | undefined> {
-    const message =
-      troublesOf(ending).find(({ type }) => type === 'NamespaceContentRemaining')?.message ?? '';
-    const words = [...message.matchAll(/(\S+?)\.? has \d+ resource instances/g)].map(([, word = '']) => word);
-    const word = words.includes('pods') ? 'pods' : words[0];
-    const found = word === undefined ? undefined : await findKind(read, word);
-    if (found === undefined) return undefined;
-    const [first] = await list<AnyObject>(found, { limit: '1' }, name);
-    return about(found, first?.metadata.name, name);
+  #lookup(subject: Subject, chain: readonly Subject[], namespace: string | undefined): Lookup {
+    const within = (other: string | undefined) => this.#lookup(subject, chain, other);
+    const read = <T>(kind: Kind, path: string) =>
+      this.#read<T>(path).catch((error: unknown) => {
+        throw new Error(`cannot read ${kind.resource}: ${messageOf(error)}`, { cause: error });
+      });
+    const optional = <T>(reading: Promise<T>) =>
+      reading.catch((error: unknown) => void this.unread.add(messageOf(error)));
+    const about = async (other: Subject) => {
+      const isOther = (one: Subject) =>
+        isKind(one, other) && one.name === other.name && one.namespace === other.namespace;
+      if ([...chain, subject].some(isOther)) return undefined;
+      if (++this.#objectCount > OBJECTS_MAX)
+        return void this.unread.add(`stopped after ${OBJECTS_MAX} related objects`);
+      return this.about(other, [...chain, subject]);
+    };
+    return {
+      subject,
+      events: [],
+      isAsked: chain.length === 0,
+      get cluster() {
+        return within(undefined);
+      },
+      in: within,
+      get: (kind, name) => read(kind, `${pathOf(kind, namespace)}/${encodeURIComponent(name)}`),
+      async list<T>(kind: Kind, query: Record<string, string> = {}) {
+        const list = await read<{ items: T[] | null }>(kind, listPath(kind, namespace, query));
+        if (list === undefined) throw new Error(`cannot read ${kind.resource}: the server has no such list`);
+        return list.items ?? [];
+      },
+      optional,
+      resources: async () => (await discoverResources(this.#read)).resources,
+      about: async ({ group, version, resource, kind }, name) =>
+        name === undefined ? undefined : about({ group, version, resource, kind, namespace, name }),
+      async firstProblem(objects) {
+        for (const other of objects) {
+          const facts = await optional(about(other));
+          if (facts !== undefined && !facts.isGone && isProblem(find(facts))) return facts;
+        }
+        return undefined;
+      },
+    };
   }
 }
 
-/** Times have whole seconds, so the order of writing decides among events of the same second. */
-function newestFirst(a: Event, b: Event): number {
-  const time = (event: Event) =>
-    Date.parse(event.series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime ?? '');
-  return time(b) - time(a) || Number(b.metadata.resourceVersion) - Number(a.metadata.resourceVersion);
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }
 
-function claimsOf({ metadata, spec }: Pod): string[] {
-  return (spec.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
-    ephemeral === undefined ? (persistentVolumeClaim?.claimName ?? []) : `${metadata.name}-${name}`,
+function listPath(kind: Kind, namespace: string | undefined, query: Record<string, string>): string {
+  return `${pathOf(kind, namespace)}?${new URLSearchParams(query).toString()}`;
+}
+
+/** The newest first. If several objects have had this name, only the last one's. */
+async function eventsOf(look: Lookup, object: AnyObject | undefined): Promise<Event[]> {
+  const { kind, name } = look.subject;
+  const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name.replace(/[\\,=]/g, '\\$&')}`;
+  // Times have whole seconds, so the order of writing decides among events of the same second.
+  const found = (await look.list<Event>(EVENTS, { fieldSelector })).toSorted(
+    (a, b) =>
+      timeOf(b) - timeOf(a) || Number(b.metadata.resourceVersion) - Number(a.metadata.resourceVersion),
   );
+  const uid = object?.metadata.uid ?? found[0]?.involvedObject.uid;
+  // A kubelet uses its node's name as the uid.
+  return found.filter(({ involvedObject }) => [undefined, uid, name].includes(involvedObject.uid));
 }
 
-/** The name of the pod that tells most: the newest that is not ready, and one that goes or has ended only if there is no other. */
-function inTrouble(pods: readonly Pod[]): string | undefined {
-  const isOver = (pod: Pod) => isLeaving(pod) || ['Failed', 'Succeeded'].includes(pod.status?.phase ?? '');
-  const madeMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
-  return pods
-    .filter((pod) => !isReady(pod) || isLeaving(pod))
-    .toSorted((a, b) => Number(isOver(a)) - Number(isOver(b)) || madeMs(b) - madeMs(a))[0]?.metadata.name;
+/** A lab shows its own controller managers as pods. Upstream's is only known by its Lease. */
+async function whyNoController(look: Lookup, nowMs: number): Promise<Explanation | undefined> {
+  const system = look.in('kube-system');
+  const pods = (await system.list<Pod>(PODS, { labelSelector: 'component=kube-controller-manager' })).filter(
+    isMemberPod,
+  );
+  const [first] = pods;
+  const isDown =
+    first === undefined
+      ? hasExpired(await system.get<Lease>(LEASES, 'kube-controller-manager'), nowMs)
+      : !pods.some(isReady);
+  if (!isDown) return undefined;
+  const { kind, name } = look.subject;
+  const member = first === undefined ? 'controller-manager-1' : memberOf(first);
+  return because(
+    'controller',
+    `No controller manager is running, so nothing acts on ${kind} ${name} and its status may be out of date.`,
+    [
+      first === undefined
+        ? 'Lease kube-system/kube-controller-manager has expired'
+        : `pod kube-system/${first.metadata.name} is not ready`,
+    ],
+    `Start it with \`kubelab start ${member}\`. \`kubelab status\` shows its state.`,
+  );
 }

@@ -1,107 +1,226 @@
-/** Why a pod does not run, or is gone. Pure. */
-import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
-import { conditionOf, controllerOf, isMemberPod, isReady } from '../objects.ts';
+/** Why a pod does not run, is stuck in Terminating, or is gone. */
+import type { Node, Pod, PodTemplateSpec } from '@kubelab/api';
+import { conditionOf, controllerOf, isLeaving, isMemberPod, isReady } from '../objects.ts';
 import { whyContainer, whyEnded } from './container.ts';
+import { deletionRules } from './deletion.ts';
 import { whyEvicted } from './eviction.ts';
-import { because, eventText, type Explanation, type Facts, kubectl, said, through, title } from './facts.ts';
+import {
+  type AnyObject,
+  because,
+  conditionText,
+  eventText,
+  type Explanation,
+  type Facts,
+  type Finding,
+  healthy,
+  isProblem,
+  kubectl,
+  said,
+  through,
+  title,
+} from './facts.ts';
+import { DAEMON_SETS, NODES, REPLICA_SETS, REPLICATION_CONTROLLERS, STATEFUL_SETS } from './kinds.ts';
+import { memberOf, reviveStep, whyNotReady } from './node.ts';
+import { hasFinished } from './pods.ts';
+import type { Known, Lookup, Rules } from './rules.ts';
+import { gatherUnscheduled, type Unscheduled, whyUnscheduled } from './scheduling.ts';
 
 /** A container that was restarted within this time is explained although it runs: in a crash loop it does so now and then. */
 const RECENT_MS = 10 * 60_000;
 
-/** Undefined for a pod that is ready, and for one of which nothing is known. */
-export function whyPod(facts: Facts<Pod>): Explanation | undefined {
+interface Owner extends AnyObject {
+  readonly spec?: {
+    readonly template?: PodTemplateSpec;
+    readonly updateStrategy?: { readonly rollingUpdate?: { readonly partition?: number } };
+    readonly ordinals?: { readonly start?: number };
+  };
+  readonly status?: { readonly updateRevision?: string };
+}
+
+interface Related extends Unscheduled {
+  /** Only read for a pod that is not ready. */
+  owner: Owner | undefined;
+  /** The read of the node has failed, so it may well exist. */
+  isNodeUnread: boolean;
+}
+
+export const podRules: Rules<Pod, Related> = {
+  async gather(pod, look) {
+    const { nodeName } = pod.spec;
+    if (isMemberPod(pod)) return {};
+    const deletion = isLeaving(pod) ? await deletionRules.gather?.(pod, look) : undefined;
+    const owner = isReady(pod) ? undefined : await look.optional(ownerOf(pod, look));
+    if (nodeName === undefined) return deletion ?? { owner, ...(await gatherUnscheduled(pod, owner, look)) };
+    const read = await look.optional(look.cluster.get<Node>(NODES, nodeName).then((node) => ({ node })));
+    return { ...deletion, ...read, owner, isNodeUnread: read === undefined };
+  },
+  explain(facts, awaited) {
+    if (isLeaving(facts.object)) return whyTerminating(facts, awaited);
+    const found = whyEvicted(facts) ?? whyPod(facts, awaited);
+    const owner = controllerOf(facts.object);
+    if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || !isOutdated(facts)) return found;
+    const answer = `${title(facts)} was created from an older template, and ${owner?.kind} ${owner?.name} does not replace it by itself.`;
+    const next = `Delete it with ${kubectl(facts, 'delete', 'pod', facts.subject.name)}. Its replacement uses the current template.`;
+    return because('outdated', answer, [found.answer, ...found.evidence], next);
+  },
+};
+
+async function ownerOf(pod: Pod, look: Lookup): Promise<Owner | undefined> {
+  const owner = controllerOf(pod);
+  const kind = [STATEFUL_SETS, DAEMON_SETS, REPLICA_SETS, REPLICATION_CONTROLLERS].find(
+    ({ group, kind }) => owner?.kind === kind && owner.apiVersion === (group === '' ? 'v1' : `${group}/v1`),
+  );
+  return kind && owner && look.get<Owner>(kind, owner.name);
+}
+
+/** Whether the owner would create a different pod now. */
+function isOutdated({ object: pod, owner }: Known<Pod, Related>): boolean {
+  const { name, labels = {} } = pod.metadata;
+  const template = owner?.spec?.template?.spec;
+  if (owner === undefined || template === undefined || hasFinished(pod)) return false;
+  const revision = owner.status?.updateRevision;
+  if (revision !== undefined) {
+    // A pod below the partition is recreated from the old template.
+    const index = Number(name.slice(name.lastIndexOf('-') + 1)) - (owner.spec?.ordinals?.start ?? 0);
+    return (
+      labels['controller-revision-hash'] !== revision &&
+      index >= (owner.spec?.updateStrategy?.rollingUpdate?.partition ?? 0)
+    );
+  }
+  const generation = owner.metadata.annotations?.['deprecated.daemonset.template.generation'];
+  if (generation !== undefined) return (labels['pod-template-generation'] ?? generation) !== generation;
+  // A Deployment never changes the template of a ReplicaSet, so any difference comes from admission.
+  if (controllerOf(owner) !== undefined) return false;
+  const essence = ({ nodeSelector, containers }: Pod['spec']) =>
+    JSON.stringify([
+      Object.entries(nodeSelector ?? {}).toSorted(([a], [b]) => a.localeCompare(b)),
+      template.containers.map((wanted) => {
+        const { image, command, args, envFrom, readinessProbe, resources } =
+          containers.find((each) => each.name === wanted.name) ?? {};
+        const requests = Object.keys(wanted.resources?.requests ?? {}).map(
+          (key) => resources?.requests?.[key],
+        );
+        return [image, command, args, envFrom, readinessProbe, requests];
+      }),
+    ]);
+  return essence(template) !== essence(pod.spec);
+}
+
+function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   const { object: pod } = facts;
-  const evicted = whyEvicted(facts);
-  if (evicted !== undefined) return evicted;
-  if (pod === undefined || facts.isGone) return whyGone(facts);
-  // Such a pod only shows a process of the lab, of which `kubelab status` tells.
-  if (isMemberPod(pod)) return undefined;
+  if (isMemberPod(pod)) {
+    const represents = `${title(facts)} represents ${memberOf(pod)}, a process of the lab`;
+    if (isReady(pod)) return healthy(`${represents}, which is running.`, 'its Ready condition');
+    return because(
+      'member',
+      `${represents}, which is not running.`,
+      [conditionText(conditionOf(pod, 'Ready'))],
+      reviveStep(memberOf(pod)),
+    );
+  }
   const { phase, initContainerStatuses: init = [], containerStatuses: regular = [] } = pod.status ?? {};
   const logs = kubectl(facts, 'logs', pod.metadata.name);
   if (phase === 'Succeeded')
-    return because('completed', `${title(facts)} has done its work.`, ['phase Succeeded'], `Read ${logs}.`);
-  if (pod.spec.nodeName === undefined) return whyUnscheduled(facts, pod);
+    return because('completed', `${title(facts)} has completed.`, ['phase Succeeded'], `Read ${logs}.`);
+  if (pod.spec.nodeName === undefined) return whyUnscheduled(facts, awaited);
   const silent = phase === 'Failed' ? undefined : whyNodeIsSilent(facts);
   if (silent !== undefined) return silent;
   const all = [...init, ...regular];
   const unready = all.filter(({ ready }) => !ready).map((status) => whyContainer(facts, status));
-  // In a pod that is not restarted, a container may well have ended without an error.
+  // In a pod that is not restarted, a container may well have exited without an error.
   const failed = all.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
   if (phase === 'Failed' && failed?.state?.terminated)
     return whyEnded(facts, failed, failed.state.terminated);
-  const worst = unready.find(({ cause }) => cause !== 'starting' && cause !== 'completed') ?? unready[0];
-  if (worst !== undefined) return worst;
-  if (!isReady(pod)) {
-    const ready = conditionOf(pod, 'Ready');
-    const evidence = [ready && said('condition Ready', ready.message), eventText(facts.events[0])];
-    if (ready?.reason !== 'ReadinessGatesNotReady')
-      return because('starting', `${title(facts)} waits for its node's kubelet.`, evidence, 'Wait.');
-    const next = 'Look at the controller that is to set that condition.';
-    return because('readiness-gate', `${title(facts)} waits for a readiness gate.`, evidence, next);
+  if (phase === 'Failed') {
+    const evidence = [
+      said(`phase Failed ${pod.status?.reason ?? ''}`.trim(), pod.status?.message),
+      eventText(facts.events[0]),
+    ];
+    return because(
+      'failed',
+      `${title(facts)} has failed.`,
+      evidence,
+      'Recreate the pod unless a workload manages it.',
+    );
   }
+  const worst =
+    unready.find(({ cause }) => cause !== 'starting' && cause !== 'completed') ??
+    unready.find(({ cause }) => cause === 'starting');
+  if (worst !== undefined) return worst;
+  if (!isReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
   for (const status of all) {
     const end = status.lastState?.terminated;
     if (end !== undefined && facts.nowMs - Date.parse(end.finishedAt ?? '') < RECENT_MS)
-      return through(`${title(facts)} is ready, but was restarted.`, whyEnded(facts, status, end));
+      return through(`${title(facts)} is running, but was restarted recently.`, whyEnded(facts, status, end));
   }
-  return undefined;
+  const resize = conditionOf(pod, 'PodResizePending');
+  if (resize?.status === 'True') {
+    const next = 'Request less in another resize, or free up resources on its node.';
+    return because('resize', `${title(facts)} cannot be resized on its node.`, [conditionText(resize)], next);
+  }
+  const state =
+    unready.length === 0 ? 'is running and ready' : 'is running, and some of its containers have completed';
+  return healthy(`${title(facts)} ${state}.`, 'its containers, restarts, conditions and node');
+}
+
+function whyNotReadyYet(facts: Known<Pod>): Explanation {
+  const ready = conditionOf(facts.object, 'Ready');
+  const evidence = [ready && said('condition Ready', ready.message), eventText(facts.events[0])];
+  if (ready?.reason !== 'ReadinessGatesNotReady')
+    return because('starting', `${title(facts)} is waiting for its node's kubelet.`, evidence, 'Wait.');
+  const next = 'Check the controller that should set that condition.';
+  return because('readiness-gate', `${title(facts)} is waiting for a readiness gate.`, evidence, next);
 }
 
 /** Undefined while the pod's node is Ready. */
-export function whyNodeIsSilent(facts: Facts<Pod>): Explanation | undefined {
+function whyNodeIsSilent(facts: Known<Pod, Related>): Explanation | undefined {
   const { node } = facts;
-  const name = facts.object?.spec.nodeName;
-  if (name === undefined || (node !== undefined && isReady(node))) return undefined;
+  const name = facts.object.spec.nodeName;
+  if (name === undefined || facts.isNodeUnread === true) return undefined;
   const bound = `${title(facts)} is bound to node ${name}`;
   if (node === undefined)
-    return because('node', `${bound}, which does not exist.`, [], 'Create it again without that `nodeName`.');
-  const ready = conditionOf(node, 'Ready');
-  const evidence = said(`condition Ready of ${name} is ${ready?.status ?? 'missing'}`, ready?.message);
-  const next = `\`kubelab status\` shows the node's state, and \`kubelab start ${name}\` starts it.`;
-  return because('node', `${bound}, which is not ready.`, [evidence], next);
+    return because(
+      'node',
+      `${bound}, which does not exist.`,
+      [],
+      'Recreate the pod without that `nodeName`.',
+    );
+  const notReady = whyNotReady(node);
+  return (
+    notReady && {
+      ...notReady,
+      answer: `${bound}, which is not ready.`,
+      next: notReady.next.replace('Start it', 'Start the node'),
+    }
+  );
 }
 
-function whyUnscheduled(facts: Facts<Pod>, pod: Pod): Explanation {
-  const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);
-  if (gates.length > 0) {
-    const answer = `${title(facts)} is held back by its scheduling gates.`;
-    return because('gate', answer, [`gates: ${gates.join(', ')}`], 'Remove `spec.schedulingGates`.');
-  }
-  const scheduled = conditionOf(pod, 'PodScheduled');
-  const verdict = scheduled && said('condition PodScheduled', scheduled.message);
-  const claim = facts.awaited && whyClaim(facts.awaited as Facts<PersistentVolumeClaim>);
-  // A claim that waits for its pod's node is no obstacle.
-  if (claim !== undefined && claim.cause !== 'unused')
-    return through(`${title(facts)} waits for a volume.`, claim, ...(verdict === undefined ? [] : [verdict]));
-  if (scheduled !== undefined) {
-    const next = "Lower the pod's demands, or add a node that meets them.";
-    return because('unschedulable', `${title(facts)} fits on no node.`, [verdict], next);
-  }
-  const answer = `No scheduler has looked at pod ${pod.metadata.name} yet.`;
-  const next = 'Check that name. `kubelab status` shows whether a scheduler runs.';
-  return because('scheduler', answer, [`schedulerName: ${pod.spec.schedulerName}`], next);
+function whyTerminating(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
+  const { deletionGracePeriodSeconds: seconds = 0, deletionTimestamp } = facts.object.metadata;
+  // The kubelet sets the grace period to zero when the containers have exited.
+  if (seconds === 0) return deletionRules.explain(facts, awaited);
+  const since = `deletionTimestamp: ${deletionTimestamp}`;
+  const silent = whyNodeIsSilent(facts);
+  if (silent !== undefined)
+    return through(
+      `${title(facts)} is stuck in Terminating, because only its kubelet can confirm that it has stopped.`,
+      silent,
+      since,
+    );
+  const answer = `${title(facts)} is being deleted, and its containers have ${seconds} s to exit.`;
+  // While a pod terminates normally, the question is what has evicted it.
+  return (
+    whyEvicted(facts) ??
+    because('ending', answer, [since], 'Wait. A program that exits on SIGTERM stops sooner.')
+  );
 }
 
-/** Undefined for a claim that is bound. */
-export function whyClaim(facts: Facts<PersistentVolumeClaim>): Explanation | undefined {
-  const { object: claim, events } = facts;
-  if (claim === undefined)
-    return because('claim', `${title(facts)} does not exist.`, [], 'Create the claim, or correct its name.');
-  if (claim.status?.phase === 'Bound') return undefined;
-  const evidence = [`phase ${claim.status?.phase}`, eventText(events[0])];
-  if (events[0]?.reason?.startsWith('WaitFor') === true) {
-    const answer = `${title(facts)} gets its volume when a pod that uses it has a node.`;
-    return because('unused', answer, evidence, 'Create such a pod, or ask why it has no node.');
-  }
-  const next =
-    'Name a class that `kubectl get storageclass` shows and whose provisioner runs, or create a volume that fits.';
-  return because('claim', `${title(facts)} has no volume.`, evidence, next);
-}
-
-function whyGone(facts: Facts<Pod>): Explanation | undefined {
+/** Undefined for a pod of which nothing is known. */
+export function whyGone(facts: Facts<Pod>): Explanation | undefined {
   const { object: pod, events } = facts;
-  if (events.length === 0) return undefined;
-  // A pod is often deleted because it does not run. Containers that the deletion itself has ended tell nothing.
+  const evicted = whyEvicted(facts);
+  if (evicted !== undefined || events.length === 0) return evicted;
+  // A pod is often deleted because it does not run. Containers that the deletion itself has stopped say nothing about that.
   const statuses = [...(pod?.status?.initContainerStatuses ?? []), ...(pod?.status?.containerStatuses ?? [])];
   const trouble = statuses
     .filter(
@@ -114,12 +233,12 @@ function whyGone(facts: Facts<Pod>): Explanation | undefined {
   const owner = pod && controllerOf(pod);
   const next =
     owner === undefined
-      ? 'Create it again if it is needed. Only a pod of a workload is replaced.'
+      ? 'Recreate it if you need it. Only the pods of a workload are replaced automatically.'
       : `${kubectl(facts, 'describe', owner.kind, owner.name)} shows whether its owner deleted or replaced it.`;
-  // Only a state in which the pod was being deleted shows that this was no eviction.
+  // Only a state in which the pod was being deleted shows that this was not an eviction.
   const answer =
     pod?.metadata.deletionTimestamp === undefined
-      ? `${title(facts)} is gone; no event tells of an eviction, and how it ended is not known.`
+      ? `${title(facts)} no longer exists. No event reports an eviction, and the cause is unknown.`
       : `${title(facts)} was deleted by a user or a controller, and not evicted.`;
   return because('deleted', answer, evidence, next);
 }

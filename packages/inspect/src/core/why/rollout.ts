@@ -1,77 +1,230 @@
-/** Why a workload does not have all its pods new and available. Pure. */
-import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '@kubelab/api';
-import { conditionOf } from '../objects.ts';
+/** Why a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet does not have all its pods up to date and available. */
+import type { DaemonSet, Deployment, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
+import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
+import { conditionOf, isLeaving } from '../objects.ts';
+import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
 import {
   address,
+  type AnyObject,
   because,
+  CHECK_CONTROLLER,
+  conditionText,
   eventText,
   type Explanation,
-  type Facts,
+  healthy,
   kubectl,
-  said,
+  nameOf,
+  patch,
+  some,
   through,
   title,
 } from './facts.ts';
+import { CLAIMS, NODES, PODS, REPLICA_SETS } from './kinds.ts';
+import { inTrouble, isActive, mostRestarted, ownedBy, selecting } from './pods.ts';
+import type { Known, Lookup, Rules } from './rules.ts';
+import { selectorStep } from './scheduling.ts';
 
-/** The fields of all four kinds. */
-export interface Workload {
-  readonly metadata: Deployment['metadata'];
+/** The fields of all five kinds. */
+interface Workload extends AnyObject {
   readonly spec: Partial<Deployment['spec'] & StatefulSet['spec']>;
-  readonly status?: Partial<Deployment['status'] & DaemonSet['status'] & ReplicaSet['status']>;
+  readonly status?: Partial<
+    Deployment['status'] & DaemonSet['status'] & ReplicaSet['status'] & StatefulSet['status']
+  >;
 }
 
-export const WORKLOADS = new Set(['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet']);
+interface Related extends Rejected {
+  /** The pods that are neither terminating nor finished. */
+  active: readonly Pod[];
+  /** Only read for a DaemonSet that wants no pods. */
+  nodes: readonly Node[];
+}
+
+export const rolloutRules: Rules<Workload, Related> = {
+  needsController: true,
+  async gather(workload, look) {
+    const { kind } = look.subject;
+    const { selector, template } = workload.spec;
+    // A ReplicationController's selector has another form, so its pods are found by their owner alone.
+    const query = kind === 'ReplicationController' ? {} : selecting(selector);
+    const owners =
+      kind === 'Deployment' ? (await look.list(REPLICA_SETS, query)).filter(ownedBy(workload)) : [workload];
+    const pods = (await look.list<Pod>(PODS, query)).filter(ownedBy(...owners));
+    const active = pods.filter(isActive);
+    const { isComplete, wanted } = progressOf(kind, workload);
+    // Evicted pods stay behind when they have been replaced. Only a StatefulSet or DaemonSet has to remove them first.
+    const relevant = isComplete
+      ? active
+      : pods.filter(
+          (pod) =>
+            isActive(pod) || isLeaving(pod) || /^(Stateful|Daemon)Set$/.test(kind) || active.length < wanted,
+        );
+    const pod = await look.about(PODS, inTrouble(relevant) ?? mostRestarted(active));
+    return {
+      active,
+      awaited:
+        pod ??
+        (isComplete ? undefined : await look.about(CLAIMS, await terminatingClaim(workload, pods, look))),
+      nodes:
+        kind === 'DaemonSet' && wanted === 0 && template !== undefined
+          ? await look.cluster.list<Node>(NODES)
+          : [],
+      ...(await gatherRejected(rejectionOf(workload, look.events)?.message, look)),
+    };
+  },
+  explain(facts, awaited) {
+    const { object: workload, subject } = facts;
+    const { wanted, present, updated, available, isSeen, isComplete } = progressOf(subject.kind, workload);
+    const counts = `pods: ${wanted} wanted, ${present} present, ${updated} up to date, ${available} available`;
+    const { paused, minReadySeconds = 0 } = workload.spec;
+    const progressing = conditionOf(workload, 'Progressing');
+    const deadline = progressing?.status === 'False' ? conditionText(progressing) : undefined;
+    if (paused === true && updated < Math.max(wanted, present)) {
+      const next = `Resume it with ${kubectl(facts, 'rollout', 'resume', address(facts))}.`;
+      return because('paused', `The rollout of ${title(facts)} is paused.`, [counts], next);
+    }
+    if (awaited !== undefined && facts.awaited?.subject.kind !== 'Pod')
+      return through(
+        `${title(facts)} cannot create a pod while its claim is being deleted.`,
+        awaited,
+        counts,
+      );
+    const rejection = isComplete ? undefined : rejectionOf(workload, facts.events);
+    if (rejection !== undefined && (subject.kind === 'Deployment' || present < wanted))
+      return whyRejected(facts, 'pods', rejection.message, counts, rejection.text);
+    if (awaited !== undefined)
+      return through(`${title(facts)} is waiting for a pod.`, awaited, counts, deadline);
+    if (!isSeen) {
+      const observed = workload.status?.observedGeneration ?? 'not set';
+      const generations = `generation ${workload.metadata.generation}, observedGeneration ${observed}`;
+      return because(
+        'controller',
+        `No controller has processed the last change of ${title(facts)} yet.`,
+        [counts, generations],
+        CHECK_CONTROLLER,
+      );
+    }
+    if (subject.kind === 'DaemonSet' && wanted === 0) return whyNoNodes(facts, counts);
+    if (isComplete && (facts.active?.length ?? wanted) >= wanted) {
+      const state =
+        wanted === 0
+          ? 'is scaled to 0 replicas'
+          : `is healthy: ${available} of ${wanted} pods are up to date and available`;
+      const pause =
+        paused === true ? ' It is paused, so changes to its template will not be rolled out.' : '';
+      return healthy(
+        `${title(facts)} ${state}.${pause}`,
+        'its replica counts, conditions and pods, and the controller manager',
+      );
+    }
+    const kept = updated < present ? whyOldPodsStay(facts, counts) : undefined;
+    if (kept !== undefined) return kept;
+    const delay =
+      minReadySeconds > 0
+        ? ` A pod counts as available after it has been ready for ${minReadySeconds} s.`
+        : '';
+    const evidence = [counts, deadline, eventText(facts.events.find(({ type }) => type === 'Warning'))];
+    const next =
+      "Wait. If the counts do not change, `kubelab logs controller-manager-1` shows the controller's errors.";
+    return because('starting', `The rollout of ${title(facts)} has not finished.${delay}`, evidence, next);
+  },
+};
 
 /** The numbers of a workload's pods, and whether they are as wanted. */
-export function progressOf(kind: string, { metadata, spec, status = {} }: Workload) {
+function progressOf(kind: string, { metadata, spec, status = {} }: Workload) {
   const wanted = status.desiredNumberScheduled ?? spec.replicas ?? 0;
   const present = status.currentNumberScheduled ?? status.replicas ?? 0;
-  const updated =
-    kind === 'ReplicaSet' ? present : (status.updatedNumberScheduled ?? status.updatedReplicas ?? 0);
+  const updated = kind.startsWith('Replica')
+    ? present
+    : (status.updatedNumberScheduled ?? status.updatedReplicas ?? 0);
   const available = status.numberAvailable ?? status.availableReplicas ?? 0;
   const isSeen = (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
   const isComplete = isSeen && [present, updated, available].every((count) => count === wanted);
   return { wanted, present, updated, available, isSeen, isComplete };
 }
 
-/** `pod` explains the workload's newest pod that is not ready. */
-export function whyRollout(facts: Facts, workload: Workload, pod?: Explanation): Explanation | undefined {
-  const { wanted, present, updated, available, isSeen, isComplete } = progressOf(
-    facts.subject.kind,
-    workload,
-  );
-  if (isComplete) return undefined;
-  const counts = `pods: ${wanted} wanted, ${present} present, ${updated} up to date, ${available} available`;
-  const { paused, updateStrategy } = workload.spec;
-  if (paused === true && updated < wanted) {
-    const next = `Go on with ${kubectl(facts, 'rollout', 'resume', address(facts))}.`;
-    return because('paused', `The rollout of ${title(facts)} is paused.`, [counts], next);
-  }
-  // A Deployment copies this condition from its ReplicaSet. The other kinds only have an event.
+/** A Deployment copies the condition from its ReplicaSet. StatefulSets and DaemonSets only have an event. */
+function rejectionOf(workload: Workload, events: Lookup['events']) {
   const failure = conditionOf(workload, 'ReplicaFailure');
-  const event = present < wanted && facts.events[0]?.reason === 'FailedCreate' ? facts.events[0] : undefined;
-  if (failure?.status === 'True' || event !== undefined) {
-    const refusal =
-      failure === undefined ? eventText(event) : said('condition ReplicaFailure', failure.message);
-    const next = "Change the pods' template, or the quota, policy or account that the message names.";
-    return because('refused', `The API server refuses the pods of ${title(facts)}.`, [counts, refusal], next);
-  }
-  if (pod !== undefined) return through(`${title(facts)} waits for a pod.`, pod, counts);
-  if (!isSeen) {
-    const answer = `No controller has seen the last change of ${title(facts)} yet.`;
-    return because(
-      'controller',
-      answer,
-      [counts],
-      '`kubelab status` shows whether a controller manager runs.',
+  if (failure?.status === 'True') return { message: failure.message ?? '', text: conditionText(failure) };
+  const [newest] = events;
+  const isFailure = newest?.reason === 'FailedCreate' || newest?.reason === 'ReplicaSetCreateError';
+  return isFailure ? { message: newest.message ?? '', text: eventText(newest) } : undefined;
+}
+
+/** The name of a claim that is being deleted, and that a missing pod of a StatefulSet needs. */
+async function terminatingClaim(
+  { metadata, spec }: Workload,
+  pods: readonly Pod[],
+  look: Lookup,
+): Promise<string | undefined> {
+  const { volumeClaimTemplates = [], replicas = 1, ordinals } = spec;
+  if (volumeClaimTemplates.length === 0) return undefined;
+  const podNames = new Set(pods.map(nameOf));
+  const isNeeded = (claim: string) => {
+    const ordinal = claim.slice(claim.lastIndexOf('-') + 1);
+    const [pod, index] = [`${metadata.name}-${ordinal}`, Number(ordinal) - (ordinals?.start ?? 0)];
+    return (
+      index >= 0 &&
+      index < replicas &&
+      !podNames.has(pod) &&
+      volumeClaimTemplates.some((each) => claim === `${each.metadata?.name}-${pod}`)
     );
+  };
+  return (await look.list(CLAIMS)).filter(isLeaving).map(nameOf).find(isNeeded);
+}
+
+function whyNoNodes(facts: Known<Workload, Related>, counts: string): Explanation {
+  const { nodes = [] } = facts;
+  const spec = facts.object.spec.template?.spec ?? { containers: [] };
+  const selected = nodes.filter((node) => nodeAffinityMatches({ spec }, node));
+  const without = `${title(facts)} has no pods because`;
+  if (nodes.length === 0)
+    return because(
+      'no-nodes',
+      `${without} the cluster has no nodes.`,
+      [counts],
+      'Add a node with `kubelab up --nodes 1`.',
+    );
+  if (selected.length === 0)
+    return because(
+      'no-nodes',
+      `${without} no node matches its nodeSelector or node affinity.`,
+      [counts],
+      selectorStep(spec, nodes[0]?.metadata.name),
+    );
+  const taints = new Set(
+    selected.flatMap((node) => node.spec?.taints ?? []).map(({ key, effect }) => `${key}:${effect}`),
+  );
+  if (taints.size === 0)
+    return because(
+      'no-nodes',
+      `${without} its template does not allow any node.`,
+      [counts],
+      'Check `nodeName` in its template.',
+    );
+  const next = 'Add tolerations for these taints to its template, or remove the taints.';
+  return because(
+    'no-nodes',
+    `${without} it does not tolerate the taints of the nodes that it selects.`,
+    [counts, `taints: ${some([...taints])}`],
+    next,
+  );
+}
+
+function whyOldPodsStay(facts: Known<Workload, Related>, counts: string): Explanation | undefined {
+  const { spec, status, metadata } = facts.object;
+  const partition = spec.updateStrategy?.rollingUpdate?.partition ?? 0;
+  const answer = `The update strategy of ${title(facts)} does not replace its old pods.`;
+  if (partition > 0) {
+    const next = `To update all pods, lower \`partition\` with ${patch(facts, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } })}.`;
+    return because('strategy', answer, [counts, `partition: ${partition}`], next);
   }
-  const partition = updateStrategy?.rollingUpdate?.partition ?? 0;
-  if (updated < present && (updateStrategy?.type === 'OnDelete' || partition > 0)) {
-    const answer = `The update strategy of ${title(facts)} leaves old pods as they are.`;
-    const next = partition > 0 ? `Lower \`partition\`, which is ${partition}.` : 'Delete the old pods.';
-    return because('strategy', answer, [counts], next);
-  }
-  const answer = `The rollout of ${title(facts)} is under way, and no pod is in trouble.`;
-  return because('starting', answer, [counts], 'Wait.');
+  if (spec.updateStrategy?.type !== 'OnDelete') return undefined;
+  const [label, current] =
+    status?.updateRevision === undefined
+      ? ['pod-template-generation', metadata.annotations?.['deprecated.daemonset.template.generation']]
+      : ['controller-revision-hash', status.updateRevision];
+  const old = facts.active?.find((pod) => pod.metadata.labels?.[label] !== current);
+  const first = old === undefined ? '' : `, starting with ${kubectl(facts, 'delete', 'pod', nameOf(old))}`;
+  return because('strategy', answer, [counts, 'updateStrategy: OnDelete'], `Delete the old pods${first}.`);
 }

@@ -1,31 +1,120 @@
-/** Why a Service has no endpoints. Pure. */
-import type { EndpointSlice, Service } from '@kubelab/api';
-import { isEndpointReady } from '@kubelab/api/endpoints';
-import { because, type Explanation, type Facts, kubectl, through, title } from './facts.ts';
+/** Why a Service has no endpoints or no external address, and why an object that refers to a Service cannot reach it. */
+import type { EndpointSlice, Pod, Service } from '@kubelab/api';
+import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
+import {
+  address,
+  because,
+  CHECK_CONTROLLER,
+  currentWarnings,
+  eventText,
+  type Explanation,
+  type Facts,
+  healthy,
+  kubectl,
+  some,
+  through,
+  title,
+  unknown,
+} from './facts.ts';
+import { PODS, SERVICES, SLICES } from './kinds.ts';
+import { inTrouble, noPodsStep, selecting } from './pods.ts';
+import type { Known, Lookup, Rules } from './rules.ts';
 
-export function selectorText(labels: Readonly<Record<string, string>> = {}): string {
-  return Object.entries(labels)
-    .map(([key, value]) => `${key}=${value}`)
-    .join(',');
+interface Related {
+  slices: readonly EndpointSlice[];
+  pods: readonly Pod[];
+  /** The Service is examined as another object's backend, which does not need an external address. */
+  isBackend: boolean;
 }
 
-/** Whether each port of the Service has a ready endpoint, or the Service needs none. */
-export function isServed({ spec }: Service, slices: readonly EndpointSlice[]): boolean {
+export const serviceRules: Rules<Service, Related> = {
+  needsController: true,
+  async gather(service, look) {
+    const slices = await look.list<EndpointSlice>(SLICES, {
+      labelSelector: `${SERVICE_NAME_LABEL}=${service.metadata.name}`,
+    });
+    const query = selecting({ matchLabels: service.spec?.selector ?? {} });
+    const pods = 'labelSelector' in query ? await look.list<Pod>(PODS, query) : [];
+    const awaited = isServed(service, slices) ? undefined : await look.about(PODS, inTrouble(pods));
+    return { slices, pods, awaited, isBackend: !look.isAsked };
+  },
+  explain(facts, pod) {
+    const { object: service, slices = [] } = facts;
+    if (service.spec?.type === 'ExternalName')
+      return unknown(
+        `${title(facts)} is a DNS alias for ${service.spec.externalName}. Whether that name works was not examined.`,
+        'its type',
+      );
+    const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);
+    const problem = facts.isBackend === true ? undefined : whyNoAddress(facts);
+    if (problem !== undefined) return problem;
+    if (!isServed(service, slices)) return whyNoEndpoints(facts, pod);
+    const summary = `${title(facts)} is healthy: ${endpoints.filter(isEndpointReady).length} of ${endpoints.length} endpoints are ready.`;
+    return whyWrongPort(facts) ?? healthy(summary, 'its selector, ports and endpoints; no request was sent');
+  },
+};
+
+/** Whether each port of the Service has a ready endpoint. */
+function isServed({ spec }: Service, slices: readonly EndpointSlice[]): boolean {
   const ready = slices.filter(({ endpoints }) => endpoints?.some((endpoint) => isEndpointReady(endpoint)));
   const names = new Set(ready.flatMap(({ ports }) => ports ?? []).map(({ name = '' }) => name));
-  const hasPorts = (spec?.ports ?? []).every(({ name = '' }) => names.has(name));
-  return spec?.type === 'ExternalName' || (ready.length > 0 && hasPorts);
+  return ready.length > 0 && (spec?.ports ?? []).every(({ name = '' }) => names.has(name));
+}
+
+function containerPorts(pods: readonly Pod[] = []) {
+  return pods
+    .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
+    .flatMap(({ ports = [] }) => ports);
+}
+
+function whyNoAddress(facts: Known<Service>): Explanation | undefined {
+  const { spec, status } = facts.object;
+  if (spec?.type !== 'LoadBalancer' || (status?.loadBalancer?.ingress ?? []).length > 0) return undefined;
+  const without = `${title(facts)} has no external address`;
+  if (spec.loadBalancerClass !== undefined) {
+    const next =
+      'Install the controller for that class, or recreate the Service without `loadBalancerClass`.';
+    return because(
+      'load-balancer',
+      `${without} because no controller serves its class.`,
+      [`loadBalancerClass: ${spec.loadBalancerClass}`],
+      next,
+    );
+  }
+  const [warning] = currentWarnings(facts);
+  const forward = kubectl(facts, 'port-forward', address(facts), `:${spec.ports?.[0]?.port}`);
+  const next =
+    warning === undefined
+      ? `Wait. If the lab has no address range for load balancers, use ${forward} or a node port.`
+      : 'Change or remove `loadBalancerIP`, or delete a LoadBalancer Service that you do not need.';
+  return because('load-balancer', `${without}.`, [eventText(warning)], next);
+}
+
+/** Declaring a port is optional, so this only applies if the pods declare ports and the Service targets none of them. */
+function whyWrongPort(facts: Known<Service, Related>): Explanation | undefined {
+  const declared = [...new Set(containerPorts(facts.pods).map(({ containerPort }) => containerPort))];
+  const targets = (facts.object.spec?.ports ?? []).map(({ targetPort, port }) => targetPort ?? port);
+  if (
+    declared.length === 0 ||
+    targets.length === 0 ||
+    targets.some((port) => typeof port === 'string' || declared.includes(port))
+  )
+    return undefined;
+  const answer = `${title(facts)} forwards to port ${targets.join(', ')}, which its pods do not declare, so connections probably fail.`;
+  const change = JSON.stringify([{ op: 'replace', path: '/spec/ports/0/targetPort', value: declared[0] }]);
+  const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', change);
+  const next = `Correct \`targetPort\`, for example with ${command}. If the pods do listen on that port, declare it.`;
+  return because('port', answer, [`container ports: ${some(declared.map(String))}`], next);
 }
 
 /** `pod` explains the newest selected pod that is not ready. */
-export function whyNoEndpoints(facts: Facts, service: Service, pod?: Explanation): Explanation | undefined {
-  const { slices = [], pods = [] } = facts;
-  if (isServed(service, slices)) return undefined;
+function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Explanation {
+  const { object: service, slices = [], pods = [] } = facts;
   const without = `${title(facts)} has no endpoints`;
-  const selector = selectorText(service.spec?.selector);
-  if (selector === '') {
+  const { labelSelector } = selecting({ matchLabels: service.spec?.selector ?? {} });
+  if (labelSelector === undefined) {
     const next =
-      "Give it a selector, or write an EndpointSlice with its ports' names and the label `kubernetes.io/service-name`.";
+      "Add a selector, or create an EndpointSlice with the Service's port names and the label `kubernetes.io/service-name`.";
     return because(
       'selector',
       `${without} because it has no selector.`,
@@ -33,21 +122,80 @@ export function whyNoEndpoints(facts: Facts, service: Service, pod?: Explanation
       next,
     );
   }
-  const selected = `selector ${selector} matches ${pods.length} of the namespace's pods`;
+  const selected = `selector ${labelSelector} matches ${pods.length} of the namespace's pods`;
   if (pods.length === 0) {
-    const next = `Compare the selector with ${kubectl(facts, 'get', 'pods', '--show-labels')}.`;
+    const next = noPodsStep(facts);
     return because('selector', `${without} because no pod has the labels that it selects.`, [selected], next);
   }
-  const containers = pods.flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])]);
-  const named = new Set(containers.flatMap(({ ports = [] }) => ports.map(({ name }) => name)));
+  const named = new Set(containerPorts(pods).map(({ name }) => name));
   const port = service.spec?.ports?.find(
     ({ targetPort }) => typeof targetPort === 'string' && !named.has(targetPort),
   );
   if (port !== undefined) {
     const answer = `${without} for port ${port.port} because none of its pods has a port named ${port.targetPort}.`;
-    return because('port', answer, [selected], "Correct `targetPort`, or name the container's port so.");
+    return because(
+      'port',
+      answer,
+      [selected],
+      "Correct `targetPort`, or give the container's port that name.",
+    );
   }
   if (pod !== undefined) return through(`${without} because its pods are not ready.`, pod, selected);
-  const next = '`kubelab status` shows whether a controller manager runs.';
-  return because('controller', `${without} yet, although its pods are ready.`, [selected], next);
+  if (pods.every(({ status }) => status?.phase === 'Succeeded'))
+    return because(
+      'selector',
+      `${without} because its pods have completed.`,
+      [selected],
+      'Select pods that keep running, such as those of a Deployment.',
+    );
+  return because('controller', `${without} yet.`, [selected], CHECK_CONTROLLER);
+}
+
+/** A Service that an Ingress, an APIService or a webhook sends requests to. */
+export interface Backend {
+  readonly namespace?: string | undefined;
+  readonly name?: string | undefined;
+  readonly port?: number | string | undefined;
+}
+
+export interface Backends {
+  /** A missing Service or port. A Service without endpoints is in `awaited` instead. */
+  brokenBackend: Explanation | undefined;
+}
+
+export async function gatherBackends(
+  backends: readonly Backend[],
+  look: Lookup,
+): Promise<Backends & Pick<Facts, 'awaited'>> {
+  const subjects = [];
+  for (const { namespace, name = '', port } of backends) {
+    const service = await look.in(namespace).get<Service>(SERVICES, name);
+    const ports = service?.spec?.ports ?? [];
+    if (service === undefined)
+      return {
+        brokenBackend: because(
+          'service',
+          `Service ${namespace}/${name} does not exist.`,
+          [],
+          'Create the Service, or correct its name.',
+        ),
+      };
+    if (
+      service.spec?.type !== 'ExternalName' &&
+      !ports.some((each) => each.port === port || each.name === port)
+    ) {
+      const evidence = `its ports: ${some(ports.map((each) => [each.name ?? [], each.port].flat().join(' ')))}`;
+      return {
+        brokenBackend: because(
+          'port',
+          `Service ${namespace}/${name} has no port ${port}.`,
+          [evidence],
+          'Refer to one of its ports, or add that port to the Service.',
+        ),
+      };
+    }
+    subjects.push({ ...SERVICES, namespace, name });
+  }
+  const distinct = new Map(subjects.map((subject) => [`${subject.namespace}/${subject.name}`, subject]));
+  return { brokenBackend: undefined, awaited: await look.firstProblem([...distinct.values()]) };
 }

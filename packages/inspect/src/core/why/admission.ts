@@ -1,0 +1,81 @@
+/** Why the API server rejects the requests of a controller, as its error message tells. */
+import type { ValidatingWebhookConfiguration } from '@kubelab/api';
+import { because, type Explanation, type Facts, kubectl, kubectlIn } from './facts.ts';
+import { WEBHOOK_CONFIGURATIONS } from './kinds.ts';
+import type { Lookup } from './rules.ts';
+
+export interface Rejected {
+  /** The configuration of the webhook that the message names, as `resource/name`. */
+  webhookConfiguration: string | undefined;
+}
+
+const WEBHOOK = /(failed calling|admission) webhook "([^"]+)"/;
+
+export async function gatherRejected(message: string | undefined, look: Lookup): Promise<Rejected> {
+  const name = WEBHOOK.exec(message ?? '')?.[2];
+  for (const kind of name === undefined ? [] : WEBHOOK_CONFIGURATIONS) {
+    const all = await look.optional(look.cluster.list<ValidatingWebhookConfiguration>(kind));
+    const found = all?.find(({ webhooks }) => webhooks?.some((webhook) => webhook.name === name));
+    if (found !== undefined) return { webhookConfiguration: `${kind.resource}/${found.metadata.name}` };
+  }
+  return { webhookConfiguration: undefined };
+}
+
+/** The step that gets past a webhook or policy, if the message names one. */
+export function admissionStep(
+  { webhookConfiguration }: Partial<Rejected>,
+  message: string,
+): string | undefined {
+  const [, how, webhook] = WEBHOOK.exec(message) ?? [];
+  const remove =
+    webhookConfiguration === undefined ? '' : ` with ${kubectlIn(undefined, 'delete', webhookConfiguration)}`;
+  if (how === 'admission')
+    return `Meet the requirement of webhook ${webhook}, or delete its configuration${remove}.`;
+  if (webhook !== undefined)
+    return `Restore the server behind webhook ${webhook}, or delete its configuration${remove}.`;
+  const [, policy, binding] =
+    /ValidatingAdmissionPolicy '([^']+)' with binding '([^']+)'/.exec(message) ?? [];
+  if (binding === undefined) return undefined;
+  const unbind = kubectlIn(undefined, 'delete', 'validatingadmissionpolicybinding', binding);
+  return `Meet the requirement of policy ${policy}, or delete its binding with ${unbind}.`;
+}
+
+/** `what` is what the controller fails to create, such as `pods`. */
+export function whyRejected(
+  facts: Facts & Partial<Rejected>,
+  what: string,
+  message: string,
+  ...evidence: (string | undefined)[]
+): Explanation {
+  const { kind, name } = facts.subject;
+  const next = `${admissionStep(facts, message) ?? creationStep(facts, message)} The controller retries after a delay.`;
+  return because('refused', `The API server rejects the ${what} of ${kind} ${name}.`, evidence, next);
+}
+
+function creationStep(facts: Facts, message: string): string {
+  const named = (pattern: RegExp) => pattern.exec(message)?.[1];
+  const account = named(/serviceaccount "([^"]+)" not found/);
+  if (account !== undefined)
+    return `Create the service account with ${kubectl(facts, 'create', 'serviceaccount', account)}, or correct \`serviceAccountName\`.`;
+  const quota = named(/exceeded quota: ([^,\s]+)/);
+  if (quota !== undefined)
+    return `Raise the quota with ${kubectl(facts, 'edit', 'resourcequota', quota)}, or use less of it.`;
+  if (message.includes('failed quota'))
+    return 'Add the `resources` that the message lists to the pod template.';
+  const priority = named(/no PriorityClass with name (\S+) was found/);
+  if (priority !== undefined)
+    return `Create the class, for example with ${kubectlIn(undefined, 'create', 'priorityclass', priority, '--value=1000')}, or correct \`priorityClassName\`.`;
+  if (message.includes('violates PodSecurity')) {
+    const relax = kubectlIn(
+      undefined,
+      'label',
+      'namespace',
+      facts.subject.namespace ?? '',
+      'pod-security.kubernetes.io/enforce-',
+    );
+    return `Change the pod template as the message says, or stop enforcing the standard with ${relax}.`;
+  }
+  if (/(maximum|minimum) \S+ usage per|limit to request ratio/.test(message))
+    return `Keep the template's \`resources\` within the limits that ${kubectl(facts, 'describe', 'limitrange')} shows.`;
+  return 'Fix the error in the message, in the template or in the object that it names.';
+}

@@ -1,0 +1,47 @@
+import { apiServiceRules, definitionRules, webhookRules } from './api-extension.ts';
+import { autoscalerRules } from './autoscaler.ts';
+import { budgetRules } from './budget.ts';
+import { deletionRules } from './deletion.ts';
+import type { AnyObject, Subject } from './facts.ts';
+import { ingressRules } from './ingress.ts';
+import { cronJobRules, jobRules } from './job.ts';
+import { namespaceRules } from './namespace.ts';
+import { nodeRules } from './node.ts';
+import { otherRules } from './other.ts';
+import { podRules } from './pod.ts';
+import { rolloutRules } from './rollout.ts';
+import type { Rules } from './rules.ts';
+import { serviceRules } from './service.ts';
+import { claimRules, volumeRules } from './storage.ts';
+
+/** By `group/kind`, so that a custom resource with the name of a built-in kind does not get its rules. */
+const RULES = new Map<string, Rules>([
+  ['/Namespace', namespaceRules],
+  ['/Node', nodeRules],
+  ['/PersistentVolume', volumeRules],
+  ['/PersistentVolumeClaim', claimRules],
+  ['/Pod', podRules],
+  ['/ReplicationController', rolloutRules],
+  ['/Service', serviceRules],
+  ['admissionregistration.k8s.io/MutatingWebhookConfiguration', webhookRules],
+  ['admissionregistration.k8s.io/ValidatingWebhookConfiguration', webhookRules],
+  ['apiextensions.k8s.io/CustomResourceDefinition', definitionRules],
+  ['apiregistration.k8s.io/APIService', apiServiceRules],
+  ['apps/DaemonSet', rolloutRules],
+  ['apps/Deployment', rolloutRules],
+  ['apps/ReplicaSet', rolloutRules],
+  ['apps/StatefulSet', rolloutRules],
+  ['autoscaling/HorizontalPodAutoscaler', autoscalerRules],
+  ['batch/CronJob', cronJobRules],
+  ['batch/Job', jobRules],
+  ['networking.k8s.io/Ingress', ingressRules],
+  ['policy/PodDisruptionBudget', budgetRules],
+]);
+
+/** These kinds have more to say about their deletion than which finalizers they have. */
+const OWN_DELETION = new Set<Rules>([podRules, namespaceRules, definitionRules]);
+
+export function rulesFor({ group, kind }: Subject, { metadata }: AnyObject): Rules {
+  const rules = RULES.get(`${group}/${kind}`) ?? otherRules;
+  return metadata.deletionTimestamp === undefined || OWN_DELETION.has(rules) ? rules : deletionRules;
+}

@@ -1,0 +1,155 @@
+/** Why an APIService, a CustomResourceDefinition or an admission webhook does not work. */
+import type { APIService, CustomResourceDefinition, ValidatingWebhookConfiguration } from '@kubelab/api';
+import { conditionOf, isLeaving } from '../objects.ts';
+import { admissionStep, gatherRejected, type Rejected } from './admission.ts';
+import { deletionRules, whyAwaited } from './deletion.ts';
+import {
+  address,
+  because,
+  conditionText,
+  type Explanation,
+  type Facts,
+  healthy,
+  kubectl,
+  patch,
+  through,
+  title,
+  unknown,
+} from './facts.ts';
+import type { Rules } from './rules.ts';
+import { type Backends, gatherBackends } from './service.ts';
+
+const HTTPS = 443;
+
+/** Adds the alternative of deleting an object that was left behind when its server was uninstalled. */
+function orDelete(facts: Facts, { next, ...rest }: Explanation): Explanation {
+  return {
+    ...rest,
+    next: `${next} If its server was uninstalled, delete the ${facts.subject.kind} with ${kubectl(facts, 'delete', address(facts))}.`,
+  };
+}
+
+export const apiServiceRules: Rules<APIService, Backends> = {
+  gather: async (api, look) =>
+    api.spec?.service && conditionOf(api, 'Available')?.status !== 'True'
+      ? gatherBackends([{ port: HTTPS, ...api.spec.service }], look)
+      : {},
+  explain(facts, service) {
+    const available = conditionOf(facts.object, 'Available');
+    if (available?.status === 'True')
+      return healthy(`${title(facts)} is available.`, 'its Available condition');
+    const { brokenBackend = service } = facts;
+    const answer = `${title(facts)} is not available, which also blocks the deletion of namespaces.`;
+    const next = "Check the server's log, and that `caBundle` matches its certificate.";
+    return orDelete(
+      facts,
+      brokenBackend === undefined
+        ? because('api-group', answer, [conditionText(available)], next)
+        : through(answer, brokenBackend, conditionText(available)),
+    );
+  },
+};
+
+export const webhookRules: Rules<ValidatingWebhookConfiguration, Backends> = {
+  gather: ({ webhooks = [] }, look) =>
+    gatherBackends(
+      webhooks.flatMap(({ clientConfig: { service } }) => (service ? { port: HTTPS, ...service } : [])),
+      look,
+    ),
+  explain(facts, service) {
+    const { brokenBackend = service } = facts;
+    if (brokenBackend !== undefined)
+      return orDelete(facts, through(`A webhook of ${title(facts)} cannot be reached.`, brokenBackend));
+    return unknown(
+      `The webhooks of ${title(facts)} were not called, so it is unknown whether they work.`,
+      'the Services that they name',
+    );
+  },
+};
+
+/** The step for a CRD whose conversion webhook fails. */
+export function conversionStep(command: string): string {
+  return `Restore the conversion webhook, or turn conversion off with ${command}. Without it, objects only get a new \`apiVersion\`.`;
+}
+
+export const NO_CONVERSION = { spec: { conversion: { strategy: 'None', webhook: null } } };
+
+interface Related extends Backends, Rejected {
+  /** Whether `awaited` is an object of this kind, and not the webhook's Service. */
+  awaitsObject: boolean;
+}
+
+export const definitionRules: Rules<CustomResourceDefinition, Related> = {
+  async gather(definition, look) {
+    const { group, names, versions, conversion } = definition.spec;
+    const service = conversion?.webhook?.clientConfig?.service;
+    const backends = await gatherBackends(service ? [{ port: HTTPS, ...service }] : [], look);
+    if (!isLeaving(definition)) return backends;
+    const rejected = await gatherRejected(conditionOf(definition, 'Terminating')?.message, look);
+    const version = (
+      versions.find(({ served, storage }) => served && storage) ?? versions.find(({ served }) => served)
+    )?.name;
+    if (backends.brokenBackend !== undefined || backends.awaited !== undefined || version === undefined)
+      return { ...backends, ...rejected };
+    const kind = { group, version, resource: names.plural, kind: names.kind };
+    const [first] = (await look.optional(look.list(kind, { limit: '1' }))) ?? [];
+    return {
+      ...rejected,
+      awaitsObject: true,
+      awaited: await look.in(first?.metadata.namespace).about(kind, first?.metadata.name),
+    };
+  },
+  explain(facts, awaited) {
+    const { object: definition } = facts;
+    const terminating = conditionOf(definition, 'Terminating');
+    const failure = terminating?.reason === 'InstanceDeletionFailed' ? (terminating.message ?? '') : '';
+    const backend = facts.brokenBackend ?? (facts.awaitsObject === true ? undefined : awaited);
+    if (backend !== undefined || failure.includes('conversion webhook')) {
+      const state = isLeaving(definition) ? 'is stuck in Terminating' : 'cannot convert objects';
+      const answer = `${title(facts)} ${state} because its conversion webhook is failing.`;
+      return because(
+        'conversion',
+        answer,
+        [backend?.answer, conditionText(terminating)],
+        conversionStep(patch(facts, NO_CONVERSION)),
+      );
+    }
+    const step = admissionStep(facts, failure);
+    if (step !== undefined)
+      return because(
+        'webhook',
+        `${title(facts)} is stuck in Terminating because the deletion of its objects is rejected.`,
+        [conditionText(terminating)],
+        step,
+      );
+    if (isLeaving(definition))
+      return whyAwaited(facts, awaited, conditionText(terminating)) ?? deletionRules.explain(facts);
+    const names = conditionOf(definition, 'NamesAccepted');
+    if (names?.status === 'False')
+      return because(
+        'names',
+        `${title(facts)} uses a name that another resource of its group has.`,
+        [conditionText(names)],
+        'Change that name in `spec.names`, or delete the other definition.',
+      );
+    const established = conditionOf(definition, 'Established');
+    if (established?.status !== 'True')
+      return because(
+        'condition',
+        `${title(facts)} is not established yet.`,
+        [conditionText(established)],
+        'Wait, or fix the error in the condition.',
+      );
+    if (!definition.spec.versions.some(({ served }) => served))
+      return because(
+        'versions',
+        `${title(facts)} serves none of its versions.`,
+        [],
+        'Set `served: true` for a version.',
+      );
+    return healthy(
+      `${title(facts)} is established.`,
+      "its conditions, versions and conversion webhook's Service, but not its objects",
+    );
+  },
+};

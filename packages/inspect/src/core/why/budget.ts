@@ -1,0 +1,105 @@
+/** Why a PodDisruptionBudget blocks evictions, or protects nothing. */
+import type { Pod, PodDisruptionBudget } from '@kubelab/api';
+import { labelSelectorMatcher } from '@kubelab/api/labels';
+import { conditionOf } from '../objects.ts';
+import {
+  because,
+  CHECK_CONTROLLER,
+  conditionText,
+  eventText,
+  findEvent,
+  healthy,
+  kubectl,
+  nameOf,
+  patch,
+  through,
+  title,
+} from './facts.ts';
+import { BUDGETS, PODS } from './kinds.ts';
+import { hasFinished, inTrouble, noPodsStep, selecting } from './pods.ts';
+import type { Rules } from './rules.ts';
+
+export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; rival: string | undefined }> = {
+  needsController: true,
+  async gather({ metadata, spec }, look) {
+    const pods =
+      spec?.selector === undefined
+        ? []
+        : (await look.list<Pod>(PODS, selecting(spec.selector))).filter((pod) => !hasFinished(pod));
+    const rival = (await look.list<PodDisruptionBudget>(BUDGETS)).find((other) => {
+      const selector = labelSelectorMatcher(other.spec?.selector);
+      return other.metadata.uid !== metadata.uid && pods.some((pod) => selector.matches(pod.metadata.labels));
+    });
+    return { pods, rival: rival && nameOf(rival), awaited: await look.about(PODS, inTrouble(pods)) };
+  },
+  explain(facts, pod) {
+    const { object: budget, pods = [], rival } = facts;
+    const {
+      disruptionsAllowed = 0,
+      currentHealthy = 0,
+      desiredHealthy = 0,
+      expectedPods = 0,
+      observedGeneration = 0,
+    } = budget.status ?? {};
+    const counts = `pods: ${expectedPods} expected, ${currentHealthy} healthy, ${desiredHealthy} required`;
+    const blocks = `${title(facts)} blocks evictions and drains because`;
+    if (pods.length === 0) {
+      const next = noPodsStep(facts);
+      return because(
+        'selector',
+        `${title(facts)} protects nothing because its selector matches no pods.`,
+        [],
+        next,
+      );
+    }
+    if (rival !== undefined) {
+      const next = `Change one of the selectors, or delete a budget, for example with ${kubectl(facts, 'delete', 'pdb', rival)}.`;
+      return because('overlap', `${blocks} budget ${rival} selects the same pods.`, [], next);
+    }
+    const allowed = conditionOf(budget, 'DisruptionAllowed');
+    if (
+      allowed?.reason === 'SyncFailed' ||
+      (expectedPods === 0 && findEvent(facts, ['UnmanagedPods']) !== undefined)
+    ) {
+      const next =
+        'Use a whole number in `minAvailable`. A percentage or `maxUnavailable` only works for the pods of a scalable workload.';
+      return because(
+        'budget',
+        `${blocks} it cannot tell how many pods to expect.`,
+        [conditionText(allowed), eventText(facts.events[0])],
+        next,
+      );
+    }
+    if (observedGeneration < (budget.metadata.generation ?? 0))
+      return because(
+        'controller',
+        `${blocks} no controller has processed its last change yet.`,
+        [counts],
+        CHECK_CONTROLLER,
+      );
+    if (disruptionsAllowed > 0)
+      return healthy(
+        `${title(facts)} is healthy: it allows ${disruptionsAllowed} of ${expectedPods} pods to be evicted.`,
+        'its status, its pods and other budgets',
+      );
+    if (desiredHealthy < expectedPods)
+      return pod === undefined
+        ? because(
+            'starting',
+            `${blocks} too few of its pods are healthy.`,
+            [counts],
+            'Wait. If nothing changes, ask `kubelab why` about the workload.',
+          )
+        : through(`${blocks} too few of its pods are healthy.`, pod, counts);
+    const change =
+      budget.spec?.minAvailable === undefined
+        ? { maxUnavailable: 1 }
+        : { minAvailable: Math.max(0, expectedPods - 1) };
+    return because(
+      'budget',
+      `${blocks} it requires all of its pods to stay available.`,
+      [counts],
+      `Relax it with ${patch(facts, { spec: change })}, or run more replicas.`,
+    );
+  },
+};

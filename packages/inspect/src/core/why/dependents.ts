@@ -1,0 +1,68 @@
+/** Finds the objects that name another one as their owner. */
+import type { AnyObject, Subject } from './facts.ts';
+import {
+  CLAIMS,
+  CRON_JOBS,
+  DAEMON_SETS,
+  DEPLOYMENTS,
+  INGRESSES,
+  JOBS,
+  type Kind,
+  PODS,
+  REPLICA_SETS,
+  REPLICATION_CONTROLLERS,
+  SERVICES,
+  STATEFUL_SETS,
+} from './kinds.ts';
+import { type Lookup, subjectOf } from './rules.ts';
+
+/** The built-in kinds that operators create and that can be in trouble. Workloads come first, because they explain the others. */
+const USUAL = [
+  DEPLOYMENTS,
+  STATEFUL_SETS,
+  DAEMON_SETS,
+  REPLICA_SETS,
+  REPLICATION_CONTROLLERS,
+  CRON_JOBS,
+  JOBS,
+  PODS,
+  CLAIMS,
+  SERVICES,
+  INGRESSES,
+];
+
+function isBuiltIn({ group }: Kind): boolean {
+  return !group.includes('.') || /^(?!gateway\.|snapshot\.)[\w.]+\.k8s\.io$/.test(group);
+}
+
+/**
+ * The API has no index of owners, so this lists each kind. With `likely`, a built-in object's dependents are only sought among the usual
+ * kinds, and a custom resource's also among other custom resources, autoscalers, budgets and volumes.
+ */
+export async function dependentsOf(
+  owner: AnyObject,
+  look: Lookup,
+  breadth: 'likely' | 'all',
+): Promise<{ subject: Subject; object: AnyObject }[]> {
+  const { uid, namespace } = owner.metadata;
+  const discovered = breadth === 'likely' && isBuiltIn(look.subject) ? [] : await look.resources();
+  const further = discovered.filter(
+    (each) =>
+      each.verbs.includes('list') &&
+      each.verbs.includes('delete') &&
+      each.kind !== 'Event' &&
+      (each.namespaced || namespace === undefined) &&
+      !USUAL.some(({ group, resource }) => group === each.group && resource === each.resource) &&
+      (breadth === 'all' ||
+        !isBuiltIn(each) ||
+        /^(HorizontalPodAutoscaler|PodDisruptionBudget|PersistentVolume)$/.test(each.kind)),
+  );
+  const lists = await Promise.all(
+    [...USUAL, ...further].map(async (kind) =>
+      ((await look.optional(look.list(kind))) ?? [])
+        .filter(({ metadata }) => metadata.ownerReferences?.some((reference) => reference.uid === uid))
+        .map((object) => ({ subject: subjectOf(kind, object), object })),
+    ),
+  );
+  return lists.flat();
+}

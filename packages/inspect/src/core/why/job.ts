@@ -1,0 +1,189 @@
+/** Why a Job does not complete, and why a CronJob does not run. */
+import type { CronJob, Job, Pod } from '@kubelab/api';
+import { conditionOf } from '../objects.ts';
+import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
+import {
+  because,
+  CHECK_CONTROLLER,
+  conditionText,
+  currentWarnings,
+  eventText,
+  type Explanation,
+  healthy,
+  kubectl,
+  newestFirst,
+  patch,
+  through,
+  title,
+  unknown,
+} from './facts.ts';
+import { JOBS, PODS } from './kinds.ts';
+import { inTrouble, isActive, mostRestarted, ownedBy, selecting } from './pods.ts';
+import { type Known, type Rules, subjectOf } from './rules.ts';
+
+const EXAMINED = 'its conditions, events and pods, and the controller manager';
+
+function trueCondition(job: Job, ...types: string[]) {
+  return types.map((type) => conditionOf(job, type)).find((condition) => condition?.status === 'True');
+}
+
+export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
+  needsController: true,
+  async gather(job, look) {
+    if (trueCondition(job, 'Complete') !== undefined) return {};
+    const pods = (await look.list<Pod>(PODS, selecting(job.spec.selector))).filter(ownedBy(job));
+    const unfinished = pods.filter(({ status }) => status?.phase !== 'Succeeded');
+    return {
+      active: pods.filter(isActive),
+      awaited: await look.about(PODS, inTrouble(unfinished) ?? mostRestarted(unfinished)),
+      ...(await gatherRejected(look.events[0]?.message, look)),
+    };
+  },
+  explain(facts, pod) {
+    const {
+      object: job,
+      active = [],
+      events: [newest],
+    } = facts;
+    const { suspend, parallelism = 1, managedBy = 'kubernetes.io/job-controller' } = job.spec;
+    const { succeeded = 0, failed = 0 } = job.status ?? {};
+    const counts = `pods: ${active.length} active, ${succeeded} succeeded, ${failed} failed`;
+    if (trueCondition(job, 'Complete') !== undefined)
+      return healthy(`${title(facts)} has completed.`, 'its conditions');
+    const failure = whyFailed(facts, counts, pod);
+    if (failure !== undefined) return failure;
+    if (suspend === true)
+      return because(
+        'suspended',
+        `${title(facts)} is suspended.`,
+        [counts],
+        `Resume it with ${patch(facts, { spec: { suspend: false } })}.`,
+      );
+    if (parallelism === 0) {
+      const next = `Raise it with ${patch(facts, { spec: { parallelism: 1 } })}.`;
+      return because(
+        'suspended',
+        `${title(facts)} starts no pods because its parallelism is 0.`,
+        [counts],
+        next,
+      );
+    }
+    if (newest?.reason === 'FailedCreate' && active.length < parallelism)
+      return whyRejected(facts, 'pods', newest.message ?? '', counts, eventText(newest));
+    if (pod !== undefined) {
+      const isRetrying = (facts.awaited?.object as Pod | undefined)?.status?.phase === 'Failed';
+      return through(
+        `${title(facts)} ${isRetrying ? 'is retrying after a pod failed' : 'is waiting for a pod'}.`,
+        pod,
+        counts,
+      );
+    }
+    if (active.length > 0) return healthy(`${title(facts)} is running (${counts}).`, EXAMINED);
+    if (managedBy === 'kubernetes.io/job-controller')
+      return because(
+        'starting',
+        `${title(facts)} has no running pods at the moment.`,
+        [counts],
+        CHECK_CONTROLLER,
+      );
+    const next = 'Start that controller, or recreate the Job without `managedBy`.';
+    return because(
+      'controller',
+      `${title(facts)} is managed by ${managedBy}, which has not started a pod.`,
+      [counts],
+      next,
+    );
+  },
+};
+
+function whyFailed(facts: Known<Job>, counts: string, pod?: Explanation): Explanation | undefined {
+  const failure = trueCondition(facts.object, 'Failed', 'FailureTarget');
+  if (failure === undefined) return undefined;
+  const evidence = [conditionText(failure), counts];
+  const again = `A failed Job is not retried: delete it with ${kubectl(facts, 'delete', 'job', facts.subject.name)} and create it again.`;
+  if (failure.reason === 'DeadlineExceeded') {
+    const rejection = eventText(facts.events.find(({ reason }) => reason === 'FailedCreate'));
+    const next = `Raise \`activeDeadlineSeconds\`, or find out what delayed it. ${again}`;
+    return because(
+      'deadline',
+      `${title(facts)} has failed because it exceeded its deadline.`,
+      [...evidence, rejection],
+      next,
+    );
+  }
+  if (pod !== undefined)
+    return through(`${title(facts)} has failed.`, { ...pod, next: `${pod.next} ${again}` }, ...evidence);
+  const next = `Its pods were deleted; with \`restartPolicy: Never\` they are kept, with their logs. ${again}`;
+  return because('failed', `${title(facts)} has failed.`, evidence, next);
+}
+
+const SCHEDULE_ERRORS = ['UnparseableSchedule', 'InvalidSchedule', 'UnknownTimeZone'];
+
+export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> = {
+  needsController: true,
+  async gather(cronJob, look) {
+    const jobs = (await look.list<Job>(JOBS)).filter(ownedBy(cronJob)).toSorted(newestFirst);
+    // Of the Jobs that have finished, only the last one says whether the CronJob works now.
+    const finished = jobs.filter((job) => trueCondition(job, 'Complete', 'Failed') !== undefined);
+    const current = jobs.filter((job) => !finished.includes(job) || job === finished[0]);
+    return {
+      jobs,
+      awaited: await look.firstProblem(current.map((job) => subjectOf(JOBS, job))),
+      ...(await gatherRejected(look.events[0]?.message, look)),
+    };
+  },
+  explain(facts, job) {
+    const {
+      object: { spec, status },
+      jobs = [],
+      events: [newest],
+    } = facts;
+    const schedule = `schedule: ${spec.schedule}, last run: ${status?.lastScheduleTime ?? 'never'}`;
+    if (spec.suspend === true)
+      return because(
+        'suspended',
+        `${title(facts)} is suspended.`,
+        [schedule],
+        `Resume it with ${patch(facts, { spec: { suspend: false } })}.`,
+      );
+    const warnings = currentWarnings(facts);
+    const invalid = warnings.find(({ reason = '' }) => SCHEDULE_ERRORS.includes(reason));
+    if (invalid !== undefined)
+      return because(
+        'schedule',
+        `${title(facts)} never runs because its schedule is not valid.`,
+        [schedule, eventText(invalid)],
+        'Correct `schedule` or `timeZone`.',
+      );
+    if (newest?.reason === 'FailedCreate')
+      return whyRejected(facts, 'Jobs', newest.message ?? '', schedule, eventText(newest));
+    if (job !== undefined) return through(`A Job of ${title(facts)} has a problem.`, job, schedule);
+    if (newest?.reason === 'MissSchedule' && warnings.includes(newest))
+      return because(
+        'deadline',
+        `${title(facts)} missed its last start.`,
+        [schedule, eventText(newest)],
+        'Raise or remove `startingDeadlineSeconds`.',
+      );
+    const running = status?.active?.[0]?.name;
+    if (newest?.reason === 'JobAlreadyActive' && running !== undefined) {
+      const next = `Wait for it, delete it with ${kubectl(facts, 'delete', 'job', running)}, or change \`concurrencyPolicy\`.`;
+      return because(
+        'concurrency',
+        `${title(facts)} skips runs because Job ${running} is still running.`,
+        [schedule, eventText(newest)],
+        next,
+      );
+    }
+    const examined = 'its schedule, events and Jobs, and the controller manager';
+    if (jobs[0] !== undefined)
+      return healthy(
+        `${title(facts)} is healthy: its last Job, ${jobs[0].metadata.name}, has no problem.`,
+        examined,
+      );
+    return unknown(
+      `${title(facts)} is scheduled, but has no Job to examine, so it is unknown whether its Jobs work.`,
+      examined,
+    );
+  },
+};

@@ -1,0 +1,127 @@
+/** Why a node does not run pods. */
+import type { Lease, Node, Pod } from '@kubelab/api';
+import { conditionOf } from '../objects.ts';
+import {
+  because,
+  conditionText,
+  type Explanation,
+  type Facts,
+  healthy,
+  kubectl,
+  some,
+  title,
+} from './facts.ts';
+import { LEASES } from './kinds.ts';
+import { isBad } from './other.ts';
+import type { Rules } from './rules.ts';
+
+const PRESSURES = new Map([
+  [
+    'MemoryPressure',
+    [
+      'memory',
+      'Find the pods that use the most with `kubectl top pods -A --sort-by=memory`, and delete or limit them.',
+    ],
+  ],
+  [
+    'DiskPressure',
+    [
+      'disk space',
+      "Free up space on the disk that holds the lab, for example by deleting pods' files and unused images.",
+    ],
+  ],
+  ['PIDPressure', ['process IDs', 'Find the pod that starts so many processes, and delete it.']],
+]);
+
+export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
+  gather: async ({ metadata }, look) => ({
+    lease: await look.optional(look.in('kube-node-lease').get<Lease>(LEASES, metadata.name)),
+  }),
+  explain(facts) {
+    const { object: node, lease } = facts;
+    const { name } = node.metadata;
+    const notReady = whyNotReady(node);
+    if (notReady !== undefined) return notReady;
+    if (hasExpired(lease, facts.nowMs)) {
+      const answer = `${title(facts)} is still marked Ready, but its kubelet has stopped sending heartbeats.`;
+      return because('node', answer, [`Lease last renewed at ${lease?.spec?.renewTime}`], reviveStep(name));
+    }
+    const condition = whyUnderPressure(facts, node);
+    if (condition !== undefined) return condition;
+    if (node.spec?.unschedulable === true) {
+      const next = `Uncordon it with ${kubectl(facts, 'uncordon', name)}.`;
+      return because(
+        'cordoned',
+        `${title(facts)} is cordoned, so no new pods are scheduled on it.`,
+        ['spec.unschedulable: true'],
+        next,
+      );
+    }
+    const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect !== 'PreferNoSchedule');
+    const only =
+      taints.length === 0
+        ? ''
+        : ` It only accepts pods that tolerate ${some(taints.map(({ key, effect }) => `${key}:${effect}`))}.`;
+    return healthy(
+      `${title(facts)} is Ready.${only}`,
+      'its conditions, heartbeat, cordon and taints, but not its pods',
+    );
+  },
+};
+
+export function whyNotReady(node: Node): Explanation | undefined {
+  const { name } = node.metadata;
+  const ready = conditionOf(node, 'Ready');
+  if (ready?.status === 'True') return undefined;
+  const evidence = [conditionText(ready) ?? 'no condition Ready'];
+  if (ready?.status !== 'False')
+    return because(
+      'node',
+      `Node ${name} is not ready because its kubelet is not reporting.`,
+      evidence,
+      reviveStep(name),
+    );
+  const next = /shut(ting)? ?down/i.test(ready.message ?? '')
+    ? reviveStep(name)
+    : `Fix the error in the condition. \`kubelab logs ${name}\` shows the kubelet's log.`;
+  return because('node', `Node ${name} is not ready.`, evidence, next);
+}
+
+function whyUnderPressure(facts: Facts, node: Node): Explanation | undefined {
+  // Every node condition but Ready, including those of a node problem detector, reports a problem when it is true.
+  const bad = (node.status?.conditions ?? []).filter(
+    (each) => each.status === 'True' && (isBad(each) || !/Ready$|Healthy$|Voter$/.test(each.type)),
+  );
+  if (bad[0] === undefined) return undefined;
+  const [resource, next = 'Fix the error in the condition.'] = PRESSURES.get(bad[0].type) ?? [];
+  const answer =
+    resource === undefined
+      ? `${title(facts)} reports ${bad[0].type}.`
+      : `${title(facts)} is short of ${resource}, so it rejects new pods and may evict running ones.`;
+  return because(
+    resource === undefined ? 'condition' : 'node-pressure',
+    answer,
+    bad.map(conditionText),
+    next,
+  );
+}
+
+export function reviveStep(member: string): string {
+  const [start, resume, reconnect] = ['start', 'resume', 'reconnect'].map(
+    (verb) => `\`kubelab ${verb} ${member}\``,
+  );
+  return `Start it with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
+}
+
+/** The process of the lab that a pod in kube-system represents. */
+export function memberOf({ metadata }: Pod): string {
+  return metadata.annotations?.['kubelab.dev/member'] ?? metadata.name;
+}
+
+/** Allows for a late renewal, and for the clock of a browser. */
+const LEASE_SLACK_MS = 5000;
+
+export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {
+  const { renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
+  return nowMs - Date.parse(renewTime ?? '') > leaseDurationSeconds * 1000 + LEASE_SLACK_MS;
+}

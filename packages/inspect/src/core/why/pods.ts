@@ -1,0 +1,50 @@
+/** Finds the pods of an object, and among them the one to explain. */
+import type { Pod } from '@kubelab/api';
+import { formatLabelSelector } from '@kubelab/api/labels';
+import { controllerOf, isLeaving, isReady } from '../objects.ts';
+import { type AnyObject, type Facts, kubectl, newestFirst } from './facts.ts';
+
+/** The query for a list. A missing or empty selector lists everything. */
+export function selecting(selector: Parameters<typeof formatLabelSelector>[0]): Record<string, string> {
+  const text = formatLabelSelector(selector);
+  return text.startsWith('<') ? {} : { labelSelector: text };
+}
+
+/** The step for a selector that matches no pods. */
+export function noPodsStep(facts: Facts): string {
+  return `Correct the selector, or create the pods. ${kubectl(facts, 'get', 'pods', '--show-labels')} shows their labels.`;
+}
+
+export function ownedBy(...owners: readonly AnyObject[]): (owned: AnyObject) => boolean {
+  const uids = new Set(owners.map(({ metadata }) => metadata.uid));
+  return (owned) => uids.has(controllerOf(owned)?.uid ?? '');
+}
+
+export function hasFinished({ status }: Pod): boolean {
+  return status?.phase === 'Failed' || status?.phase === 'Succeeded';
+}
+
+export function isActive(pod: Pod): boolean {
+  return !isLeaving(pod) && !hasFinished(pod);
+}
+
+/** The name of the most informative pod: the newest that is not ready. One that is terminating or finished comes last. */
+export function inTrouble(pods: readonly Pod[]): string | undefined {
+  return pods
+    .filter((pod) => !isReady(pod) || isLeaving(pod))
+    .toSorted((a, b) => Number(isActive(b)) - Number(isActive(a)) || newestFirst(a, b))[0]?.metadata.name;
+}
+
+/** The name of the pod that has restarted most, if that was more than once. A pod in a crash loop is ready now and then. */
+export function mostRestarted(pods: readonly Pod[]): string | undefined {
+  const restarts = ({ status }: Pod) =>
+    Math.max(0, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount));
+  return pods.filter((pod) => restarts(pod) > 1).toSorted((a, b) => restarts(b) - restarts(a))[0]?.metadata
+    .name;
+}
+
+export function claimsOf({ metadata, spec }: Pod): string[] {
+  return (spec.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
+    ephemeral === undefined ? (persistentVolumeClaim?.claimName ?? []) : `${metadata.name}-${name}`,
+  );
+}

@@ -1,0 +1,197 @@
+/** Why a pod has no node. */
+import type { Deployment, Node, Pod } from '@kubelab/api';
+import { labelSelectorMatcher } from '@kubelab/api/labels';
+import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
+import { untolerated } from '@kubelab/api/tolerations';
+import { conditionOf, controllerOf, isLeaving, isReady } from '../objects.ts';
+import {
+  type AnyObject,
+  because,
+  type Explanation,
+  type Facts,
+  kubectl,
+  kubectlIn,
+  patch,
+  said,
+  through,
+  title,
+} from './facts.ts';
+import { CLAIMS, DEPLOYMENTS, NODES, PODS } from './kinds.ts';
+import { claimsOf, ownedBy, selecting } from './pods.ts';
+import type { Known, Lookup } from './rules.ts';
+import { blocksScheduling } from './storage.ts';
+
+export interface Unscheduled {
+  nodes: readonly Node[] | undefined;
+  /** The Deployment that is rolling the pod out, and its running pods of earlier templates. */
+  rollout: { readonly deployment: Deployment; readonly oldPods: readonly Pod[] } | undefined;
+}
+
+export async function gatherUnscheduled(
+  pod: Pod,
+  owner: AnyObject | undefined,
+  look: Lookup,
+): Promise<Unscheduled & Pick<Facts, 'awaited'>> {
+  const claims = await Promise.all(claimsOf(pod).map((name) => look.optional(look.about(CLAIMS, name))));
+  return {
+    awaited: claims.find((claim) => claim !== undefined && blocksScheduling(claim)),
+    nodes: await look.optional(look.cluster.list<Node>(NODES)),
+    rollout: owner && (await look.optional(rolloutOf(owner, look))),
+  };
+}
+
+async function rolloutOf(set: AnyObject, look: Lookup): Promise<Unscheduled['rollout']> {
+  const owner = controllerOf(set);
+  const deployment =
+    owner?.kind === 'Deployment' ? await look.get<Deployment>(DEPLOYMENTS, owner.name) : undefined;
+  if (deployment === undefined) return undefined;
+  const pods = await look.list<Pod>(PODS, selecting(deployment.spec.selector));
+  const isNew = ownedBy(set);
+  return { deployment, oldPods: pods.filter((pod) => !isNew(pod) && isReady(pod) && !isLeaving(pod)) };
+}
+
+export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanation): Explanation {
+  const { object: pod, awaited } = facts;
+  const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);
+  if (gates.length > 0) {
+    const next = `Wait for the controller that added them, or remove them with ${patch(facts, { spec: { schedulingGates: null } })}.`;
+    return because(
+      'gate',
+      `${title(facts)} is blocked by its scheduling gates.`,
+      [`gates: ${gates.join(', ')}`],
+      next,
+    );
+  }
+  const scheduled = conditionOf(pod, 'PodScheduled');
+  const verdict = scheduled && said('condition PodScheduled', scheduled.message);
+  const obstacle =
+    awaited !== undefined && awaited.object === undefined
+      ? because('claim', `${title(awaited)} does not exist.`, [], 'Create the claim, or correct its name.')
+      : claim;
+  if (obstacle !== undefined) return through(`${title(facts)} is waiting for a volume.`, obstacle, verdict);
+  if (scheduled === undefined) {
+    const { schedulerName = 'default-scheduler' } = pod.spec;
+    const next =
+      schedulerName === 'default-scheduler'
+        ? 'Wait. If `kubelab status` shows that no scheduler is running, start one with `kubelab start scheduler-1`.'
+        : 'Start the scheduler with that name, or recreate the pod without `schedulerName`.';
+    return because(
+      'scheduler',
+      `No scheduler has looked at pod ${pod.metadata.name} yet.`,
+      [`schedulerName: ${schedulerName}`],
+      next,
+    );
+  }
+  // What follows `preemption:` is about evicting other pods.
+  const [reasons = ''] = (scheduled.message ?? '').split('preemption:');
+  return (
+    whyOldPodsBlock(facts, reasons, verdict) ??
+    because('unschedulable', `${title(facts)} does not fit on any node.`, [verdict], stepsFor(facts, reasons))
+  );
+}
+
+/** A rolling update deadlocks if the new pod needs an old pod's place, and no old pod may be removed first. */
+function whyOldPodsBlock(
+  facts: Known<Pod, Unscheduled>,
+  reasons: string,
+  verdict: string | undefined,
+): Explanation | undefined {
+  const { object: pod, rollout } = facts;
+  if (rollout === undefined) return undefined;
+  const { metadata, spec } = rollout.deployment;
+  const most = spec.strategy?.rollingUpdate?.maxUnavailable ?? 0;
+  const allowed =
+    typeof most === 'number' ? most : Math.floor((Number.parseInt(most, 10) * (spec.replicas ?? 1)) / 100);
+  const containers = (one: Pod) => one.spec.containers;
+  const hostPorts = (one: Pod) =>
+    containers(one).flatMap(({ ports = [] }) => ports.flatMap(({ hostPort }) => hostPort || []));
+  const requests = (one: Pod) => JSON.stringify(containers(one).map(({ resources }) => resources?.requests));
+  const repels = (one: Pod, other: Pod) =>
+    (one.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).some(
+      ({ labelSelector }) => labelSelectorMatcher(labelSelector).matches(other.metadata.labels),
+    );
+  const isInTheWay = (old: Pod) =>
+    (reasons.includes('anti-affinity') && (repels(pod, old) || repels(old, pod))) ||
+    (reasons.includes('free ports') && hostPorts(old).some((port) => hostPorts(pod).includes(port))) ||
+    (/Insufficient|Too many pods/.test(reasons) && requests(old) === requests(pod));
+  const canUse = ({ spec: { nodeName } }: Pod) =>
+    candidates(facts).some((node) => node.metadata.name === nodeName && node.spec?.unschedulable !== true);
+  if (allowed > 0 || !rollout.oldPods.some((old) => canUse(old) && isInTheWay(old))) return undefined;
+  const change = JSON.stringify({ spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } } });
+  const command = kubectl(facts, 'patch', `deployment/${metadata.name}`, '--type=merge', '-p', change);
+  return because(
+    'surge',
+    `${title(facts)} needs the place of an old pod, but Deployment ${metadata.name} may not remove one before the new one is ready.`,
+    [verdict, `maxUnavailable: ${most}, which allows 0 pods`],
+    `Set \`maxUnavailable: 1\` with ${command}, or add a node.`,
+  );
+}
+
+/** The nodes that the pod's selector and affinity allow. */
+function candidates({ nodes = [], object }: Known<Pod, Unscheduled>): Node[] {
+  return nodes.filter((node) => nodeAffinityMatches(object, node));
+}
+
+const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
+  [/Insufficient/, "Lower the pod's `resources.requests`, or add a node that has enough room."],
+  [/Too many pods/, 'Delete some pods, or add a node.'],
+  [
+    /anti-affinity/,
+    'Relax the `podAntiAffinity`, run fewer replicas, or add a node. During a rolling update, `maxUnavailable: 1` frees a place.',
+  ],
+  [/pod affinity/, 'Start the pods that its `podAffinity` selects, or correct that rule.'],
+  [/topology spread/, 'Relax its `topologySpreadConstraints`, or give the nodes the label in `topologyKey`.'],
+  [/free ports/, 'Change or remove its `hostPort`, or add a node.'],
+  [/available persistent volumes/, 'Create a PersistentVolume that matches its claim.'],
+  [/ReadWriteOncePod/, 'Delete the other pod that uses its claim.'],
+  [
+    /allocate all claims|resourceclaim/i,
+    'Check with `kubectl get resourceclaims,resourceslices` that its claims exist and that a matching device is free.',
+  ],
+  [
+    /volume node affinity|PersistentVolume's node affinity/,
+    'Its volume can only be used on certain nodes, so one of those must accept the pod.',
+  ],
+  [/no nodes available/, 'Add a node with `kubelab up --nodes 1`.'],
+];
+const STEPS_MAX = 3;
+
+/** One step for each reason that the scheduler gives. Steps that restore a node come first, because they need no new pod. */
+function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
+  const { spec } = facts.object;
+  const allowed = candidates(facts);
+  const steps = allowed.flatMap((node) => {
+    const { name } = node.metadata;
+    const taint = untolerated(node.spec?.taints, spec.tolerations, ['NoSchedule', 'NoExecute']);
+    if (!isReady(node)) return `Start node ${name} with \`kubelab start ${name}\`.`;
+    if (node.spec?.unschedulable === true)
+      return `Uncordon node ${name} with ${kubectlIn(undefined, 'uncordon', name)}.`;
+    if (taint === undefined || taint.key.startsWith('node-role.')) return [];
+    if (taint.key.startsWith('node.kubernetes.io/'))
+      return `Find out why node ${name} has the taint ${taint.key} with \`kubelab why node/${name}\`.`;
+    return `Add a toleration for ${taint.key}, or remove the taint with ${kubectlIn(undefined, 'taint', 'node', name, `${taint.key}:${taint.effect}-`)}.`;
+  });
+  const [first] = facts.nodes ?? [];
+  if (first !== undefined && allowed.length === 0) return selectorStep(spec, first.metadata.name);
+  const all = [
+    ...steps.slice(0, STEPS_MAX - 1),
+    ...STEPS.filter(([reason]) => reason.test(reasons)).map(([, step]) => step),
+  ];
+  return (
+    all.slice(0, STEPS_MAX).join(' Or: ').replace(' Or: Its', ' Its') ||
+    "Change the pod to avoid the scheduler's reasons, or add a node that meets its requirements."
+  );
+}
+
+/** The step for a pod or template whose selector and affinity match no node. */
+export function selectorStep({ nodeSelector = {}, affinity }: Pod['spec'], node = 'NODE'): string {
+  const labels = Object.entries(nodeSelector).map(([key, value]) => `${key}=${value}`);
+  // The well-known labels say what a node is, so changing them would only hide the mistake.
+  if (
+    labels.length === 0 ||
+    affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ||
+    labels.some((label) => label.startsWith('kubernetes.io/'))
+  )
+    return 'Correct the `nodeSelector` or node affinity. `kubectl get nodes --show-labels` shows the labels that nodes have.';
+  return `Correct the \`nodeSelector\`, or label a node, for example with ${kubectlIn(undefined, 'label', 'node', node, ...labels, '--overwrite')}.`;
+}

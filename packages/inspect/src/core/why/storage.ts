@@ -1,0 +1,281 @@
+/** Why a PersistentVolumeClaim has no volume, and why a PersistentVolume cannot be used. */
+import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
+import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
+import { compareQuantities } from '@kubelab/api/quantity';
+import { isLeaving, isReady } from '../objects.ts';
+import {
+  because,
+  CHECK_CONTROLLER,
+  conditionText,
+  eventText,
+  type Explanation,
+  type Facts,
+  findEvent,
+  healthy,
+  kubectlIn,
+  nameOf,
+  patch,
+  said,
+  some,
+  through,
+  title,
+} from './facts.ts';
+import { NODES, PODS, STORAGE_CLASSES, VOLUMES } from './kinds.ts';
+import { whyNotReady } from './node.ts';
+import { claimsOf, inTrouble } from './pods.ts';
+import type { Known, Rules } from './rules.ts';
+
+interface Related {
+  classes: readonly StorageClass[];
+  volumes: readonly PersistentVolume[];
+}
+type Claim = Known<PersistentVolumeClaim, Related>;
+
+export const claimRules: Rules<PersistentVolumeClaim, Related> = {
+  needsController: true,
+  async gather({ metadata, spec, status }, look) {
+    if (status?.phase === 'Bound')
+      return {
+        awaited: look.isAsked
+          ? await look.optional(look.cluster.about(VOLUMES, spec?.volumeName))
+          : undefined,
+      };
+    const [classes, volumes, pods] = await Promise.all([
+      look.cluster.list<StorageClass>(STORAGE_CLASSES),
+      look.cluster.list<PersistentVolume>(VOLUMES),
+      look.isAsked ? look.list<Pod>(PODS) : [],
+    ]);
+    return {
+      classes,
+      volumes,
+      awaited: await look.about(PODS, inTrouble(pods.filter((pod) => claimsOf(pod).includes(metadata.name)))),
+    };
+  },
+  explain(facts, awaited) {
+    const { spec, status } = facts.object;
+    if (status?.phase === 'Bound') {
+      if (awaited !== undefined)
+        return through(`${title(facts)} is bound, but its volume cannot be used.`, awaited);
+      return (
+        whyNotResized(facts) ??
+        healthy(`${title(facts)} is bound to volume ${spec?.volumeName}.`, 'its phase, size and volume')
+      );
+    }
+    const evidence = [`phase ${status?.phase}`, eventText(facts.events[0])];
+    if (spec?.volumeName) return whyNotBoundTo(facts, spec.volumeName, evidence);
+    if (!waitsForPod(facts)) return whyNoVolume(facts, evidence);
+    const answer = `${title(facts)} gets its volume when a pod that uses it is scheduled.`;
+    return awaited === undefined
+      ? because('unused', answer, evidence, 'Create a pod that uses the claim.')
+      : through(answer, awaited, ...evidence);
+  },
+};
+
+/** Whether a pod that uses this claim cannot be scheduled. */
+export function blocksScheduling(facts: Facts): boolean {
+  const claim = facts as Claim;
+  return (
+    facts.object === undefined ||
+    isLeaving(claim.object) ||
+    (claim.object.status?.phase !== 'Bound' && !waitsForPod(claim))
+  );
+}
+
+function classOf({ object, classes }: Claim): StorageClass | undefined {
+  return classes?.find(({ metadata }) => metadata.name === object.spec?.storageClassName);
+}
+
+function waitsForPod(facts: Claim): boolean {
+  const { metadata, spec } = facts.object;
+  const hasNode = metadata.annotations?.['volume.kubernetes.io/selected-node'] !== undefined;
+  return classOf(facts)?.volumeBindingMode === 'WaitForFirstConsumer' && !hasNode && !spec?.volumeName;
+}
+
+function releaseCommand(volume: string): string {
+  return kubectlIn(
+    undefined,
+    'patch',
+    `pv/${volume}`,
+    '--type=merge',
+    '-p',
+    JSON.stringify({ spec: { claimRef: null } }),
+  );
+}
+
+function whyReserved(
+  facts: Claim,
+  volume: PersistentVolume,
+  evidence: readonly (string | undefined)[],
+): Explanation {
+  const answer = `${title(facts)} cannot bind to volume ${nameOf(volume)}, which is Released and still reserved for a deleted claim.`;
+  return because(
+    'released',
+    answer,
+    evidence,
+    `Remove the volume's \`claimRef\` with ${releaseCommand(nameOf(volume))}. Its data is kept.`,
+  );
+}
+
+function whyNotBoundTo(facts: Claim, name: string, evidence: readonly (string | undefined)[]): Explanation {
+  const volume = facts.volumes?.find((each) => nameOf(each) === name);
+  const { namespace, name: other, uid } = volume?.spec?.claimRef ?? {};
+  const recreate = 'recreate the claim without `volumeName`';
+  if (volume === undefined) {
+    const state = facts.object.status?.phase === 'Lost' ? 'has lost its volume' : 'asks for volume';
+    return because(
+      'claim',
+      `${title(facts)} ${state} ${name}, which does not exist.`,
+      evidence,
+      `Create a PersistentVolume with that name, or ${recreate}.`,
+    );
+  }
+  if (volume.status?.phase === 'Released') return whyReserved(facts, volume, evidence);
+  const { metadata } = facts.object;
+  if (
+    other !== undefined &&
+    (uid ? uid !== metadata.uid : other !== metadata.name || namespace !== metadata.namespace)
+  )
+    return because(
+      'claim',
+      `${title(facts)} asks for volume ${name}, which belongs to claim ${namespace}/${other}.`,
+      evidence,
+      `Use that claim, or ${recreate}.`,
+    );
+  if (facts.events[0]?.reason !== 'VolumeMismatch')
+    return because(
+      'starting',
+      `${title(facts)} is not bound to volume ${name} yet.`,
+      evidence,
+      CHECK_CONTROLLER,
+    );
+  const next =
+    "Make the volume's class, size, access modes and volume mode match the claim, or recreate the claim to match the volume.";
+  return because('claim', `${title(facts)} does not match volume ${name}.`, evidence, next);
+}
+
+function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): Explanation {
+  const {
+    object: { metadata, spec },
+    classes = [],
+    volumes = [],
+  } = facts;
+  const className = spec?.storageClassName ?? '';
+  const earlier = volumes.find(
+    ({ spec: volume, status }) =>
+      status?.phase === 'Released' &&
+      (volume?.storageClassName ?? '') === className &&
+      volume?.claimRef?.name === metadata.name &&
+      volume.claimRef.namespace === metadata.namespace,
+  );
+  const provisioner = classOf(facts)?.provisioner;
+  const isStatic = provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner';
+  if (earlier !== undefined && isStatic) return whyReserved(facts, earlier, evidence);
+  const without = `${title(facts)} has no volume because`;
+  const existing = `storage classes: ${some(classes.map(nameOf)) || 'none'}`;
+  const create = 'a PersistentVolume whose class, size and access modes match the claim';
+  if (className !== '' && provisioner === undefined)
+    return because(
+      'claim',
+      `${without} StorageClass ${className} does not exist.`,
+      [...evidence, existing],
+      `Recreate the claim with a class that exists, create that class, or create ${create}.`,
+    );
+  if (isStatic)
+    return because(
+      'claim',
+      `${without} no available volume matches it, and none is provisioned for it.`,
+      [...evidence, existing],
+      `Create ${create}, or recreate the claim with a class that has a provisioner.`,
+    );
+  const failure = findEvent(facts, ['ProvisioningFailed']);
+  if (failure !== undefined && failure === facts.events[0])
+    return because(
+      'claim',
+      `${without} provisioning has failed.`,
+      evidence,
+      'Fix the error in the event. Most fields of a claim can only be changed by recreating it.',
+    );
+  const next = `Wait. If nothing changes, install or start the provisioner ${provisioner}, or recreate the claim with another class.`;
+  return because(
+    'claim',
+    `${without} the provisioner ${provisioner} has not created one.`,
+    [...evidence, existing],
+    next,
+  );
+}
+
+function whyNotResized(facts: Claim): Explanation | undefined {
+  const { spec, status } = facts.object;
+  const [wanted, size] = [spec?.resources?.requests?.['storage'], status?.capacity?.['storage']];
+  if (wanted === undefined || size === undefined || compareQuantities(wanted, size) <= 0) return undefined;
+  const conditions = status?.conditions ?? [];
+  const next = conditions.some(({ type }) => type === 'FileSystemResizePending')
+    ? 'Start or restart a pod that uses the claim, so that its node grows the file system.'
+    : "Wait. If nothing changes, check that the resizer of the volume's driver is running.";
+  return because(
+    'resize',
+    `${title(facts)} has not grown from ${size} to ${wanted} yet.`,
+    [...conditions.map(conditionText), eventText(facts.events[0])],
+    next,
+  );
+}
+
+export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = {
+  needsController: true,
+  async gather({ spec }, look) {
+    const required = spec?.nodeAffinity?.required;
+    return required === undefined
+      ? {}
+      : { nodes: (await look.list<Node>(NODES)).filter(nodeSelectorMatcher(required)) };
+  },
+  explain(facts) {
+    const {
+      object: { spec, status },
+      nodes,
+    } = facts;
+    const claim = `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`;
+    const policy = spec?.persistentVolumeReclaimPolicy;
+    const evidence = [
+      said(`phase ${status?.phase}`, status?.message),
+      `reclaim policy ${policy}`,
+      eventText(facts.events[0]),
+    ];
+    const remove = kubectlIn(undefined, 'delete', `pv/${facts.subject.name}`);
+    if (status?.phase === 'Released' && policy === 'Retain') {
+      const answer = `${title(facts)} is Released: its claim ${claim} was deleted, and no other claim can bind to it.`;
+      return because(
+        'released',
+        answer,
+        evidence,
+        `To reuse it with its data, remove its \`claimRef\` with ${patch(facts, { spec: { claimRef: null } })}.`,
+      );
+    }
+    if (status?.phase === 'Released' || status?.phase === 'Failed') {
+      const next = `Check that its provisioner is running. Otherwise delete it with ${remove}, and remove its data yourself.`;
+      return because(
+        'reclaim',
+        `${title(facts)} has not been reclaimed since its claim ${claim} was deleted.`,
+        evidence,
+        next,
+      );
+    }
+    if (nodes?.length === 0) {
+      const next = 'Add the node that its `nodeAffinity` selects, or recreate the volume with another one.';
+      return because(
+        'node',
+        `${title(facts)} is tied to a node that does not exist.`,
+        [`nodeAffinity: ${JSON.stringify(spec?.nodeAffinity?.required)}`],
+        next,
+      );
+    }
+    const down = nodes?.[0] === undefined || nodes.some(isReady) ? undefined : whyNotReady(nodes[0]);
+    if (down !== undefined) return through(`${title(facts)} is on a node that is down.`, down);
+    if (status?.phase !== 'Bound' && status?.phase !== 'Available')
+      return because('starting', `${title(facts)} is not available yet.`, evidence, CHECK_CONTROLLER);
+    const state =
+      status.phase === 'Bound'
+        ? `is bound to claim ${claim}`
+        : `is available${spec?.claimRef ? ` for claim ${claim}` : ''}`;
+    return healthy(`${title(facts)} ${state}.`, 'its phase and node affinity, but not the storage behind it');
+  },
+};

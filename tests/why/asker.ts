@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict';
+import { isStatus } from '@kubelab/api';
+import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
+import { must, realClock, realRandom, silentLogger } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
+import { conditionOf, type Condition } from '@kubelab/inspect/objects';
+import {
+  diagnose,
+  findKind,
+  gather,
+  pathOf,
+  type Read,
+  renderDiagnosis,
+  type Subject,
+} from '@kubelab/inspect/why';
+import { execute, must as succeeded, type TestLab } from '../support/lab.ts';
+
+const WAIT_MS = 120_000;
+
+/** An object to create, a shell command, or a question whose answer must match before the next step. */
+export type Step = object | string | readonly [question: string, answer: RegExp];
+
+export interface Case {
+  readonly given: readonly Step[];
+  readonly ask: string;
+  /** Matches the answer including its next step. */
+  readonly answer: RegExp;
+  /** The next step, where it is an edit that a person makes. `SUGGESTED` stands for the first command in it, which is the default. */
+  readonly fix?: readonly Step[];
+  /** `healthy` by default. */
+  readonly after?: 'unknown' | 'gone' | RegExp;
+}
+
+export const SUGGESTED = '<the suggested command>';
+
+interface Seen {
+  readonly spec?: Readonly<Record<string, unknown>>;
+  readonly status?: { readonly conditions?: readonly Condition[]; readonly [field: string]: unknown };
+}
+
+const holds = (type: string) => (object: Seen) => conditionOf(object, type)?.status === 'True';
+const isAvailable = ({ spec, status }: Seen) => status?.['availableReplicas'] === spec?.['replicas'];
+const hasAddress = ({ status }: Seen) => JSON.stringify(status).includes('"ingress"');
+/** What the cluster itself must show after the fix, so that `why` is not the only judge of its own advice. */
+const WORKS: Readonly<Record<string, (object: Seen) => boolean>> = {
+  Pod: (pod) => holds('Ready')(pod) || pod.status?.['phase'] === 'Succeeded',
+  Deployment: isAvailable,
+  ReplicaSet: isAvailable,
+  ReplicationController: isAvailable,
+  StatefulSet: isAvailable,
+  DaemonSet: ({ status }) => Number(status?.['numberAvailable']) > 0,
+  Job: holds('Complete'),
+  CronJob: ({ status }) => status?.['lastSuccessfulTime'] !== undefined,
+  Node: (node) => holds('Ready')(node) && node.spec?.['unschedulable'] !== true,
+  PersistentVolume: ({ status }) => status?.['phase'] === 'Available' || status?.['phase'] === 'Bound',
+  PersistentVolumeClaim: ({ status }) => status?.['phase'] === 'Bound',
+  HorizontalPodAutoscaler: holds('ScalingActive'),
+  PodDisruptionBudget: holds('DisruptionAllowed'),
+  CustomResourceDefinition: holds('Established'),
+  Ingress: hasAddress,
+  Service: (service) => service.spec?.['type'] !== 'LoadBalancer' || hasAddress(service),
+};
+
+/** Asks `why` in this process, which is much cheaper than the command, and follows its advice. */
+export class Asker {
+  readonly client: KubeClient;
+  readonly #lab: TestLab;
+  readonly #kinds = new Map<string, NonNullable<Awaited<ReturnType<typeof findKind>>>>();
+
+  private constructor(lab: TestLab, client: KubeClient) {
+    this.#lab = lab;
+    this.client = client;
+  }
+
+  static async of(lab: TestLab): Promise<Asker> {
+    const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' });
+    return new Asker(lab, createClient(config, { clock: realClock, random: realRandom, log: silentLogger }));
+  }
+
+  readonly read: Read = <T>(path: string) =>
+    this.client
+      .raw<T>('get', path)
+      .catch((error: unknown) => (isStatus(error, 'NotFound') ? undefined : Promise.reject(error)));
+
+  async subject(question: string, namespace: string): Promise<Subject> {
+    const [word = '', name = ''] = question.split('/');
+    const kind =
+      this.#kinds.get(word) ??
+      (await eventually(`the kind ${word}`, () => findKind(this.read, word), WAIT_MS, 500));
+    this.#kinds.set(word, must(kind));
+    return { ...must(kind), namespace: kind?.isNamespaced ? namespace : undefined, name };
+  }
+
+  /** Waits for the answer, which begins with its outcome, and with `gone` if the object does not exist. */
+  async answers(question: string, wanted: RegExp, namespace = 'default'): Promise<string> {
+    const subject = await this.subject(question, namespace);
+    const ask = async () => {
+      const facts = await gather(this.read, subject, Date.now());
+      const diagnosis = diagnose(facts);
+      const text = `${facts.isGone ? 'gone' : diagnosis.outcome}: ${renderDiagnosis(diagnosis)}`;
+      assert.match(text, wanted);
+      return text;
+    };
+    return eventually(`the answer about ${question}`, ask, WAIT_MS, 700);
+  }
+
+  async run(steps: readonly Step[], namespace = 'default'): Promise<void> {
+    for (const step of steps) {
+      if (Array.isArray(step)) await this.answers(step[0] as string, step[1] as RegExp, namespace);
+      else if (typeof step === 'string') await this.#shell(step, namespace);
+      else await this.#create(step as { apiVersion: string; kind: string }, namespace);
+    }
+  }
+
+  /** Causes the problem, checks the answer, applies its next step, and checks that the problem is gone. */
+  async check({ given, ask, answer, fix = [SUGGESTED], after }: Case, namespace: string): Promise<void> {
+    const account = `/api/v1/namespaces/${namespace}/serviceaccounts/default`;
+    await this.client.raw('create', '/api/v1/namespaces', { metadata: { name: namespace } });
+    await eventually('the service account', () => this.read(account), WAIT_MS, 200);
+    await this.run(given, namespace);
+    const text = await this.answers(ask, answer, namespace);
+    assert.match(text, /^(problem|gone): /);
+    const command = /\nNext: .*?`((?:kubectl|kubelab|echo) [^`]+)`/.exec(text)?.[1] ?? 'false';
+    await this.run(
+      fix.map((step) => (typeof step === 'string' ? step.replace(SUGGESTED, () => command) : step)),
+      namespace,
+    );
+    await this.answers(
+      ask,
+      after instanceof RegExp ? after : new RegExp(`^${after ?? 'healthy'}: `),
+      namespace,
+    );
+    if (after !== undefined) return;
+    const subject = await this.subject(ask, namespace);
+    const works = async () =>
+      must(WORKS[subject.kind])(
+        must(await this.read<Seen>(`${pathOf(subject, subject.namespace)}/${subject.name}`)),
+      );
+    await eventually(`${ask} to work`, works, WAIT_MS, 500);
+  }
+
+  async #create(object: { apiVersion: string; kind: string }, namespace: string): Promise<void> {
+    const group = object.apiVersion.includes('/') ? `.${object.apiVersion.split('/')[0]}` : '';
+    const subject = await this.subject(`${object.kind}${group}/`, namespace);
+    await this.client.raw(
+      'create',
+      pathOf({ ...subject, version: must(object.apiVersion.split('/').at(-1)) }, subject.namespace),
+      object,
+    );
+  }
+
+  /** `k` is kubectl for the namespace of the case. */
+  async #shell(script: string, namespace: string): Promise<void> {
+    const lab = this.#lab;
+    if (script.startsWith('kubelab ')) return void (await lab.ok(script.split(' ').slice(1)));
+    const env = { KUBECONFIG: lab.kubeconfig, KUBECACHEDIR: `${lab.home}/kube-cache`, HOME: lab.home };
+    succeeded(
+      script,
+      await execute('sh', ['-ec', `cd; k() { kubectl -n ${namespace} "$@"; }\n${script}`], { env }),
+    );
+  }
+}

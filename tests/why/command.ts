@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { eventually } from '@kubelab/component-base/testing';
+import type { TestLab } from '../support/lab.ts';
+import { job } from './objects.ts';
+
+/** The quick test of the command: each outcome once, and the next step of the problem. */
+export async function checkWhy(lab: TestLab): Promise<void> {
+  const outcome = async (...words: string[]) =>
+    JSON.parse(await lab.ok(['why', ...words, '-ojson'])) as {
+      outcome: string;
+      explanation: { next: string } | null;
+    };
+  const suspended = { ...job({}, { suspend: true }), metadata: { name: 'asked' } };
+  await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(suspended) });
+  const { explanation } = await outcome('jobs.v1.batch', 'asked', '-n=default');
+  const [, command = ''] = /`kubectl ([^`]+)`/.exec(explanation?.next ?? '') ?? [];
+  await lab.kubectlOk(command.replaceAll("'", '').split(' '));
+  await lab.kubectlOk(['wait', 'job/asked', '--for=condition=Complete', '--timeout=60s']);
+  const { outcome: after, explanation: none } = await outcome('job/asked', '--namespace=');
+  assert.deepEqual([after, none], ['healthy', null]);
+  await lab.kubectlOk(['delete', 'job/asked']);
+  assert.match(await lab.ok(['why', 'sa/default']), /^kubelab has no rules for the kind ServiceAccount/);
+}
+
+/** The forms of arguments that kubectl accepts, in `why` and in `trace`. */
+export async function checkArguments(lab: TestLab): Promise<void> {
+  await lab.kubectlOk(['create', 'namespace', 'shop']);
+  await lab.kubectlOk(['-n', 'shop', 'create', 'deployment', 'web', '--image=web']);
+  await lab.kubectlOk(['-n', 'shop', 'rollout', 'status', 'deployment/web']);
+  const name = await lab.kubectlOk(['-n', 'shop', 'get', 'pods', '-o', 'jsonpath={.items[0].metadata.name}']);
+  assert.match(
+    await lab.ok(['-n', 'shop', 'why', 'deploy', 'web']),
+    /^Deployment web is healthy.*\n {2}examined: /,
+  );
+  assert.match(
+    await lab.ok(['why', `shop/${name}`]),
+    /^Pod web-\S+ is running and ready\.\n.*\n\nshop\/web-\S+ is on node-/,
+  );
+  const json = JSON.parse(await lab.ok(['why', name, '-nshop', '--json'])) as {
+    node: string;
+    outcome: string;
+  };
+  assert.deepEqual([json.node.startsWith('node-'), json.outcome], [true, 'healthy']);
+
+  await lab.kubectlOk(['config', 'set-context', '--current', '--namespace', 'shop']);
+  try {
+    assert.match(await lab.ok(['why', 'deployments.v1.apps/web']), /is healthy/);
+    await eventually(
+      'the trace',
+      async () => 'spans' in JSON.parse(await lab.ok(['trace', 'deploy', 'web', '--json'])),
+    );
+  } finally {
+    await lab.kubectlOk(['config', 'set-context', '--current', '--namespace', 'default']);
+  }
+
+  const errors = [
+    [['why', 'pod/nosuch'], 1, /there is no Pod default\/nosuch\n/],
+    [['why', 'node-1'], 1, /there is no Pod default\/node-1\. For another kind, write <kind>\/node-1/],
+    [['why', 'deplyment/web'], 1, /doesn't have a resource type "deplyment"; did you mean "deployment"/],
+    [['why', 'deploy/web', '-o', 'yaml'], 2, /one of text, json/],
+    [['trace', 'deploy/a', 'deploy/b'], 2, /does not name one object/],
+    [['status', '-o', 'json'], 2, /unknown flag: -o\n/],
+  ] as const;
+  for (const [words, code, message] of errors) {
+    const result = await lab.kubelab(words);
+    assert.match(result.stderr, message);
+    assert.equal(result.code, code);
+  }
+}
