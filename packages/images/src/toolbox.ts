@@ -8,6 +8,7 @@ import { imageConfig } from '@kubelab/lab/images/image-config';
 import { tryRun } from '@kubelab/lab/run';
 import { findProgram } from '@kubelab/lab/tools';
 import { type Pack, pack } from 'tar-stream';
+import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 
 /** The name is below `localhost`, so that a node never pulls a stranger's image while the image server is down. */
 export const TOOLBOX_IMAGE = 'localhost/kubelab-toolbox:1';
@@ -28,6 +29,8 @@ const mtime = new Date(0);
 interface Contents {
   /** The machine's files by their paths in the image. */
   readonly files: ReadonlyMap<string, string>;
+  /** Programs that are not copied from the machine as they are, by their paths in the image. */
+  readonly generated: ReadonlyMap<string, Buffer>;
   /** The names under which busybox is called. */
   readonly applets: readonly string[];
   readonly libraryFolders: readonly string[];
@@ -67,10 +70,13 @@ async function findContents(): Promise<Contents> {
   const libraryFolders = [...new Set(linked.map((path) => dirname(path)))];
   const resolvers = libraryFolders.flatMap((folder) => RESOLVER_LIBRARIES.map((name) => join(folder, name)));
   const libraries = [...linked, ...resolvers.filter((path) => existsSync(path))];
-  const applets = busybox === undefined ? '' : ((await tryRun([busybox, '--list'])) ?? '');
+  const listed = busybox === undefined ? '' : ((await tryRun([busybox, '--list'])) ?? '');
+  const applets = listed.split('\n').filter(Boolean);
+  const generated = busybox === undefined ? new Map<string, Buffer>() : await wgetFiles(busybox, applets);
   return {
     files: new Map([...programs, ...libraries.map((path) => [path.slice(1), path] as const)]),
-    applets: applets.split('\n').filter((name) => name !== '' && name !== 'busybox'),
+    generated,
+    applets: applets.filter((name) => name !== 'busybox' && !generated.has(`bin/${name}`)),
     libraryFolders,
   };
 }
@@ -82,15 +88,16 @@ async function librariesOf(program: string): Promise<string[]> {
   return [...lines.matchAll(/(?<=^\s*|=> )\/.*?(?= => | \(0x)/gm)].map(([path]) => join(path));
 }
 
-function layerOf({ files, applets }: Contents): Readable {
+function layerOf({ files, generated, applets }: Contents): Readable {
   return packed(async (layer) => {
     const folders = [...files.keys(), ...Object.keys(TEXTS)].flatMap(foldersAbove);
     for (const name of new Set([...folders, 'root']))
       layer.entry({ name, type: 'directory', mode: 0o755, mtime });
     layer.entry({ name: 'tmp', type: 'directory', mode: 0o1777, mtime });
     for (const [name, text] of Object.entries(TEXTS)) layer.entry({ name, mtime }, text);
-    for (const name of applets)
-      layer.entry({ name: `bin/${name}`, type: 'symlink', linkname: 'busybox', mtime });
+    for (const [name, bytes] of generated) layer.entry({ name, mode: 0o755, mtime }, bytes);
+    const linkname = generated.has(`bin/${APPLETS_PROGRAM}`) ? APPLETS_PROGRAM : 'busybox';
+    for (const name of applets) layer.entry({ name: `bin/${name}`, type: 'symlink', linkname, mtime });
     for (const [name, path] of files) {
       const entry = layer.entry({ name, size: (await stat(path)).size, mode: 0o755, mtime });
       await pipeline(createReadStream(path, { highWaterMark: CHUNK_BYTES }), entry);

@@ -1,0 +1,29 @@
+/**
+ * Makes `wget -T` work in the toolbox. Debian 12 and Ubuntu 22.04 build BusyBox without FEATURE_WGET_TIMEOUT, and its wget then stores the
+ * value of -T through a null pointer (https://github.com/mirror/busybox/issues/124).
+ */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { tryRun } from '@kubelab/lab/run';
+
+/** The copy of BusyBox that the applets link to. BusyBox requires that its name starts with "busybox". */
+export const APPLETS_PROGRAM = 'busybox-applets';
+
+/** The table of applets is sorted, so each new name sorts where the old one did. */
+const RENAMED: Readonly<Record<string, string>> = { busybox: 'busybo~', wget: 'wge~' };
+
+/**
+ * The files that replace wget by the script `wget.sh`, by their paths in the image. There are none if this BusyBox has the option.
+ * Its shell may run applets without searching PATH, so they come from a copy in which wget, and BusyBox itself, are not applets.
+ */
+export async function wgetFiles(busybox: string, applets: readonly string[]): Promise<Map<string, Buffer>> {
+  const help = (await tryRun(['/bin/sh', '-c', '"$0" wget --help 2>&1 || true', busybox])) ?? '';
+  if (!applets.includes('wget') || help.includes('-T SEC')) return new Map();
+  const program = await readFile(busybox);
+  const tableAt = program.indexOf(applets.join('\0'));
+  if (tableAt >= 0) program.write(applets.map((name) => RENAMED[name] ?? name).join('\0'), tableAt);
+  return new Map([
+    [`bin/${APPLETS_PROGRAM}`, program],
+    ['bin/wget', await readFile(join(import.meta.dirname, 'wget.sh'))],
+  ]);
+}
