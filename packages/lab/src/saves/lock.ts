@@ -36,6 +36,12 @@ export async function takeTurn(folder: string, onWait?: () => void): Promise<Asy
   };
 }
 
+/** Whether a save or a reset is running. */
+export async function isTurnTaken(folder: string): Promise<boolean> {
+  const file = await stat(join(folder, '.lock')).catch(() => undefined);
+  return file !== undefined && Date.now() - file.mtimeMs < SILENCE_MS;
+}
+
 async function create(path: string): Promise<boolean> {
   try {
     await using file = await open(path, 'wx');

@@ -8,6 +8,8 @@ import type { MemberState } from '@kubelab/lab/drivers/driver';
 import { logFault } from '@kubelab/lab/fault-log';
 import { lastFault } from '@kubelab/lab/last-fault';
 import type { Operation } from '@kubelab/lab/operate';
+import { isTurnTaken } from '@kubelab/lab/saves/lock';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { memberOfPod } from '../core/member-pods.ts';
 import { logOfContainer } from '../control/log-sources.ts';
 import type { ControlledMember, LabControl, StoreStatus } from '../control/serve.ts';
@@ -40,7 +42,7 @@ export function containerLab(images: string): LabControl {
       ].map((each) => (each.state === 'running' ? { ...each, store: stores.get(each.name) } : each));
       // The engine lists its containers by age, which is chance for those that start together.
       members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-      return { name: lab, driver: 'docker', members, lastFault: await lastFault(images) };
+      return { name: lab, driver: 'docker', members, lastFault: await lastFault(images), isBusy: await isTurnTaken(new SaveFolder(images).path) };
     },
     log: (member, since) => store.log(member, since),
     async podLog(podName) {

@@ -44,6 +44,8 @@ export interface ControlledLab {
   readonly driver: string;
   readonly members: readonly ControlledMember[];
   readonly lastFault?: LastFault | undefined;
+  /** Whether a save or a reset is running. */
+  readonly isBusy?: boolean;
 }
 
 /** The operations of the service on one lab. */

@@ -5,6 +5,8 @@ import type { LabFolder } from '@kubelab/lab/folder/folder';
 import { lastFault } from '@kubelab/lab/last-fault';
 import { openFolder, requireMember } from '@kubelab/lab/open';
 import { operate } from '@kubelab/lab/operate';
+import { isTurnTaken } from '@kubelab/lab/saves/lock';
+import { SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { upstreamLeaders } from '@kubelab/lab/upstream-leaders';
 import { memberOfPod } from '../core/member-pods.ts';
 import { logOfFile } from './log-sources.ts';
@@ -35,6 +37,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
       const [states, stores] = await Promise.all([lab.driver.status(lab), store.read()]);
       return {
         lastFault: await lastFault(lab.folder.images),
+        isBusy: await isTurnTaken(new SaveFolder(lab.folder.images).path),
         name: folder.name,
         driver: lab.plan.driver,
         members: lab.plan.members.map((member) => {

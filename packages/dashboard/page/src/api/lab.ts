@@ -12,6 +12,8 @@ export interface Lab {
   readonly members: readonly Member[];
   /** The last fault that a command caused, with its time in milliseconds since 1970. */
   readonly lastFault?: { readonly member: string; readonly atMs: number };
+  /** Whether a save or a reset is running. */
+  readonly isBusy?: boolean;
   readonly error?: string;
 }
 

@@ -12,17 +12,20 @@ import { lab } from '../api/lab.ts';
 import { moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
+import { isLessonNode } from '../lesson/lesson-node.ts';
 import { attempt } from '../shell/notices.tsx';
 
 /** What the empty board shows: the button that starts the demo. */
 export function FirstSteps() {
   const [isStarting, setStarting] = useState(false);
   const isLive = useStore(moment) === undefined && !source.isReadOnly;
+  const members = useStore(lab)?.members;
   const start = () => {
     setStarting(true);
     attempt(() => applyDemo().finally(() => setStarting(false)));
   };
-  if (!isLive) return null;
+  // A lesson starts its own pods. Until the members are known, this may be a lesson's lab.
+  if (!isLive || members === undefined || members.some(isLessonNode)) return null;
   return (
     <section class="card demo">
       <p>

@@ -61,7 +61,9 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
         running.set({ ...watched, isOver: true });
       const what = faultBetween(before.current.get(member.name), member);
       const isKnown = running.value?.member === member.name && !running.value.isOver;
-      if (what !== undefined && !isKnown)
+      // A reset restarts members, which is not a fault.
+      const isRestart = what === 'ended' && lab.isBusy === true;
+      if (what !== undefined && !isKnown && !isRestart)
         begin(member, what, faultAgeMs(member.name, lab.lastFault, Date.now()));
     }
     before.current = new Map(lab.members.map((member) => [member.name, member]));
@@ -97,10 +99,14 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
         if (what !== undefined) begin(member, what);
         attempt(() => operate(member.name, operation));
       },
-      dismiss: () => running.set(undefined),
+      dismiss: dismissStopwatch,
     }),
     [watch, nowMs],
   );
+}
+
+export function dismissStopwatch(): void {
+  running.set(undefined);
 }
 
 function faultBetween(before: Member | undefined, now: Member): string | undefined {
