@@ -164,7 +164,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await shows('controlplane:');
       await page.keyboard.type('rm race; echo "removed $?"\n');
       await shows('removed 0');
-      assert.match(await answering(true, () => button('Again').click()), /anew/);
+      assert.match(await answering(true, () => button('Again').click()), /Restart this lesson/);
       await page.locator('.lesson-dock').getByText('removed 0').waitFor({ state: 'detached' });
       await shows('controlplane:');
       await page.keyboard.type('ls race; echo "found $?"\n');
@@ -181,7 +181,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await lab.ok(['learn', folder]);
       await page.getByRole('heading', { name: 'Waiting' }).waitFor();
       await button('Next').click();
-      await page.getByText('back.sh ended with 3: no such chart').waitFor();
+      await page.getByText('back.sh exited with code 3: no such chart').waitFor();
       await page.getByText('The lab is being prepared').waitFor();
       await lab.ok(['learn', 'shell', '--', 'touch', '/tmp/finished']);
       await page.getByText('The lab is being prepared').waitFor({ state: 'detached' });
@@ -197,5 +197,26 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
     await button('Next').click();
     await page.locator('.lesson-block', { hasText: 'cat duo.yaml' }).click();
     await isCopied('cat duo.yaml');
+    assert.equal(await button('Start the demo').count(), 0);
+
+    // The next lesson of a third-party course starts only after the user has confirmed it.
+    const course = join(lab.home, 'course');
+    for (const name of ['one', 'two']) {
+      mkdirSync(join(course, name), { recursive: true });
+      writeFileSync(join(course, name, 'index.json'), JSON.stringify({ title: `Lesson ${name}` }));
+    }
+    writeFileSync(join(course, 'two/pod.yaml'), 'privileged: true');
+    writeFileSync(join(course, 'structure.json'), '{"items": [{"path": "one"}, {"path": "two"}]}');
+    await lab.ok(['learn', '--yes', join(course, 'one')]);
+    await page.getByRole('heading', { name: 'Lesson one' }).waitFor();
+    await button('Next').click();
+    assert.match(await answering(false, () => button('Next lesson').click()), /Lesson two[^]*privileged pod/);
+    const fromLab = await lab.kubelab(['learn', 'next'], { env: { KUBELAB_WITHIN_LESSON: '1' } });
+    assert.match(fromLab.stderr, /needs your confirmation/);
+    await answering(true, () => button('Next lesson').click());
+    await page.getByRole('heading', { name: 'Lesson two' }).waitFor();
+    await button('Next').waitFor();
+    // The resets have restarted the controller manager, which is not a fault.
+    assert.equal(await page.locator('.watch.card').count(), 0);
   });
 });

@@ -96,7 +96,8 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
         'background.sh': 'touch /tmp/finished\nexit\nsystemctl restart kubelet',
       }),
     );
-    assert.match(begun.stderr, /needs what the lab has not:\n {2}- systemd[^]*prepared/);
+    assert.match(begun.stderr, /needs features that the lab does not provide:\n {2}- systemd[^]*prepared/);
+    assert.equal(begun.stderr.match(/^Warning: This lesson is not part of kubelab/gm)?.length, 1);
     assert.doesNotMatch(await ok('next'), /create cm/);
     assert.match((await learn('check')).stdout, /^Not yet: .*"settings" not found/);
     assert.equal((await learn('next')).code, 1);
@@ -115,6 +116,35 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     const [module, admin, time, mknod] = [16n, 21n, 25n, 27n].map((bit) => (BigInt(`0x${mask}`) >> bit) & 1n);
     assert.deepEqual([module, admin, time, mknod], [0n, 0n, 0n, 0n]);
     assert.match((await inside('kubelab status --name other')).stderr, /cannot be used within a lesson/);
+  });
+
+  test("neither a lesson's scripts nor its hostPath pods see files outside the machine's program folders", async () => {
+    const marker = join(lab.home, 'marker');
+    writeFileSync(marker, '');
+    const hidden = [marker, join(ROOT, 'README.md'), '/etc/shadow'];
+    const list = (top: string) => `ls -d ${[...hidden, '/usr/bin/env'].map((path) => top + path).join(' ')}`;
+    assert.equal((await inside(list(''))).stdout, '/usr/bin/env\n');
+    const spec = {
+      terminationGracePeriodSeconds: 0,
+      volumes: [{ name: 'node', hostPath: { path: '/' } }],
+      containers: [
+        {
+          name: 'look',
+          image: 'localhost/kubelab-toolbox:1',
+          command: ['sleep', '999'],
+          volumeMounts: [{ name: 'node', mountPath: '/node' }],
+        },
+      ],
+    };
+    const start = `k run look --image none --overrides '${JSON.stringify({ spec })}' && k wait --for=condition=Ready pod/look --timeout=3m`;
+    must('the pod', await inside(start));
+    assert.equal((await inside(`k exec look -- ${list('/node')}`)).stdout, '/node/usr/bin/env\n');
+  });
+
+  test('"check" starts controlplane again, but not the members that the lesson has killed', async () => {
+    await lab.ok(['kill', 'scheduler-1', 'controlplane']);
+    assert.match(await ok('check'), /^Done/);
+    assert.match(must('status', await inside('kubelab status')), /scheduler-1 +down/);
   });
 
   test('the terminal works without the API, and "again" makes the members, the cluster, the files and the processes new', async () => {

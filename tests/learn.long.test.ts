@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { after, suite, test } from 'node:test';
+import { shellQuote } from '../packages/cli/src/core/shell-quote.ts';
 import { stepsOf } from '../packages/learn/src/core/scenario.ts';
 import { lessonFolders, readLesson } from '../packages/learn/src/lesson.ts';
-import { TestLab } from './support/lab.ts';
+import { ROOT, TestLab } from './support/lab.ts';
 import { lessonsUnavailable } from './support/lessons.ts';
 
 suite('the course', { skip: await lessonsUnavailable() }, () => {
@@ -20,7 +23,7 @@ suite('the course', { skip: await lessonsUnavailable() }, () => {
         stepsOf(readLesson(folder)).length,
         shown,
       );
-      assert.doesNotMatch(shown, /needs what the lab has not/);
+      assert.doesNotMatch(shown, /needs features that the lab does not provide/);
     });
   }
 });
@@ -45,4 +48,57 @@ test('a hollow lab shows a lesson and keeps its place over a stop, but runs none
   await lab.ok(['learn', 'next']);
   assert.match(await lab.ok(['learn', '--report', folder]), /my lesson +0\/1/);
   assert.ok(!existsSync(join(folder, 'has-run')));
+});
+
+test('on a terminal, each third-party lesson asks once before it starts', {
+  skip: process.platform !== 'linux' && "needs util-linux's script",
+}, async (t) => {
+  const lab = new TestLab('consent');
+  t.after(() => lab.remove());
+  const course = join(lab.home, 'my course');
+  const [first, second, third] = ['a\x1b[8m', 'b', 'c'].map((name) => {
+    mkdirSync(join(course, name), { recursive: true });
+    writeFileSync(join(course, name, 'index.json'), JSON.stringify({ title: `Lesson ${name}` }));
+    writeFileSync(join(course, name, 'pod.yaml'), 'privileged: true\nhostPath: {path: /etc\x1b[8m}');
+    return join(course, name);
+  }) as [string, string, string];
+  writeFileSync(join(course, 'structure.json'), '{"items": [{"path": "link"}, {"path": "b"}, {"path": "c"}]}');
+  symlinkSync(first, join(course, 'link'));
+  const QUESTION = /want to continue\? \[y\/N\]/;
+  /** Runs `kubelab learn` on a pseudo-terminal, and types the answer if it asks. */
+  const onTerminal = async (answer: string, ...words: string[]) => {
+    const line = [join(ROOT, 'kubelab'), 'learn', '--name', lab.name, '--driver', 'hollow', ...words];
+    const child = spawn('script', ['-qec', line.map(shellQuote).join(' '), '/dev/null'], {
+      env: { ...process.env, KUBELAB_HOME: lab.home },
+    });
+    let shown = '';
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      if (!QUESTION.test(shown) && QUESTION.test(shown + text)) child.stdin.write(answer);
+      shown += text;
+    });
+    const [code] = (await once(child, 'close')) as [number];
+    return { code, shown, wasAsked: QUESTION.test(shown) };
+  };
+  const outcome = async (answer: string, ...words: string[]) => {
+    const { code, wasAsked } = await onTerminal(answer, ...words);
+    return `${wasAsked ? 'asked' : 'silent'} ${code}`;
+  };
+
+  const { code, shown } = await onTerminal('\n', first);
+  assert.match(shown, /a privileged pod, in pod\.yaml[^]*host path \/etc[^]*hollow driver[^]*canceled/);
+  assert.ok(!shown.includes('\x1b[8m'));
+  assert.equal(code, 1);
+  assert.equal(await outcome('\x03', '--verify', course), 'asked 1');
+  assert.equal(await outcome('\x04', first), 'asked 1');
+  assert.ok(!existsSync(lab.folder));
+
+  assert.equal(await outcome('y\n', first), 'asked 0');
+  assert.equal(await outcome('n\n', join(course, 'link')), 'silent 0');
+  assert.equal(await outcome('n\n', 'again'), 'silent 0');
+  await lab.ok(['learn', 'next']);
+  assert.equal(await outcome('n\n', 'next'), 'asked 1');
+  // A warning is not consent.
+  assert.match((await lab.kubelab(['learn', 'next'])).stderr, /^Warning: .*\n.*"Lesson b"/);
+  assert.equal(await outcome('n\n', second), 'asked 1');
+  assert.equal(await outcome('n\n', '--yes', third), 'silent 0');
 });

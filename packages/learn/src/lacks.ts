@@ -48,7 +48,7 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
     Promise.all(hosts.map((host) => hostAnswers(host, machine))),
   ]);
   const where =
-    lab.plan.driver === 'netns' ? 'on this machine, whose programs the nodes use' : 'on the nodes';
+    lab.plan.driver === 'netns' ? "in this machine's program folders, which the nodes use" : 'on the nodes';
   return [
     ...needs.impossible,
     ...(programs.length === 0 ? [] : [`${programs.join(', ')}: not installed ${where}`]),

@@ -15,6 +15,7 @@ import { textOf } from '@kubelab/dashboard/lesson';
 import fc from 'fast-check';
 import { elementsOf } from './core/markdown.ts';
 import { NO_PROGRESS, REPORTS, withStep } from './core/progress.ts';
+import { type Driver, riskNotice } from './core/risks.ts';
 import { type Page, parseScenario, stepsOf } from './core/scenario.ts';
 import {
   followingFolder,
@@ -25,7 +26,9 @@ import {
   readLessonFile,
 } from './lesson.ts';
 import { readPageText } from './page-text.ts';
-import { changeProgress, progressFile, readProgress } from './records.ts';
+import { addTrusted, changeProgress, progressFile, readProgress } from './records.ts';
+import { endsByItself } from './stage.ts';
+import { needsConsent, noticeFor } from './trust.ts';
 import { reportOf } from './view.ts';
 
 fc.configureGlobal({ seed: 28 });
@@ -150,6 +153,85 @@ test('LEARN-4 a script or an asset outside the lesson is refused, also by way of
   assert.throws(() => readAssets(lesson), /outside the lesson/);
   for (const name of ['../secret', 'link'])
     assert.throws(() => readLessonFile(lesson, name), /outside the lesson/);
+});
+
+test('a hidden asset is copied if it is listed by name and really is in the folder assets', () => {
+  const placed = (file: string) => {
+    const course = write({
+      'course/index.json': { details: { assets: { host01: [{ file }] } } },
+      'course/.env': 'secret',
+      'course/assets/.vimrc': '',
+      'course/assets/.config/app/a.yaml': '',
+      'course/assets/plain': '',
+    });
+    symlinkSync('../.env', join(course, 'assets/.env'));
+    return readAssets(readLesson(course)).files.map(({ path }) => path);
+  };
+  assert.deepEqual(['.vimrc', './.vimrc', '.config/app/a.yaml', '.config/**/*', '*'].flatMap(placed), [
+    '/root/.vimrc',
+    '/root/.vimrc',
+    '/root/.config/app/a.yaml',
+    '/root/.config/app/a.yaml',
+    '/root/plain',
+  ]);
+  for (const file of ['.env', '../.env', '.v*']) assert.throws(() => placed(file), /is a hidden file/);
+});
+
+test('consent holds for the real path of a lesson and for one driver, and the course needs none', () => {
+  const course = write({ 'course/a/index.json': {}, 'course/b/index.json': {} });
+  symlinkSync('a', join(course, 'link'));
+  const asked = (driver: Driver) =>
+    ['a', 'link', 'b'].map((name) => needsConsent(readLesson(join(course, name)), driver));
+  assert.deepEqual(asked('netns'), [true, true, true]);
+  addTrusted(readLesson(join(course, 'link')).folder, 'netns');
+  assert.deepEqual([asked('netns'), asked('docker')], [[false, false, true], [true, true, true]]);
+  assert.ok(!lessonFolders().some((folder) => needsConsent(readLesson(folder), 'netns')));
+});
+
+test("the question names the privileged pods and host paths in a lesson's scripts, texts and assets", () => {
+  const details = {
+    intro: { background: 'run', text: 'intro.md', foreground: 'missing.sh' },
+    assets: { host01: [{ file: '*' }] },
+  };
+  const lesson = readLesson(
+    write({
+      'course/index.json': { details },
+      'course/run': String.raw`kubectl run a --overrides="{\"hostPID\":true,\"hostPath\":{\"path\":\"/root\"}}"`,
+      'course/intro.md': '```\nhostPath:\r\n  type: Directory\r\n  path: "/"\nhostNetwork: false\n```',
+      'course/assets/pod.txt': Buffer.from('\ufeffsecurityContext: {privileged: true}', 'utf16le'),
+      'course/more/pv.yaml': 'hostPath: {path: /mnt/data}',
+    }),
+  );
+  assert.deepEqual(noticeFor([lesson], 'netns').match(/(?<=- contains ).*/g), [
+    "a pod that sees the node's processes (hostPID), in run",
+    'a privileged pod, in assets/pod.txt',
+    'the host path /, in intro.md',
+    'the host path /root, in run',
+    'the host path /mnt/data, in more/pv.yaml',
+  ]);
+  assert.match(noticeFor([lesson], 'netns'), /can become root on this machine/);
+  assert.match(noticeFor([lesson], 'docker'), /can become root on the Docker host/);
+  assert.match(noticeFor([lesson], 'hollow'), /scripts are not run/);
+});
+
+test("LEARN-5 a lesson's text adds neither control characters nor lines to the question", () => {
+  const unit = fc.constantFrom(...'\x1b\x07\b\r\n\x9b\u202e\u2028\u200b[2Ja/ ');
+  const notice = (text: string) =>
+    riskNotice([{ title: text, folder: text, files: [[text, `hostPath: {path: /${text}}`]] }], 'netns');
+  fc.assert(
+    fc.property(fc.string({ unit, maxLength: 400 }), (text) => {
+      assert.doesNotMatch(notice(text), /(?!\n)[\p{C}\p{Zl}]/u);
+      assert.equal(notice(text).split('\n').length, notice('a').split('\n').length);
+    }),
+  );
+});
+
+test('a page waits for a background script that ends by waiting for pods, but not for one that may never end', () => {
+  const ends = (script: string) =>
+    endsByItself(readLesson(write({ 'course/index.json': {}, 'course/s': script })), 's');
+  assert.ok(endsByItself(readLesson(foldersNamed('volumes')[0] ?? ''), 'setup.sh'));
+  assert.ok(ends('kubectl -n a rollout status \\\n deploy/web\n# done\ntouch /tmp/finished\n'));
+  assert.ok(!ends('kubectl wait --for=condition=Ready pod/a\nkubectl port-forward a 80'));
 });
 
 test('links show their lines, images come from files alone, and no link runs a script', () => {

@@ -28,6 +28,8 @@ export interface Lesson extends Scenario {
 
 export interface AssetFile {
   readonly nodeIndex: number;
+  /** The file on this machine. */
+  readonly source: string;
   /** The absolute path in the lab. */
   readonly path: string;
   readonly mode: number;
@@ -42,6 +44,11 @@ export function readLesson(path: string): Lesson {
     id,
     folder,
   };
+}
+
+/** Whether the lesson is part of kubelab's own course. */
+export function isBuiltIn({ folder }: Lesson): boolean {
+  return lessonFolders().includes(folder);
 }
 
 /** The folders of the lessons in this folder: in the order of its `structure.json`, or else by name. */
@@ -66,7 +73,7 @@ export function foldersNamed(word: string): string[] {
   const found = lessonFolders(basename(path) === 'index.json' ? dirname(path) : path);
   if (found.length > 0) return found;
   if (existsSync(path))
-    throw new UsageError(`${word} holds no lesson`, 'a lesson is a folder with a file index.json');
+    throw new UsageError(`${word} contains no lesson`, 'a lesson is a folder with an index.json file');
   const near = nearest(word, names);
   throw new UsageError(
     `no lesson and no folder "${word}"`,
@@ -77,7 +84,7 @@ export function foldersNamed(word: string): string[] {
 /** The folder of the lesson that comes after this one, if it is part of a course. */
 export function followingFolder({ folder }: Lesson): string | undefined {
   if (!existsSync(join(dirname(folder), 'structure.json'))) return undefined;
-  const all = lessonFolders(dirname(folder));
+  const all = lessonFolders(dirname(folder)).map((each) => realpathSync(each));
   return all.includes(folder) ? all[all.indexOf(folder) + 1] : undefined;
 }
 
@@ -101,13 +108,14 @@ export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; reado
       .filter(isFile);
     if (paths.length === 0 && asset !== UNLISTED) missing.push(asset.file);
     for (const path of paths) {
-      const { size, mode } = statSync(ownFile(lesson, path));
+      const { size, mode } = statSync(isNamedAsset(cwd, path, asset) ? path : ownFile(lesson, path));
       byteCount += size;
       if (byteCount > ASSETS_BYTES_MAX)
         throw new Error(`the assets of ${lesson.id} are larger than ${ASSETS_BYTES_MAX >> 20} MiB`);
       const name = path.startsWith(cwd + sep) ? relative(cwd, path) : basename(path);
       files.push({
         nodeIndex: asset.nodeIndex,
+        source: path,
         path: posix.resolve('/root', asset.target.replace(/^(~|\$HOME)/, '/root'), name),
         mode: modeOf(asset, mode),
         bytes: name.endsWith('.sh') ? Buffer.from(readTextFile(path)) : readFileSync(path),
@@ -137,12 +145,20 @@ export function readTextFile(path: string): string {
 
 /** LEARN-4: only files of the lesson or of its course get into the lab, from where a script could send them anywhere. */
 function ownFile({ folder }: Lesson, path: string): string {
-  if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} names ${path}, which is no file`);
+  if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} names ${path}, which is not a file`);
   const above = [dirname(folder), dirname(dirname(folder))];
   const courses = above.filter((each) => existsSync(join(each, 'structure.json')));
   if (![folder, ...courses].some((each) => isWithin(each, path)))
-    throw new Error(`${path} is hidden, or lies outside the lesson and its course`);
+    throw new Error(`${path} is outside the lesson and its course, or is a hidden file that is not listed by name in "details.assets"`);
   return path;
+}
+
+/** Whether the file really is in the folder `assets`, and the pattern spells out each hidden part of its path, such as `.vimrc`. */
+function isNamedAsset(assets: string, path: string, { file }: Asset): boolean {
+  const named = file.split('/');
+  return relative(assets, realpathSync(path))
+    .split(sep)
+    .every((part) => !part.startsWith('.') || (part !== '..' && named.includes(part)));
 }
 
 function modeOf({ chmod = '' }: Asset, mode: number): number {

@@ -1,7 +1,7 @@
 /** A node as the machine of a lesson: its tools, its files and the scripts that run on it. The folder `inside/` has what runs there. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { globSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -11,6 +11,7 @@ import { must } from '@kubelab/component-base';
 import { inside, membersOf } from '@kubelab/lab/core/plan';
 import { CONTAINER_PATHS } from '@kubelab/lab/drivers/docker/containers';
 import type { TerminalOptions } from '@kubelab/lab/drivers/driver';
+import { ALLOWLIST_MARK } from '@kubelab/lab/drivers/netns/node-spec';
 import { type OpenLab, requireMember } from '@kubelab/lab/open';
 import { pack } from 'tar-stream';
 import type { AssetFile } from './lesson.ts';
@@ -20,8 +21,6 @@ const INSIDE = join(import.meta.dirname, 'inside');
 const CLEAN = ['env', '-i', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'];
 /** Where a lesson sees the files of `inside/`. */
 export const KIT = '/run/lesson/kit';
-/** `renew.sh` removes what a lesson has added at these places. */
-const CLEARED = '/{,mnt/,srv/}{*,.*}';
 const OUTPUT_CHARACTERS_MAX = 64 << 10;
 /** A process that a script has left running may hold its output open. */
 const LAST_OUTPUT_MS = 500;
@@ -54,7 +53,7 @@ export class Machine {
   constructor(lab: OpenLab, node: string) {
     // The commands of a hollow node would run on the user's machine.
     if (lab.plan.driver === 'hollow')
-      throw new Error('the nodes of this lab are hollow, so nothing can run on them');
+      throw new Error('the nodes of this lab are hollow, so they cannot run scripts');
     this.#lab = lab;
     this.#node = node;
     this.#folder = `${lab.plan.driver === 'docker' ? CONTAINER_PATHS.data : lab.folder.data(node)}/lesson`;
@@ -84,17 +83,29 @@ export class Machine {
     return this.run(['bash', `${KIT}/run.sh`, kind, String(limitSeconds)], text, onOutput);
   }
 
+  /** Whether scripts may run on the node. On `netns` it must see only the machine's program folders. */
+  isUsable(): Promise<boolean> {
+    return this.#test('-e', this.#lab.plan.driver === 'netns' ? ALLOWLIST_MARK : '/');
+  }
+
   /** Gives the node its tools, and removes what the last lesson has left. `programs` are the machine's own, by their names in the lab. */
   async renew(programs: Readonly<Record<string, string>>): Promise<void> {
     const { folder, plan } = this.#lab;
+    if (!(await this.isUsable()))
+      throw new Error(
+        `${this.#node} is still starting, or was started by an earlier version of kubelab: run "kubelab stop --name ${plan.name}" and try again`,
+      );
     const server = `https://${inside(must(membersOf(plan, 'lb')[0], 'a lab has a balancer'), 'rest')}`;
     const kit = pack();
     for (const name of readdirSync(INSIDE)) kit.entry({ name }, readFileSync(join(INSIDE, name)));
     for (const [name, text] of Object.entries(PROGRAMS))
       kit.entry({ name, mode: 0o755 }, `#!/bin/sh\n${text}\n`);
-    for (const [name, linkname] of Object.entries(programs))
-      kit.entry({ name: `bound/${name}`, type: 'symlink', linkname });
-    kit.entry({ name: 'machine-files' }, plan.driver === 'netns' ? globSync(CLEARED).join('\n') : '');
+    for (const [name, path] of Object.entries(programs)) {
+      // A program outside the folders that the node sees is copied to it.
+      if (await this.#test('-x', path)) kit.entry({ name: `bound/${name}`, type: 'symlink', linkname: path });
+      else kit.entry({ name: `bound/${name}`, mode: 0o755 }, readFileSync(path));
+    }
+    if (plan.driver === 'netns') kit.entry({ name: 'needs-allowlist' }, '');
     kit.entry({ name: 'package.json' }, '{"type":"module"}');
     kit.entry(
       { name: 'kubeconfig', mode: 0o600 },
@@ -132,6 +143,10 @@ export class Machine {
       ]),
     );
     return stdout.split('\n').filter(Boolean);
+  }
+
+  async #test(...args: readonly string[]): Promise<boolean> {
+    return (await outcomeOf(await this.#onNode(['test', ...args]))).code === 0;
   }
 
   #onNode(args: readonly string[], options?: TerminalOptions): Promise<readonly string[]> {

@@ -35,12 +35,12 @@ export function currentOf({ folder }: OpenLab): Current | undefined {
 export function requireCurrent(lab: OpenLab): Current {
   const current = currentOf(lab);
   if (current === undefined)
-    throw new UsageError('no lesson has been begun', '"kubelab learn" lists the lessons');
+    throw new UsageError('no lesson has been started', '"kubelab learn" lists the lessons');
   requireIdle(lab);
   if (current.state === 'interrupted')
     throw new UsageError(
       'the preparation of this lesson was interrupted',
-      '"kubelab learn again" begins it anew',
+      '"kubelab learn again" restarts it',
     );
   return current;
 }
@@ -52,6 +52,7 @@ export function requireIdle({ folder }: OpenLab): void {
 }
 
 export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<void> {
+  await host.approve(lesson);
   requireIdle(lab);
   // A progress that cannot be read is to be told before the work, and not at its first success.
   readProgress();

@@ -1,6 +1,6 @@
 /**
- * The two files that the command and the tutor share: the learner's progress, and the place in the present lesson. Each change reads and
- * writes without waiting in between, so that neither process writes back what it read before a check.
+ * The files that the command and the tutor share: the learner's progress, the trusted lessons, and the place in the current lesson. Each
+ * change reads and writes without waiting in between, so that neither process writes back what it read before a check.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -41,6 +41,24 @@ export function changeProgress(change: (progress: Progress) => Progress): void {
   writeJson(progressFile(), change(readProgress()));
 }
 
+/** The drivers with which the user has agreed to run each third-party lesson, by the real path of its folder. */
+export function readTrusted(): Readonly<Record<string, readonly string[]>> {
+  const { folders } = (readJson(trustFile(), 1) ?? { folders: {} }) as { readonly folders?: unknown };
+  if (typeof folders !== 'object' || folders === null || !Object.values(folders).every(Array.isArray))
+    throw damaged(trustFile());
+  return folders as Record<string, readonly string[]>;
+}
+
+export function addTrusted(folder: string, driver: string): void {
+  const folders = readTrusted();
+  const drivers = [...new Set([...(folders[folder] ?? []), driver])];
+  writeJson(trustFile(), { version: 1, folders: { ...folders, [folder]: drivers } });
+}
+
+function trustFile(): string {
+  return join(labHome(), 'trusted-lessons.json');
+}
+
 /** The folder with the player's files in a lab's folder. */
 export function playerFolder(folder: LabFolder): string {
   return folder.data('lesson');
@@ -76,12 +94,12 @@ function readJson(path: string, version: number): object | undefined {
   }
   if (value?.version === version) return value;
   throw typeof value?.version === 'number' && value.version > version
-    ? new Error(`${path} was written by a newer version of kubelab, and is left as it is`)
+    ? new Error(`${path} was written by a newer version of kubelab, so it was not changed`)
     : damaged(path);
 }
 
 function damaged(path: string): Error {
-  return new Error(`${path} is damaged: move it away to begin anew`);
+  return new Error(`${path} is damaged: move or delete it to start over`);
 }
 
 function writeJson(path: string, value: object): void {

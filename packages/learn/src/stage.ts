@@ -6,7 +6,7 @@ import { LESSON_NODES } from '@kubelab/lab/core/plan';
 import type { OpenLab } from '@kubelab/lab/open';
 import type { Page } from './core/scenario.ts';
 import { lacksOf } from './lacks.ts';
-import { type Lesson, readAssets, readLessonFile } from './lesson.ts';
+import { isBuiltIn, type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import { lastLine, Machine, type Outcome } from './machine.ts';
 import { playerFolder } from './records.ts';
 
@@ -17,6 +17,8 @@ export const TIMED_OUT = 124;
 
 /** What the command line does for a lesson. */
 export interface Host {
+  /** Asks the user before a third-party lesson starts. Throws an error if it may not run. */
+  approve(lesson: Lesson): Promise<void>;
   /** Brings the cluster and its members back to how the lab began. */
   reset(): Promise<void>;
   /** The programs of this machine that a node in namespaces is to have, by name. */
@@ -53,7 +55,7 @@ export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promis
   host.startTutor();
   const lacks = await lacksOf(lesson, lab, first);
   if (lacks.length > 0)
-    host.tell(`This lesson needs what the lab has not:\n${lacks.map((lack) => `  - ${lack}\n`).join('')}`);
+    host.tell(`This lesson needs features that the lab does not provide:\n${lacks.map((lack) => `  - ${lack}\n`).join('')}`);
   await host.reset();
   const { files } = readAssets(lesson);
   if (first === undefined) {
@@ -63,7 +65,7 @@ export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promis
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), bytes);
     }
-    return files.length === 0 ? lacks : [...lacks, `a machine for its files: they are in ${folder}`];
+    return files.length === 0 ? lacks : [...lacks, `a node for its files: you can find them in ${folder}`];
   }
   const second = new Machine(lab, LESSON_NODES[1]);
   await Promise.all([
@@ -92,9 +94,23 @@ export function enterPage(
   return failuresOf(
     run('background'),
     run('foreground'),
-    `${page.foreground} still runs, and is no longer waited for`,
-    waits,
+    `${page.foreground} is still running; continuing without it`,
+    machine !== undefined && page.background !== undefined && endsByItself(lesson, page.background)
+      ? { ...waits, backgroundMs: FOREGROUND_SECONDS * 1000 }
+      : waits,
   );
+}
+
+/**
+ * Whether a background script is known to end, so that the page can wait for it however slow the machine is. That holds for kubelab's own
+ * lessons, and for a script whose last command waits for the cluster. Others may run forever on purpose.
+ */
+export function endsByItself(lesson: Lesson, script: string): boolean {
+  const commands = readLessonFile(lesson, script)
+    .replaceAll('\\\n', ' ')
+    .split('\n')
+    .filter((line) => !/^\s*(#|$|echo\b|touch\b)/.test(line));
+  return isBuiltIn(lesson) || /^\s*(kubectl|k) (.* )?(wait|rollout status) [^&]*$/.test(commands.at(-1)?.slice(0, 500) ?? '');
 }
 
 /** Yields the failures of two scripts that run side by side, in the order of their ends. One that outlasts its wait is left running. */
@@ -121,11 +137,11 @@ export async function askCheck(machine: Machine, lesson: Lesson, verify: string)
     VERIFY_SECONDS,
   );
   if (code === TIMED_OUT) return { isDone: false, found: `The check took longer than ${VERIFY_SECONDS} s.` };
-  const silent = code === 0 ? 'The check has passed.' : 'The check has failed, and does not say why.';
+  const silent = code === 0 ? 'The check passed.' : 'The check failed without a message.';
   return { isDone: code === 0, found: lastLine(stdout) || lastLine(stderr) || silent };
 }
 
 export function failureOf({ code, stdout, stderr }: Outcome): string {
   const said = lastLine(stderr) || lastLine(stdout);
-  return `${code === TIMED_OUT ? 'took too long' : `ended with ${code}`}${said === '' ? '' : `: ${said}`}`;
+  return `${code === TIMED_OUT ? 'timed out' : `exited with code ${code}`}${said === '' ? '' : `: ${said}`}`;
 }

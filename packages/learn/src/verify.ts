@@ -29,11 +29,12 @@ export async function* verifyLesson(
   waitMs: number,
 ): AsyncGenerator<Page | Finding> {
   const machine = must(firstMachine(lab), 'the lab has containers');
+  await host.approve(lesson);
   await setStage(lab, lesson, host);
   for (const page of lesson.pages) {
     yield page;
     for (const url of readPageText(lesson, page).broken)
-      yield { verdict: 'FAILED', text: `the link to ${url} leads nowhere` };
+      yield { verdict: 'FAILED', text: `the link to ${url} is broken` };
     // The scripts of other authors often end with the code of a command that may fail.
     for await (const text of enterPage(lab, lesson, page, WAITS)) yield { verdict: 'note', text };
     if (!(yield* verifyPage(machine, lesson, page, waitMs))) return;

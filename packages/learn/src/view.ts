@@ -8,6 +8,7 @@ import { followingFolder, type Lesson, lessonFolders, readLesson } from './lesso
 import { readPageText } from './page-text.ts';
 import { type Current, currentOf } from './player.ts';
 import { readProgress } from './records.ts';
+import { needsConsent, noticeFor } from './trust.ts';
 
 export function reportOf(lesson: Lesson, progress: Progress): LessonReport {
   return {
@@ -32,8 +33,16 @@ export function lessonView(lab: OpenLab): LessonView {
   return {
     course: courseRows(lessonFolders()),
     ownKubeconfig: isHollow ? lab.folder.kubeconfig : undefined,
-    current: current && currentView(current, isHollow),
+    current: current && { ...currentView(current, isHollow), consent: consentFor(current, lab) },
   };
+}
+
+/** The question for the lesson that follows the last page, if the user has not agreed to run it yet. */
+function consentFor({ lesson, page }: Current, { plan }: OpenLab): CurrentLesson['consent'] {
+  const folder = page.kind === 'finish' ? followingFolder(lesson) : undefined;
+  const following = folder === undefined ? undefined : readLesson(folder);
+  if (following === undefined || !needsConsent(following, plan.driver)) return undefined;
+  return { folder: following.folder, notice: noticeFor([following], plan.driver) };
 }
 
 export function currentView({ lesson, page, place, state }: Current, isHollow: boolean): CurrentLesson {

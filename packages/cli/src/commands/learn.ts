@@ -3,6 +3,7 @@ import { KUBELAB } from '@kubelab/lab/main-file';
 import type { OpenLab } from '@kubelab/lab/open';
 import { runHere } from '@kubelab/lab/run';
 import { REPORTS } from '@kubelab/learn/core/progress';
+import { oneLine } from '@kubelab/learn/core/risks';
 import { foldersNamed, type Lesson, lessonFolders, readLesson } from '@kubelab/learn/lesson';
 import { KIT } from '@kubelab/learn/machine';
 import { begin, check, currentOf, help, next, requireCurrent, requireIdle } from '@kubelab/learn/player';
@@ -35,40 +36,40 @@ export const learn = defineCommand({
   usage:
     'learn [<lesson> | <folder> | check | hint | solution | next | again | shell] | --report | --verify <folder>...',
   summary:
-    'Lists the lessons, or begins one in a lab of its own. "check", "hint", "solution", "next" and "again" follow (docs/lessons.md).',
+    'Lists the lessons, or starts one in a separate lab. Continue with "check", "hint", "solution", "next" and "again" (docs/lessons.md).',
   flags: {
     name: {
       type: 'string',
       default: DEFAULT_LAB,
-      description: 'the name of the lab in which lessons are played',
+      description: 'the name of the lab that runs the lessons',
     },
     driver: {
       type: 'string',
-      description: 'the driver of that lab, if it is new; default: the first that works here',
+      description: 'the driver for a new lab; default: the first one that works on this machine',
     },
-    skip: { type: 'boolean', default: false, description: 'with next: go on although the step is not done' },
+    skip: { type: 'boolean', default: false, description: 'with next: continue even if the step is not done' },
     report: {
       type: 'boolean',
       default: false,
-      description: 'print passed steps, hints used and times, of the course or of the named lessons',
+      description: 'print the passed steps, hints used and time spent, for the course or the named lessons',
     },
     format: { type: 'string', default: 'table', description: 'with --report: table, json or junit' },
     verify: {
       type: 'boolean',
       default: false,
-      description: 'show that each check of the named lessons is red before its solution and green after it',
+      description: 'test that each check of the named lessons fails before its solution and passes after it',
     },
     wait: {
       type: 'duration',
       default: 120_000,
-      description: 'with --verify: how long a check may take to turn green',
+      description: 'with --verify: how long a check may take to pass',
     },
-    yes: { type: 'boolean', default: false, description: 'install missing programs without asking (-y)' },
+    yes: { type: 'boolean', default: false, description: 'trust third-party lessons and install missing programs without asking (-y)' },
     tutor: {
       type: 'boolean',
       default: false,
       isHidden: true,
-      description: "be the process that serves the lab's page and terminal",
+      description: "run as the process that serves the lesson to the dashboard and the terminal",
     },
   },
   words: [0, Infinity],
@@ -84,7 +85,7 @@ export const learn = defineCommand({
     if (verb === undefined) return open(foldersNamed(word), flags);
     const known = await findLessonLab(flags);
     if (known === undefined || readPlace(known.folder) === undefined)
-      throw new UsageError('no lesson has been begun', '"kubelab learn" lists the lessons');
+      throw new UsageError('no lesson has been started', '"kubelab learn" lists the lessons');
     return verb({ ...(await resume(flags)), skips: flags.skip, rest });
   },
 });
@@ -108,8 +109,8 @@ async function list(folders: readonly string[], wish: LabWish): Promise<number> 
   return 0;
 }
 
-async function resume(wish: LabWish): Promise<Pick<Turn, 'lab' | 'host'>> {
-  const lab = await runningLab(wish);
+async function resume(wish: LabWish, lessons?: readonly Lesson[]): Promise<Pick<Turn, 'lab' | 'host'>> {
+  const lab = await runningLab(wish, lessons);
   const host = hostOf(lab, wish);
   host.startTutor();
   return { lab, host };
@@ -119,13 +120,14 @@ async function resume(wish: LabWish): Promise<Pick<Turn, 'lab' | 'host'>> {
 async function open(folders: readonly string[], wish: LabWish): Promise<number> {
   if (folders.length > 1) return list(folders, wish);
   const lesson = readLesson(folders[0] ?? '');
-  const { lab, host } = await resume(wish);
+  const { lab, host } = await resume(wish, [lesson]);
   const current = readPlace(lab.folder)?.folder === lesson.folder ? currentOf(lab) : undefined;
   if (current?.state !== 'ready' || current.page.kind === 'finish') return play(lab, lesson, host);
   return showCurrent(lab, true);
 }
 
 async function play(lab: OpenLab, lesson: Lesson, host: Host): Promise<number> {
+  await host.approve(lesson);
   host.tell(`Preparing "${lesson.title}" …\n`);
   await begin(lab, lesson, host);
   return showCurrent(lab, true);
@@ -140,16 +142,16 @@ async function showCurrent(lab: OpenLab, saysWhere: boolean): Promise<number> {
         `export KUBECONFIG=${shellQuote(lab.folder.kubeconfig)}`,
         `for your own terminal; "${KUBELAB}" needs --name ${name}`,
       ] as const)
-    : ([learnCommand(name, 'shell'), 'opens a terminal within the lab'] as const);
+    : ([learnCommand(name, 'shell'), 'opens a terminal in the lab'] as const);
   const isShown = saysWhere && !isWithinLesson();
   showPage(view, name, isShown ? [terminal] : []);
-  if (isShown) print(`\nThe lesson beside the live cluster, in your browser:\n  ${await pageAddress(lab)}`);
+  if (isShown) print(`\nOpen the lesson and the live cluster in the dashboard:\n  ${await pageAddress(lab)}`);
   return 0;
 }
 
 async function askCheck({ lab }: Turn): Promise<number> {
   const verdict = await check(lab);
-  const onward = `"${learnCommand(lab.plan.name, 'next')}" goes on.`;
+  const onward = `"${learnCommand(lab.plan.name, 'next')}" continues.`;
   if (verdict !== undefined)
     print(verdict.isDone ? `Done: ${verdict.found}\n${onward}` : `Not yet: ${verdict.found}`);
   else if (requireCurrent(lab).page.verify === undefined) print(`This page has no check. ${onward}`);
@@ -171,11 +173,11 @@ async function goOn({ lab, host, skips }: Turn): Promise<number> {
   if (obstacle === 'end')
     print(
       'That was the last lesson.',
-      `"${learnCommand(lab.plan.name, '--report')}" shows what you have done.`,
+      `"${learnCommand(lab.plan.name, '--report')}" shows your progress.`,
     );
   else
     print(
-      `Not yet: ${obstacle.found}\n"${learnCommand(lab.plan.name, 'next --skip')}" goes on all the same.`,
+      `Not yet: ${obstacle.found}\n"${learnCommand(lab.plan.name, 'next --skip')}" skips this step.`,
     );
   return obstacle === 'end' ? 0 : 1;
 }
@@ -206,7 +208,7 @@ async function verify(words: readonly string[], wish: LabWish, waitMs: number): 
   const folders = words.flatMap(foldersNamed);
   // A mistake in a single lesson is told before a lab is started for it.
   if (folders.length === 1) readLesson(folders[0] ?? '');
-  const lab = await runningLab(wish);
+  const lab = await runningLab(wish, folders.flatMap(ifValid));
   if (lab.plan.driver === 'hollow')
     throw new Error("the nodes of this lab are hollow, and a lesson's scripts never run on your machine");
   requireIdle(lab);
@@ -215,9 +217,18 @@ async function verify(words: readonly string[], wish: LabWish, waitMs: number): 
   const failed: string[] = [];
   for (const folder of folders) if (!(await verifyOne(lab, folder, host, waitMs))) failed.push(folder);
   print(
-    `\n${folders.length - failed.length} of ${folders.length} lessons passed${failed.map((folder) => `\n  FAILED ${folder}`).join('')}`,
+    `\n${folders.length - failed.length} of ${folders.length} lessons passed${failed.map((folder) => `\n  FAILED ${oneLine(folder)}`).join('')}`,
   );
   return failed.length === 0 ? 0 : 1;
+}
+
+/** An invalid lesson runs nothing, and fails when its turn comes. */
+function ifValid(folder: string): Lesson[] {
+  try {
+    return [readLesson(folder)];
+  } catch {
+    return [];
+  }
 }
 
 async function verifyOne(lab: OpenLab, folder: string, host: Host, waitMs: number): Promise<boolean> {
@@ -227,7 +238,7 @@ async function verifyOne(lab: OpenLab, folder: string, host: Host, waitMs: numbe
       `    ${verdict.padEnd(7)}${((performance.now() - startMs) / 1000).toFixed(1).padStart(5)} s  ${text}`,
     );
   let isGood = true;
-  print(folder);
+  print(oneLine(folder));
   try {
     for await (const each of verifyLesson(lab, readLesson(folder), host, waitMs)) {
       if ('verdict' in each) say(each.verdict, each.text);

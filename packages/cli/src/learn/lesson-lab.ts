@@ -1,18 +1,25 @@
 /** The lab in which lessons are played, and what the player needs of the command line. */
 import { realpath } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
-import { findMember, LESSON_NODES } from '@kubelab/lab/core/plan';
+import { findMember, LESSON_NODES, type MemberPlan } from '@kubelab/lab/core/plan';
 import { planLab } from '@kubelab/lab/core/planning';
 import { claimPlan } from '@kubelab/lab/folder/allocate';
 import { LabFolder } from '@kubelab/lab/folder/folder';
 import { type OpenLab, openFolder, requireMember, setDown } from '@kubelab/lab/open';
+import { operate } from '@kubelab/lab/operate';
 import { takeTurn } from '@kubelab/lab/saves/lock';
 import { FIRST_READY, SaveFolder } from '@kubelab/lab/saves/save-folder';
 import { findProgram } from '@kubelab/lab/tools';
-import type { Host } from '@kubelab/learn/stage';
+import type { Lesson } from '@kubelab/learn/lesson';
+import { readPlace } from '@kubelab/learn/records';
+import { firstMachine, type Host } from '@kubelab/learn/stage';
 import { ensureTutor } from '@kubelab/learn/tutor/presence';
 import { asCalled } from '../as-called.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
+import { setStopping } from '../cluster/end-pods.ts';
+import { requireConsent } from './consent.ts';
+import { isWithinLesson } from './show.ts';
 
 export interface LabWish {
   readonly name: string;
@@ -24,6 +31,7 @@ export interface LabWish {
 export const THIS_COMMAND = [process.execPath, ...process.execArgv, process.argv[1] ?? ''];
 
 const READY_MS = 180_000;
+const POLL_MS = 200;
 const NODES = [
   { name: LESSON_NODES[0], labels: { 'node-role.kubernetes.io/control-plane': '' } },
   { name: LESSON_NODES[1] },
@@ -42,27 +50,56 @@ export async function findLessonLab({ name, driver }: LabWish): Promise<OpenLab 
   if (driver !== undefined && driver !== lab.plan.driver)
     throw new UsageError(
       `lab "${name}" runs on the ${lab.plan.driver} driver`,
-      `"kubelab down --name ${name}" removes it, and keeps your progress`,
+      `"kubelab down --name ${name}" removes it and keeps your progress`,
     );
   return lab;
 }
 
-/** Makes the lab if it is missing, and starts it if it is stopped. Members that a lesson has harmed stay as they are. */
-export async function runningLab(wish: LabWish): Promise<OpenLab> {
-  const lab = (await findLessonLab(wish)) ?? (await planLessonLab(wish));
+/**
+ * Creates the lab if it is missing, and starts it if it is stopped. Members that a lesson has killed stay down. Before anything is created
+ * or started, the user is asked about those of `lessons` that need consent.
+ */
+export async function runningLab(wish: LabWish, lessons: readonly Lesson[] = []): Promise<OpenLab> {
+  const known = await findLessonLab(wish);
+  if (known !== undefined) await requireConsent(lessons, known.plan.driver, wish.yes);
+  const lab = known ?? (await planLessonLab(wish, lessons));
+  const node = requireMember(lab.plan, LESSON_NODES[0]);
   const states = await lab.driver.status(lab);
-  const state = states.get(LESSON_NODES[0])?.state ?? 'down';
-  if (state === 'paused') await lab.driver.resume(lab, requireMember(lab.plan, LESSON_NODES[0]));
+  const state = states.get(node.name)?.state ?? 'down';
+  if (state === 'paused') await lab.driver.resume(lab, node);
   if (state !== 'down') return lab;
-  tell(`Starting the lab "${lab.plan.name}", in which lessons are played. The first time takes longest.\n`);
+  if (lab.state.down.length > 0 && [...states.values()].some((each) => each.state !== 'down'))
+    return startNode(lab, node);
+  tell(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.\n`);
   await setDown(lab, () => []);
   await (await import('../up/bring-up.ts')).bringUp(lab, { quiet: false, isPart: true });
+  return openFolder(lab.folder);
+}
+
+/** Starts only the node of the terminal. It does not wait for the node to be Ready, because the lesson may have stopped the API. */
+async function startNode(lab: OpenLab, node: MemberPlan): Promise<OpenLab> {
+  tell(`Starting ${node.name}, which runs the lesson's terminal and checks.\n`);
+  await operate(lab, [node], 'start');
+  await setStopping(lab, node, false);
+  const machine = firstMachine(lab);
+  const untilMs = performance.now() + READY_MS;
+  // The node has no process to enter at first.
+  while ((await machine?.isUsable().catch(() => false)) === false) {
+    if (performance.now() > untilMs)
+      throw new Error(`${node.name} did not start: see "kubelab logs ${node.name} --name ${lab.plan.name}"`);
+    await delay(POLL_MS);
+  }
   return openFolder(lab.folder);
 }
 
 export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
   return {
     tell,
+    async approve(lesson) {
+      // Restarting the current lesson from inside the lab runs nothing that has not run before.
+      if (isWithinLesson() && readPlace(lab.folder)?.folder === lesson.folder) return;
+      await requireConsent([lesson], lab.plan.driver, yes);
+    },
     startTutor: () =>
       ensureTutor(lab.folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${lab.plan.name}`]),
     async reset() {
@@ -84,7 +121,7 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
   };
 }
 
-async function planLessonLab({ name, driver: wanted, yes }: LabWish): Promise<OpenLab> {
+async function planLessonLab({ name, driver: wanted, yes }: LabWish, lessons: readonly Lesson[]): Promise<OpenLab> {
   const [{ requestOf }, { usableDriver }, { chooseRuntime }] = await Promise.all([
     import('../up/request.ts'),
     import('../up/choose-driver.ts'),
@@ -100,6 +137,7 @@ async function planLessonLab({ name, driver: wanted, yes }: LabWish): Promise<Op
     undefined,
   );
   const driver = await usableDriver(asked.driver, choice);
+  await requireConsent(lessons, driver, yes);
   const request = { ...asked, driver, runtime: await chooseRuntime(driver, choice.tell) };
   const plan = await claimPlan(folder, undefined, request, (allocate) => planLab(request, allocate));
   await folder.create({ version: 1, plan, down: [] });

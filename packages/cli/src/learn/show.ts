@@ -1,6 +1,7 @@
 /** What `kubelab learn` prints. */
 import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/dashboard/lesson';
 import { KUBELAB } from '@kubelab/lab/main-file';
+import { oneLine } from '@kubelab/learn/core/risks';
 import { table, terminalText } from '@kubelab/learn/core/terminal-text';
 import { WITHIN_LESSON } from '@kubelab/learn/tutor/presence';
 import { commandLines } from '../core/command-lines.ts';
@@ -31,10 +32,10 @@ export function showCourse(rows: readonly CourseRow[], lab: string, present: str
     passedCount === stepCount && stepCount > 0 ? 'done' : `${passedCount}/${stepCount}`;
   const open = rows.find(({ name }) => name === present) ?? rows.find((row) => passed(row) !== 'done');
   print(
-    table([['LESSON', 'STEPS', 'TITLE'], ...rows.map((row) => [row.name, passed(row), row.title])]),
+    table([['LESSON', 'STEPS', 'TITLE'], ...rows.map((row) => [oneLine(row.name), passed(row), row.title])]),
     open === undefined
       ? ''
-      : `"${learnCommand(lab, open.name)}" ${open.name === present ? 'goes on where you are' : 'begins the next one'}.`,
+      : `"${learnCommand(lab, oneLine(open.name))}" ${open.name === present ? 'resumes the current lesson' : 'starts the next lesson'}.`,
   );
 }
 
@@ -47,7 +48,7 @@ export function showPage(
   const isLast = pageIndex === pages.length - 1;
   const place =
     pageIndex === 0 || isLast ? '' : `, step ${pageIndex} of ${pages.length - 2}: ${pages[pageIndex]?.title}`;
-  const title = `${lesson.title}${isLast ? ': the end' : place}`;
+  const title = `${lesson.title}${isLast ? ': summary' : place}`;
   const rows = (isOffered: boolean, word: string, what: string) =>
     isOffered ? [[learnCommand(lab, word), what] as const] : [];
   print(
@@ -55,10 +56,10 @@ export function showPage(
     forTerminal(lesson.text),
     commandLines([
       ...more,
-      ...rows(lesson.check !== undefined, 'check', 'says whether the step is done'),
-      ...rows(lesson.hint !== undefined, 'hint', 'helps a little'),
-      ...rows(lesson.solution !== undefined, 'solution', 'shows how it is done'),
-      ...rows(!isLast || following !== undefined, 'next', isLast ? `begins "${following}"` : 'goes on'),
+      ...rows(lesson.check !== undefined, 'check', 'checks whether the step is done'),
+      ...rows(lesson.hint !== undefined, 'hint', 'shows a hint'),
+      ...rows(lesson.solution !== undefined, 'solution', 'shows the solution'),
+      ...rows(!isLast || following !== undefined, 'next', isLast ? `starts "${following}"` : 'continues to the next page'),
     ]).join('\n'),
   );
 }

@@ -66,4 +66,6 @@ export interface CurrentLesson {
   readonly solution?: readonly TextNode[] | undefined;
   /** The title of the lesson that follows in the course. */
   readonly following?: string | undefined;
+  /** Present if that is a third-party lesson which the user has not yet agreed to run. */
+  readonly consent?: { readonly folder: string; readonly notice: string } | undefined;
 }

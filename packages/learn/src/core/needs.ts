@@ -21,22 +21,22 @@ function called(names: string): RegExp {
 }
 
 const IMPOSSIBLE: readonly (readonly [RegExp, string])[] = [
-  [called('systemctl|journalctl|service(?= \\S+ (?:re)?start)'), 'systemd: the nodes of a lab have none'],
-  [called('kubeadm'), 'kubeadm: a lab is not made by it'],
+  [called('systemctl|journalctl|service(?= \\S+ (?:re)?start)'), 'systemd: the nodes of a lab do not run it'],
+  [called('kubeadm'), 'kubeadm: a lab is not created with it'],
   [
     /\/etc\/kubernetes\/(pki|manifests\/(kube-|etcd)|\S{1,20}\.conf)|\/var\/lib\/(etcd|kubelet\/(config|kubeadm))/g,
-    "kubeadm's files in /etc/kubernetes and /var/lib: the control plane runs beside the nodes",
+    "kubeadm's files in /etc/kubernetes and /var/lib: the control plane runs outside the nodes",
   ],
   [
     called('modprobe|swapoff|sysctl(?= -w| --system)|mount(?= [-/])|apparmor_parser'),
-    "changes to the kernel and to mounts: these are your machine's",
+    "changes to the kernel and to mounts: the nodes share your machine's kernel",
   ],
   [
     /\{\{TRAFFIC_|\/etc\/killercoda\/host/g,
     'Killercoda\'s links to ports: "kubelab open svc/NAME" opens a Service',
   ],
-  [/\bdeploy(?:ments?)?(?:\.apps)?[ /]coredns\b/g, "CoreDNS' Deployment: a lab's DNS server is no pod"],
-  [/\b172\.30\.[12]\.2\b/g, "Killercoda's addresses of the nodes: a lab has others"],
+  [/\bdeploy(?:ments?)?(?:\.apps)?[ /]coredns\b/g, "CoreDNS' Deployment: a lab's DNS server is not a Deployment"],
+  [/\b172\.30\.[12]\.2\b/g, "Killercoda's node addresses: a lab uses different ones"],
 ];
 
 const PROGRAMS = called(
@@ -60,9 +60,9 @@ const ASSET = /(?<=[ =])(?:\.\/)?(assets\/[\w./-]{1,200})/g;
 const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [
     called('apt(?:-get)?(?=(?: -\\S+){0,5} (?:install|update))'),
-    'packages from apt, which only a network brings',
+    'packages from apt, which require network access and the docker driver',
   ],
-  [called('pip3?(?= install)'), 'packages from pip, which only a network brings'],
+  [called('pip3?(?= install)'), 'packages from pip, which require network access'],
 ];
 
 /** `code` is all that may be run or applied, and `prose` the lesson's Markdown. */

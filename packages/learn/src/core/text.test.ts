@@ -134,7 +134,7 @@ test('what a lesson needs is read from its commands, and not from comments or ar
   const { impossible, programs, images } = needsOf(code.join('\n'), '[open]({{TRAFFIC_HOST1_80}})');
   assert.deepEqual(
     impossible.map((each) => each.split(':')[0]),
-    ['systemd', "Killercoda's links to ports", 'packages from apt, which only a network brings'],
+    ['systemd', "Killercoda's links to ports", 'packages from apt, which require network access and the docker driver'],
   );
   assert.deepEqual(programs, ['apt-get', 'python3', 'column']);
   assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);
@@ -221,6 +221,6 @@ test("downloads and Killercoda's addresses are needs, and links and servers with
   ];
   const { hosts, impossible } = needsOf(code.join('\n'), '');
   assert.deepEqual(hosts, ['one.example', 'two.example']);
-  assert.deepEqual(impossible, ['packages from apt, which only a network brings']);
+  assert.deepEqual(impossible, ['packages from apt, which require network access and the docker driver']);
   assert.match(needsOf('ping 172.30.2.2', '').impossible.join(), /addresses of the nodes/);
 });

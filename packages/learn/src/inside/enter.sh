@@ -1,8 +1,12 @@
 #!/bin/sh
 # Runs a command on a node as the root of a lesson. Usage: enter.sh COMMAND...
-# A node keeps what is written to its files, but it has the machine's devices and kernel, and a node in namespaces also shows
-# the homes of the machine's users. The command gets neither, nor the capabilities to get them back.
+# A node keeps what is written to its files, but it has the machine's devices and kernel. The command can use neither, and lacks the
+# capabilities to get them back.
 set -e
+if [ -e "${0%/*}/needs-allowlist" ] && [ ! -e /run/kubelab/allowlist ]; then
+  echo "The node is still starting." >&2
+  exit 1
+fi
 [ "$1" = --unshared ] || exec unshare --mount --propagation slave sh "$0" --unshared "$@"
 shift
 
@@ -21,8 +25,6 @@ for folder in root home opt tmp var/tmp; do
   [ -d /$folder ] || mkdir -p /$folder
   mount --bind $own/files/$folder /$folder
 done
-# The machine's other disks are usually here.
-[ ! -d /media ] || mount -t tmpfs tmpfs /media
 
 mount -t tmpfs -o mode=755 tmpfs /run/lesson-dev
 cd /run/lesson-dev

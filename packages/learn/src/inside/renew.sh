@@ -18,11 +18,11 @@ chmod 1777 "$lesson/files/tmp" "$lesson/files/var/tmp"
 mkdir -p /home /opt /var/tmp /mnt /srv /etc/kubernetes/manifests
 
 # Lessons also make folders such as /data, and static pods. The first lesson notes what the node has by itself, in a file that goes
-# with the node's image. A node in namespaces also shows what its machine has got since.
+# with the node's image.
 first=/var/lib/lesson-first-files
 list() { find / /mnt /srv /etc/kubernetes/manifests -mindepth 1 -maxdepth 1; }
 [ -f $first ] || list >$first
-list | grep -vxF -f $first -f "$lesson/kit/machine-files" | while IFS= read -r path; do
+list | grep -vxF -f $first | while IFS= read -r path; do
   # What is mounted there is not the node's own.
   grep -qF " $path" /proc/self/mountinfo || find "$path" -xdev -delete
 done

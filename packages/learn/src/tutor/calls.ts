@@ -9,6 +9,7 @@ import type { OpenLab } from '@kubelab/lab/open';
 import { tryRun } from '@kubelab/lab/run';
 import { allowedCommand, isInterruptible } from '../core/allowed.ts';
 import { ended, Machine, start } from '../machine.ts';
+import { addTrusted } from '../records.ts';
 import { WITHIN_LESSON } from './presence.ts';
 import type { ViewFeed } from './view-feed.ts';
 
@@ -21,6 +22,8 @@ export interface Tutor {
 
 /** One end of the tutor's connections: the dashboard, or the relay within the lab. */
 export interface Caller {
+  /** Only the user at the dashboard can agree to run a lesson. A call from the lab may come from a lesson's script. */
+  readonly mayConsent: boolean;
   /** The page gets text. The lab gets bytes, each as one character. */
   readonly encoding: 'utf8' | 'latin1';
   /** `end` has the exit code if that is not 0, or a sentence. Resolves when there is room for more. */
@@ -85,6 +88,8 @@ export class Calls {
         return { end: feed.subscribe((text) => void this.#caller.send({ id, kind: 'data', text })) };
       case '/lesson/kubelab': {
         const words = allowedCommand(query.getAll('word'), lab.plan.name);
+        const trusted = query.get('trust');
+        if (trusted !== null && this.#caller.mayConsent) addTrusted(trusted, lab.plan.driver);
         const child = this.#follow(
           id,
           start([...kubelab, ...words], { [WITHIN_LESSON]: '1' }),

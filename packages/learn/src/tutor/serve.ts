@@ -53,6 +53,7 @@ async function serveDashboard(tutor: Tutor): Promise<void> {
     headers: { [TUTOR_KEY_HEADER]: makeKey(secret, realClock.now()) },
   });
   const calls = new Calls(tutor, {
+    mayConsent: true,
     encoding: 'utf8',
     send: (event) => new Promise((resolve) => socket.send(JSON.stringify(event), () => resolve())),
   });
@@ -63,6 +64,7 @@ async function serveDashboard(tutor: Tutor): Promise<void> {
 async function serveRelay(tutor: Tutor, machine: Machine): Promise<void> {
   const relay = start(await machine.kitCommand('enter.sh', ['node', '--no-warnings', `${KIT}/relay.ts`]));
   const calls = new Calls(tutor, {
+    mayConsent: false,
     encoding: 'latin1',
     send: (event) =>
       new Promise((resolve) => relay.stdin.write(`${JSON.stringify(event)}\n`, () => resolve())),

@@ -2,13 +2,14 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { CourseRow, CurrentLesson } from '../../../src/core/lesson.ts';
 import { lab, type Member, operate } from '../api/lab.ts';
 import { useStore } from '../api/store.ts';
+import { dismissStopwatch } from '../board/faults.ts';
 import { attempt } from '../shell/notices.tsx';
 import { isLessonNode } from './lesson-node.ts';
 import { LessonTerminals } from './lesson-terminals.tsx';
 import { LessonText, type Typist } from './lesson-text.tsx';
 import { type Learn, useLearn, useLessonView } from './tutor.ts';
 
-const RESET_WARNING = 'The cluster and your files in the lab are reset.';
+const RESET_WARNING = 'This resets the cluster and your files in the lab.';
 
 /** The lesson and its terminal, which stay beside whichever part of the page is shown. */
 export function LessonPane() {
@@ -18,6 +19,9 @@ export function LessonPane() {
   const [listsCourse, setListsCourse] = useState(false);
   const { current, ownKubeconfig, problem } = view ?? {};
   useEffect(() => setListsCourse(false), [current?.round]);
+  const isResetting = current?.pageIndex === 0 && current.state === 'preparing';
+  // The stopwatch of a fault from the previous lesson no longer applies.
+  useEffect(() => (isResetting ? dismissStopwatch() : undefined), [isResetting]);
   // A terminal opens once the intro's scripts have run, so that it has the variables that they set.
   const hasBegun = current !== undefined && (current.pageIndex > 0 || current.state === 'ready');
   const type: Typist = ownKubeconfig === undefined ? (text) => typist.current?.(text) : undefined;
@@ -36,7 +40,7 @@ export function LessonPane() {
         {lost !== undefined && (
           <p class="notice" role="status">
             <span>
-              {lost} <code>kubelab learn NAME</code> begins one, or goes on with it.
+              {lost} <code>kubelab learn NAME</code> starts or resumes a lesson.
             </span>
           </p>
         )}
@@ -161,7 +165,7 @@ function Lesson({ lesson, learn, type }: { lesson: CurrentLesson; learn: Learn; 
             </p>
           ))}
         {state === 'interrupted' && (
-          <p class="notice is-bad">The preparation of this lesson was interrupted. Begin it again.</p>
+          <p class="notice is-bad">The preparation of this lesson was interrupted. Select Again to restart it.</p>
         )}
         <LessonText nodes={lesson.text} type={type} />
         {helps.map(
@@ -181,17 +185,20 @@ function Lesson({ lesson, learn, type }: { lesson: CurrentLesson; learn: Learn; 
 }
 
 function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
-  const { check, state, following, pageIndex, pages, hint, solution } = lesson;
+  const { check, state, following, pageIndex, pages, hint, solution, consent } = lesson;
   const isLast = pageIndex === pages.length - 1;
   const waits = learn.isBusy || state === 'preparing';
+  const press = (words: readonly string[]) => {
+    if (words[0] === 'next' && consent !== undefined) {
+      if (confirm(`${consent.notice}\n\nDo you trust the author and want to continue?`)) learn.trustNext(consent.folder);
+    } else if (words[0] !== 'again' || confirm(`Restart this lesson? ${RESET_WARNING}`)) learn.run(...words);
+  };
   const button = (label: string, words: readonly string[], style = '', isUsed = false) => (
     <button
       type="button"
       class={`button ${style}`}
       disabled={waits || isUsed || (state === 'interrupted' && words[0] !== 'again')}
-      onClick={() =>
-        (words[0] !== 'again' || confirm(`Begin this lesson anew? ${RESET_WARNING}`)) && learn.run(...words)
-      }
+      onClick={() => press(words)}
     >
       {label}
     </button>
@@ -218,7 +225,8 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
         {solution !== undefined && button('Solution', ['solution'], 'is-quiet', solution.length > 0)}
         {check?.isDone === false
           ? button('Skip', ['next', '--skip'], 'is-onward')
-          : (!isLast || following !== undefined) &&
+          : state !== 'preparing' &&
+            (!isLast || following !== undefined) &&
             button(isLast ? 'Next lesson' : 'Next', ['next'], 'is-main is-onward')}
       </div>
     </footer>
@@ -244,7 +252,7 @@ function Output({ learn: { output, isBusy, hasFailed } }: { learn: Learn }) {
   if (text === '') return null;
   return (
     <details class="lesson-output" open={isBusy || hasFailed}>
-      <summary>{hasFailed ? 'That has failed' : 'What the preparation printed'}</summary>
+      <summary>{hasFailed ? 'The command failed' : 'Setup output'}</summary>
       <pre>{text}</pre>
     </details>
   );

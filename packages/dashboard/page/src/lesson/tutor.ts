@@ -43,12 +43,15 @@ export interface Learn {
   readonly output: string;
   /** Runs `kubelab learn` with these words. The view shows what comes of it. */
   readonly run: (...words: readonly string[]) => void;
+  /** Records that the user trusts the lesson in this folder, and runs `kubelab learn next`. */
+  readonly trustNext: (folder: string) => void;
 }
 
 export function useLearn(): Learn {
   const [state, setState] = useState({ isBusy: false, hasFailed: false, output: '' });
-  const run = (...words: readonly string[]) => {
+  const call = (words: readonly string[], trusted?: string) => {
     const query = new URLSearchParams([['quiet', ''], ...['learn', ...words].map((word) => ['word', word])]);
+    if (trusted !== undefined) query.set('trust', trusted);
     setState({ isBusy: true, hasFailed: false, output: '' });
     channel.open('exec', `${LESSON_PATH}kubelab?${query}`, {
       onData: (text) =>
@@ -62,5 +65,5 @@ export function useLearn(): Learn {
         })),
     });
   };
-  return { ...state, run };
+  return { ...state, run: (...words) => call(words), trustNext: (folder) => call(['next'], folder) };
 }

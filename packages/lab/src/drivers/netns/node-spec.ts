@@ -1,11 +1,15 @@
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
-import { machineName, type MemberPlan } from '../../core/plan.ts';
+import { findMember, LESSON_NODES, machineName, type MemberPlan } from '../../core/plan.ts';
 import type { ProcessSpec } from '../../processes/keeper.ts';
 import { kubelabCommand } from '../../self.ts';
 import type { DriverLab } from '../driver.ts';
 import { nodeNamespace } from './network.ts';
+
+/** This file exists on a node once it sees only the machine's program folders. `own-files.sh` creates it. */
+export const ALLOWLIST_MARK = '/run/kubelab/allowlist';
 
 /** The cgroup of a node, which contains all its containers. */
 export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
@@ -31,6 +35,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     command: 'unshare',
     args: [...namespaces, ...enterNetwork, ...setUp, entry.command, ...entry.args],
     env: {
+      KUBELAB_ALLOWED: findMember(plan, LESSON_NODES[0]) === undefined ? '' : ownCode(init).join('\n'),
       KUBELAB_MOUNTS: (node.node?.mounts ?? []).map(({ hostPath }) => hostPath).join('\n'),
       KUBELAB_BUNDLES:
         entry.args.flatMap((word) => /^\/.*\/\.cache\/members(?=\/)/.exec(word) ?? [])[0] ?? '',
@@ -39,4 +44,12 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     cgroup,
     stopTimeoutMs: 20_000,
   };
+}
+
+/** What a node needs to run kubelab: Node, and either the `node_modules` that kubelab is installed in or the code of the checkout. */
+function ownCode(init: string): string[] {
+  const root = resolve(init, '../../../../../..');
+  const installedIn = /^.*?\/node_modules(?=\/)/.exec(root) ?? [];
+  const parts = ['packages', 'node_modules', 'proto', 'dist', 'package.json'].map((name) => join(root, name));
+  return [...installedIn, ...parts, process.execPath];
 }

@@ -3,6 +3,7 @@
 # to them with the node's data. Needs $name and $data; $hidden is empty for a node that may see the whole folder of its lab.
 # $KUBELAB_MOUNTS has the paths of the machine that the node may write to, one a line. They wait in /run/kubelab/mounts for their places.
 # $KUBELAB_BUNDLES is a folder that the machine changes while the node runs, which an overlay would not show.
+# If $KUBELAB_ALLOWED is set, the node sees only the machine's programs: see allowlist.sh.
 
 must() { "$@" || { echo "error: the node gets no files of its own: $* failed" >&2; exit 1; }; }
 
@@ -17,10 +18,20 @@ file_systems=$(
 
 # Overlays are made from this folder, because their options cannot hold paths with a comma or a colon.
 started_in=$PWD
+scripts=$(readlink -f "$(dirname "$0")")
 must mount -t tmpfs -o mode=700 tmpfs "$data/stage"
 must cd -P "$data/stage"
 must mkdir root lower kept
 must mount --bind .. kept
+
+lower_root=/ lower_etc=/etc
+if [ -n "${KUBELAB_ALLOWED:-}" ]; then
+  mask=$(umask)
+  umask 022
+  . "$scripts/allowlist.sh"
+  umask "$mask"
+  lower_root=base lower_etc=base-etc
+fi
 
 overlay() { # folder of the machine, folder for what is written, place
   if [ ! -d "kept/$2" ]; then
@@ -36,16 +47,16 @@ bind_read_only() { mount --bind "$1" "root$1" && mount -o remount,bind,ro "root$
 
 # Some file systems cannot keep the changes of an overlay: NFS, or the overlay that a container's files are.
 in_memory=
-if overlay / files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
+if overlay $lower_root files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
   rmdir root/.kubelab-probe
 else
   echo "warning: $data cannot hold an overlay: what is written to the node's own files only lasts until it stops" >&2
   in_memory=yes
   umount root 2>/dev/null
   must umount kept
-  must overlay / files/root root
+  must overlay $lower_root files/root root
 fi
-must overlay /etc etc root/etc
+must overlay $lower_etc etc root/etc
 # Manifests of static pods are also written while the node is down.
 [ -z "$in_memory" ] || { must mkdir -p root/etc/kubernetes; must mount --bind ../etc/kubernetes root/etc/kubernetes; }
 
@@ -99,5 +110,7 @@ must env PATH="$PATH:/usr/sbin:/sbin" pivot_root . run/machine
 must cd /
 must umount --lazy /run/machine
 rmdir /run/machine
+# Lessons wait for this file, because until now the node has had all of the machine's files.
+[ -z "${KUBELAB_ALLOWED:-}" ] || : >/run/kubelab/allowlist
 cd "$started_in" 2>/dev/null || true
-unset KUBELAB_MOUNTS KUBELAB_BUNDLES
+unset KUBELAB_ALLOWED KUBELAB_MOUNTS KUBELAB_BUNDLES

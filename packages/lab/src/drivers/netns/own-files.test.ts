@@ -52,3 +52,35 @@ suite('the files of a node in namespaces', { skip }, () => {
     assert.match(seen, /only lasts until it stops\na\nmachine\n$/);
   });
 });
+
+suite('the files of a node in a lab for lessons', { skip }, () => {
+  /** The markers are on file systems that exist only in the test's mount namespace. */
+  const MARKERS = `
+    mkdir code code/inner && mount -t tmpfs tmpfs given && mkdir given/upper given/work
+    mount -t overlay -o lowerdir=/etc,upperdir=given/upper,workdir=given/work overlay /etc
+    for folder in /srv /mnt /var/log /usr/src; do [ ! -d $folder ] || mount -t tmpfs tmpfs $folder; done
+    mount -t tmpfs tmpfs code/inner
+    mkdir -p other-lab /etc/ssh /etc/ssl/certs
+    markers="/srv/marker /mnt/marker /var/log/marker /usr/src/marker /etc/marker /etc/ssh/marker /etc/ssl/certs/marker $PWD/other-lab/marker"
+    for path in $markers code/file code/inner/file; do echo $path > $path; done
+    chmod 600 /etc/ssl/certs/marker
+    echo marker:x:1234:1234::/:/bin/sh >> /etc/passwd
+    export markers KUBELAB_ALLOWED=$PWD/code top=$PWD
+  `;
+
+  test("are only the machine's programs and the allowed paths", () => {
+    const seen = onMachine(`${MARKERS}
+      node a 'ls -d $markers /etc/shadow "$top/old" "$top/my, home" 2>/dev/null; grep marker /etc/passwd
+        cat "$top/code/file" "$top/code/inner/file"; id -un; echo x | awk 1; ls /run/kubelab/allowlist'`);
+    assert.equal(seen, 'code/file\ncode/inner/file\nroot\nx\n/run/kubelab/allowlist\n');
+  });
+
+  test('keep what is written to them, which the machine does not see', () => {
+    const paths = '/kubelab-test /etc/kubelab-test /usr/local/bin/kubelab-test';
+    const seen = onMachine(`${MARKERS}
+      node a 'echo a | tee ${paths} >> "$top/code/file"'
+      node a 'cat ${paths} "$top/code/file"' | xargs
+      cat code/file ${paths} 2>/dev/null || true`);
+    assert.equal(seen, 'a a a code/file a\ncode/file\n');
+  });
+});

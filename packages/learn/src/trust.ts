@@ -1,0 +1,50 @@
+/** Decides which lessons need the user's consent, and collects their files for the question. */
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { decodeText } from '@kubelab/component-base/text';
+import { type Driver, riskNotice } from './core/risks.ts';
+import { isBuiltIn, isFile, isWithin, type Lesson, readAssets, readLessonFile } from './lesson.ts';
+import { readTrusted } from './records.ts';
+
+const FILE_BYTES_MAX = 1 << 20;
+
+/** Consent holds for a real path and a driver, because what a lesson can do depends on the driver. */
+export function needsConsent(lesson: Lesson, driver: Driver): boolean {
+  return !isBuiltIn(lesson) && readTrusted()[lesson.folder]?.includes(driver) !== true;
+}
+
+export function noticeFor(lessons: readonly Lesson[], driver: Driver): string {
+  return riskNotice(
+    lessons.map((lesson) => ({ title: lesson.title, folder: lesson.folder, files: textsOf(lesson) })),
+    driver,
+  );
+}
+
+/** The files that `index.json` names, other manifests and scripts in the folder, and the assets. */
+function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
+  const { folder, pages } = lesson;
+  const named = pages.flatMap(({ text, background, foreground, verify, hint, solution, wrong }) =>
+    [text, background, foreground, verify, hint, solution, wrong].filter((name) => name !== undefined),
+  );
+  for (const name of new Set(named)) yield [name, ifReadable(() => readLessonFile(lesson, name)) ?? ''];
+  for (const name of globSync('**/*.{yaml,yml,json,sh}', { cwd: folder, exclude: ['**/node_modules'] })) {
+    const path = join(folder, name);
+    if (isFile(path) && isWithin(folder, path) && statSync(path).size <= FILE_BYTES_MAX)
+      yield [name, ifReadable(() => textOf(readFileSync(path))) ?? ''];
+  }
+  for (const { source, bytes } of ifReadable(() => readAssets(lesson).files) ?? [])
+    yield [relative(folder, source), textOf(bytes)];
+}
+
+function textOf(bytes: Buffer): string {
+  return ifReadable(() => decodeText(bytes, '')) ?? bytes.toString('latin1');
+}
+
+/** A file that cannot be read cannot run either, and the error is reported when the lesson needs it. */
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
