@@ -126,7 +126,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await lab.ok(['kill', 'controlplane']);
       await page.getByText('The terminal and the checks run on controlplane, which is down.').waitFor();
       await button('Bring it back').click();
-      await page.getByText('Not yet: There is no Pod duo.').waitFor();
+      await page.getByText('Not yet: The Pod duo does not exist.').waitFor();
       await eventually(
         "the learner's file is still there",
         async () =>

@@ -8,7 +8,7 @@ fail() {
 
 # unapplied FILE PATTERN: prints a further sentence for "fail" if the learner's file has what the cluster lacks.
 unapplied() {
-  ! grep -qsE "$2" "$1" || echo " You have changed $1, but a change counts only once kubectl has given the file to the cluster."
+  ! grep -qsE "$2" "$1" || echo " You have edited $1, but the change takes effect only after you apply the file with kubectl."
 }
 
 # Prints nothing for an object that does not exist.
@@ -36,7 +36,7 @@ node_ready() {
   get node "$1" -o jsonpath='{.status.conditions[?(@.type=="Ready")].status}'
 }
 
-# A JSON array of the store's members.
+# A JSON array of the etcd members.
 store() {
   kubelab status --json | jq '.members | map(select(.kind == "etcd"))'
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 . /opt/lesson/check.sh
 
-[ -n "$(get ingress shop -o name)" ] || fail "There is no Ingress shop."
+[ -n "$(get ingress shop -o name)" ] || fail "The Ingress shop does not exist."
 answer=$(./ask 5 | xargs)
-[ "$answer" = "5 stable" ] || fail "Five requests got: ${answer:-no answer}."
-echo "The host shop.kubelab.localhost leads to the stable version."
+[ "$answer" = "5 stable" ] || fail "Responses to five requests: ${answer:-none}."
+echo "The host shop.kubelab.localhost is routed to the stable version."

@@ -2,6 +2,6 @@
 . /opt/lesson/check.sh
 
 greeting=$(get configmap settings -o jsonpath='{.data.greeting}')
-[ "$greeting" = "good evening" ] || fail "The ConfigMap in the cluster says \"$greeting\"."
-[ "$(inside deployment/app -- cat /settings/greeting)" = "good evening" ] || fail "The ConfigMap has changed, and the container shows nothing of it yet."
-echo "The ConfigMap and the file in the container say \"good evening\"."
+[ "$greeting" = "good evening" ] || fail "The ConfigMap in the cluster contains \"$greeting\"."
+[ "$(inside deployment/app -- cat /settings/greeting)" = "good evening" ] || fail "The ConfigMap has changed, but the container does not see the change yet."
+echo "Both the ConfigMap and the file in the container contain \"good evening\"."

@@ -4,7 +4,7 @@
 [ "$(member_state scheduler-1)" = running ] || fail "The scheduler does not create Pods. Start it again."
 [ "$(member_state controller-manager-1)" != running ] || fail "The controllers are running."
 wanted=$(get deployment web -o jsonpath='{.spec.replicas}')
-[ "$wanted" = 3 ] || fail "The controllers are stopped, and the Deployment asks for ${wanted:-no} replicas."
+[ "$wanted" = 3 ] || fail "The controllers are stopped, and the Deployment specifies ${wanted:-no} replicas."
 count=$(live_pods -l app=web | jq length)
-[ "$count" = 1 ] || fail "The Deployment asks for 3 replicas. $count Pods are left, and it should be one."
-echo "The Deployment asks for 3 replicas and has 1 Pod, and nobody does anything about it."
+[ "$count" = 1 ] || fail "The Deployment specifies 3 replicas. $count Pods are left, but there should be one."
+echo "The Deployment specifies 3 replicas and has 1 Pod, and no controller is correcting that."

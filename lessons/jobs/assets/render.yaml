@@ -5,7 +5,7 @@ metadata:
 spec:
   template:
     spec:
-      # The kubelet does not start the container again when it has ended.
+      # The kubelet does not restart the container when it exits.
       restartPolicy: Never
       terminationGracePeriodSeconds: 1
       containers:

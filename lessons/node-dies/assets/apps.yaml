@@ -11,7 +11,7 @@ spec:
       labels: {app: web}
     spec:
       terminationGracePeriodSeconds: 1
-      # The Pods of one version are spread evenly over the nodes that are alive.
+      # The Pods of one version are spread evenly across the healthy nodes.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1

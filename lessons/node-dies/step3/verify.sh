@@ -1,7 +1,7 @@
 #!/bin/bash
 . /opt/lesson/check.sh
 
-[ "$(node_ready node01)" = True ] || fail "The node node01 is not ready."
+[ "$(node_ready node01)" = True ] || fail "node01 is not Ready."
 nodes=$(live_pods -l app=web | jq -r 'map(select(.status.phase == "Running").spec.nodeName) | sort | join(" and ")')
-[ "$nodes" = "controlplane and node01" ] || fail "The Pods of web run on ${nodes:-no node}."
+[ "$nodes" = "controlplane and node01" ] || fail "The Pods of web are running on ${nodes:-no node}."
 echo "Each node has one Pod of web."

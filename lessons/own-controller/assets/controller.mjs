@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 const GREETINGS = '/apis/lessons.kubelab.dev/v1/namespaces/default/greetings';
 const CONFIGMAPS = '/api/v1/namespaces/default/configmaps';
 
-// Every Pod finds the API server under this name, and the token of its account in this file.
+// Every Pod can reach the API server at this name, and has its service account token in this file.
 async function api(method, path, body) {
   const token = readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8');
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/apply-patch+yaml' };
@@ -15,10 +15,10 @@ async function api(method, path, body) {
   return answer;
 }
 
-// Makes the ConfigMap of this name what its Greeting asks for. The PATCH creates it, or changes it.
+// Brings the ConfigMap with this name to the state that its Greeting specifies. The PATCH creates or updates it.
 async function reconcile(name) {
   const greeting = await (await api('GET', `${GREETINGS}/${name}`)).json();
-  if (greeting.kind !== 'Greeting') return; // There is no Greeting of this name.
+  if (greeting.kind !== 'Greeting') return; // There is no Greeting with this name.
   const metadata = { name };
   const wanted = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { text: 'Hello, nobody!' } };
   await api('PATCH', `${CONFIGMAPS}/${name}?fieldManager=greeter&force=true`, JSON.stringify(wanted));
@@ -34,6 +34,6 @@ async function watch(path) {
   }
 }
 
-// Watches that have timed out begin again. An error ends the program, and the kubelet restarts it.
+// A watch that times out is restarted. On an error the program exits, and the kubelet restarts it.
 const watched = [GREETINGS];
 while (true) await Promise.all(watched.map(watch));

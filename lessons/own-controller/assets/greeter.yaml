@@ -1,4 +1,4 @@
-# This teaches the API server the kind Greeting.
+# This defines the custom resource Greeting.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -22,7 +22,7 @@ spec:
               properties:
                 who: {type: string}
 ---
-# The controller's account, and what it may do.
+# The controller's service account and its permissions.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

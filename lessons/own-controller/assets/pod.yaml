@@ -10,7 +10,7 @@ spec:
       image: localhost/kubelab-toolbox:1
       command: [node, /app/controller.mjs]
       env:
-        # Node trusts the API server's certificate by this.
+        # This makes Node.js trust the API server's certificate.
         - {name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt}
       volumeMounts:
         - {name: app, mountPath: /app}

@@ -1,10 +1,10 @@
 #!/bin/bash
 . /opt/lesson/check.sh
 
-[ "$(get node node01 -o jsonpath='{.spec.unschedulable}')" = true ] || fail "The node node01 is not cordoned."
+[ "$(get node node01 -o jsonpath='{.spec.unschedulable}')" = true ] || fail "node01 is not cordoned."
 pods=$(live_pods -l app=web)
 on() { jq --arg node "$1" 'map(select((.spec.nodeName // "") == $node)) | length' <<<"$pods"; }
-[ "$(on '')" = 0 ] || fail "Pods that wait for your scheduler: $(on '')."
+[ "$(on '')" = 0 ] || fail "Pods waiting for your scheduler: $(on '')."
 [ "$(on node01)" = 0 ] || fail "Pods of web on the cordoned node: $(on node01)."
 [ "$(on controlplane)" -ge 3 ] || fail "The Deployment web does not have its three Pods."
 echo "Your scheduler has kept all Pods of web off the cordoned node."

@@ -3,10 +3,10 @@ kind: Pod
 metadata:
   name: duo
 spec:
-  # When the Pod is deleted, its containers get this long to end. The default is 30.
+  # When the Pod is deleted, its containers have this many seconds to exit. The default is 30.
   terminationGracePeriodSeconds: 1
   containers:
-    # A web server for the folder /www, on port 8080.
+    # A web server for the directory /www, on port 8080.
     - name: web
       image: localhost/kubelab-toolbox:1
       command:
@@ -16,7 +16,7 @@ spec:
           mkdir -p /www
           echo "hello from web" > /www/hello.txt
           exec httpd -f -p 8080 -h /www
-    # Writes the time into /www/time.txt each second. It ends when the file /tmp/stop exists.
+    # Writes the time to /www/time.txt every second. It exits when the file /tmp/stop exists.
     - name: clock
       image: localhost/kubelab-toolbox:1
       command:

@@ -7,7 +7,7 @@ spec:
   # The Pods with this label count as replicas.
   selector:
     matchLabels: {app: web}
-  # New Pods are made from this template.
+  # New Pods are created from this template.
   template:
     metadata:
       labels: {app: web}

@@ -3,7 +3,7 @@
 
 pods=$(live_pods)
 free=$(jq -r 'map(select(.metadata.ownerReferences == null and .metadata.generateName != null))[0].metadata.name // empty' <<<"$pods")
-[ -n "$free" ] || fail "All Pods of web still belong to the ReplicaSet, because its selector picks them."
+[ -n "$free" ] || fail "All Pods of web still belong to the ReplicaSet, because they match its selector."
 owned=$(jq 'map(select(.metadata.ownerReferences != null)) | length' <<<"$pods")
-[ "$owned" = 2 ] || fail "$free has no owner, but the ReplicaSet has $owned Pods and not 2."
-echo "$free runs on without an owner, and the ReplicaSet has 2 Pods again."
+[ "$owned" = 2 ] || fail "$free has no owner, but the ReplicaSet has $owned Pods instead of 2."
+echo "$free is running without an owner, and the ReplicaSet has 2 Pods again."

@@ -2,9 +2,9 @@
 . /opt/lesson/check.sh
 
 uid=$(get secret shop-key -o jsonpath='{.metadata.uid}')
-[ -n "$uid" ] || fail "There is no Secret shop-key."
-[ "$uid" = "$(cat /var/tmp/key-uid)" ] || fail "The Secret shop-key is a new one, and not the one from the snapshot."
+[ -n "$uid" ] || fail "The Secret shop-key does not exist."
+[ "$uid" = "$(cat /var/tmp/key-uid)" ] || fail "The Secret shop-key is a new one, not the one from the snapshot."
 items=$(get configmap order-1 order-2 order-3 order-4 -o json | jq -r '[.items[].data.item] | join(", ")')
-[ "$items" = "kettle, two cups, spoon, teapot" ] || fail "The key is back, but the orders are: $items."
-[ "$(get deployment shop -o jsonpath='{.status.readyReplicas}')" = 1 ] || fail "The shop does not run yet."
-echo "The shop runs with its key, and no order is lost."
+[ "$items" = "kettle, two cups, spoon, teapot" ] || fail "The key is restored, but the orders are: $items."
+[ "$(get deployment shop -o jsonpath='{.status.readyReplicas}')" = 1 ] || fail "The shop is not running yet."
+echo "The shop is running with its key, and no order was lost."

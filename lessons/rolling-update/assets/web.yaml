@@ -7,8 +7,8 @@ spec:
   strategy:
     # These are the defaults. maxSurge is rounded up, and maxUnavailable down.
     rollingUpdate:
-      maxSurge: 25% # how many Pods there may be above replicas
-      maxUnavailable: 25% # how many of the replicas may be missing
+      maxSurge: 25% # how many extra Pods can exist
+      maxUnavailable: 25% # how many replicas can be unavailable
   selector:
     matchLabels: {app: web}
   template:
@@ -19,12 +19,12 @@ spec:
       containers:
         - name: web
           image: localhost/kubelab-toolbox:1
-          # A real release changes the image. Here a variable stands in for it: any change of the template has the same effect.
+          # A real release changes the image. Here a variable stands in for it: any change to the template has the same effect.
           env:
             - {name: VERSION, value: "1"}
             - {name: PORT, value: "8080"}
           command: [sh, -c, 'echo "version $VERSION" > /tmp/index.html; exec httpd -f -p $PORT -h /tmp']
-          # A Pod is ready when it answers this request.
+          # A Pod is ready when this request succeeds.
           readinessProbe:
             httpGet: {path: /, port: 8080}
             periodSeconds: 1

@@ -3,5 +3,5 @@
 
 version=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].env[?(@.name=="VERSION")].value}')
 [ "$version" = 2 ] || fail "The Deployment's template has version ${version:-none}.$(unapplied web.yaml 'value: *"?2')"
-rolled_out web || fail "The update to version 2 is under way."
-echo "All Pods run version 2."
+rolled_out web || fail "The rollout of version 2 is in progress."
+echo "All Pods are running version 2."

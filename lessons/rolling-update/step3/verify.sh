@@ -2,7 +2,7 @@
 . /opt/lesson/check.sh
 
 version=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].env[?(@.name=="VERSION")].value}')
-[ "$version" != 2 ] || fail "The template has version 2. Without a revision, an undo only goes back to the one before."
+[ "$version" != 2 ] || fail "The template has version 2. Unless you specify a revision, undo rolls back to the previous one."
 [ "$version" = 1 ] || fail "The Deployment's template has version ${version:-none}."
 rolled_out web || fail "The template has version 1, but not all of its Pods are ready."
-echo "All Pods run version 1 again."
+echo "All Pods are running version 1 again."

@@ -9,5 +9,5 @@ spec:
       image: localhost/kubelab-toolbox:1
       command: [sleep, infinity]
       resources:
-        # Parts of a CPU are written in thousandths: 500m is a half.
+        # Fractions of a CPU are written in millicores: 500m is half a CPU.
         requests: {cpu: 2}

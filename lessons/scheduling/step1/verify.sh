@@ -2,8 +2,8 @@
 . /opt/lesson/check.sh
 
 read -r cpu node < <(get pod report -o jsonpath='{.spec.containers[0].resources.requests.cpu} {.spec.nodeName}')
-[ -n "$cpu" ] || fail "There is no Pod report with a request for CPU."
+[ -n "$cpu" ] || fail "There is no Pod named report with a CPU request."
 [ -n "$node" ] || fail "The Pod report requests $cpu, and no node has that much CPU left."
-[ "$(get deployment sleeper -o jsonpath='{.status.readyReplicas}')" = 2 ] || fail "The two sleepers have to keep running."
-[ "$cpu" = 1 ] || fail "The Pod report fits with $cpu, but that is not the largest request that fits beside a sleeper."
-echo "The Pod report has the last free CPU of $node."
+[ "$(get deployment sleeper -o jsonpath='{.status.readyReplicas}')" = 2 ] || fail "The two Pods of sleeper must keep running."
+[ "$cpu" = 1 ] || fail "The Pod report fits with $cpu, but a larger request would also fit next to a sleeper Pod."
+echo "The Pod report has requested the last free CPU on $node."

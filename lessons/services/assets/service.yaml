@@ -3,10 +3,10 @@ kind: Service
 metadata:
   name: web
 spec:
-  # The Service leads to the Pods with this label.
+  # The Service sends traffic to the Pods with this label.
   selector:
     app: website
   ports:
-    # Clients connect to port, and arrive at the Pod's targetPort.
+    # Clients connect to port, and the traffic is forwarded to targetPort on a Pod.
     - port: 80
       targetPort: 80

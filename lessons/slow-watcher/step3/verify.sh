@@ -2,11 +2,11 @@
 . /opt/lesson/check.sh
 
 states=$(get configmaps -n house -l part-of=house -o json | jq -r '.items[] | "\(.metadata.name) \(.data.state)"')
-[ -n "$states" ] || fail "The ConfigMaps of the house cannot be listed."
+[ -n "$states" ] || fail "The ConfigMaps in the namespace house cannot be listed."
 while read -r name state; do
-  [ "$(cat "copy/$name" 2>/dev/null)" = "$state" ] || fail "Your copy of $name does not say \"$state\"."
+  [ "$(cat "copy/$name" 2>/dev/null)" = "$state" ] || fail "Your copy of $name does not contain \"$state\"."
 done <<<"$states"
 for file in copy/*; do
-  grep -q "^${file#copy/} " <<<"$states" || fail "Your copy has ${file#copy/}, and the cluster has not."
+  grep -q "^${file#copy/} " <<<"$states" || fail "Your copy contains ${file#copy/}, but the cluster does not."
 done
-echo "The copy is the same as the cluster."
+echo "Your copy matches the cluster."

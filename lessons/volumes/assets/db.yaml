@@ -21,7 +21,7 @@ spec:
       volumes:
         - name: red
           emptyDir: {}
-  # Each Pod gets a claim of its own from this template.
+  # Each Pod gets its own claim from this template.
   volumeClaimTemplates:
     - metadata:
         name: blue
