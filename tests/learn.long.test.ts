@@ -62,7 +62,10 @@ test('on a terminal, each third-party lesson asks once before it starts', {
     writeFileSync(join(course, name, 'pod.yaml'), 'privileged: true\nhostPath: {path: /etc\x1b[8m}');
     return join(course, name);
   }) as [string, string, string];
-  writeFileSync(join(course, 'structure.json'), '{"items": [{"path": "link"}, {"path": "b"}, {"path": "c"}]}');
+  writeFileSync(
+    join(course, 'structure.json'),
+    '{"items": [{"path": "link"}, {"path": "b"}, {"path": "c"}]}',
+  );
   symlinkSync(first, join(course, 'link'));
   const QUESTION = /want to continue\? \[y\/N\]/;
   /** Runs `kubelab learn` on a pseudo-terminal, and types the answer if it asks. */
@@ -100,5 +103,6 @@ test('on a terminal, each third-party lesson asks once before it starts', {
   // A warning is not consent.
   assert.match((await lab.kubelab(['learn', 'next'])).stderr, /^Warning: .*\n.*"Lesson b"/);
   assert.equal(await outcome('n\n', second), 'asked 1');
+  assert.equal(await outcome('n\n', 'check'), 'asked 1');
   assert.equal(await outcome('n\n', '--yes', third), 'silent 0');
 });

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -62,22 +62,42 @@ test('wget -T downloads, also slowly, and gives up on a silent server', {
   skip: skip || ((await findProgram('busybox')) === undefined && 'busybox is not installed'),
 }, async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'kubelab-toolbox-'));
-  const server = createServer(async ({ url }, response) => {
+  const respond = async ({ url }: IncomingMessage, response: ServerResponse) => {
     if (url === '/silent') return;
     for (let count = 0; url === '/slow' && count < 10; count++) await delay(300, response.write('.'));
     response.end('ok\n');
-  }).listen(0, '127.0.0.1');
+  };
+  const server = createServer((request, response) => void respond(request, response)).listen(0, '127.0.0.1');
   t.after(() => server.close().closeAllConnections());
   t.after(() => rm(root, { recursive: true }));
   await once(server, 'listening');
   await writeFile(join(root, 'toolbox.tar'), await openToolbox());
-  await run(['sh', '-c', 'cd "$0" && tar -xOf toolbox.tar layer.tar | tar -xf - && mkdir proc dev && : >dev/null', root]);
+  await run([
+    'sh',
+    '-c',
+    'cd "$0" && tar -xOf toolbox.tar layer.tar | tar -xf - && mkdir proc dev && : >dev/null',
+    root,
+  ]);
   const script = `
     wget -T 2 -qO- $0/; wget -qT2 -O - $0/; wget -q -U -T --timeout=2 -O- $0/; timeout 20 wget -qO- $0/ -T 2; busybox wget -qO- $0/
     wget -T 2 -qO- $0/slow
     wget -T 1 -qO- $0/silent 2>&1; echo $?`;
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const words = ['--pid', '--fork', '--mount', 'sh', '-c', 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"', root, '/bin/env', 'PATH=/bin', 'sh', '-c', script, url];
+  const words = [
+    '--pid',
+    '--fork',
+    '--mount',
+    'sh',
+    '-c',
+    'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"',
+    root,
+    '/bin/env',
+    'PATH=/bin',
+    'sh',
+    '-c',
+    script,
+    url,
+  ];
   const { stdout } = await promisify(execFile)('unshare', words);
   assert.equal(stdout, `${'ok\n'.repeat(5)}..........ok\nwget: download timed out\n1\n`);
 });

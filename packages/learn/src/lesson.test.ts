@@ -184,7 +184,13 @@ test('consent holds for the real path of a lesson and for one driver, and the co
     ['a', 'link', 'b'].map((name) => needsConsent(readLesson(join(course, name)), driver));
   assert.deepEqual(asked('netns'), [true, true, true]);
   addTrusted(readLesson(join(course, 'link')).folder, 'netns');
-  assert.deepEqual([asked('netns'), asked('docker')], [[false, false, true], [true, true, true]]);
+  assert.deepEqual(
+    [asked('netns'), asked('docker')],
+    [
+      [false, false, true],
+      [true, true, true],
+    ],
+  );
   assert.ok(!lessonFolders().some((folder) => needsConsent(readLesson(folder), 'netns')));
 });
 
@@ -215,7 +221,7 @@ test("the question names the privileged pods and host paths in a lesson's script
 });
 
 test("LEARN-5 a lesson's text adds neither control characters nor lines to the question", () => {
-  const unit = fc.constantFrom(...'\x1b\x07\b\r\n\x9b\u202e\u2028\u200b[2Ja/ ');
+  const unit = fc.constantFrom(...'\x1b\x07\b\r\n\x9b\u202e\u2028\u200b[2Ja/ '.split(''));
   const notice = (text: string) =>
     riskNotice([{ title: text, folder: text, files: [[text, `hostPath: {path: /${text}}`]] }], 'netns');
   fc.assert(

@@ -149,7 +149,9 @@ function ownFile({ folder }: Lesson, path: string): string {
   const above = [dirname(folder), dirname(dirname(folder))];
   const courses = above.filter((each) => existsSync(join(each, 'structure.json')));
   if (![folder, ...courses].some((each) => isWithin(each, path)))
-    throw new Error(`${path} is outside the lesson and its course, or is a hidden file that is not listed by name in "details.assets"`);
+    throw new Error(
+      `${path} is outside the lesson and its course, or is a hidden file that is not listed by name in "details.assets"`,
+    );
   return path;
 }
 

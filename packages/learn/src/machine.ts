@@ -93,7 +93,7 @@ export class Machine {
     const { folder, plan } = this.#lab;
     if (!(await this.isUsable()))
       throw new Error(
-        `${this.#node} is still starting, or was started by an earlier version of kubelab: run "kubelab stop --name ${plan.name}" and try again`,
+        `${this.#node} is still starting, or runs an earlier version of kubelab: run "kubelab stop --name ${plan.name}" and try again`,
       );
     const server = `https://${inside(must(membersOf(plan, 'lb')[0], 'a lab has a balancer'), 'rest')}`;
     const kit = pack();

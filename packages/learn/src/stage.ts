@@ -55,7 +55,9 @@ export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promis
   host.startTutor();
   const lacks = await lacksOf(lesson, lab, first);
   if (lacks.length > 0)
-    host.tell(`This lesson needs features that the lab does not provide:\n${lacks.map((lack) => `  - ${lack}\n`).join('')}`);
+    host.tell(
+      `This lesson needs features that the lab does not provide:\n${lacks.map((lack) => `  - ${lack}\n`).join('')}`,
+    );
   await host.reset();
   const { files } = readAssets(lesson);
   if (first === undefined) {
@@ -110,7 +112,10 @@ export function endsByItself(lesson: Lesson, script: string): boolean {
     .replaceAll('\\\n', ' ')
     .split('\n')
     .filter((line) => !/^\s*(#|$|echo\b|touch\b)/.test(line));
-  return isBuiltIn(lesson) || /^\s*(kubectl|k) (.* )?(wait|rollout status) [^&]*$/.test(commands.at(-1)?.slice(0, 500) ?? '');
+  return (
+    isBuiltIn(lesson) ||
+    /^\s*(kubectl|k) (.* )?(wait|rollout status) [^&]*$/.test(commands.at(-1)?.slice(0, 500) ?? '')
+  );
 }
 
 /** Yields the failures of two scripts that run side by side, in the order of their ends. One that outlasts its wait is left running. */

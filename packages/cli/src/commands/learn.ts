@@ -13,6 +13,7 @@ import { verifyLesson } from '@kubelab/learn/verify';
 import { courseRows, currentView, reportOf } from '@kubelab/learn/view';
 import { pageAddress } from '../cluster/page-address.ts';
 import { shellQuote } from '../core/shell-quote.ts';
+import { hasTerminal } from '../learn/consent.ts';
 import { findLessonLab, hostOf, type LabWish, runningLab, THIS_COMMAND } from '../learn/lesson-lab.ts';
 import {
   DEFAULT_LAB,
@@ -47,7 +48,11 @@ export const learn = defineCommand({
       type: 'string',
       description: 'the driver for a new lab; default: the first one that works on this machine',
     },
-    skip: { type: 'boolean', default: false, description: 'with next: continue even if the step is not done' },
+    skip: {
+      type: 'boolean',
+      default: false,
+      description: 'with next: continue even if the step is not done',
+    },
     report: {
       type: 'boolean',
       default: false,
@@ -64,12 +69,16 @@ export const learn = defineCommand({
       default: 120_000,
       description: 'with --verify: how long a check may take to pass',
     },
-    yes: { type: 'boolean', default: false, description: 'trust third-party lessons and install missing programs without asking (-y)' },
+    yes: {
+      type: 'boolean',
+      default: false,
+      description: 'trust third-party lessons and install missing programs without asking (-y)',
+    },
     tutor: {
       type: 'boolean',
       default: false,
       isHidden: true,
-      description: "run as the process that serves the lesson to the dashboard and the terminal",
+      description: 'run as the process that serves the lesson to the dashboard and the terminal',
     },
   },
   words: [0, Infinity],
@@ -84,9 +93,12 @@ export const learn = defineCommand({
     const verb = VERBS.get(word);
     if (verb === undefined) return open(foldersNamed(word), flags);
     const known = await findLessonLab(flags);
-    if (known === undefined || readPlace(known.folder) === undefined)
+    const place = known && readPlace(known.folder);
+    if (place === undefined)
       throw new UsageError('no lesson has been started', '"kubelab learn" lists the lessons');
-    return verb({ ...(await resume(flags)), skips: flags.skip, rest });
+    // A script or an earlier version may have started the current lesson without asking.
+    const lessons = hasTerminal() && (word === 'check' || word === 'next') ? ifValid(place.folder) : [];
+    return verb({ ...(await resume(flags, lessons)), skips: flags.skip, rest });
   },
 });
 
@@ -171,14 +183,8 @@ async function goOn({ lab, host, skips }: Turn): Promise<number> {
   const obstacle = await next(lab, host, { skips });
   if (obstacle === undefined) return showCurrent(lab, false);
   if (obstacle === 'end')
-    print(
-      'That was the last lesson.',
-      `"${learnCommand(lab.plan.name, '--report')}" shows your progress.`,
-    );
-  else
-    print(
-      `Not yet: ${obstacle.found}\n"${learnCommand(lab.plan.name, 'next --skip')}" skips this step.`,
-    );
+    print('That was the last lesson.', `"${learnCommand(lab.plan.name, '--report')}" shows your progress.`);
+  else print(`Not yet: ${obstacle.found}\n"${learnCommand(lab.plan.name, 'next --skip')}" skips this step.`);
   return obstacle === 'end' ? 0 : 1;
 }
 
@@ -216,9 +222,8 @@ async function verify(words: readonly string[], wish: LabWish, waitMs: number): 
   const host = { ...hostOf(lab, wish), tell: (text: string) => void process.stdout.write(text) };
   const failed: string[] = [];
   for (const folder of folders) if (!(await verifyOne(lab, folder, host, waitMs))) failed.push(folder);
-  print(
-    `\n${folders.length - failed.length} of ${folders.length} lessons passed${failed.map((folder) => `\n  FAILED ${oneLine(folder)}`).join('')}`,
-  );
+  const failures = failed.map((folder) => `\n  FAILED ${oneLine(folder)}`).join('');
+  print(`\n${folders.length - failed.length} of ${folders.length} lessons passed${failures}`);
   return failed.length === 0 ? 0 : 1;
 }
 

@@ -10,18 +10,24 @@ import { isWithinLesson } from './show.ts';
 const warned = new Set<string>();
 
 /** Asks one question for all of the lessons that need it. Throws an error unless they may run. */
-export async function requireConsent(lessons: readonly Lesson[], driver: Driver, yes: boolean): Promise<void> {
+export async function requireConsent(
+  lessons: readonly Lesson[],
+  driver: Driver,
+  yes: boolean,
+): Promise<void> {
   const unknown = lessons.filter((lesson) => !warned.has(lesson.folder) && needsConsent(lesson, driver));
   if (unknown.length === 0) return;
   // This command has no terminal, but a user is present. Its caller may also be the script of another lesson.
   if (isWithinLesson())
     throw new Error(
-      `the lesson in ${oneLine(unknown[0]?.folder ?? '')} is not part of kubelab and needs your confirmation: start it from the dashboard, or from a terminal outside the lab`,
+      `${oneLine(unknown[0]?.folder ?? '')} needs your confirmation: start it from the dashboard or from a terminal outside the lab`,
     );
   if (!yes) {
     const notice = noticeFor(unknown, driver);
-    if (!process.stdin.isTTY || !(process.stderr.isTTY || process.stdout.isTTY)) {
-      process.stderr.write(`Warning: ${notice}\nThere is no terminal to ask on, so kubelab continues. --yes turns this warning off.\n`);
+    if (!hasTerminal()) {
+      process.stderr.write(
+        `Warning: ${notice}\nThere is no terminal to ask on, so kubelab continues. --yes turns this warning off.\n`,
+      );
       for (const { folder } of unknown) warned.add(folder);
       return;
     }
@@ -30,12 +36,18 @@ export async function requireConsent(lessons: readonly Lesson[], driver: Driver,
   for (const { folder } of unknown) addTrusted(folder, driver);
 }
 
+export function hasTerminal(): boolean {
+  return process.stdin.isTTY && (process.stderr.isTTY || process.stdout.isTTY);
+}
+
 async function agrees(notice: string): Promise<boolean> {
   const output = process.stderr.isTTY ? process.stderr : process.stdout;
   output.write(`${notice}\n\n`);
   const lines = createInterface({ input: process.stdin, output });
   try {
-    return /^y(es)?$/i.test((await lines.question('Do you trust the author and want to continue? [y/N] ')).trim());
+    return /^y(es)?$/i.test(
+      (await lines.question('Do you trust the author and want to continue? [y/N] ')).trim(),
+    );
   } catch {
     // The user has pressed Ctrl+C or Ctrl+D.
     output.write('\n');

@@ -121,7 +121,10 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
   };
 }
 
-async function planLessonLab({ name, driver: wanted, yes }: LabWish, lessons: readonly Lesson[]): Promise<OpenLab> {
+async function planLessonLab(
+  { name, driver: wanted, yes }: LabWish,
+  lessons: readonly Lesson[],
+): Promise<OpenLab> {
   const [{ requestOf }, { usableDriver }, { chooseRuntime }] = await Promise.all([
     import('../up/request.ts'),
     import('../up/choose-driver.ts'),

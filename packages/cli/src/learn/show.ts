@@ -59,7 +59,11 @@ export function showPage(
       ...rows(lesson.check !== undefined, 'check', 'checks whether the step is done'),
       ...rows(lesson.hint !== undefined, 'hint', 'shows a hint'),
       ...rows(lesson.solution !== undefined, 'solution', 'shows the solution'),
-      ...rows(!isLast || following !== undefined, 'next', isLast ? `starts "${following}"` : 'continues to the next page'),
+      ...rows(
+        !isLast || following !== undefined,
+        'next',
+        isLast ? `starts "${following}"` : 'continues to the next page',
+      ),
     ]).join('\n'),
   );
 }

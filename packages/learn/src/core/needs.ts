@@ -35,7 +35,10 @@ const IMPOSSIBLE: readonly (readonly [RegExp, string])[] = [
     /\{\{TRAFFIC_|\/etc\/killercoda\/host/g,
     'Killercoda\'s links to ports: "kubelab open svc/NAME" opens a Service',
   ],
-  [/\bdeploy(?:ments?)?(?:\.apps)?[ /]coredns\b/g, "CoreDNS' Deployment: a lab's DNS server is not a Deployment"],
+  [
+    /\bdeploy(?:ments?)?(?:\.apps)?[ /]coredns\b/g,
+    "CoreDNS' Deployment: a lab's DNS server is not a Deployment",
+  ],
   [/\b172\.30\.[12]\.2\b/g, "Killercoda's node addresses: a lab uses different ones"],
 ];
 

@@ -13,7 +13,10 @@ const FINDINGS_MAX = 12;
 /** Matches the rest of `key: true` in YAML, in JSON, and in JSON that is quoted for a shell. */
 const IS_TRUE = /["'\\]{0,4}\s{0,20}[:=]\s{0,40}(?:true|yes|on|y)\b/.source;
 const PRIVILEGES: readonly (readonly [RegExp, string])[] = [
-  [new RegExp(`\\bprivileged${IS_TRUE}|--privileged\\b(?!=false)|--profile[= ]sysadmin`, 'i'), 'a privileged pod'],
+  [
+    new RegExp(`\\bprivileged${IS_TRUE}|--privileged\\b(?!=false)|--profile[= ]sysadmin`, 'i'),
+    'a privileged pod',
+  ],
   [new RegExp(`\\bhostPID${IS_TRUE}`, 'i'), "a pod that sees the node's processes (hostPID)"],
   [new RegExp(`\\bhostIPC${IS_TRUE}`, 'i'), "a pod that shares the node's IPC namespace (hostIPC)"],
   [new RegExp(`\\bhostNetwork${IS_TRUE}`, 'i'), "a pod on the node's network (hostNetwork)"],
@@ -31,15 +34,16 @@ const ABILITIES: Readonly<Record<Driver, readonly string[]>> = {
   netns: [
     "Its scripts run as root on the lab's nodes and as cluster administrator.",
     "The nodes share this machine's kernel and can read its program folders, such as /usr/bin, but not your other files.",
-    'This is not a sandbox: through a privileged pod or a hostPath volume, a lesson can become root on this machine and read or change any file.',
-    'It can also reach every network that this machine can.',
+    'This is not a sandbox: through a privileged pod or a hostPath volume, a lesson can become root on this machine.',
+    'It can then read or change any of your files.',
+    'It can also reach the internet and your local network.',
   ],
   docker: [
     "Its scripts run as root in the lab's node containers and as cluster administrator.",
     'Your files are not mounted in the nodes, but the nodes have access to the kernel and the disks of the Docker host.',
     'This is not a sandbox: through a privileged pod or a hostPath volume, a lesson can become root on the Docker host.',
     'That is this machine, or a virtual machine (as with Docker Desktop) that has the folders you share with it.',
-    'It can also reach every network that this machine can.',
+    'It can also reach the internet and your local network.',
   ],
   hollow: [
     'Its scripts are not run, and its pods start no containers.',
@@ -65,7 +69,9 @@ export function riskNotice(lessons: readonly LessonFiles[], driver: Driver): str
     ...ABILITIES[driver].map((sentence) => `  ${sentence}`),
     ...(driver === 'hollow'
       ? []
-      : ['kubelab searches the files for privileged pods and host paths, but scripts can hide or download them.']),
+      : [
+          'kubelab searches the files for privileged pods and host paths, but scripts can hide or download them.',
+        ]),
   ].join('\n');
 }
 
@@ -87,5 +93,7 @@ export function findRisks(files: LessonFiles['files']): string[] {
 /** Replaces control characters, including those that reverse or hide text, and shortens the text in its middle. */
 export function oneLine(text: string, lengthMax = Infinity): string {
   const line = text.replaceAll(/\p{C}/gu, '?').replaceAll(/\s+/g, ' ');
-  return line.length <= lengthMax ? line : `${line.slice(0, lengthMax / 2)}…${line.slice(-lengthMax / 2)}`.toWellFormed();
+  return line.length <= lengthMax
+    ? line
+    : `${line.slice(0, lengthMax / 2)}…${line.slice(-lengthMax / 2)}`.toWellFormed();
 }

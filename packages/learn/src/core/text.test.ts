@@ -134,7 +134,11 @@ test('what a lesson needs is read from its commands, and not from comments or ar
   const { impossible, programs, images } = needsOf(code.join('\n'), '[open]({{TRAFFIC_HOST1_80}})');
   assert.deepEqual(
     impossible.map((each) => each.split(':')[0]),
-    ['systemd', "Killercoda's links to ports", 'packages from apt, which require network access and the docker driver'],
+    [
+      'systemd',
+      "Killercoda's links to ports",
+      'packages from apt, which require network access and the docker driver',
+    ],
   );
   assert.deepEqual(programs, ['apt-get', 'python3', 'column']);
   assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);

@@ -42,7 +42,13 @@ export function containerLab(images: string): LabControl {
       ].map((each) => (each.state === 'running' ? { ...each, store: stores.get(each.name) } : each));
       // The engine lists its containers by age, which is chance for those that start together.
       members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-      return { name: lab, driver: 'docker', members, lastFault: await lastFault(images), isBusy: await isTurnTaken(new SaveFolder(images).path) };
+      return {
+        name: lab,
+        driver: 'docker',
+        members,
+        lastFault: await lastFault(images),
+        isBusy: await isTurnTaken(new SaveFolder(images).path),
+      };
     },
     log: (member, since) => store.log(member, since),
     async podLog(podName) {

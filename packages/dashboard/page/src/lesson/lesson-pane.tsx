@@ -165,7 +165,9 @@ function Lesson({ lesson, learn, type }: { lesson: CurrentLesson; learn: Learn; 
             </p>
           ))}
         {state === 'interrupted' && (
-          <p class="notice is-bad">The preparation of this lesson was interrupted. Select Again to restart it.</p>
+          <p class="notice is-bad">
+            The preparation of this lesson was interrupted. Select Again to restart it.
+          </p>
         )}
         <LessonText nodes={lesson.text} type={type} />
         {helps.map(
@@ -190,7 +192,8 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
   const waits = learn.isBusy || state === 'preparing';
   const press = (words: readonly string[]) => {
     if (words[0] === 'next' && consent !== undefined) {
-      if (confirm(`${consent.notice}\n\nDo you trust the author and want to continue?`)) learn.trustNext(consent.folder);
+      if (confirm(`${consent.notice}\n\nDo you trust the author and want to continue?`))
+        learn.trustNext(consent.folder);
     } else if (words[0] !== 'again' || confirm(`Restart this lesson? ${RESET_WARNING}`)) learn.run(...words);
   };
   const button = (label: string, words: readonly string[], style = '', isUsed = false) => (
