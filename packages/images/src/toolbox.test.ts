@@ -64,7 +64,7 @@ test('wget -T downloads, also slowly, and gives up on a silent server', {
   const root = await mkdtemp(join(tmpdir(), 'kubelab-toolbox-'));
   const respond = async ({ url }: IncomingMessage, response: ServerResponse) => {
     if (url === '/silent') return;
-    for (let count = 0; url === '/slow' && count < 10; count++) await delay(300, response.write('.'));
+    if (url === '/slow') for (let count = 0; count < 10; count++) await delay(300, response.write('.'));
     response.end('ok\n');
   };
   const server = createServer((request, response) => void respond(request, response)).listen(0, '127.0.0.1');
