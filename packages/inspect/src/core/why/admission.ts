@@ -63,8 +63,10 @@ function creationStep(facts: Facts, message: string): string {
   if (message.includes('failed quota'))
     return 'Add the `resources` that the message lists to the pod template.';
   const priority = named(/no PriorityClass with name (\S+) was found/);
-  if (priority !== undefined)
-    return `Create the class, for example with ${kubectlIn(undefined, 'create', 'priorityclass', priority, '--value=1000')}, or correct \`priorityClassName\`.`;
+  if (priority !== undefined) {
+    const create = kubectlIn(undefined, 'create', 'priorityclass', priority, '--value=1000');
+    return `Create the class, for example with ${create}, or correct \`priorityClassName\`.`;
+  }
   if (message.includes('violates PodSecurity')) {
     const relax = kubectlIn(
       undefined,

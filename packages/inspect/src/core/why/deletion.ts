@@ -89,7 +89,8 @@ export const deletionRules: Rules<AnyObject, { users: readonly string[] }> = {
       { op: 'test', path, value: finalizer },
       { op: 'remove', path },
     ]);
-    const next = `Start the controller that owns this finalizer. To skip its cleanup, run ${kubectl(facts, 'patch', address(facts), '--type=json', '-p', change)}.`;
+    const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', change);
+    const next = `Start the controller that owns this finalizer. To skip its cleanup, run ${command}.`;
     return because('finalizer', until(`its finalizer ${finalizer} is removed`), held, next);
   },
 };

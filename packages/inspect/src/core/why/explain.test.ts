@@ -119,7 +119,7 @@ suite('why a pod does not run', () => {
       [short('memory.available'), /^node-pressure: .*short of memory/],
       [short('nodefs.inodesFree'), /^node-pressure: .*disk was nearly full/],
       [short('pid.available'), /^node-pressure: .*short of process IDs/],
-      [pressureRefusal(model, new Set(['DiskPressure']), true), /^node-pressure: .*refused by its node/],
+      [pressureRefusal(model, new Set(['DiskPressure']), true), /^node-pressure: .*rejected by its node/],
       [storageProblem(model, written), /^storage-limit: .*files and logs/],
     ] as const;
     for (const [index, [message, wanted]] of cases.entries()) {

@@ -216,7 +216,8 @@ function whyOldPodsStay(facts: Known<Workload, Related>, counts: string): Explan
   const partition = spec.updateStrategy?.rollingUpdate?.partition ?? 0;
   const answer = `The update strategy of ${title(facts)} does not replace its old pods.`;
   if (partition > 0) {
-    const next = `To update all pods, lower \`partition\` with ${patch(facts, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } })}.`;
+    const command = patch(facts, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
+    const next = `To update all pods, lower \`partition\` with ${command}.`;
     return because('strategy', answer, [counts, `partition: ${partition}`], next);
   }
   if (spec.updateStrategy?.type !== 'OnDelete') return undefined;

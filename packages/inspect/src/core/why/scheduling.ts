@@ -169,7 +169,8 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
     if (taint === undefined || taint.key.startsWith('node-role.')) return [];
     if (taint.key.startsWith('node.kubernetes.io/'))
       return `Find out why node ${name} has the taint ${taint.key} with \`kubelab why node/${name}\`.`;
-    return `Add a toleration for ${taint.key}, or remove the taint with ${kubectlIn(undefined, 'taint', 'node', name, `${taint.key}:${taint.effect}-`)}.`;
+    const remove = kubectlIn(undefined, 'taint', 'node', name, `${taint.key}:${taint.effect}-`);
+    return `Add a toleration for ${taint.key}, or remove the taint with ${remove}.`;
   });
   const [first] = facts.nodes ?? [];
   if (first !== undefined && allowed.length === 0) return selectorStep(spec, first.metadata.name);
@@ -193,5 +194,6 @@ export function selectorStep({ nodeSelector = {}, affinity }: Pod['spec'], node 
     labels.some((label) => label.startsWith('kubernetes.io/'))
   )
     return 'Correct the `nodeSelector` or node affinity. `kubectl get nodes --show-labels` shows the labels that nodes have.';
-  return `Correct the \`nodeSelector\`, or label a node, for example with ${kubectlIn(undefined, 'label', 'node', node, ...labels, '--overwrite')}.`;
+  const command = kubectlIn(undefined, 'label', 'node', node, ...labels, '--overwrite');
+  return `Correct the \`nodeSelector\`, or label a node, for example with ${command}.`;
 }
