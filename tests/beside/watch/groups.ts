@@ -1,6 +1,6 @@
 /** Chooses the cases for each kind. */
 import { qualifiedResource } from '@kubelab/api';
-import { everyResource } from '@kubelab/api/server';
+import { everyResource, mergePatch } from '@kubelab/api/server';
 import { SAMPLES } from '../../../packages/apiserver/src/testing/samples.ts';
 import type { Answer, Connection } from '../connection.ts';
 import { definition } from '../scenarios/objects.ts';
@@ -21,6 +21,9 @@ import {
   release,
   remove,
   removeAll,
+  requestToken,
+  unchecked,
+  untilDryRun,
   type Step,
   type Subject,
   until,
@@ -93,6 +96,25 @@ const SERVICES: Cases = {
   headless: [create({ spec: { clusterIP: 'None' } }), update(), remove()],
 };
 
+const QUOTAS = `/api/v1/namespaces/${NAMESPACE}/resourcequotas`;
+const quota = (name: string) => ({ apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name } });
+const onQuota = (...steps: Step[]) =>
+  onOther(({ object }) => ({ collection: QUOTAS, object: quota(object.metadata.name) }), ...steps);
+const templates = (count: number) => ({ 'count/podtemplates': String(count) });
+/** Admission adds to the usage of a quota. Only its controller subtracts from it. */
+const CHARGED = [
+  onQuota(
+    create({ spec: { hard: templates(5) } }),
+    patch({ status: { hard: templates(5), used: templates(5) } }, '/status'),
+  ),
+  untilDryRun(403),
+  onQuota(patch({ status: { used: templates(0) } }, '/status')),
+  untilDryRun(201),
+  create(),
+  patch(labels({ a: 'b' })),
+  remove(),
+];
+
 const approved = { status: { conditions: [{ type: 'Approved', status: 'True', reason: 'Test' }] } };
 const OWN_CASES: Readonly<Record<string, Cases>> = {
   configmaps: {
@@ -111,6 +133,8 @@ const OWN_CASES: Readonly<Record<string, Cases>> = {
     ],
   },
   services: { ...SHARED, ...SERVICES },
+  podtemplates: { charged: CHARGED },
+  serviceaccounts: { token: [create(), unchecked(requestToken), remove()] },
   replicationcontrollers: SCALE,
   'deployments.apps': { ...SHARED, ...SCALE },
   'replicasets.apps': SCALE,
@@ -156,7 +180,8 @@ export function builtInGroups(): [string, Group][] {
       sample,
       /^(events\.|horizontal)/.test(name) ? `${resource.version}-` : '',
     );
-    const watches = name === 'pods' ? podWatches(collection, objectFor) : {};
+    const quotas = { collection: QUOTAS, last: quota('last-quota') };
+    const watches = { pods: podWatches(collection, objectFor), podtemplates: { quotas } }[name] ?? {};
     return [
       [
         `${name}/${resource.version}`,
@@ -201,6 +226,11 @@ const DEFINITIONS = [
     selectableFields: [{ jsonPath: '.spec.color' }],
   }),
   crd('Gadget', 'example.com'),
+  mergePatch(crd('Gizmo', 'example.com'), {
+    spec: {
+      versions: ['v2', 'v1'].map((name) => ({ name, served: true, storage: name === 'v2', schema: SCHEMA })),
+    },
+  }),
 ];
 
 const established = until(({ body }: Answer) => JSON.stringify(body.status).includes('InitialNamesAccepted'));
@@ -299,6 +329,7 @@ export function customGroups(): [string, Group][] {
     ],
     ['custom resources with subresources', { ...widgets, watches: { red } }],
     ['custom resources without subresources', groupOf('Gadget')],
+    ['custom resources that are stored in another version', groupOf('Gizmo')],
     [
       'customresourcedefinitions',
       { collection: CRDS, objectFor: definitionFor, cases: DEFINITION_CASES, isStatusRacy: true },

@@ -3,6 +3,7 @@ import { LONG_GRACE_SECONDS as LONG, type Watched } from './observe.ts';
 import {
   applyOnly,
   bind,
+  bindByResource,
   type Cases,
   create,
   DRY,
@@ -143,6 +144,7 @@ export const PODS: Cases = {
     ),
     bind(),
   ],
+  'binding-resource': [create(), bindByResource, bindByResource],
   'binding-deleted': [create(HELD), remove(), bind()],
   gates: [
     create({ spec: { schedulingGates: [{ name: 'example.com/a' }] } }),

@@ -108,6 +108,38 @@ export const evict = (deleteOptions?: object, query = '') =>
 export const bind = (fields: object = {}, query = '') =>
   post(`binding${query}`, { apiVersion: 'v1', kind: 'Binding', target: { name: 'node-1' }, ...fields });
 
+/** The older way to bind a pod, which has a resource of its own. */
+export const bindByResource: Step = ({ api, collection, object }) =>
+  api.ask({
+    method: 'POST',
+    path: collection.replace(/pods$/, 'bindings'),
+    body: { metadata: { name: object.metadata.name }, target: { name: 'node-1' } },
+  });
+
+export const requestToken = post('token', {
+  apiVersion: 'authentication.k8s.io/v1',
+  kind: 'TokenRequest',
+  spec: { audiences: ['test'] },
+});
+
+/** Repeats a dry run until it has this code, because admission reads other objects from a cache. */
+export const untilDryRun =
+  (code: number): Step =>
+  async (subject) => {
+    await eventually(
+      `a dry run has the code ${code}`,
+      async () => (await create({}, DRY)(subject))?.code === code,
+      WAIT_MS,
+    );
+    return undefined;
+  };
+
+/** Sends a request without comparing its response. */
+export const unchecked =
+  (step: Step): Step =>
+  async (subject) =>
+    void (await step(subject));
+
 export const sleep =
   (ms: number): Step =>
   () =>
