@@ -78,6 +78,20 @@ const ON_PURPOSE: readonly Known[] = [
     reason:
       'A deletecollection of definitions deletes their objects first, as a DELETE does. Upstream skips the cleanup finalizer.',
   },
+  {
+    line: /^watch namespaces\/v1: .*metadata\.finalizers\.\d \| kubelab [\w./]+ \| upstream [\w./]+$/,
+    reason:
+      'When a propagation policy changes the finalizers of a namespace, upstream writes them in random order.',
+  },
+  {
+    line: /^watch podtemplates\/v1: charged quotas\.events\.\d\.managers /,
+    reason:
+      'The usage of a quota is written in the transaction of the object that it counts, and records no manager.',
+  },
+  {
+    line: /^watch \S*roles\.\S+ .*\.body\.rules \| kubelab \(absent\) \| upstream \[\]$/,
+    reason: 'An empty list is left out. Clients read both alike.',
+  },
 ];
 
 /** kubelab follows 1.36, and the programs are those of 1.34. */

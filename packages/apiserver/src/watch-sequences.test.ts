@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
+import { eventually } from '@kubelab/component-base/testing';
 import { Harness, pod } from './testing/harness.ts';
 
 let api: Harness;
@@ -184,4 +185,29 @@ test('a VolumeAttributesClass is created with its finalizer', async () => {
   assert.deepEqual(await eventsOf(classes, () => api.make(classes, body)), [
     'ADDED kubernetes.io/vac-protection',
   ]);
+});
+
+test('managed fields can be reset through a version that is not the stored one', async () => {
+  const schema = { openAPIV3Schema: { type: 'object' } };
+  const versions = ['v1', 'v2'].map((name) => ({ name, served: true, storage: name === 'v2', schema }));
+  const spec = {
+    group: 'example.com',
+    scope: 'Cluster',
+    names: { plural: 'gizmos', kind: 'Gizmo' },
+    versions,
+  };
+  await api.make('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    metadata: { name: 'gizmos.example.com' },
+    spec,
+  });
+  const gizmos = '/apis/example.com/v1/gizmos';
+  await eventually('the kind is served', async () => (await api.ask(`GET ${gizmos}`)).code === 200);
+  const made = await api.make(gizmos, {
+    apiVersion: 'example.com/v1',
+    kind: 'Gizmo',
+    metadata: { name: 'a', labels: { a: 'b' } },
+  });
+  assert.equal(made.metadata.managedFields.length, 1);
+  const reset = await patch(`${gizmos}/a`, { metadata: { managedFields: [{}] } });
+  assert.deepEqual([reset.code, reset.json.metadata.managedFields], [200, undefined]);
 });

@@ -154,7 +154,7 @@ const SPECIAL = /^(customresourcedefinitions|apiservices|ipaddresses)\./;
  * Controllers inside the API server write the status of the first two. Upstream stores a new claim without its default phase, so the first
  * update is a write even if it changes nothing.
  */
-const RACY = /^(flowschemas|validatingadmissionpolicies|persistentvolumeclaims)\b/;
+const UNSTABLE_STATUS = /^(flowschemas|validatingadmissionpolicies|persistentvolumeclaims)\b/;
 
 function objectsOf(apiVersion: string, kind: string, sample: object, prefix = ''): Group['objectFor'] {
   return (name) => ({
@@ -190,7 +190,7 @@ export function builtInGroups(): [string, Group][] {
           objectFor,
           watches,
           cases: { ...ANY_KIND, ...OWN_CASES[name] },
-          isStatusRacy: RACY.test(name),
+          ignoresStatus: UNSTABLE_STATUS.test(name),
         },
       ],
     ];
@@ -301,7 +301,6 @@ export function customGroups(): [string, Group][] {
   const widgets = groupOf('Widget');
   const red = {
     collection: widgets.collection,
-    last: widgets.objectFor('last'),
     query: 'fieldSelector=spec.color%3Dred',
   };
   const definitionFor = (name: string) => {
@@ -324,7 +323,7 @@ export function customGroups(): [string, Group][] {
         collection: '/apis/apiregistration.k8s.io/v1/apiservices',
         objectFor: serviceFor,
         cases: ANY_KIND,
-        isStatusRacy: true,
+        ignoresStatus: true,
       },
     ],
     ['custom resources with subresources', { ...widgets, watches: { red } }],
@@ -332,7 +331,7 @@ export function customGroups(): [string, Group][] {
     ['custom resources that are stored in another version', groupOf('Gizmo')],
     [
       'customresourcedefinitions',
-      { collection: CRDS, objectFor: definitionFor, cases: DEFINITION_CASES, isStatusRacy: true },
+      { collection: CRDS, objectFor: definitionFor, cases: DEFINITION_CASES, ignoresStatus: true },
     ],
   ];
 }

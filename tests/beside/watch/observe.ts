@@ -10,8 +10,8 @@ export interface Watched {
   readonly collection: string;
   /** A selector, as a query. */
   readonly query?: string;
-  /** An object that the watch selects. It is created last, so its event shows that all others have arrived. */
-  readonly last: Subject['object'];
+  /** An object that the watch selects, if the group's does not. It is created last, so its event shows that all others have arrived. */
+  readonly last?: Subject['object'];
 }
 
 export interface Group {
@@ -20,8 +20,8 @@ export interface Group {
   readonly cases: Cases;
   /** More watches, by name. The collection itself is always watched, with and without a label selector. */
   readonly watches?: Readonly<Record<string, Watched>>;
-  /** The server's own controllers write the status, in an order that varies. */
-  readonly isStatusRacy?: boolean;
+  /** Leaves the status out of the comparison, together with the events that change nothing else. */
+  readonly ignoresStatus?: boolean;
 }
 
 interface Event {
@@ -38,11 +38,11 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
   const { collection, objectFor, cases } = group;
   const last = objectFor('last');
   const watched = Object.entries<Watched>({
-    all: { collection, last },
-    labelled: { collection, last, query: 'labelSelector=watched%3Dyes' },
+    all: { collection },
+    labelled: { collection, query: 'labelSelector=watched%3Dyes' },
     ...group.watches,
   });
-  const watches = await Promise.all(watched.map(([, one]) => watch(api, one)));
+  const watches = await Promise.all(watched.map(([, one]) => watch(api, { last, ...one })));
   const answers = new Map<string, (Answer | undefined)[]>();
   for (const [name, steps] of Object.entries(cases)) {
     const object = objectFor(name);
@@ -51,9 +51,9 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
     for (const step of steps) received.push(await step(subject));
     answers.set(object.metadata.name, received);
   }
-  for (const [, one] of watched) {
-    const { code, body } = await api.ask({ method: 'POST', path: one.collection, body: one.last });
-    assert.ok(code === 201 || body.reason === 'AlreadyExists', JSON.stringify(body));
+  for (const [body, path] of new Map(watched.map(([, one]) => [one.last ?? last, one.collection]))) {
+    const answer = await api.ask({ method: 'POST', path, body });
+    assert.equal(answer.code, 201, JSON.stringify(answer.body));
   }
   const seen = await Promise.all(watches.map(({ events }) => events));
   const facts: Record<string, unknown> = {};
@@ -61,14 +61,14 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
     const [all = [], ...others] = seen.map((events) =>
       events.filter(({ object }) => object.metadata.name === name),
     );
-    const events = group.isStatusRacy === true ? withoutStatusWrites(all) : all;
+    const events = group.ignoresStatus === true ? withoutStatusWrites(all) : all;
     const versions = events.map(({ object }) => object.metadata.resourceVersion);
     facts[name] = {
       types: typesOf(events),
       events: events.map(eventFacts),
       responses: received.map((answer) => answer && answerFacts(answer, versions, group)),
     };
-    if (group.isStatusRacy === true) continue;
+    if (group.ignoresStatus === true) continue;
     for (const [i, other] of others.entries()) {
       const [title, one] = watched[i + 1] ?? [];
       // Which write an event of a selector belongs to, and whether it has the state from before or after it.
@@ -88,7 +88,7 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
 /** Resolves when the watch has started. `events` are those before the event of `last`. */
 async function watch(
   api: Connection,
-  { collection, query = '', last }: Watched,
+  { collection, query = '', last }: Watched & Pick<Required<Watched>, 'last'>,
 ): Promise<{ events: Promise<Event[]> }> {
   const { body } = await api.ask({ method: 'GET', path: collection });
   const path = `${collection}?watch=true&resourceVersion=${body.metadata.resourceVersion}&${query}`;
@@ -135,7 +135,7 @@ function eventFacts({ object, receivedMs }: Event, i: number, events: readonly E
 }
 
 /** `version` is the index of the event that has the version of the response. */
-function answerFacts({ code, body }: Answer, versions: readonly string[], { isStatusRacy }: Group): object {
+function answerFacts({ code, body }: Answer, versions: readonly string[], { ignoresStatus }: Group): object {
   if (code >= 300)
     return {
       code,
@@ -143,7 +143,7 @@ function answerFacts({ code, body }: Answer, versions: readonly string[], { isSt
       isBeingDeleted: String(body.message).startsWith('object is being deleted: '),
     };
   if (body.items !== undefined) return { code, items: body.items.length };
-  if (isStatusRacy === true) return { code, kind: body.kind };
+  if (ignoresStatus === true) return { code, kind: body.kind };
   return { code, version: versions.indexOf(body.metadata.resourceVersion), body };
 }
 

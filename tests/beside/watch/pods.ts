@@ -186,15 +186,14 @@ export function podWatches(
   collection: string,
   objectFor: (name: string) => Subject['object'],
 ): Record<string, Watched> {
-  const last = objectFor('last');
   const onNode = {
     ...objectFor('last-on-node'),
     spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'i' }] },
   };
   return {
-    unscheduled: { collection, last, query: 'fieldSelector=spec.nodeName%3D' },
+    unscheduled: { collection, query: 'fieldSelector=spec.nodeName%3D' },
     'on-node': { collection, last: onNode, query: 'fieldSelector=spec.nodeName%3Dnode-1' },
-    unfinished: { collection, last, query: 'fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed' },
+    unfinished: { collection, query: 'fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed' },
     budgets: { collection: budgetsOf(collection), last: budget('last-budget') },
   };
 }

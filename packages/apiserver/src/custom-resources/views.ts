@@ -121,7 +121,11 @@ export async function entryAs(resource: ServedResource, entry: CacheEntry): Prom
 
 /** Converts an object from any version to the stored one. */
 export async function toStored({ conversion }: ServedResource, object: KubeObject): Promise<KubeObject> {
-  return conversion === undefined ? object : conversion.toStored(object);
+  if (conversion === undefined) return object;
+  const isReset = object.metadata.managedFields?.length === 0;
+  const stored = await conversion.toStored(object);
+  // A conversion drops empty lists, but without this one the object would keep its old managed fields.
+  return isReset ? { ...stored, metadata: { ...stored.metadata, managedFields: [] } } : stored;
 }
 
 export async function outcomeAs(resource: ServedResource, outcome: Outcome): Promise<Outcome> {

@@ -4,12 +4,14 @@ import type { ServiceCIDR } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { canonicalCidr } from '../shared/addresses.ts';
 import type { Errors } from '../shared/checks.ts';
+import { keepMetadata } from '../shared/subresources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 const IMMUTABLE = 'field is immutable';
 
 /** Cluster IPs are taken from the ranges of ServiceCIDRs. */
 export const serviceCidrRules: KindRules<ServiceCIDR> = {
+  subresources: { status: keepMetadata },
   validate: validateServiceCidr,
   printer: withNameAndAge(['Name', 'CIDRs', 'Age'], ({ spec }) => [(spec?.cidrs ?? []).join(',')]),
 };

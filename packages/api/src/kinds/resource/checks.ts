@@ -6,8 +6,6 @@ import type {
   DeviceToleration,
   OpaqueDeviceConfiguration,
 } from '../../generated/types.ts';
-import { CLIENT_METADATA } from '../../kind-rules.ts';
-import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
 import {
   atMostBytes,
@@ -215,9 +213,4 @@ export function* shareId(id: string | undefined, path: string): Errors {
     ? 'uid must be in RFC 4122 normalized form, `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx` with lowercase hexadecimal characters'
     : `error validating uid: ${UUID_LENGTHS.includes(id.length) ? 'invalid UUID format' : `invalid UUID length: ${id.length}`}`;
   yield invalid(path, id, why);
-}
-
-/** The status of these kinds comes without any metadata. */
-export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
-  for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });
 }

@@ -3,6 +3,7 @@ import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { atMostItems, dnsLabel, type Errors } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
+import { keepMetadata } from '../shared/subresources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 import * as check from './checks.ts';
 
@@ -12,7 +13,7 @@ export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   desiredState: ({ spec }) => spec,
   stampTaints: stampTaint,
   deletion: { answersWithObject: true },
-  subresources: { status: check.keepMetadata },
+  subresources: { status: keepMetadata },
   validate: validateDeviceTaintRule,
   validateStatus: validateTaintRuleStatus,
   printer: withNameAndAge(

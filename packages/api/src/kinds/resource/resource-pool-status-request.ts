@@ -4,6 +4,7 @@ import type { KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
+import { keepMetadata } from '../shared/subresources.ts';
 import { columns, NONE } from '../shared/table.ts';
 import * as check from './checks.ts';
 
@@ -11,7 +12,7 @@ const POOLS_MAX = 1000;
 
 export const resourcePoolStatusRequestRules: KindRules<ResourcePoolStatusRequest> = {
   deletion: { answersWithObject: true },
-  subresources: { status: check.keepMetadata },
+  subresources: { status: keepMetadata },
   validate: validatePoolStatusRequest,
   // A request is answered once.
   validateStatus: ({ status }, old) =>

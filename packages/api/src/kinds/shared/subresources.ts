@@ -1,3 +1,4 @@
+import { CLIENT_METADATA } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 
 /** Replaces all fields of `object` by those of `source`. */
@@ -10,4 +11,9 @@ export function replaceAll(object: KubeObject, source: object): void {
 /** Through these subresources others report on an object. They never change what is wanted of it. */
 export function isReport(subresource: string | undefined): subresource is 'status' | 'approval' {
   return subresource === 'status' || subresource === 'approval';
+}
+
+/** Discards changes of metadata. Unlike with `statusIgnores`, the writer still becomes a manager of those fields, as in upstream. */
+export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
+  for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });
 }

@@ -2,7 +2,7 @@ import type { ResourceClaim } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { immutable } from '../../shared/checks.ts';
 import { withNameAndAge } from '../../shared/table.ts';
-import { keepMetadata } from '../checks.ts';
+import { keepMetadata } from '../../shared/subresources.ts';
 import { defaultDeviceClaim, requestNamesOf, validateDeviceClaim } from '../requests.ts';
 import { claimInV1beta1 } from '../v1beta1.ts';
 import { resourceClaimQuota } from './quota.ts';
