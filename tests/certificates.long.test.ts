@@ -25,7 +25,7 @@ test('up and start renew old certificates, and two downs at once succeed', {
   const doctor = async () => {
     const { stdout } = await lab.kubelab(['doctor', '--json']);
     const { rows } = JSON.parse(stdout) as { rows: { name: string; level: string }[] };
-    return rows.find(({ name }) => name === 'certificates')?.level;
+    return rows.find(({ name }) => name === 'certs')?.level;
   };
   const keyIn = async (path: string) =>
     /client-key-data"?: "?([\w+/=]+)/.exec(await readFile(path, 'utf8'))?.[1];

@@ -89,6 +89,7 @@ test('a signed certificate has exactly the subject that an approver has read', a
     'a\\, O=system:masters',
     'a+O=b',
     '#0c0161',
+    'a\\0a',
     ' ü\\',
   ]) {
     const request = await requestOf([{ O: [{ utf8String: text }] }, { CN: [{ utf8String: text }] }]);

@@ -16,7 +16,7 @@ const FOR_ALL: Readonly<Record<string, Check>> = {
   buildx,
   kubectl,
   ports,
-  certificates,
+  certs: certificates,
 };
 const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
   cgroups,
@@ -63,9 +63,9 @@ function nodes(facts: Facts, driver: DriverName): Verdict {
     const asRoot = facts.host.platform === 'linux' ? ', or as root run "kubelab up --driver netns"' : '';
     return {
       level: 'wrong',
-      found: driver === 'hollow' ? 'only hollow ones, which run no containers' : 'none',
+      found: driver === 'hollow' ? 'only hollow nodes, which run no containers' : 'none',
       problem: `the engine cannot be used${netns.ok ? '' : `; ${netns.why}`}`,
-      mend: `see to the engine${asRoot}`,
+      mend: `fix the engine${asRoot}`,
     };
   }
   if (driver === 'netns' && !netns.ok) {
@@ -77,7 +77,7 @@ function nodes(facts: Facts, driver: DriverName): Verdict {
   return {
     level: 'wrong',
     found: `hollow, though they could now be ${found}`,
-    problem: 'the lab was made when real nodes were not possible, and keeps its driver',
-    mend: `"kubelab down${nameFlag}" deletes the lab, and "kubelab up${nameFlag}" makes one with real nodes`,
+    problem: 'the lab was created when real nodes were unavailable, and keeps its driver',
+    mend: `"kubelab down${nameFlag}" deletes the lab, and "kubelab up${nameFlag}" creates one with real nodes`,
   };
 }

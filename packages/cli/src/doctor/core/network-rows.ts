@@ -1,4 +1,4 @@
-/** The rows about ports, firewalls and the way out. Pure. */
+/** The rows about ports, firewalls and internet access. Pure. */
 import { COMPOSE_PORTS } from '@kubelab/lab/compose/plan';
 import { hidePassword, USUAL_MTU } from '@kubelab/lab/core/engine';
 import { HIDDEN_LOGIN, nodeRegistries, OF_DESKTOP } from '@kubelab/lab/core/engine-registries';
@@ -17,8 +17,11 @@ export function ports({ takenPorts }: Facts): Verdict {
   return {
     level: 'note',
     found: `in use: ${taken.map(({ port }) => port).join(', ')}`,
-    problem: '"docker compose up" needs them; a new lab of "kubelab up" takes others',
-    mend: moves.length === taken.length ? `run "${moves.join(' ')} docker compose up"` : 'end what uses them',
+    problem: '"docker compose up" needs them; "kubelab up" picks other ports',
+    mend:
+      moves.length === taken.length
+        ? `run "${moves.join(' ')} docker compose up"`
+        : 'stop the programs that use them',
   };
 }
 
@@ -35,12 +38,12 @@ export function firewall(facts: Facts, driver: DriverName): Verdict | undefined 
     return {
       level: 'wrong',
       found,
-      problem: 'the engine has no rules of its own there, so its containers do not reach one another',
+      problem: 'the engine has no rules of its own there, so its containers cannot reach each other',
       mend: 'run "sudo systemctl restart docker"; if the engine is set to make no iptables rules, "sudo iptables -P FORWARD ACCEPT"',
     };
   }
   if (engine.info.IPv4Forwarding !== false) return fine(found);
-  const problem = 'the kernel forwards no packets, so nodes reach no registry';
+  const problem = 'the kernel forwards no packets, so nodes cannot reach registries';
   return { level: 'wrong', found, problem, mend: 'run "sudo sysctl -w net.ipv4.ip_forward=1"' };
 }
 
@@ -86,7 +89,7 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
   return {
     level: 'warning',
     found,
-    problem: "the engine itself has no proxy, so it may not reach the base of kubelab's image",
+    problem: "the engine itself has no proxy, so it may fail to pull kubelab's base image",
     mend: 'give it one (https://docs.docker.com/engine/daemon/proxy/)',
   };
 }
@@ -112,7 +115,7 @@ export function mtu(
   return {
     level: 'note',
     found,
-    problem: '"kubelab up" follows it, but Compose has to be told',
+    problem: '"kubelab up" detects this MTU, but Compose does not',
     mend: `run "KUBELAB_MTU=${smallest} docker compose -f docker-compose.yml -f docker-compose.mtu.yml up"`,
   };
 }

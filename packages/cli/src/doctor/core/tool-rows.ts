@@ -67,9 +67,7 @@ export function compose({ compose, engine }: Facts): Verdict | undefined {
 }
 
 export function buildx({ buildx, engine }: Facts): Verdict | undefined {
-  return engine.state === 'absent'
-    ? undefined
-    : fine(buildx ?? 'not installed; the classic builder makes the image');
+  return engine.state === 'absent' ? undefined : fine(buildx ?? 'not installed; the classic builder is used');
 }
 
 export function kubectl({ kubectl }: Facts): Verdict {
@@ -91,7 +89,7 @@ export function clock({ clockSkewMs, engine }: Facts, driver: DriverName): Verdi
   return {
     level: 'warning',
     found: `the engine's is ${Math.round(Math.abs(clockSkewMs) / 1000)} s ${clockSkewMs < 0 ? 'behind' : 'ahead'}`,
-    problem: 'ages of objects are wrong, and new certificates and tokens may be refused',
+    problem: 'ages of objects are wrong, and new certificates and tokens may be rejected',
     mend: engine.mode === 'colima' ? 'run "colima restart"' : "restart the engine's virtual machine",
   };
 }
