@@ -122,7 +122,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     const said = await lab.ok(['demo']);
     assert.match(said, /the front on node-1, node-2, node-3,[^]*Hollow nodes run no containers/);
     assert.doesNotMatch(said, /http:/);
-    assert.match(await lab.ok(['demo', '--remove']), /is removed/);
+    assert.match(await lab.ok(['demo', '--remove']), /were deleted/);
     assert.doesNotMatch(await lab.kubectlOk(['get', 'namespaces']), /demo/);
     assert.match(await lab.ok(['demo', '--remove']), /has no demo/);
   });
