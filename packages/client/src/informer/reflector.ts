@@ -21,6 +21,8 @@ export interface ReflectorStore<T> {
   replace(objects: readonly T[]): void;
   upsert(object: T): void;
   remove(object: T): void;
+  /** Called after each list or watch that failed because the server does not serve the resource. The reflector keeps trying. */
+  notServed?(): void;
 }
 
 const PAGE_ITEMS = 500;
@@ -121,6 +123,7 @@ export class Reflector<T extends KubeObject> {
 
   async #pauseAfter(error: unknown, signal: AbortSignal): Promise<void> {
     if (!isStatus(error) && !(error instanceof TransportError)) throw error;
+    if (isStatus(error, 'NotFound')) this.#store.notServed?.();
     const delayMs = this.#backoff.nextMs();
     // A repeated error is only logged at debug level, until another one occurs.
     const level = error.message === this.#lastTrouble ? 'debug' : 'warn';

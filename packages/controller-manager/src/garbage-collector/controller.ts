@@ -8,14 +8,14 @@
  *         cannot be
  *         looked up counts as an owner that lives
  */
-import { type KubeObject, type OwnerReference, parseGroupVersion, type ResourceType } from '@kubelab/api';
+import { isStatus, type KubeObject, type OwnerReference, parseGroupVersion, qualifiedResource, type ResourceType } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { assert } from '@kubelab/component-base';
-import { discover, type ServedType } from '../shared/discovery.ts';
+import { discover, isNotServed, type ServedType } from '../shared/discovery.ts';
 import type { Cached } from '../shared/objects.ts';
 import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
-import { deleteSeen, ifThere, patchSeen } from '../shared/writes.ts';
+import { deleteSeen, patchSeen } from '../shared/writes.ts';
 import { AbsentOwners } from './absent-owners.ts';
 import { FOREGROUND, type GraphNode, ORPHAN, OwnerGraph } from './graph.ts';
 import { Monitors } from './monitors.ts';
@@ -25,6 +25,7 @@ const WORKERS = 20;
 /** This key is not a uid: it makes the controller look for new resources. */
 const DISCOVERY = 'discovery';
 const DISCOVERY_PERIOD_MS = 60_000;
+const DISCOVERY_RETRY_MS = 10_000;
 /** Definitions often come many at a time, and one discovery finds all of them. */
 const DISCOVERY_DELAY_MS = 250;
 const SYNC_RETRY_MS = 200;
@@ -66,9 +67,11 @@ export function garbageCollector(
       const { resources, failures } = await discover(client);
       // If the discovery of a group has failed, its resources probably still exist, so their monitors and known objects are kept.
       const silent = new Set(failures.map(({ groupVersion }) => groupVersion));
-      served = [...resources, ...served.filter(({ apiVersion }) => silent.has(apiVersion))];
+      const found = new Set(resources.map(qualifiedResource));
+      const kept = served.filter((type) => silent.has(type.apiVersion) && !found.has(qualifiedResource(type)));
+      served = [...resources, ...kept];
       monitors.follow(served);
-      return { requeueAfterMs: DISCOVERY_PERIOD_MS };
+      return { requeueAfterMs: failures.length > 0 ? DISCOVERY_RETRY_MS : DISCOVERY_PERIOD_MS };
     }
     const node = graph.get(key);
     if (node === undefined || node.state === 'going') return done;
@@ -155,10 +158,17 @@ export function garbageCollector(
   /** Asks the API server, because the graph may be outdated and must not decide about deletions. */
   async function judge(owner: Cached<OwnerReference>, namespace: string | undefined): Promise<OwnerVerdict> {
     if (absent.has(owner, namespace)) return 'absent';
-    const type = typeOf(owner);
+    const { group } = parseGroupVersion(owner.apiVersion);
+    const type = served.find((candidate) => candidate.group === group && candidate.kind === owner.kind);
+    if (type === undefined) {
+      // When a CustomResourceDefinition is deleted, its kind disappears right after its objects.
+      if (graph.wasDeleted(owner.uid)) return 'absent';
+      // The pass is repeated later, and the dependent stays.
+      throw new Error(`owner of unknown kind ${owner.kind} in ${owner.apiVersion}`);
+    }
     // A cluster-scoped object cannot have a namespaced owner, because the owner's namespace would be unknown.
     if (type.namespaced && namespace === undefined) return 'solid';
-    const found = await ifThere(() =>
+    const found = await ifExists(() =>
       client.get(type, { name: owner.name, namespace: type.namespaced ? namespace : undefined }),
     );
     if (found === undefined || found.metadata.uid !== owner.uid) {
@@ -169,12 +179,15 @@ export function garbageCollector(
     return deletionTimestamp !== undefined && finalizers.includes(FOREGROUND) ? 'waiting' : 'solid';
   }
 
-  /** Throws if the kind is not served at the moment. The pass is then repeated later, and the dependent stays. */
-  function typeOf({ apiVersion, kind }: Cached<OwnerReference>): ServedType {
-    const { group } = parseGroupVersion(apiVersion);
-    const type = served.find((candidate) => candidate.group === group && candidate.kind === kind);
-    if (type === undefined) throw new Error(`owner of unknown kind ${kind} in ${apiVersion}`);
-    return type;
+  /** Returns undefined if the object does not exist. Throws if its version is no longer served, because then it may exist (K3). */
+  async function ifExists<T>(request: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await request();
+    } catch (error) {
+      if (isNotServed(error)) enqueue(DISCOVERY, DISCOVERY_DELAY_MS);
+      else if (isStatus(error, 'NotFound')) return undefined;
+      throw error;
+    }
   }
 
   /** Foreground deletion: the owner is deleted when no dependent blocks it any more. */
@@ -209,12 +222,12 @@ export function garbageCollector(
     const live = await getLive(node);
     if (live === undefined) return;
     const finalizers = (live.metadata.finalizers ?? []).filter((name) => name !== finalizer);
-    await ifThere(() => patchSeen(client, node.type, live, { metadata: { finalizers } }));
+    await ifExists(() => patchSeen(client, node.type, live, { metadata: { finalizers } }));
   }
 
   /** The present object; undefined if it is gone, or if another object has its name. */
   async function getLive(node: GraphNode): Promise<KubeObject | undefined> {
-    const live = await ifThere(() => client.get(node.type, node));
+    const live = await ifExists(() => client.get(node.type, node));
     if (live?.metadata.uid === node.uid) return live;
     // The graph is updated at once, without waiting for the watch.
     for (const uid of graph.remove(node.uid)) enqueue(uid);
@@ -226,7 +239,7 @@ export function garbageCollector(
     live: KubeObject,
     ownerReferences: readonly OwnerReference[],
   ): Promise<KubeObject | undefined> {
-    return ifThere(() => patchSeen(client, type, live, { metadata: { ownerReferences } }));
+    return ifExists(() => patchSeen(client, type, live, { metadata: { ownerReferences } }));
   }
 }
 

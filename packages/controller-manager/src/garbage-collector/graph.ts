@@ -40,6 +40,8 @@ function stateOf(metadata: Cached<ObjectMeta>): NodeState {
 export class OwnerGraph {
   readonly #nodes = new Map<string, GraphNode>();
   readonly #dependents = new Map<string, Set<string>>();
+  /** Deleted owners that still have dependents. */
+  readonly #deleted = new Set<string>();
 
   get size(): number {
     return this.#nodes.size;
@@ -50,11 +52,15 @@ export class OwnerGraph {
   dependentsOf(uid: string): GraphNode[] {
     return [...(this.#dependents.get(uid) ?? [])].flatMap((dependent) => this.#nodes.get(dependent) ?? []);
   }
+  wasDeleted(ownerUid: string): boolean {
+    return this.#deleted.has(ownerUid);
+  }
 
   upsert(node: GraphNode): string[] {
     const old = this.#nodes.get(node.uid);
     if (old !== undefined && isSame(old, node)) return [];
     this.#nodes.set(node.uid, node);
+    this.#deleted.delete(node.uid);
     this.#unlink(old);
     for (const { uid } of node.owners) {
       const set = this.#dependents.get(uid) ?? new Set();
@@ -70,7 +76,14 @@ export class OwnerGraph {
     return [...look];
   }
 
+  /** Removes an object that was deleted. */
   remove(uid: string): string[] {
+    if (this.#dependents.has(uid)) this.#deleted.add(uid);
+    return this.forget(uid);
+  }
+
+  /** Removes an object that may still exist, but can no longer be read. */
+  forget(uid: string): string[] {
     const old = this.#nodes.get(uid);
     if (old === undefined) return [];
     this.#nodes.delete(uid);
@@ -85,8 +98,8 @@ export class OwnerGraph {
   }
 
   /** The known uids of one resource, to be compared with a new list. */
-  uidsOf(type: ResourceType): string[] {
-    return [...this.#nodes.values()].filter((node) => node.type === type).map(({ uid }) => uid);
+  uidsOf({ group, resource }: ResourceType): string[] {
+    return [...this.#nodes.values()].filter(({ type }) => type.group === group && type.resource === resource).map(({ uid }) => uid);
   }
 
   #unlink(old: GraphNode | undefined): void {
@@ -97,13 +110,15 @@ export class OwnerGraph {
       if (owners.has(uid)) continue;
       const set = this.#dependents.get(uid);
       set?.delete(old?.uid ?? '');
-      if (set?.size === 0) this.#dependents.delete(uid);
+      if (set?.size !== 0) continue;
+      this.#dependents.delete(uid);
+      this.#deleted.delete(uid);
     }
   }
 }
 
 function isSame(a: GraphNode, b: GraphNode): boolean {
-  return a.state === b.state && a.name === b.name && ownersText(a) === ownersText(b);
+  return a.type.version === b.type.version && a.state === b.state && a.name === b.name && ownersText(a) === ownersText(b);
 }
 
 function ownersText({ owners }: GraphNode): string {

@@ -61,8 +61,9 @@ interface MonitorsOptions {
 }
 
 interface Monitor {
+  readonly type: ResourceType;
   hasSynced(): boolean;
-  stop(): void;
+  readonly stop: () => void;
 }
 
 /** Watches every resource that can be deleted, and updates the graph. Only the necessary metadata of each object is kept. */
@@ -87,21 +88,26 @@ export class Monitors {
         onDelete: ({ metadata }) => look(graph.remove(metadata.uid)),
       });
       this.#running.set(qualifiedResource(type), {
+        type,
         hasSynced: () => informer.hasSynced(),
         stop: () => undefined,
       });
     }
   }
 
-  /** Starts watching new resources, and stops watching those that are no longer served. */
+  /** Starts watching new resources, follows those whose best version has changed, and drops those that are no longer served. */
   follow(served: readonly ServedType[]): void {
+    const { graph, look } = this.#options;
     const wanted = new Map(served.filter(isCollectable).map((type) => [qualifiedResource(type), type]));
-    for (const [id, type] of wanted) if (!this.#running.has(id)) this.#running.set(id, this.#start(type));
-    for (const [id, monitor] of this.#running) {
-      if (wanted.has(id) || SHARED.some((type) => qualifiedResource(type) === id)) continue;
-      monitor.stop();
+    for (const [id, { type, stop }] of this.#running) {
+      const next = wanted.get(id);
+      if (SHARED.includes(type) || (next?.version === type.version && next.kind === type.kind)) continue;
+      stop();
       this.#running.delete(id);
+      // After a change of version, the first list of the new monitor replaces the known objects.
+      if (next === undefined) for (const uid of graph.uidsOf(type)) look(graph.forget(uid));
     }
+    for (const [id, type] of wanted) if (!this.#running.has(id)) this.#running.set(id, this.#start(type));
   }
 
   hasSynced(): boolean {
@@ -110,44 +116,47 @@ export class Monitors {
 
   #start(type: ResourceType): Monitor {
     const stop = new AbortController();
-    const { graph, look, onApiChange } = this.#options;
-    const isExtending = EXTENDING.has(qualifiedResource(type));
-    const store = new GraphStore(type, graph, (uids) => {
-      if (isExtending) onApiChange();
-      look(uids);
-    });
     const signal = AbortSignal.any([stop.signal, this.#options.signal]);
+    const store = new GraphStore(type, { ...this.#options, signal });
     const reflector = new Reflector(this.#deps.client, type, store, this.#deps);
     void reflector.run(signal);
-    return { hasSynced: () => store.hasSynced, stop: () => stop.abort(new Error('no longer served')) };
+    return { type, hasSynced: () => store.hasSynced, stop: () => stop.abort(new Error('no longer served')) };
   }
 }
 
 class GraphStore implements ReflectorStore<KubeObject> {
   hasSynced = false;
   readonly #type: ResourceType;
-  readonly #graph: OwnerGraph;
-  readonly #look: (uids: readonly string[]) => void;
+  readonly #options: MonitorsOptions;
 
-  constructor(type: ResourceType, graph: OwnerGraph, look: (uids: readonly string[]) => void) {
+  constructor(type: ResourceType, options: MonitorsOptions) {
     this.#type = type;
-    this.#graph = graph;
-    this.#look = look;
+    this.#options = options;
   }
   replace(objects: readonly KubeObject[]): void {
-    const gone = new Set(this.#graph.uidsOf(this.#type));
+    const { graph, signal } = this.#options;
+    // A list can arrive after another monitor has taken over.
+    if (signal.aborted) return;
+    const gone = new Set(graph.uidsOf(this.#type));
     for (const object of objects) {
       gone.delete(object.metadata.uid);
       this.upsert(object);
     }
-    for (const uid of gone) this.#look(this.#graph.remove(uid));
+    for (const uid of gone) this.#changed(graph.remove(uid));
     this.hasSynced = true;
   }
   upsert(object: KubeObject): void {
-    this.#look(this.#graph.upsert(nodeOf(this.#type, object)));
+    this.#changed(this.#options.graph.upsert(nodeOf(this.#type, object)));
   }
   remove(object: KubeObject): void {
-    this.#look(this.#graph.remove(object.metadata.uid));
+    this.#changed(this.#options.graph.remove(object.metadata.uid));
+  }
+  notServed(): void {
+    this.#options.onApiChange();
+  }
+  #changed(uids: readonly string[]): void {
+    if (EXTENDING.has(qualifiedResource(this.#type))) this.#options.onApiChange();
+    this.#options.look(uids);
   }
 }
 

@@ -1,4 +1,4 @@
-import { isStatus } from '@kubelab/api';
+import { ignoring, isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { compareText } from '@kubelab/component-base/text';
@@ -38,12 +38,14 @@ async function deleteResources(
   const queue = [...types];
   const remaining: Remaining[] = [];
   const deleteErrors: string[] = [];
+  const notServed: ServedType[] = [];
   const work = async (): Promise<void> => {
     for (let type = queue.shift(); type !== undefined; type = queue.shift()) {
       try {
         const left = await deleteAllOf(client, namespace, type);
         if (left !== undefined) remaining.push(left);
       } catch (error) {
+        if (isStatus(error, 'NotFound')) notServed.push(type);
         if (isStatus(error, 'NotFound', 'MethodNotAllowed')) continue;
         deleteErrors.push(`${resourceName(type)}: ${errorMessage(error)}`);
       }
@@ -51,7 +53,7 @@ async function deleteResources(
   };
   await Promise.all(Array.from({ length: PARALLEL_RESOURCES }, work));
   remaining.sort((a, b) => compareText(a.resource, b.resource));
-  return { remaining, deleteErrors: deleteErrors.sort() };
+  return { remaining, deleteErrors: deleteErrors.sort(), notServed };
 }
 
 function holdsContent(type: ServedType): boolean {
@@ -75,7 +77,7 @@ async function deleteAllOf(
       await client.delete(type, ref, {
         propagationPolicy: 'Background',
         preconditions: { uid: metadata.uid },
-      });
+      }).catch(ignoring('NotFound'));
     }
   }
   const { items } = fresh.length === 0 ? before : await client.list(type, { namespace });

@@ -7,10 +7,10 @@
  *   NS-2  if a resource cannot be checked (its group fails discovery), the namespace stays
  *   NS-3  nothing but pods is deleted while a pod is left
  */
-import { Namespace, Pod, semanticEqual } from '@kubelab/api';
+import { Namespace, Pod, qualifiedResource, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
-import { type Discovery, discover } from '../shared/discovery.ts';
+import { type Discovery, discover, type ServedType } from '../shared/discovery.ts';
 import type { Cached } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { deleteContent } from './content.ts';
@@ -47,6 +47,7 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
       if (!(namespace.spec.finalizers ?? []).includes(FINALIZER)) return done;
 
       const report = await deleteContent(client, name, await discoveryFor(namespace));
+      if (await mayHaveMoved(namespace, report.notServed)) return { requeueAfterMs: REMAINING_RETRY_MS };
       if (isEmptied(report)) {
         await finalize(namespace);
         return done;
@@ -73,6 +74,20 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
       known = { discovery: await discover(client), atMs: nowMs, going };
     }
     return known.discovery;
+  }
+
+  /** The objects of a version that is no longer served may still exist in another version (NS-1). */
+  async function mayHaveMoved(namespace: Cached<Namespace>, missing: readonly ServedType[] = []): Promise<boolean> {
+    if (missing.length === 0) return false;
+    known = undefined;
+    const { resources, failures } = await discoveryFor(namespace);
+    const versions = new Map(resources.map((type) => [qualifiedResource(type), type.version]));
+    return missing.some((type) => {
+      const version = versions.get(qualifiedResource(type));
+      return version === undefined
+        ? failures.some(({ groupVersion }) => groupVersion.startsWith(`${type.group}/`))
+        : version !== type.version;
+    });
   }
 
   async function finalize(namespace: Cached<Namespace>): Promise<void> {

@@ -1,6 +1,6 @@
 import { type Namespace, type NamespaceCondition, type NamespaceStatus, setCondition } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
-import type { Discovery } from '../shared/discovery.ts';
+import type { Discovery, ServedType } from '../shared/discovery.ts';
 
 /** The objects of one resource that still exist after their deletion was requested. */
 export interface Remaining {
@@ -15,6 +15,8 @@ export interface ContentReport {
   readonly remaining: readonly Remaining[];
   readonly deleteErrors: readonly string[];
   readonly discoveryFailures: Discovery['failures'];
+  /** Resources that answered 404 in the version that discovery had listed. */
+  readonly notServed?: readonly ServedType[];
 }
 
 export function isEmptied(report: ContentReport): boolean {

@@ -11,6 +11,7 @@ import {
   isPodTerminal,
   maskList,
   objectKey,
+  parseGroupVersion,
   Pod,
   quotaNamesOf,
   quotaUsage,
@@ -20,12 +21,14 @@ import {
   splitKey,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
-import { discover, objectsOf, type ServedType } from '../shared/discovery.ts';
+import { discover, objectsOf } from '../shared/discovery.ts';
 import { DeletionMonitors } from './monitors.ts';
 
 /** Many deletions often come together, and are counted once. */
 const COLLECT_MS = 200;
 const RESYNC_MS = 300_000;
+/** How soon a quota notices that a resource which it counts has become available. */
+const REDISCOVER_MS = 30_000;
 /** An object that was admitted before the status had a limit is not charged, and may be stored only after the count. */
 const RECOUNT_MS = 1000;
 
@@ -34,7 +37,10 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   const quotas = informers.of(ResourceQuota);
   const pods = informers.of(Pod);
   let countAgain: (namespace: string) => void = () => undefined;
-  const monitors = new DeletionMonitors(deps, signal, (namespace) => countAgain(namespace));
+  let countAllAgain: () => void = () => undefined;
+  const monitors = new DeletionMonitors(deps, signal, {
+ onDelete: (namespace) => countAgain(namespace),
+ onNotServed: () => countAllAgain() });
 
   return {
     name: 'resourcequota-controller',
@@ -43,6 +49,9 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       countAgain = (namespace) => {
         for (const quota of quotas.byNamespace(namespace)) enqueue(objectKey(quota), COLLECT_MS);
       };
+      countAllAgain = () => {
+ for (const quota of quotas.list()) enqueue(objectKey(quota), RECOUNT_MS);
+ };
       quotas.addHandler({
         onAdd: (quota) => enqueue(objectKey(quota)),
         onUpdate: (old, quota) => {
@@ -69,10 +78,9 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       if (quota === undefined) return done;
       const hard = quota.spec?.hard ?? {};
       const names = Object.keys(hard);
-      const counted = await countedTypes(names);
+      const { counted, unserved, unknown } = await resolve(names);
       monitors.follow(counted);
       let used = zeroes(hard);
-      const unknown: string[] = [];
       let failure: unknown;
       for (const type of counted) {
         try {
@@ -93,16 +101,26 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       if (!semanticEqual(quota.status, status))
         await client.updateStatus(ResourceQuota, { ...quota, status });
       if (failure !== undefined) throw failure;
-      return { requeueAfterMs: semanticEqual(quota.status?.hard ?? {}, hard) ? RESYNC_MS : RECOUNT_MS };
+      if (!semanticEqual(quota.status?.hard ?? {}, hard)) return { requeueAfterMs: RECOUNT_MS };
+      return { requeueAfterMs: unserved.length > 0 ? REDISCOVER_MS : RESYNC_MS };
     },
   };
 
-  /** The resources to which the names in the quota refer. */
-  async function countedTypes(names: readonly string[]): Promise<ServedType[]> {
-    const { resources } = await discover(client);
-    return resources.filter(
+  /**
+   * Finds the resources that the names in a quota refer to. `unserved` has the object counts that match no resource, and `unknown` has the
+   * names that may belong to a group whose discovery failed.
+   */
+  async function resolve(names: readonly string[]) {
+    const { resources, failures } = await discover(client);
+    const counted = resources.filter(
       (type) => type.namespaced && type.verbs.has('list') && quotaNamesOf(type, names).length > 0,
     );
+    const matched = new Set(counted.flatMap((type) => quotaNamesOf(type, names)));
+    const failed = failures.map(({ groupVersion }) => parseGroupVersion(groupVersion).group);
+    const groupOf = (name: string) => /^count\/[^.]+\.(.+)$/.exec(name)?.[1] ?? '';
+    const unknown = names.filter((name) => !matched.has(name) && failed.includes(groupOf(name)));
+    const unserved = names.filter((name) => !matched.has(name) && name.startsWith('count/'));
+    return { counted, unserved: [...unserved, ...unknown], unknown };
   }
 }
 

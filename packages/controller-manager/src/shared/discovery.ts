@@ -1,14 +1,8 @@
-import {
-  type APIGroupList,
-  type APIResourceList,
-  type KubeObject,
-  parseGroupVersion,
-  type ResourceType,
-} from '@kubelab/api';
+import { isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
+import { type DiscoveredResource, type DiscoveryFailure, discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
-import { errorMessage } from '@kubelab/component-base';
 
-/** A resource that the API server serves, in its preferred version. */
+/** A resource that the API server serves, in one version. */
 export interface ServedType extends ResourceType {
   readonly verbs: ReadonlySet<string>;
   /** Whether it has the subresource `scale`. */
@@ -16,52 +10,29 @@ export interface ServedType extends ResourceType {
 }
 
 export interface Discovery {
+  /** Each resource once, in the best version that serves it. */
   readonly resources: readonly ServedType[];
+  /** Each resource in every version that serves it, with better versions first. */
+  readonly allVersions?: readonly ServedType[];
   /** Group versions whose discovery has failed, with the error. Their resources are unknown, not absent. */
-  readonly failures: readonly { readonly groupVersion: string; readonly message: string }[];
+  readonly failures: readonly DiscoveryFailure[];
 }
 
 /** Asks the API server for its resources, without subresources. Throws if not even the list of groups is available. */
-export async function discover(client: KubeClient): Promise<Discovery> {
-  const { groups } = await client.raw<APIGroupList>('get', '/apis');
-  const versions = [
-    'v1',
-    ...groups.map((group) => preferredOf(group)).filter((version) => version !== undefined),
-  ];
-  const resources: ServedType[] = [];
-  const failures: { groupVersion: string; message: string }[] = [];
-  await Promise.all(
-    versions.map(async (apiVersion) => {
-      try {
-        const path = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
-        const list = await client.raw<APIResourceList>('get', path);
-        resources.push(...served(apiVersion, list));
-      } catch (error) {
-        failures.push({ groupVersion: apiVersion, message: errorMessage(error) });
-      }
-    }),
-  );
-  return { resources, failures };
+export async function discover(client: Pick<KubeClient, 'raw'>): Promise<Required<Discovery>> {
+  const { resources, allVersions, failures } = await discoverResources((path) => client.raw('get', path));
+  return { resources: resources.map(servedType), allVersions: allVersions.map(servedType), failures };
 }
 
-function preferredOf(group: APIGroupList['groups'][number]): string | undefined {
-  return group.preferredVersion?.groupVersion ?? group.versions[0]?.groupVersion;
+function servedType(found: DiscoveredResource): ServedType {
+  const { group, version, apiVersion, resource, kind, namespaced, verbs, subresources } = found;
+  const isScalable = subresources.includes('scale');
+  return { group, version, apiVersion, resource, kind, namespaced, verbs: new Set(verbs), isScalable };
 }
 
-function served(apiVersion: string, list: APIResourceList): ServedType[] {
-  const { group, version } = parseGroupVersion(apiVersion);
-  return list.resources
-    .filter(({ name }) => !name.includes('/'))
-    .map(({ name, kind, namespaced, verbs }) => ({
-      group,
-      version,
-      apiVersion,
-      resource: name,
-      kind,
-      namespaced,
-      verbs: new Set(verbs),
-      isScalable: list.resources.some((other) => other.name === `${name}/scale`),
-    }));
+/** A 404 that names no object means that the resource is not served in that version. The object may still exist. */
+export function isNotServed(error: unknown): boolean {
+  return isStatus(error, 'NotFound') && !error.status.details?.name;
 }
 
 const PAGE_ITEMS = 500;

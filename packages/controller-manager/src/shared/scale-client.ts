@@ -1,7 +1,7 @@
 import { isStatus, parseGroupVersion, type Scale } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
-import { type Discovery, discover, type ServedType } from './discovery.ts';
+import { discover, isNotServed, type ServedType } from './discovery.ts';
 
 /** Refers to an object of any kind that the API server serves. */
 export interface ScaleTarget {
@@ -17,7 +17,7 @@ const UPDATE_ATTEMPTS_MAX = 5;
 export class ScaleClient {
   readonly #client: KubeClient;
   readonly #clock: Clock;
-  #known: { readonly discovery: Discovery; readonly atMs: number } | undefined;
+  #known: { readonly types: readonly ServedType[]; readonly atMs: number } | undefined;
 
   constructor(client: KubeClient, clock: Clock) {
     this.#client = client;
@@ -25,20 +25,24 @@ export class ScaleClient {
   }
 
   async get(target: ScaleTarget, namespace: string): Promise<Scale> {
-    const type = await this.typeOf(target);
-    return (await this.#client.get(
-      type,
-      { namespace, name: target.name },
-      { subresource: 'scale' },
-    )) as Scale;
+    const read = async () =>
+      (await this.#client.get(await this.typeOf(target), { namespace, name: target.name }, { subresource: 'scale' })) as Scale;
+    try {
+      return await read();
+    } catch (error) {
+      if (!isNotServed(error) || (await this.typeOf(target)).isScalable !== true) throw error;
+      // The kind may have moved to another version since the last discovery.
+      this.#known = undefined;
+      return await read();
+    }
   }
 
   /** Upstream's role allows no patch of a scale. An update conflicts with each new status of the target, and is then repeated. */
   async setReplicas(target: ScaleTarget, namespace: string, replicas: number): Promise<void> {
-    // The path is that of the target, and the body is a Scale.
-    const type = { ...(await this.typeOf(target)), apiVersion: 'autoscaling/v1', kind: 'Scale' };
     for (let attempt = 1; ; attempt++) {
       const scale: Scale = { ...(await this.get(target, namespace)), spec: { replicas } };
+      // The path is that of the target, and the body is a Scale.
+      const type = { ...(await this.typeOf(target)), apiVersion: 'autoscaling/v1', kind: 'Scale' };
       try {
         await this.#client.update(type, scale, { subresource: 'scale' });
         return;
@@ -48,15 +52,17 @@ export class ScaleClient {
     }
   }
 
-  /** Throws if the API server does not serve the kind. */
+  /** Prefers a version that has the `scale` subresource. Throws if the API server does not serve the kind. */
   async typeOf({ apiVersion = 'v1', kind }: ScaleTarget): Promise<ServedType> {
     const { group } = parseGroupVersion(apiVersion);
-    const find = () =>
-      this.#known?.discovery.resources.find((type) => type.group === group && type.kind === kind);
+    const find = () => {
+      const versions = this.#known?.types.filter((type) => type.group === group && type.kind === kind) ?? [];
+      return versions.find(({ isScalable }) => isScalable) ?? versions[0];
+    };
     const isOld =
       this.#known === undefined || this.#clock.monotonic() - this.#known.atMs > DISCOVERY_MAX_AGE_MS;
-    if (find() === undefined && isOld)
-      this.#known = { discovery: await discover(this.#client), atMs: this.#clock.monotonic() };
+    if (find()?.isScalable !== true && isOld)
+      this.#known = { types: (await discover(this.#client)).allVersions, atMs: this.#clock.monotonic() };
     const type = find();
     if (type === undefined) throw new Error(`no matches for kind "${kind}" in group "${group}"`);
     return type;

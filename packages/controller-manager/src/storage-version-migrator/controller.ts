@@ -5,10 +5,10 @@
  * Invariants
  *   SVM-1  a migration only succeeds after every object that its list had was written since, or is gone
  */
-import { type Condition, ignoring, StorageVersionMigration } from '@kubelab/api';
+import { type Condition, ignoring, isStatus, parseGroupVersion, StorageVersionMigration } from '@kubelab/api';
 import type { ControllerDeps, ControllerSpec, KubeClient } from '@kubelab/client';
 import { rfc3339 } from '@kubelab/component-base';
-import { discover, objectsOf, type ServedType } from '../shared/discovery.ts';
+import { discover, isNotServed, objectsOf, type ServedType } from '../shared/discovery.ts';
 import { patchSeen } from '../shared/writes.ts';
 
 const LOOK_EVERY_MS = 5_000;
@@ -23,8 +23,10 @@ export function storageVersionMigrator({ client, clock }: ControllerDeps): Contr
       for (const migration of await migrations()) {
         if (isOver(migration)) continue;
         const { group, resource } = migration.spec.resource;
-        const { resources } = await discover(client);
+        const { resources, failures } = await discover(client);
         const type = resources.find((each) => each.group === group && each.resource === resource);
+        // The resource may be in a version whose discovery failed, so the migration is tried again later.
+        if (type === undefined && failures.some(({ groupVersion }) => parseGroupVersion(groupVersion).group === group)) continue;
         if (type === undefined || !type.verbs.has('patch')) {
           await report(migration, 'Failed', `the resource ${resource} of group "${group}" cannot be written`);
           continue;
@@ -73,7 +75,9 @@ async function writeAll(client: KubeClient, type: ServedType): Promise<number> {
   let count = 0;
   for await (const object of objectsOf(client, type)) {
     // The patch is empty. Somebody else may have written or deleted the object since the list (SVM-1).
-    await patchSeen(client, type, object, {}).catch(ignoring('NotFound', 'Conflict'));
+    await patchSeen(client, type, object, {}).catch((error: unknown) => {
+ if (isNotServed(error) || !isStatus(error, 'NotFound', 'Conflict')) throw error;
+ });
     count++;
   }
   return count;

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import {
   ConfigMap,
   Deployment,
+  errors,
+  type KubeObject,
   Namespace,
   Pod,
   type PodSpec,
@@ -15,6 +17,10 @@ import {
   createController,
   createInformerFactory,
   type EventType,
+  type GetOptions,
+  type ListOptions,
+  type ObjectRef,
+  type WatchOptions,
 } from '@kubelab/client';
 import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { type Random, seededRandom, silentLogger } from '@kubelab/component-base';
@@ -33,15 +39,37 @@ const SERVED: readonly ResourceType[] = [Pod, ConfigMap, Namespace, ReplicaSet, 
 /** The API server in memory, with discovery of some resources. */
 export class DiscoverableClient extends FakeKubeClient {
   readonly served = [...SERVED];
+  readonly #unserved = new Set<string>();
+
+  /** Stops serving a resource in one version, and serves it in others instead. Its objects stay. */
+  replaceServed(old: ResourceType, ...others: ResourceType[]): void {
+    this.served.splice(this.served.indexOf(old), 1, ...others);
+    this.#unserved.add(`${old.apiVersion}/${old.resource}`);
+    this.dropWatches();
+  }
+
+  override async get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: GetOptions) {
+    return super.get(this.#ifServed(type), ref, options);
+  }
+  override async list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions) {
+    return super.list(this.#ifServed(type), options);
+  }
+  override watch<T extends KubeObject>(type: ResourceType<T>, options?: WatchOptions) {
+    return super.watch(this.#ifServed(type), options);
+  }
+  #ifServed<T extends ResourceType>(type: T): T {
+    if (this.#unserved.has(`${type.apiVersion}/${type.resource}`)) throw errors.noSuchPath();
+    return type;
+  }
 
   override raw<R>(verb: 'get' | 'create', path: string, body?: unknown): Promise<R> {
     const groups = [...new Set(this.served.map(({ group }) => group))].filter((group) => group !== '');
     if (path === '/apis') {
-      const answer = groups.map((name) => ({
-        name,
-        preferredVersion: { groupVersion: `${name}/v1` },
-        versions: [],
-      }));
+      const answer = groups.map((name) => {
+        const ofGroup = this.served.filter(({ group }) => group === name);
+        const versions = ofGroup.map(({ apiVersion }) => ({ groupVersion: apiVersion }));
+        return { name, preferredVersion: versions[0], versions };
+      });
       return Promise.resolve({ groups: answer } as R);
     }
     const served = this.served.filter(
@@ -50,7 +78,7 @@ export class DiscoverableClient extends FakeKubeClient {
     if (served.length === 0) return super.raw(verb, path, body);
     const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection'];
     const resources = served.flatMap(({ group, resource, kind, namespaced }) =>
-      (group === 'apps' ? [resource, `${resource}/scale`] : [resource]).map((name) => ({
+      (['apps', 'example.com'].includes(group) ? [resource, `${resource}/scale`] : [resource]).map((name) => ({
         name,
         kind,
         namespaced,
