@@ -62,9 +62,17 @@ export function isUsersResource({ resource, group }: { resource: string; group: 
   return !FACTS.has(group === '' ? resource : `${resource}.${group}`);
 }
 
+const BUILT_IN_GROUPS = /^(v1$|(discovery|networking|gateway\.networking|scheduling|storage)\.k8s\.io\/)/;
+
+/** The kind, for the groups that have rules here. A custom resource can have the same kind name as a built-in one. */
+export function builtInKind({ apiVersion, kind }: Manifest): string | undefined {
+  return BUILT_IN_GROUPS.test(apiVersion) ? kind : undefined;
+}
+
 /** Whether a user made the object, as far as the object alone shows it. */
 export function isUsersObject(object: Manifest): boolean {
-  const { kind, metadata } = object;
+  const { metadata } = object;
+  const kind = builtInKind(object);
   const { name, namespace, labels = {}, annotations = {}, ownerReferences = [] } = metadata;
   if (metadata.deletionTimestamp !== undefined) return false;
   if (ownerReferences.some(({ controller }) => controller === true)) return false;
@@ -115,10 +123,10 @@ export function withoutUnusedGateways(objects: readonly Manifest[]): Manifest[] 
 export function withoutMadeEndpoints(objects: readonly Manifest[]): Manifest[] {
   const selecting = new Set(
     objects
-      .filter(({ kind, spec }) => kind === 'Service' && spec?.selector !== undefined)
+      .filter((object) => builtInKind(object) === 'Service' && object.spec?.selector !== undefined)
       .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
   );
   return objects.filter(
-    ({ kind, metadata }) => kind !== 'Endpoints' || !selecting.has(`${metadata.namespace}/${metadata.name}`),
+    (object) => builtInKind(object) !== 'Endpoints' || !selecting.has(`${object.metadata.namespace}/${object.metadata.name}`),
   );
 }

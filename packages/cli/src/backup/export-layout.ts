@@ -22,6 +22,20 @@ export function fileOf({ apiVersion, kind, metadata }: Manifest, resource: strin
   return join(step, metadata.namespace ?? '', folder, `${shortName(metadata.name)}.yaml`);
 }
 
+/** The objects by the paths of their files. A path that is taken, ignoring case as macOS does, gets a number. */
+export function filesOf(found: readonly { object: Manifest; resource: string }[]): Map<string, Manifest> {
+  const files = new Map<string, Manifest>();
+  const taken = new Set<string>();
+  for (const { object, resource } of found) {
+    const plain = fileOf(object, resource);
+    let path = plain;
+    for (let n = 2; taken.has(path.toLowerCase()); n++) path = plain.replace(/\.yaml$/, `~${n}.yaml`);
+    taken.add(path.toLowerCase());
+    files.set(path, object);
+  }
+  return files;
+}
+
 function stepOf(group: string, kind: string, namespace: string | undefined): string {
   if (kind === 'CustomResourceDefinition') return DEFINITIONS;
   if (group === 'admissionregistration.k8s.io' || (group === '' && kind === 'Pod')) return LAST;

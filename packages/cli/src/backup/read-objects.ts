@@ -1,3 +1,4 @@
+import { type CustomResourceDefinition, qualifiedResource } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { discover, type ServedType } from '@kubelab/controller-manager/discovery';
 import { errorMessage } from '@kubelab/component-base';
@@ -19,29 +20,66 @@ export interface FoundObject {
 
 export interface UsersObjects {
   readonly found: readonly FoundObject[];
+  /** Objects that the cluster or a controller created, or that are being deleted. */
+  readonly skipped: readonly FoundObject[];
   /** Resources that could not be read, each with the reason. */
   readonly failures: readonly string[];
 }
 
-/** Reads all objects that users made, of every kind that the API serves. */
-export async function readUsersObjects(client: KubeClient): Promise<UsersObjects> {
-  const { resources, failures } = await discover(client);
+type Reader = Pick<KubeClient, 'raw'>;
+
+/** Reads all objects that users created, of every kind that the API serves. */
+export async function readUsersObjects(client: Reader): Promise<UsersObjects> {
+  const { allVersions, failures } = await discover(client);
   const problems = failures.map(({ groupVersion, message }) => `${groupVersion}: ${message}`);
-  const found: FoundObject[] = [];
-  for (const type of resources) {
-    if (!type.verbs.has('list') || !type.verbs.has('create') || !isUsersResource(type)) continue;
+  const all: FoundObject[] = [];
+  const exportable = allVersions.filter(
+    (type) => type.verbs.has('list') && type.verbs.has('create') && isUsersResource(type),
+  );
+  const versionsOf = Map.groupBy(exportable, qualifiedResource);
+  for (const versions of versionsOf.values()) {
     try {
-      for (const object of await listAll(client, type)) found.push({ object, resource: type.resource });
+      for (const each of await listInAnyVersion(client, versions)) all.push(each);
+    } catch (error) {
+      problems.push(errorMessage(error));
+    }
+  }
+  const objects = all.map(({ object }) => object);
+  problems.push(...unreadDefinitions(objects, new Set(versionsOf.keys())));
+  const users = new Set(withoutUnusedGateways(withoutMadeEndpoints(objects).filter(isUsersObject)));
+  return {
+    found: all.filter(({ object }) => users.has(object)),
+    skipped: all.filter(({ object }) => !users.has(object)),
+    failures: problems,
+  };
+}
+
+/** If a conversion webhook is down, the objects can often still be read in the version in which they are stored. */
+async function listInAnyVersion(client: Reader, versions: readonly ServedType[]): Promise<FoundObject[]> {
+  const problems: string[] = [];
+  for (const type of versions) {
+    try {
+      return (await listAll(client, type)).map((object) => ({ object, resource: type.resource }));
     } catch (error) {
       problems.push(`${type.resource} of ${type.apiVersion}: ${errorMessage(error)}`);
     }
   }
-  const made = withoutMadeEndpoints(found.map(({ object }) => object)).filter(isUsersObject);
-  const users = new Set(withoutUnusedGateways(made));
-  return { found: found.filter(({ object }) => users.has(object)), failures: problems };
+  throw new Error(problems.join('; '));
 }
 
-async function listAll(client: KubeClient, type: ServedType): Promise<Manifest[]> {
+/** An established CustomResourceDefinition keeps its objects even if none of its versions is served. */
+function unreadDefinitions(objects: readonly Manifest[], read: ReadonlySet<string>): string[] {
+  return objects
+    .filter(({ apiVersion, metadata }) => apiVersion === 'apiextensions.k8s.io/v1' && !read.has(metadata.name))
+    .filter(({ metadata, status }) => {
+      const { conditions = [] } = (status ?? {}) as NonNullable<CustomResourceDefinition['status']>;
+      const isEstablished = conditions.some((each) => each.type === 'Established' && each.status === 'True');
+      return isEstablished && metadata.deletionTimestamp === undefined;
+    })
+    .map(({ metadata }) => `${metadata.name}: no version is served, so its objects cannot be read`);
+}
+
+async function listAll(client: Reader, type: ServedType): Promise<Manifest[]> {
   const base = type.group === '' ? '/api/v1' : `/apis/${type.apiVersion}`;
   const objects: Manifest[] = [];
   let next = '';

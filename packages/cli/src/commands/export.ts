@@ -5,10 +5,11 @@ import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { clocksOfLab } from '@kubelab/lab/core/timings';
 import { type OpenLab, openLab } from '@kubelab/lab/open';
-import { DEFINITIONS, fileOf } from '../backup/export-layout.ts';
+import { builtInKind } from '../backup/cluster-objects.ts';
+import { DEFINITIONS, filesOf } from '../backup/export-layout.ts';
 import { manifestText } from '../backup/manifest-text.ts';
 import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup/manifest.ts';
-import { readUsersObjects } from '../backup/read-objects.ts';
+import { type FoundObject, readUsersObjects } from '../backup/read-objects.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { defineCommand } from './command.ts';
@@ -18,12 +19,12 @@ const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 export const exportObjects = defineCommand({
   usage: 'export <folder> [--secrets]',
   summary:
-    'Writes the objects that users created as manifests for any Kubernetes, one file each. Objects that clusters create are left out.',
+    'Writes the objects that you created as YAML manifests for any Kubernetes cluster, one file per object.',
   flags: {
     secrets: {
       type: 'boolean',
       default: false,
-      description: 'also write Secrets, into files that only you can read',
+      description: 'include Secrets, in files that only you can read',
     },
   },
   words: [1, 1],
@@ -31,12 +32,12 @@ export const exportObjects = defineCommand({
     const lab = await openLab(flags.name);
     await requireEmpty(folder);
     using client = await adminClient(lab);
-    const { found, failures } = await readUsersObjects(client);
+    const { found, skipped, failures } = await readUsersObjects(client);
     const defaults = await defaultsOf(lab, client);
-    const isWanted = ({ object }: { object: Manifest }) => flags.secrets || object.kind !== 'Secret';
+    const isWanted = ({ object }: { object: Manifest }) => flags.secrets || builtInKind(object) !== 'Secret';
     const wanted = found.filter(isWanted);
-    for (const { object, resource } of wanted)
-      await write(join(folder, fileOf(object, resource)), portable(object, defaults));
+    for (const [file, object] of filesOf(wanted))
+      await write(join(folder, file), portable(object, defaults));
     for (const failure of failures) process.stderr.write(`left out: ${failure}\n`);
     for (const notice of wanted.flatMap(({ object }) => boundToLab(object) ?? []))
       process.stderr.write(`${notice}\n`);
@@ -45,6 +46,7 @@ export const exportObjects = defineCommand({
       [
         `${wanted.length} ${wanted.length === 1 ? 'object' : 'objects'} of lab "${lab.plan.name}" are in ${folder}`,
         secretsLine(flags.secrets, found.length - wanted.length),
+        ...skippedLines(skipped),
         ...(wanted.length === 0 ? [] : ['', ...applyLines(folder, hasDefinitions)]),
         '',
       ].join('\n'),
@@ -57,7 +59,7 @@ export const exportObjects = defineCommand({
 async function requireEmpty(folder: string): Promise<void> {
   const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
-    throw error.code === 'ENOTDIR' ? new UsageError(`${folder} is no folder`) : error;
+    throw error.code === 'ENOTDIR' ? new UsageError(`${folder} is not a folder`) : error;
   });
   if (entries.length > 0) throw new UsageError(`${folder} is not empty`, 'choose a new folder');
 }
@@ -78,10 +80,23 @@ async function write(path: string, object: Manifest): Promise<void> {
 }
 
 function secretsLine(areWritten: boolean, leftOut: number): string {
-  if (areWritten) return 'Secrets are among them, in plain text: keep the folder to yourself';
+  if (areWritten) return 'Secrets are included in plain text, so keep the folder private';
   return leftOut === 0
     ? 'there are no Secrets to write'
     : `${leftOut} Secrets are left out: --secrets writes them too`;
+}
+
+function skippedLines(skipped: readonly FoundObject[]): string[] {
+  const isDeleted = ({ object }: FoundObject) => object.metadata.deletionTimestamp !== undefined;
+  const line = (what: string, objects: readonly FoundObject[]) => {
+    const counts = [...Map.groupBy(objects, ({ object }) => object.kind)].map(([kind, { length }]) => `${kind} (${length})`);
+    return counts.length === 0 ? [] : [`left out because ${what}: ${counts.sort().join(', ')}`];
+  };
+  return [
+    ...line('the cluster or a controller creates them', skipped.filter((each) => !isDeleted(each))),
+    ...line('they are being deleted', skipped.filter(isDeleted)),
+    'events, leases, nodes and other runtime state are never exported',
+  ];
 }
 
 /** kubectl only finds the kinds of custom resources once their definitions are established. */
