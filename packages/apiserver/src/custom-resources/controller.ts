@@ -4,19 +4,13 @@
  * Reads: customresourcedefinitions and all custom objects (cache). Writes: customresourcedefinitions/status, deletions.
  */
 import { CustomResourceDefinition, ignoring, type KubeObject } from '@kubelab/api';
-import { planDeletion, type ServedResource } from '@kubelab/api/server';
+import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Change, Objects } from '../registry/objects.ts';
-import {
-  CLEANUP_FINALIZER,
-  conditionOf,
-  isEstablished,
-  isSettled,
-  planStatus,
-  withCondition,
-} from './conditions.ts';
+import { Cleanup } from './cleanup.ts';
+import { conditionOf, isEstablished, isSettled, planStatus } from './conditions.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
 import type { Served } from './served.ts';
 import { servedKind } from './served-kind.ts';
@@ -33,6 +27,7 @@ export class CustomResources {
   readonly #deps: CustomResourcesDeps;
   readonly #definition: ServedResource;
   readonly #cache: ResourceCache;
+  readonly #cleanup: Cleanup;
   /** The definitions at the last look, to find what has changed since. */
   readonly #seen = new Map<string, { readonly entry: CacheEntry; readonly group: string }>();
   /** Definitions whose status has to be checked. */
@@ -55,6 +50,12 @@ export class CustomResources {
     if (definition === undefined) throw new Error('customresourcedefinitions are not served');
     this.#definition = definition;
     this.#cache = deps.objects.of(definition);
+    this.#cleanup = new Cleanup({
+      objects: deps.objects,
+      get: (name) => this.#cache.get(name)?.object as CustomResourceDefinition | undefined,
+      update: (name, decide) => this.#update(name, decide),
+      storedAs: (crd) => this.#storedAs(crd),
+    });
     deps.objects.cache.onChange(() => this.#look());
   }
 
@@ -65,6 +66,7 @@ export class CustomResources {
 
   stop(): void {
     this.#isStopped = true;
+    this.#cleanup.stop();
   }
 
   /** Called together with changes of the cache, so that a client that sees an established definition can use its resources. */
@@ -172,7 +174,7 @@ export class CustomResources {
   async #settle(name: string): Promise<void> {
     const crd = this.#cache.get(name)?.object as CustomResourceDefinition | undefined;
     if (crd === undefined) return;
-    if (crd.metadata.deletionTimestamp !== undefined) return this.#end(crd);
+    if (crd.metadata.deletionTimestamp !== undefined) return this.#cleanup.request(name);
     if (isSettled(crd, this.#statusOf(crd))) return;
     await this.#update(name, (current) => {
       const status = this.#statusOf(current);
@@ -190,46 +192,16 @@ export class CustomResources {
     return planStatus(crd, others, rfc3339(this.#deps.objects.clock.now()));
   }
 
-  /** Deletes all objects, and then the definition's finalizer when none is left. Waits for the objects' finalizers. */
-  async #end(crd: CustomResourceDefinition): Promise<void> {
-    if (crd.metadata.finalizers?.includes(CLEANUP_FINALIZER) !== true) return;
-    const { objects, served } = this.#deps;
-    const resource = served.all.find(
-      ({ group, resource: plural }) => group === crd.spec.group && plural === crd.spec.names.plural,
-    );
-    if (resource !== undefined) {
-      for (const { key, object } of objects.of(resource).list()) {
-        if (object.metadata.deletionTimestamp === undefined) await this.#delete(resource, key);
-      }
-      await objects.upToDate();
-      if (objects.of(resource).size > 0) return;
-    }
-    await this.#update(crd.metadata.name, (current) => {
-      const finalizers = (current.metadata.finalizers ?? []).filter((one) => one !== CLEANUP_FINALIZER);
-      if (finalizers.length === 0) return { type: 'delete' };
-      const done = {
-        type: 'Terminating',
-        status: 'False',
-        reason: 'InstanceDeletionCompleted',
-        message: 'removed all instances',
-      };
-      const status = withCondition(current.status, done, rfc3339(objects.clock.now()));
-      return {
-        type: 'put',
-        object: { ...current, metadata: { ...current.metadata, finalizers }, status } as KubeObject,
-      };
-    });
-  }
-
-  async #delete(resource: ServedResource, key: string): Promise<void> {
-    const { objects } = this.#deps;
-    const deleting = objects.update(resource, key, (current) => {
-      if (current === undefined) return { type: 'none' };
-      const plan = planDeletion(resource, current.object, {}, objects.clock.now());
-      if (plan.action === 'mark') return { type: 'put', object: plan.object };
-      return { type: plan.action === 'remove' ? 'delete' : 'none' };
-    });
-    await deleting.catch(ignoring('NotFound'));
+  #storedAs(crd: CustomResourceDefinition): ServedResource | undefined {
+    const { group, names, versions } = crd.spec;
+    const storage = versions.find((version) => version.storage);
+    if (storage === undefined || !this.#shown.has(crd.metadata.name)) return undefined;
+    const served = this.#deps.served.find(group, storage.name, names.plural);
+    // A built-in resource of the same name hides the custom one.
+    if (served?.conversion !== undefined && served.storagePrefix === `/registry/${group}/${names.plural}`)
+      return served;
+    const spec = { ...crd.spec, versions: [{ ...storage, served: true }] };
+    return servedKind({ ...crd, spec }, 0, this.#deps.callWebhook).resources[0];
   }
 
   async #update(name: string, decide: (crd: CustomResourceDefinition) => Change): Promise<void> {

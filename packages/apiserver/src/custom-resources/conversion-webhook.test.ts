@@ -240,6 +240,49 @@ suite('conversion webhooks', () => {
     assert.deepEqual((await api.ask(`GET ${sites('v2')}/a`)).json.spec, { address: 'y.example' });
   });
 
+  const patchDefinition = async (spec: object) => {
+    const { code } = await api.ask(`PATCH ${CRDS}/${NAME}`, {
+      body: { spec },
+      type: 'application/merge-patch+json',
+    });
+    assert.equal(code, 200);
+  };
+  const terminating = async (): Promise<string> => {
+    const { code, json } = await api.ask(`GET ${CRDS}/${NAME}`);
+    if (code === 404) return 'gone';
+    const { reason, message } = json.status.conditions.at(-1);
+    return `${reason}: ${message}`;
+  };
+
+  test('a deleted definition stays while its objects cannot be converted, and its condition names the webhook', async () => {
+    await api.make(sites('v2'), { metadata: { name: 'held', finalizers: ['example.com/hold'] }, spec: {} });
+    await patchDefinition(definition('v1').spec);
+    answer = () => 'no json';
+    await api.ask(`DELETE ${CRDS}/${NAME}`);
+    const failed = /^InstanceDeletionFailed: could not list instances: conversion webhook for .* failed/;
+    await eventually('it has failed', async () => failed.test(await terminating()));
+    assert.equal(await storedVersion('a'), 'stable.example.com/v2');
+    answer = honest;
+    await eventually('it waits', async () => (await terminating()).startsWith('InstanceDeletionInProgress'));
+    const body = { metadata: { finalizers: null } };
+    await api.ask(`PATCH ${sites('v1')}/held`, { body, type: 'application/merge-patch+json' });
+    await eventually('it is gone', async () => (await terminating()) === 'gone');
+  });
+
+  test('objects in the storage version are deleted without the webhook, even if no version is served', async () => {
+    await api.make(CRDS, definition('v2'));
+    await eventually('v2 is served', async () => (await api.ask(`GET ${sites('v2')}`)).code === 200);
+    await api.make(sites('v2'), { metadata: { name: 'a' }, spec: {} });
+    answer = () => 'no json';
+    await patchDefinition({
+      versions: definition('v2').spec.versions.map((one) => ({ ...one, served: false })),
+    });
+    await api.ask(`DELETE ${CRDS}/${NAME}`);
+    await eventually('it is gone', async () => (await terminating()) === 'gone');
+    const { kvs } = await api.store.range({ key: '/registry/stable.example.com/sites/default/a' });
+    assert.deepEqual(kvs, []);
+  });
+
   function changed(review: Review, response: object): object {
     const said = honest(review) as { response: object };
     return { ...said, response: { ...said.response, ...response } };
