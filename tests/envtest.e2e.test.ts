@@ -102,7 +102,11 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
       // Public suites pass these flags of their own.
       startEnvtest(t, plain, {
         etcd: ['--listen-peer-urls=http://localhost:0'],
-        apiserver: ['--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none'],
+        apiserver: [
+          '--advertise-address=127.0.0.1',
+          '--endpoint-reconciler-type=none',
+          '--feature-gates=SidecarContainers=true,ValidatingAdmissionPolicy=true',
+        ],
       }),
     ]);
     const metadata = { name: 'operator', namespace: 'default' };
@@ -123,7 +127,15 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     const token = { token: status.token };
     await assert.rejects(one.clientWith(token).list(Pod), refusedAs('Forbidden'));
     await assert.rejects(other.clientWith(token).list(Pod), refusedAs('Unauthorized'));
+    // As on Kubernetes, the role "view" is empty without the controller that aggregates it, and nothing serves metrics.
+    await one.admin.raw('create', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
+      metadata: { name: 'reader' },
+      roleRef: { kind: 'ClusterRole', name: 'view' },
+      subjects: [{ kind: 'User', name: 'reader' }],
+    });
     await assert.rejects(one.clientWith(await one.addUser('reader', [])).list(Pod), refusedAs('Forbidden'));
+    for (const listing of ['/apis', '/apis/apiregistration.k8s.io/v1/apiservices'])
+      assert.doesNotMatch(JSON.stringify(await one.admin.raw('get', listing)), /metrics\.k8s\.io/);
 
     const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
     await one.admin.raw('create', path, await refusingWebhook(t));

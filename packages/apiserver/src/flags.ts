@@ -4,7 +4,7 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { reviewVersionFlag } from './core/review-version.ts';
 import { PARTS } from './optional/parts.ts';
 
-/** The names are upstream's. Only `--grpc-port` and `--member-logs-endpoint` are kubelab's own. */
+/** The names are upstream's. Only `--grpc-port`, `--envtest`, `--tracing` and `--member-logs-endpoint` are kubelab's own. */
 const OWN_FLAGS = {
   // Serving
   'bind-address': {
@@ -47,6 +47,12 @@ const OWN_FLAGS = {
     description: 'API versions to turn on or off, such as api/beta=true or batch/v1=false',
   },
   ...featureGatesFlag,
+  envtest: {
+    type: 'boolean',
+    default: false,
+    description:
+      'as under envtest: do not aggregate ClusterRoles or serve metrics.k8s.io, and ignore removed feature gates',
+  },
 
   // Storage
   'etcd-servers': { type: 'list', required: true, description: 'the URLs of the etcd members' },

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ComponentContext, type ComponentOptions, isTuned, UsageError } from '@kubelab/component-base';
+import { withoutOtherReleasesGates } from '@kubelab/component-base/feature-gates';
 import { splitList } from '@kubelab/component-base/ip';
 import type { ClientTls } from '@kubelab/rpc';
 import { readIfGiven } from './flag-files.ts';
@@ -18,6 +19,7 @@ export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',
   summary: 'The API server serves the Kubernetes API by REST and gRPC, and keeps all objects in etcd.',
   flags: { ...OTHER_FLAGS, ...FLAGS },
+  readArguments: async (argv) => (argv.includes('--envtest') ? withoutOtherReleasesGates(argv) : undefined),
   async start(context) {
     await startApiServer(context);
     if (isTuned && context.hasOwnProcess) keepHeapSmall();

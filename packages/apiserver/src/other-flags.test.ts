@@ -23,3 +23,9 @@ test('no flag that has an effect is among them', () => {
     [],
   );
 });
+
+test('a rejected flag gets its own reason, and the value that is accepted', () => {
+  assert.throws(() => parse(['--request-timeout=5m']), /request timeout .*accepted value: 1m0s/);
+  assert.throws(() => parse(['--min-request-timeout=5']), /duration of watches/);
+  assert.throws(() => parse(['--emulated-version=1.30']), /cannot emulate another version/);
+});

@@ -54,55 +54,69 @@ const GROUPS: readonly Group[] = [
     flags: { 'oidc-signing-algs': '' },
   },
   {
-    why: 'tokens of service accounts end with their account, and their keys are served by this server',
-    flags: {
-      'service-account-lookup': 'true',
-      'service-account-jwks-uri': '',
-      'service-account-signing-endpoint': '',
-    },
+    why: 'a token is always invalid once its ServiceAccount is deleted',
+    flags: { 'service-account-lookup': 'true' },
   },
   {
-    why: 'the store keeps JSON under /registry, and the cache holds all of it',
+    why: 'this server signs service account tokens and serves their public keys itself',
+    flags: { 'service-account-jwks-uri': '', 'service-account-signing-endpoint': '' },
+  },
+  {
+    why: 'all objects are stored as JSON under /registry, in one etcd cluster',
     flags: {
       'storage-backend': 'etcd3',
       'storage-media-type': 'application/json',
-      'storage-initialization-timeout': '1m0s|1m',
       'etcd-prefix': '/registry',
       'etcd-servers-overrides': '',
+    },
+  },
+  {
+    why: 'the timeouts and intervals of requests to etcd cannot be changed',
+    flags: {
+      'storage-initialization-timeout': '1m0s|1m',
       'etcd-count-metric-poll-period': '1m0s|1m',
       'etcd-db-metric-poll-interval': '30s',
       'etcd-healthcheck-timeout': '2s',
       'etcd-readycheck-timeout': '2s',
-      'lease-reuse-duration-seconds': '60',
-      'watch-cache': 'true',
-      'watch-cache-sizes': '',
-      'default-watch-cache-size': '100',
     },
+  },
+  { why: 'the reuse of etcd leases cannot be changed', flags: { 'lease-reuse-duration-seconds': '60' } },
+  {
+    why: 'the watch cache is always on and holds all objects',
+    flags: { 'watch-cache': 'true', 'watch-cache-sizes': '', 'default-watch-cache-size': '100' },
   },
   {
     why: 'kubelets are reached at their internal addresses',
     flags: {
       'kubelet-preferred-address-types': 'InternalIP|InternalIP,ExternalIP,Hostname|InternalIP,Hostname',
-      'kubelet-timeout': '5s',
-      'kubelet-port': '10250',
     },
   },
+  { why: 'the timeout of requests to kubelets cannot be changed', flags: { 'kubelet-timeout': '5s' } },
+  { why: "a kubelet's port is taken from the status of its Node", flags: { 'kubelet-port': '10250' } },
   {
     why: 'nodes, webhooks and aggregated servers are reached directly',
-    flags: { 'egress-selector-config-file': '', 'max-connection-bytes-per-sec': '0' },
+    flags: { 'egress-selector-config-file': '' },
   },
+  { why: 'connections are not throttled', flags: { 'max-connection-bytes-per-sec': '0' } },
   {
     why: 'requests for aggregated servers go to the endpoints of their Services, and redirects are refused',
     flags: { 'enable-aggregator-routing': 'true', 'aggregator-reject-forwarding-redirect': 'true' },
   },
   {
-    why: 'API servers of one cluster have the same version, and each has a lease that lists it in the endpoints',
+    why: 'each API server has a lease that lists it in the endpoints of the Service kubernetes',
+    flags: { 'apiserver-count': '' },
+  },
+  {
+    why: 'the Service kubernetes is always of type ClusterIP',
+    flags: { 'kubernetes-service-node-port': '0' },
+  },
+  {
+    why: 'all API servers of a cluster have the same version, so they do not proxy requests to each other',
+    flags: { 'peer-ca-file': '', 'peer-advertise-ip': '', 'peer-advertise-port': '' },
+  },
+  {
+    why: 'this server implements Kubernetes 1.36 and cannot emulate another version',
     flags: {
-      'apiserver-count': '',
-      'kubernetes-service-node-port': '0',
-      'peer-ca-file': '',
-      'peer-advertise-ip': '',
-      'peer-advertise-port': '',
       'emulated-version': '1.36|kube=1.36',
       'min-compatibility-version': '1.36|kube=1.36',
       'emulation-forward-compatible': 'false',
@@ -117,46 +131,51 @@ const GROUPS: readonly Group[] = [
       'coordinated-leadership-retry-period': '2s',
     },
   },
+  { why: 'API Priority and Fairness is always on', flags: { 'enable-priority-and-fairness': 'true' } },
+  { why: 'the default request timeout cannot be changed', flags: { 'request-timeout': '1m0s|1m|60s' } },
+  { why: 'the default duration of watches cannot be changed', flags: { 'min-request-timeout': '1800' } },
   {
-    why: 'requests wait for seats of their priority level, as long as the limits in the documentation say',
-    flags: {
-      'enable-priority-and-fairness': 'true',
-      'request-timeout': '1m0s|1m|60s',
-      'min-request-timeout': '1800',
-      'delete-collection-workers': '1',
-      'goaway-chance': '0',
-      'http2-max-streams-per-connection': '250',
-      'disable-http2-serving': 'false',
-    },
+    why: 'the concurrency of collection deletes cannot be changed',
+    flags: { 'delete-collection-workers': '1' },
+  },
+  { why: 'the server does not close connections to rebalance clients', flags: { 'goaway-chance': '0' } },
+  {
+    why: 'the HTTP/2 settings cannot be changed',
+    flags: { 'http2-max-streams-per-connection': '250', 'disable-http2-serving': 'false' },
   },
   {
     why: 'owned objects are always deleted with their owners',
     flags: { 'enable-garbage-collector': 'true' },
   },
+  { why: '/livez has no grace period', flags: { 'livez-grace-period': '0|0s' } },
   {
     why: 'the server stops within 30 seconds: it refuses new connections, ends watches, and answers what is under way',
     flags: {
-      'livez-grace-period': '0|0s',
       'shutdown-delay-duration': '0|0s',
       'shutdown-send-retry-after': 'false',
       'shutdown-watch-termination-grace-period': '0|0s',
     },
   },
   {
-    why: 'connections use TLS 1.2 or 1.3 with the ciphers of Node, one certificate, and no other port',
+    why: 'connections use TLS 1.2 or 1.3 with the ciphers of Node, and one certificate',
     flags: {
       'tls-min-version': 'VersionTLS12',
       'tls-cipher-suites': '',
       'tls-curve-preferences': '',
       'tls-sni-cert-key': '',
-      'strict-transport-security-directives': '',
-      'permit-address-sharing': 'false',
-      'permit-port-sharing': 'false',
-      'external-hostname': '',
     },
   },
   {
-    why: 'pages of other origins have no access to this server; "kubectl proxy" gives them one',
+    why: 'no Strict-Transport-Security header is sent',
+    flags: { 'strict-transport-security-directives': '' },
+  },
+  {
+    why: 'the port cannot be shared with other processes',
+    flags: { 'permit-address-sharing': 'false', 'permit-port-sharing': 'false' },
+  },
+  { why: 'the server identifies itself by --advertise-address', flags: { 'external-hostname': '' } },
+  {
+    why: 'this server sends no CORS headers; use "kubectl proxy" instead',
     flags: { 'cors-allowed-origins': '' },
   },
   {
@@ -192,6 +211,8 @@ const GROUPS: readonly Group[] = [
 ];
 
 const isBoolean = (accepted: string) => accepted === 'true' || accepted === 'false';
+const acceptedValue = (accepted: string) =>
+  accepted === '' ? '' : ` (accepted value: ${accepted.split('|')[0]})`;
 
 export const OTHER_FLAGS: FlagSpecs = Object.fromEntries(
   GROUPS.flatMap(({ why, flags }) =>
@@ -202,7 +223,9 @@ export const OTHER_FLAGS: FlagSpecs = Object.fromEntries(
         description: why,
         isHidden: true,
         check: (words) =>
-          accepted.split('|').includes(words.join(',')) ? undefined : `not supported: ${why}`,
+          accepted.split('|').includes(words.join(','))
+            ? undefined
+            : `not supported: ${why}${acceptedValue(accepted)}`,
       },
     ]),
   ),

@@ -45,8 +45,8 @@ export interface ComponentOptions<S extends FlagSpecs> {
   logger?(flags: Flags<S>): Logger;
   /** Reads the text of `--config`; default: JSON with the flags' names as keys. */
   readonly readConfig?: (text: string) => ConfigFile;
-  /** For a member whose arguments follow other rules than Kubernetes' do, as etcd's. */
-  readArguments?(argv: readonly string[], env: Surroundings['env']): Promise<Arguments>;
+  /** For a member whose arguments follow other rules than Kubernetes' do, as etcd's. Undefined leaves them to the usual rules. */
+  readArguments?(argv: readonly string[], env: Surroundings['env']): Promise<Arguments | undefined>;
   /** Resolves once the member runs; it goes on until the signal. */
   start(context: ComponentContext<S>): Promise<void>;
 }
@@ -114,7 +114,7 @@ export async function prepareMember<S extends FlagSpecs>(
   given: Partial<Surroundings>,
 ): Promise<PreparedMember<S> | string> {
   const { clock = realClock, random = realRandom, env = process.env } = given;
-  const asked = await (member.readArguments?.(argv, env) ?? usualArguments(member, argv));
+  const asked = (await member.readArguments?.(argv, env)) ?? usualArguments(member, argv);
   if (typeof asked === 'string') return asked;
   const { flags, ignored } = readFlags(member, asked.argv, env);
   const log =

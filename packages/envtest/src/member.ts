@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { apiserver, startApiServer } from '@kubelab/apiserver/member';
 import type { ComponentOptions } from '@kubelab/component-base';
+import { withoutOtherReleasesGates } from '@kubelab/component-base/feature-gates';
 import { createCredentials } from './credentials.ts';
 import { startGuests } from './guests.ts';
 
@@ -16,6 +17,7 @@ export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
   summary:
     'The API server of "kubelab envtest --controllers": its process also runs scheduler, controllers and hollow nodes.',
   flags: flagSpecs,
+  readArguments: async (argv) => withoutOtherReleasesGates(argv),
   async start(context) {
     const { flags, clock, onStop } = context;
     // 1. A folder for the other members. envtest removes `--cert-dir` even if it has to kill this process.

@@ -19,7 +19,7 @@ const WEBHOOK_TIMEOUT_MS = 30_000;
 /** The configured authorizers in their order. They are replaced when `--authorization-config` changes. */
 export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
   const { flags, lookup, objects } = context;
-  const rbac = new Rbac(lookup);
+  const rbac = new Rbac(lookup, { aggregates: !flags.envtest });
   const node = new NodeAuthorizer(lookup);
   const entries = ofFlag('authorization-mode', () => entriesOf(flags));
   const abacPolicy = readIfGiven(flags['authorization-policy-file'])?.toString();

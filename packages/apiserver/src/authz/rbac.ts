@@ -37,12 +37,14 @@ export interface BoundRules {
  */
 export class Rbac implements Authorizer {
   readonly #caches: RbacCaches;
+  readonly #aggregates: boolean;
   /** The rules of aggregated cluster roles, valid for one version of the cluster roles. */
   #aggregated = new Map<string, readonly Rule[]>();
   #aggregatedAt = -1;
 
   /** Adds indexes, so it must be called before the caches are loaded. */
-  constructor(lookup: Lookup) {
+  constructor(lookup: Lookup, { aggregates = true } = {}) {
+    this.#aggregates = aggregates;
     const caches = {
       roles: lookup.cache(Role),
       clusterRoles: lookup.cache(ClusterRole),
@@ -110,7 +112,7 @@ export class Rbac implements Authorizer {
     }
     const role: ClusterRole | undefined = clusterRoles.get(roleRef.name)?.object;
     if (role === undefined) return [];
-    return role.aggregationRule === undefined || role.aggregationRule === null
+    return !this.#aggregates || role.aggregationRule === undefined || role.aggregationRule === null
       ? (role.rules ?? [])
       : this.#aggregate(role);
   }

@@ -37,7 +37,7 @@ export async function createStorage(plain: Store, context: Context<ApiServerFlag
   const enabled = enabledResources(flags['runtime-config']).filter(({ group }) => !unguarded.includes(group));
   const gated = new GatedRules(features);
   const published = withStoredVersions(gated.served(enabled));
-  const builtIn = [...withOwnRules(published), ...METRICS_RESOURCES];
+  const builtIn = [...withOwnRules(published), ...(flags.envtest ? [] : METRICS_RESOURCES)];
 
   const objects = new Objects({ ...context, store }, builtIn);
   const lookup = new Lookup(objects);

@@ -16,7 +16,7 @@ const VARIABLES = ['NODE_COMPILE_CACHE', 'MALLOC_ARENA_MAX'];
 
 export const envtest = defineCommand({
   usage: 'envtest [--controllers [--nodes <count>]]',
-  summary: `Prints a folder in which controller-runtime's envtest finds kubelab's etcd and kube-apiserver:
+  summary: `Prints the path of a folder with kubelab's etcd and kube-apiserver, for controller-runtime's envtest:
   export KUBEBUILDER_ASSETS="$(kubelab envtest)"`,
   flags: {
     controllers: {
@@ -32,7 +32,7 @@ export const envtest = defineCommand({
     if (!Number.isInteger(nodes) || nodes < 0 || nodes > NODES_MAX)
       throw new UsageError(`--nodes must be a whole number from 0 to ${NODES_MAX}`);
     await bundleMembers();
-    const apiserver = controllers ? ['envtest-apiserver', `--nodes=${nodes}`] : ['apiserver'];
+    const apiserver = controllers ? ['envtest-apiserver', `--nodes=${nodes}`] : ['apiserver', '--envtest'];
     const folder = await writeScripts({
       etcd: memberScript(['etcd-lite']),
       // envtest chooses a free port for REST only.

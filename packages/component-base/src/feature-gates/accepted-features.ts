@@ -165,6 +165,7 @@ export const ACCEPTED_FEATURES = {
     'ServiceAccountTokenNodeBinding',
     'ServiceAccountTokenNodeBindingValidation',
     'ServiceAccountTokenPodNodeInfo',
+    'SidecarContainers',
     'StreamingCollectionEncodingToJSON',
     'StreamingCollectionEncodingToProtobuf',
     'StructuredAuthenticationConfiguration',

@@ -44,7 +44,11 @@ export class FeatureGates {
 }
 
 function readSetting(setting: string): readonly [name: string, isOn: boolean] {
-  const [name = '', text] = setting.split(/=(.*)/s, 2).map((part) => part.trim());
+  // kube-apiserver's own help writes its gates with the prefix of their component.
+  const [name = '', text] = setting
+    .replace(/^kube:/, '')
+    .split(/=(.*)/s, 2)
+    .map((part) => part.trim());
   if (text === undefined) throw new FeatureGateError(`missing bool value for ${name}`);
   if (!TRUE.has(text) && !FALSE.has(text))
     throw new FeatureGateError(`invalid value of ${name}=${text}, err: must be true or false`);

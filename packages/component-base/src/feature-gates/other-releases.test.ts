@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseFlags } from '../flags.ts';
+import { FeatureGates, featureGatesFlag } from './feature-gates.ts';
+import { withoutOtherReleasesGates } from './other-releases.ts';
+
+function parse(...words: string[]) {
+  const { argv = words, notices: warnings = [] } = withoutOtherReleasesGates(words) ?? {};
+  return { gates: parseFlags(featureGatesFlag, { argv })['feature-gates'], warnings };
+}
+
+test('gates of other releases are dropped with a warning if they ask for what happens anyway', () => {
+  const mixed = parse(
+    '--feature-gates=ValidatingAdmissionPolicy=true,WatchList=false,SecurityContextDeny=false',
+  );
+  assert.deepEqual(mixed.gates, ['WatchList=false']);
+  assert.equal(mixed.warnings.length, 2);
+  assert.deepEqual(parse('--feature-gates', 'kube:JobSuccessPolicy=True').gates, []);
+  assert.deepEqual(parse('--feature-gates=WatchListClient=false').gates, []);
+});
+
+test('a misspelled gate, and a setting that cannot be followed, are still rejected', () => {
+  for (const setting of [
+    'ValidatingAdmisionPolicy=true',
+    'ValidatingAdmissionPolicy=false',
+    'ServiceTopology=true',
+  ])
+    assert.throws(() => parse(`--feature-gates=${setting}`), /unrecognized feature gate/);
+});
+
+test('SidecarContainers is a gate of this release, and gates may have the prefix kube:', () => {
+  assert.deepEqual(parse('--feature-gates=SidecarContainers=true'), {
+    gates: ['SidecarContainers=true'],
+    warnings: [],
+  });
+  assert.equal(new FeatureGates(['kube:WatchList=false']).enabled('WatchList'), false);
+});
