@@ -84,7 +84,7 @@ async function start(context: Context): Promise<void> {
   // 5. The leader runs the controllers on shared caches. Losing the lease ends the member, so that no part of it goes on as a leader.
   const onStoppedLeading = () => fatal('leader election lost');
   whileLeading(context, { client, name: NAME, onStoppedLeading }, (signal) => {
-    const informers = createInformerFactory(client, runtime);
+    const informers = createInformerFactory(client, runtime, { optionalGroups: true });
     for (const { name, component = name, make } of selected) {
       const own = accounts?.of(name) ?? client;
       const events = createEventRecorder(own, { component, ...runtime });

@@ -55,7 +55,7 @@ async function start(context: Context): Promise<void> {
   const metrics = await serveMetrics(context, client, features, () => isSynced);
 
   // 4. The caches and the queue, which are also kept up to date while another instance leads.
-  const informers = createInformerFactory(client, runtime);
+  const informers = createInformerFactory(client, runtime, { optionalGroups: true });
   const loop = new Scheduler(
     { client, informers, events, ...runtime },
     {

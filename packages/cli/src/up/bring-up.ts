@@ -25,6 +25,7 @@ import { hollowNotice } from './hollow-notice.ts';
 import { tellIfInterrupted } from './interrupt.ts';
 import { renewCertificates } from './renew-certificates.ts';
 import {
+  controllersReady,
   dnsReady,
   nodesLabelled,
   nodesReady,
@@ -106,6 +107,10 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
         },
       },
       { title: 'Nodes Ready', task: (_, step) => readyNodes(waiter(step)) },
+      {
+        title: 'Scheduler and controllers ready',
+        task: (_, step) => controllersReady(waiter(step), needed, started, sinceMs),
+      },
       {
         title: 'DNS answers',
         skip: () => open.plan.driver === 'hollow',

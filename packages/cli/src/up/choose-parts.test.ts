@@ -15,7 +15,9 @@ import { readConfigFile } from './request.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-parts-'));
 after(() => rmSync(folder, { recursive: true }));
-const PROGRAM = '#!/bin/sh\ncase "$1" in --wrong*) echo "Error: unknown flag: --wrong" >&2; exit 1;; esac\n';
+const PROGRAM =
+  '#!/bin/sh\ncase "$1" in --wrong*) echo "Error: unknown flag: --wrong" >&2; exit 1;; esac\n' +
+  'case "$0" in *etcd) echo "etcd Version: 3.5.16";; *) echo "Kubernetes v1.34.3";; esac\n';
 for (const name of Object.values(PROGRAM_NAMES)) writeFileSync(join(folder, name), PROGRAM, { mode: 0o755 });
 const FROM = `--upstream-dir=${folder}`;
 
@@ -125,4 +127,11 @@ test('what cannot work is refused with its reason', async () => {
     [[], { file: 'store: {caFile: ca.crt}' }, /store.urls: .* missing/],
   ];
   for (const [argv, given, sentence] of cases) await assert.rejects(up(argv, given), sentence);
+});
+
+test('an upstream API server that is too old is rejected before a lab is planned', async (t) => {
+  const old = mkdtempSync(join(tmpdir(), 'kubelab-parts-'));
+  t.after(() => rmSync(old, { recursive: true }));
+  writeFileSync(join(old, 'kube-apiserver'), '#!/bin/sh\necho Kubernetes v1.33.5\n', { mode: 0o755 });
+  await assert.rejects(up(['--upstream=apiserver', `--upstream-dir=${old}`]), /1\.33, but .* 1\.34 or newer/);
 });

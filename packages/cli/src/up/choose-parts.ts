@@ -21,6 +21,7 @@ import {
 } from '@kubelab/lab/core/upstream';
 import { findProgram, isProgram } from '@kubelab/lab/tools';
 import { requireUnusedStore } from './outside-store.ts';
+import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 
 const argFlag = (whose: string, example: string) =>
   ({
@@ -106,7 +107,12 @@ export async function chooseParts(
       `the control plane of lab "${current.name}" runs in containers, which keep the flags that they were made with`,
       'another --name',
     );
-  for (const part of PARTS) await checkArgs(part, upstream[part], extraArgs[part]);
+  const versions: Partial<Record<Part, ProgramVersion>> = {};
+  for (const part of PARTS) {
+    const version = await checkArgs(part, upstream[part], extraArgs[part]);
+    if (version !== undefined) versions[part] = version;
+  }
+  for (const warning of checkVersions(versions, extraArgs)) process.stderr.write(`warning: ${warning}\n`);
   if (current === undefined && store !== undefined) await requireUnusedStore(store);
   return { upstream: unlessEmpty(upstream), store, extraArgs: unlessEmpty(extraArgs) };
 }
@@ -211,21 +217,27 @@ const OWN_FLAGS: Readonly<Record<Part, () => Promise<FlagSpecs>>> = {
 };
 
 /** Each program judges its own flags. Upstream's read them all before they answer `--version`, which also shows that they run here. */
-async function checkArgs(part: Part, program: string | undefined, args: PartArgs[Part]): Promise<void> {
+async function checkArgs(
+  part: Part,
+  program: string | undefined,
+  args: PartArgs[Part],
+): Promise<ProgramVersion | undefined> {
   const own = Object.keys(args ?? {}).find((name) => isSetByLab(part, name));
   // UP-1: no flag moves a program to another address.
   if (own !== undefined) throw new UsageError(`--${own} of the ${part} is set by the lab itself`);
   const argv = withArgs([], args);
   if (program !== undefined) {
-    await promisify(execFile)(program, [...argv, '--version'], { timeout: ANSWER_MS }).catch(
-      (error: unknown) => {
-        const { stderr = '' } = error as { stderr?: string };
-        const lines = stderr.split('\n').filter((line) => line.trim() !== '');
-        const reason = lines.find((line) => /^(error: |flag provided|invalid )/i.test(line)) ?? lines[0];
-        throw new UsageError(`${program} does not start: ${reason ?? errorMessage(error)}`);
-      },
-    );
-  } else if (args !== undefined) {
+    const { stdout } = await promisify(execFile)(program, [...argv, '--version'], {
+      timeout: ANSWER_MS,
+    }).catch((error: unknown) => {
+      const { stderr = '' } = error as { stderr?: string };
+      const lines = stderr.split('\n').filter((line) => line.trim() !== '');
+      const reason = lines.find((line) => /^(error: |flag provided|invalid )/i.test(line)) ?? lines[0];
+      throw new UsageError(`${program} does not start: ${reason ?? errorMessage(error)}`);
+    });
+    return { program, output: stdout };
+  }
+  if (args !== undefined) {
     const specs = Object.entries(await OWN_FLAGS[part]());
     try {
       parseFlags(
@@ -237,4 +249,5 @@ async function checkArgs(part: Part, program: string | undefined, args: PartArgs
       throw new UsageError(`invalid argument for "--${part}-arg" flag: ${error.message}`, error.hint);
     }
   }
+  return undefined;
 }

@@ -1,6 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Node } from '@kubelab/api';
+import type { Lease, Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { readApiText } from '@kubelab/lab/api';
+import { leadsUnelected } from '@kubelab/lab/core/light';
 import { listNames } from '@kubelab/lab/core/member-ranges';
 import { type MemberPlan, membersOf, NODES_MAX } from '@kubelab/lab/core/plan';
 import type { OpenLab } from '@kubelab/lab/open';
@@ -105,6 +107,45 @@ export async function nodesReady(
     if (expected.length > NODES_MAX) await delay(expected.length);
     return `waiting for ${listNames(missing.map(({ name }) => name))}`;
   });
+}
+
+/**
+ * Waits until the scheduler and the controller manager among `members` have filled their caches. Only then does a scheduler take its Lease,
+ * and a controller manager create the default ServiceAccount. The check is skipped if the user's flags may turn that evidence off.
+ */
+export async function controllersReady(
+  waiter: Waiter,
+  members: readonly MemberPlan[],
+  started: ReadonlySet<string>,
+  sinceMs: number,
+): Promise<void> {
+  const { lab } = waiter;
+  const expected = (kind: 'scheduler' | 'controller-manager', flags: RegExp) =>
+    Object.keys(lab.plan.extraArgs?.[kind] ?? {}).some((flag) => flags.test(flag))
+      ? undefined
+      : members.find(
+          (member) => member.kind === kind && !lab.state.down.includes(member.host ?? member.name),
+        );
+  const waitFor = async (member: MemberPlan, path: string, isThere: (text: string) => boolean) => {
+    waiter.failing.awaited = [member];
+    await until(`${member.name} was ready`, waiter, async () => {
+      const text = await readApiText(lab, path).catch(() => undefined);
+      return text !== undefined && isThere(text)
+        ? undefined
+        : `waiting for ${member.name} to fill its caches`;
+    });
+  };
+  const manager = expected('controller-manager', /^controllers$/);
+  if (manager !== undefined)
+    await waitFor(manager, '/api/v1/namespaces/default/serviceaccounts/default', () => true);
+  const scheduler = expected('scheduler', /^(config|leader-elect(-resource-.*)?)$/);
+  if (scheduler === undefined || leadsUnelected(lab.plan, scheduler)) return;
+  const fromMs = started.has(scheduler.name) ? sinceMs - CLOCK_SLACK_MS : 0;
+  await waitFor(
+    scheduler,
+    '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler',
+    (text) => Date.parse((JSON.parse(text) as Lease).spec.renewTime ?? '') >= fromMs,
+  );
 }
 
 /** Gives new nodes their labels and taints. On a slow machine the API may fail to answer once more, although the nodes are Ready. */

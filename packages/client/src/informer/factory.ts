@@ -9,8 +9,15 @@ interface Entry {
   isRunning: boolean;
 }
 
-/** Creates one informer for each resource (and filter), which all callers share: one list, one watch, one copy in memory. */
-export function createInformerFactory(client: KubeClient, deps: RuntimeDeps): InformerFactory {
+/**
+ * Creates one informer for each resource (and filter), which all callers share: one list, one watch, one copy in memory. With
+ * `optionalGroups`, a resource outside the core group that the server does not serve counts as empty, and does not block `waitForSync`.
+ */
+export function createInformerFactory(
+  client: KubeClient,
+  deps: RuntimeDeps,
+  { optionalGroups = false }: { readonly optionalGroups?: boolean } = {},
+): InformerFactory {
   const entries = new Map<string, Entry>();
 
   return {
@@ -37,6 +44,7 @@ export function createInformerFactory(client: KubeClient, deps: RuntimeDeps): In
     if (entry === undefined) {
       const informer = new CachedInformer<T>(client, type, {
         ...deps,
+        isOptional: optionalGroups && type.group !== '',
         scope: { namespace, labelSelector, fieldSelector },
       });
       entry = { informer, isRunning: false };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigMap, errors } from '@kubelab/api';
+import { ConfigMap, DeviceClass, errors } from '@kubelab/api';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { failing, FakeKubeClient } from '../testing/index.ts';
@@ -153,5 +153,22 @@ test('one informer for a resource and scope, indexes answer, a late handler hear
   const late: string[] = [];
   maps.addHandler({ onAdd: ({ metadata }) => late.push(metadata.name) });
   assert.deepEqual(late, ['a', 'b']);
+  stop.abort();
+});
+
+test('with optionalGroups, a resource that is not served counts as empty until it is, unless it is in the core group', async () => {
+  const { clock, client, stop } = setUp();
+  const deps = { clock, random: seededRandom(1), log: silentLogger };
+  const informers = createInformerFactory(client, deps, { optionalGroups: true });
+  const [classes, maps] = [informers.of(DeviceClass), informers.of(ConfigMap)];
+  client.seed(DeviceClass, { metadata: { name: 'gpu' }, spec: {} });
+  let isServed = false;
+  client.intercept(() => (isServed ? undefined : errors.noSuchPath()));
+  informers.start(stop.signal);
+  await clock.advance(1000);
+  assert.deepEqual([classes.hasSynced(), classes.list().length, maps.hasSynced()], [true, 0, false]);
+  isServed = true;
+  await clock.advance(5000);
+  assert.deepEqual([classes.list().length, maps.hasSynced()], [1, true]);
   stop.abort();
 });

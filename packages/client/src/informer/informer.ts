@@ -26,14 +26,16 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   readonly #reflector: Reflector<T>;
   /** The object that a new one is most likely to resemble. */
   #newest: T | undefined;
+  readonly #isOptional: boolean;
   #isSynced = false;
   #onSynced: (() => void)[] = [];
 
   constructor(
     client: KubeClient,
     type: ResourceType<T>,
-    options: RuntimeDeps & { readonly scope?: ListOptions },
+    options: RuntimeDeps & { readonly scope?: ListOptions; readonly isOptional?: boolean },
   ) {
+    this.#isOptional = options.isOptional === true;
     this.#reflector = new Reflector(client, type, this, options);
   }
 
@@ -84,6 +86,11 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
     for (const key of gone) this.#removeKey(key);
     this.#isSynced = true;
     for (const fn of this.#onSynced.splice(0)) fn();
+  }
+
+  /** An optional resource counts as empty until the server serves it. */
+  notServed(): void {
+    if (this.#isOptional && !this.#isSynced) this.replace([]);
   }
 
   upsert(object: T, inInitialList = false): void {
