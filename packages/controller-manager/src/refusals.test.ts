@@ -1,4 +1,4 @@
-/** While a quota or admission refuses a controller's writes, its status still tells what is there. */
+/** While a quota or admission rejects a controller's writes, its status stays accurate, and a Warning event gives the reason. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -7,19 +7,22 @@ import {
   Deployment,
   errors,
   Job,
+  PersistentVolumeClaim,
   Pod,
   ReplicaSet,
   ResourceQuota,
+  Service,
   StatefulSet,
 } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { must, rfc3339 } from '@kubelab/component-base';
 import { cronJobController } from './cron-job/controller.ts';
 import { deploymentController } from './deployment/controller.ts';
+import { endpointSliceController } from './endpoint-slice/controller.ts';
 import { jobController } from './job/controller.ts';
 import { resourceQuotaController } from './resource-quota/controller.ts';
 import { statefulSetController } from './stateful-set/controller.ts';
-import { makeReady, podSpec, startHarness } from './testing/harness.ts';
+import { type Harness, makeReady, podSpec, startHarness } from './testing/harness.ts';
 
 const KEY = 'default/web';
 const metadata = { name: 'web', namespace: 'default' };
@@ -129,4 +132,58 @@ test('a quota keeps the last count of what cannot be listed, and counts the rest
   t.after(stop);
   await pass(1000);
   assert.deepEqual(client.find(ResourceQuota, KEY)?.status?.used, { pods: '1', configmaps: '3' });
+});
+
+const warnings = ({ events }: Harness) => [
+  ...new Set(
+    events.filter(({ type }) => type === 'Warning').map(({ reason, message }) => `${reason}: ${message}`),
+  ),
+];
+
+test('a StatefulSet warns about a claim that is being deleted, and about a pod that it cannot delete', async (t) => {
+  const harness = await startHarness((deps) => [statefulSetController(deps)], {
+    prepare(fake) {
+      const leaving = { ...metadata, name: 'd-web-0', deletionTimestamp: '2026-01-01T00:00:00Z' };
+      fake.seed(PersistentVolumeClaim, { metadata: leaving, spec: {} });
+      const volumeClaimTemplates = [{ metadata: { name: 'd' }, spec: {} }];
+      fake.seed(StatefulSet, {
+        metadata,
+        spec: { ...pods, replicas: 1, serviceName: 'web', volumeClaimTemplates },
+      });
+    },
+  });
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  assert.deepEqual(warnings(harness), [
+    'FailedCreate: create Pod web-0 in StatefulSet web failed error: pvc d-web-0 is being deleted',
+  ]);
+  client.removeNow(PersistentVolumeClaim, 'default/d-web-0');
+  await pass(1000);
+  client.intercept(failing({ verb: 'delete', resource: 'pods' }, refusal, ALWAYS));
+  client.mutate(StatefulSet, KEY, ({ spec }) => void (spec.replicas = 0));
+  await pass(1000);
+  assert.match(warnings(harness)[1] ?? '', /^FailedDelete: delete Pod web-0 .* exceeded quota/);
+});
+
+test('a CronJob warns about a Job that it cannot replace', async (t) => {
+  const spec = { schedule: '* * * * *', concurrencyPolicy: 'Replace' as const, jobTemplate: { spec: pods } };
+  const harness = await startHarness((deps) => [cronJobController(deps)], {
+    prepare: (fake) => fake.seed(CronJob, { metadata, spec }),
+  });
+  t.after(harness.stop);
+  await harness.pass(60_000);
+  harness.client.intercept(failing({ verb: 'delete', resource: 'jobs' }, refusal, ALWAYS));
+  await harness.pass(60_000);
+  assert.match(warnings(harness).join(), /^FailedDelete: .*exceeded quota/);
+});
+
+test('a Service warns when its EndpointSlices are rejected', async (t) => {
+  const harness = await startHarness((deps) => [endpointSliceController(deps)], {
+    prepare(fake) {
+      fake.intercept(failing({ verb: 'create', resource: 'endpointslices' }, refusal, ALWAYS));
+      fake.seed(Service, { metadata, spec: { selector: labels, ports: [{ port: 80 }] } });
+    },
+  });
+  t.after(harness.stop);
+  assert.match(warnings(harness).join(), /^FailedToUpdateEndpointSlices: .* default\/web: .*exceeded quota/);
 });

@@ -127,6 +127,8 @@ export function withoutMadeEndpoints(objects: readonly Manifest[]): Manifest[] {
       .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
   );
   return objects.filter(
-    (object) => builtInKind(object) !== 'Endpoints' || !selecting.has(`${object.metadata.namespace}/${object.metadata.name}`),
+    (object) =>
+      builtInKind(object) !== 'Endpoints' ||
+      !selecting.has(`${object.metadata.namespace}/${object.metadata.name}`),
   );
 }

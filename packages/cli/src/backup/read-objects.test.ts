@@ -9,7 +9,10 @@ function readFrom(lists: Record<string, object[] | Error>) {
     const [group = '', version, name, kind] = key.split('/');
     return { group, groupVersion: `${group}/${version}`, name, kind, items, verbs: ['list', 'create'] };
   });
-  const groups = [...Map.groupBy(served, ({ group }) => group)].map(([name, versions]) => ({ name, versions }));
+  const groups = [...Map.groupBy(served, ({ group }) => group)].map(([name, versions]) => ({
+    name,
+    versions,
+  }));
   return readUsersObjects({
     async raw<R>(_verb: string, path: string): Promise<R> {
       const list = served.find(({ groupVersion, name }) => path.startsWith(`/apis/${groupVersion}/${name}?`));

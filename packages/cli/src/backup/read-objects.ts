@@ -70,7 +70,9 @@ async function listInAnyVersion(client: Reader, versions: readonly ServedType[])
 /** An established CustomResourceDefinition keeps its objects even if none of its versions is served. */
 function unreadDefinitions(objects: readonly Manifest[], read: ReadonlySet<string>): string[] {
   return objects
-    .filter(({ apiVersion, metadata }) => apiVersion === 'apiextensions.k8s.io/v1' && !read.has(metadata.name))
+    .filter(
+      ({ apiVersion, metadata }) => apiVersion === 'apiextensions.k8s.io/v1' && !read.has(metadata.name),
+    )
     .filter(({ metadata, status }) => {
       const { conditions = [] } = (status ?? {}) as NonNullable<CustomResourceDefinition['status']>;
       const isEstablished = conditions.some((each) => each.type === 'Established' && each.status === 'True');

@@ -36,8 +36,7 @@ export const exportObjects = defineCommand({
     const defaults = await defaultsOf(lab, client);
     const isWanted = ({ object }: { object: Manifest }) => flags.secrets || builtInKind(object) !== 'Secret';
     const wanted = found.filter(isWanted);
-    for (const [file, object] of filesOf(wanted))
-      await write(join(folder, file), portable(object, defaults));
+    for (const [file, object] of filesOf(wanted)) await write(join(folder, file), portable(object, defaults));
     for (const failure of failures) process.stderr.write(`left out: ${failure}\n`);
     for (const notice of wanted.flatMap(({ object }) => boundToLab(object) ?? []))
       process.stderr.write(`${notice}\n`);
@@ -89,11 +88,16 @@ function secretsLine(areWritten: boolean, leftOut: number): string {
 function skippedLines(skipped: readonly FoundObject[]): string[] {
   const isDeleted = ({ object }: FoundObject) => object.metadata.deletionTimestamp !== undefined;
   const line = (what: string, objects: readonly FoundObject[]) => {
-    const counts = [...Map.groupBy(objects, ({ object }) => object.kind)].map(([kind, { length }]) => `${kind} (${length})`);
+    const counts = [...Map.groupBy(objects, ({ object }) => object.kind)].map(
+      ([kind, { length }]) => `${kind} (${length})`,
+    );
     return counts.length === 0 ? [] : [`left out because ${what}: ${counts.sort().join(', ')}`];
   };
   return [
-    ...line('the cluster or a controller creates them', skipped.filter((each) => !isDeleted(each))),
+    ...line(
+      'the cluster or a controller creates them',
+      skipped.filter((each) => !isDeleted(each)),
+    ),
     ...line('they are being deleted', skipped.filter(isDeleted)),
     'events, leases, nodes and other runtime state are never exported',
   ];

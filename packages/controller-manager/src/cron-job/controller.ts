@@ -103,7 +103,13 @@ export function cronJobController({ client, informers, events, clock }: Controll
   }
 
   async function removeJob(cron: CachedCronJob, job: Cached<Job>): Promise<void> {
-    if (!(await deleteSeen(client, Job, job, { propagationPolicy: 'Background' }))) return;
+    try {
+      if (!(await deleteSeen(client, Job, job, { propagationPolicy: 'Background' }))) return;
+    } catch (error) {
+      if (!isStatus(error, 'Conflict'))
+        events.event(cron, 'Warning', 'FailedDelete', `Deleted job: ${errorMessage(error)}`);
+      throw error;
+    }
     events.event(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${job.metadata.name}`);
   }
 

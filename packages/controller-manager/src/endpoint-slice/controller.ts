@@ -10,6 +10,7 @@
 import {
   EndpointSlice,
   isConditionTrue,
+  isStatus,
   newControllerRef,
   Node,
   objectKey,
@@ -25,6 +26,7 @@ import {
   type ObjectKey,
   type Result,
 } from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
 import type { CachedService } from '../shared/endpoint-address.ts';
 import { indexByNode, podsOn } from '../shared/node-index.ts';
 import { restAfter } from '../shared/rest.ts';
@@ -154,11 +156,15 @@ export function endpointSliceController({ client, informers, events }: Controlle
         ...relabel.map((slice) => write(slice, slice)),
         ...plan.create.map((slice) => create(service, { labels, annotations }, slice)),
       ]);
+      await allOrThrow(plan.remove.map((slice) => deleteSeen(client, EndpointSlice, slice)));
     } catch (error) {
       if (isNamespaceTerminating(error)) return;
+      // These only mean that the cache is behind.
+      if (isStatus(error, 'Conflict', 'AlreadyExists', 'NotFound')) throw error;
+      const message = `Error updating Endpoint Slices for Service ${objectKey(service)}: ${errorMessage(error)}`;
+      events.event(service, 'Warning', 'FailedToUpdateEndpointSlices', message);
       throw error;
     }
-    await allOrThrow(plan.remove.map((slice) => deleteSeen(client, EndpointSlice, slice)));
   }
 
   async function create(

@@ -8,7 +8,14 @@
  *         cannot be
  *         looked up counts as an owner that lives
  */
-import { isStatus, type KubeObject, type OwnerReference, parseGroupVersion, qualifiedResource, type ResourceType } from '@kubelab/api';
+import {
+  isStatus,
+  type KubeObject,
+  type OwnerReference,
+  parseGroupVersion,
+  qualifiedResource,
+  type ResourceType,
+} from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
 import { assert } from '@kubelab/component-base';
 import { discover, isNotServed, type ServedType } from '../shared/discovery.ts';
@@ -68,7 +75,9 @@ export function garbageCollector(
       // If the discovery of a group has failed, its resources probably still exist, so their monitors and known objects are kept.
       const silent = new Set(failures.map(({ groupVersion }) => groupVersion));
       const found = new Set(resources.map(qualifiedResource));
-      const kept = served.filter((type) => silent.has(type.apiVersion) && !found.has(qualifiedResource(type)));
+      const kept = served.filter(
+        (type) => silent.has(type.apiVersion) && !found.has(qualifiedResource(type)),
+      );
       served = [...resources, ...kept];
       monitors.follow(served);
       return { requeueAfterMs: failures.length > 0 ? DISCOVERY_RETRY_MS : DISCOVERY_PERIOD_MS };

@@ -99,7 +99,9 @@ export class OwnerGraph {
 
   /** The known uids of one resource, to be compared with a new list. */
   uidsOf({ group, resource }: ResourceType): string[] {
-    return [...this.#nodes.values()].filter(({ type }) => type.group === group && type.resource === resource).map(({ uid }) => uid);
+    return [...this.#nodes.values()]
+      .filter(({ type }) => type.group === group && type.resource === resource)
+      .map(({ uid }) => uid);
   }
 
   #unlink(old: GraphNode | undefined): void {
@@ -118,7 +120,12 @@ export class OwnerGraph {
 }
 
 function isSame(a: GraphNode, b: GraphNode): boolean {
-  return a.type.version === b.type.version && a.state === b.state && a.name === b.name && ownersText(a) === ownersText(b);
+  return (
+    a.type.version === b.type.version &&
+    a.state === b.state &&
+    a.name === b.name &&
+    ownersText(a) === ownersText(b)
+  );
 }
 
 function ownersText({ owners }: GraphNode): string {

@@ -74,10 +74,12 @@ async function deleteAllOf(
   } else {
     for (const { metadata } of fresh) {
       const ref = { namespace, name: metadata.name };
-      await client.delete(type, ref, {
-        propagationPolicy: 'Background',
-        preconditions: { uid: metadata.uid },
-      }).catch(ignoring('NotFound'));
+      await client
+        .delete(type, ref, {
+          propagationPolicy: 'Background',
+          preconditions: { uid: metadata.uid },
+        })
+        .catch(ignoring('NotFound'));
     }
   }
   const { items } = fresh.length === 0 ? before : await client.list(type, { namespace });

@@ -77,7 +77,10 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
   }
 
   /** The objects of a version that is no longer served may still exist in another version (NS-1). */
-  async function mayHaveMoved(namespace: Cached<Namespace>, missing: readonly ServedType[] = []): Promise<boolean> {
+  async function mayHaveMoved(
+    namespace: Cached<Namespace>,
+    missing: readonly ServedType[] = [],
+  ): Promise<boolean> {
     if (missing.length === 0) return false;
     known = undefined;
     const { resources, failures } = await discoveryFor(namespace);

@@ -11,6 +11,7 @@ import {
   BIND_COMPLETED,
   ignoring,
   isPodTerminal,
+  isStatus,
   Node,
   objectKey,
   PersistentVolume,
@@ -21,6 +22,7 @@ import {
   StorageClass,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
 import { rfc3339 } from '@kubelab/component-base';
 import type { Cached } from '../shared/objects.ts';
 import { claimNamesOf } from '../shared/pods.ts';
@@ -249,7 +251,11 @@ export function persistentVolumeBinder(
       const message = `node "${nodeName ?? ''}" not found`;
       return tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message });
     }
-    const made = await ifFree(() => client.create(PersistentVolume, volume));
+    const made = await ifFree(() => client.create(PersistentVolume, volume)).catch((error: unknown) => {
+      const why = `Error creating provisioned PV object for claim ${objectKey(claim)}: ${errorMessage(error)}`;
+      tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message: why });
+      throw error;
+    });
     const message = `Successfully provisioned volume ${volume.metadata.name}`;
     if (made !== undefined) tell(claim, { type: 'Normal', reason: 'ProvisioningSucceeded', message });
   }
@@ -332,7 +338,11 @@ export function persistentVolumeBinder(
       if (entries !== annotations?.[REMOVE_FOLDERS])
         await patchSeen(client, Node, node, { metadata: { annotations: { [REMOVE_FOLDERS]: entries } } });
     }
-    await deleteSeen(client, PersistentVolume, volume);
+    await deleteSeen(client, PersistentVolume, volume).catch((error: unknown) => {
+      if (!isStatus(error, 'Conflict'))
+        tell(volume, { type: 'Warning', reason: 'VolumeFailedDelete', message: errorMessage(error) });
+      throw error;
+    });
   }
 
   /** A pod on the volume's node deletes the content, after which the volume is free again. */
@@ -345,7 +355,14 @@ export function persistentVolumeBinder(
     const ref = { namespace: 'default', name: pod.metadata.name ?? '' };
     const seen = pods.get(`${ref.namespace}/${ref.name}`);
     if (seen === undefined) {
-      await ifFree(() => client.create(Pod, pod));
+      await ifFree(() => client.create(Pod, pod)).catch((error: unknown) => {
+        tell(volume, {
+          type: 'Warning',
+          reason: 'VolumeFailedRecycle',
+          message: `Recycle failed: ${errorMessage(error)}`,
+        });
+        throw error;
+      });
       return;
     }
     if (!isPodTerminal(seen)) return;

@@ -39,8 +39,9 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   let countAgain: (namespace: string) => void = () => undefined;
   let countAllAgain: () => void = () => undefined;
   const monitors = new DeletionMonitors(deps, signal, {
- onDelete: (namespace) => countAgain(namespace),
- onNotServed: () => countAllAgain() });
+    onDelete: (namespace) => countAgain(namespace),
+    onNotServed: () => countAllAgain(),
+  });
 
   return {
     name: 'resourcequota-controller',
@@ -50,8 +51,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
         for (const quota of quotas.byNamespace(namespace)) enqueue(objectKey(quota), COLLECT_MS);
       };
       countAllAgain = () => {
- for (const quota of quotas.list()) enqueue(objectKey(quota), RECOUNT_MS);
- };
+        for (const quota of quotas.list()) enqueue(objectKey(quota), RECOUNT_MS);
+      };
       quotas.addHandler({
         onAdd: (quota) => enqueue(objectKey(quota)),
         onUpdate: (old, quota) => {

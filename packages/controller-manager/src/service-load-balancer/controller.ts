@@ -6,9 +6,9 @@
  *   LBA-1  an address belongs to one Service
  *   LBA-2  a Service keeps its address while it is of this type and the lab's network still has the address
  */
-import { objectKey, Service } from '@kubelab/api';
+import { isStatus, objectKey, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
-import { assert } from '@kubelab/component-base';
+import { assert, errorMessage } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { patchSeen } from '../shared/writes.ts';
 import { AddressRange } from './address-range.ts';
@@ -97,7 +97,14 @@ export function serviceLoadBalancerController(
     service: DeepReadonly<Service>,
     ingress: readonly { readonly ip: string; readonly ipMode: string }[],
   ): Promise<void> {
-    await patchSeen(client, Service, service, { status: { loadBalancer: { ingress } } });
+    await patchSeen(client, Service, service, { status: { loadBalancer: { ingress } } }).catch(
+      (error: unknown) => {
+        const message = `Error syncing load balancer: failed to update load balancer status: ${errorMessage(error)}`;
+        if (!isStatus(error, 'Conflict', 'NotFound'))
+          events.event(service, 'Warning', 'SyncLoadBalancerFailed', message);
+        throw error;
+      },
+    );
   }
 }
 

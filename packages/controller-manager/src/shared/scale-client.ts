@@ -26,7 +26,11 @@ export class ScaleClient {
 
   async get(target: ScaleTarget, namespace: string): Promise<Scale> {
     const read = async () =>
-      (await this.#client.get(await this.typeOf(target), { namespace, name: target.name }, { subresource: 'scale' })) as Scale;
+      (await this.#client.get(
+        await this.typeOf(target),
+        { namespace, name: target.name },
+        { subresource: 'scale' },
+      )) as Scale;
     try {
       return await read();
     } catch (error) {

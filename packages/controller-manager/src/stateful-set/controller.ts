@@ -131,7 +131,12 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
           claim === undefined ? undefined : claimOwners(set, claim, isCondemned(ordinal) ? pod : undefined);
         if (claim === undefined || owners === undefined) continue;
         const owned = { ...claim, metadata: { ...claim.metadata, ownerReferences: owners } };
-        await ifThere(() => client.update(PersistentVolumeClaim, owned));
+        await ifThere(() => client.update(PersistentVolumeClaim, owned)).catch((error: unknown) => {
+          const what = `update Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
+          if (!isStatus(error, 'Conflict'))
+            events.event(set, 'Warning', 'FailedUpdate', `${what} failed error: ${errorMessage(error)}`);
+          throw error;
+        });
       }
     }
   }
@@ -170,11 +175,11 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     revision: CachedRevision,
   ): Promise<void> {
     const name = podName(set, ordinal);
-    const leaving = await createClaims(set, ordinal);
-    if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // tried again later
-    const pod = statefulPod(set, ordinal, templateOf(revision), revision.metadata.name);
     const what = `create Pod ${name} in StatefulSet ${set.metadata.name}`;
     try {
+      const leaving = await createClaims(set, ordinal);
+      if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // tried again later
+      const pod = statefulPod(set, ordinal, templateOf(revision), revision.metadata.name);
       const created = await ifFree(() => client.create(Pod, pod)); // SS-1
       if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} successful`);
     } catch (error) {
@@ -185,14 +190,15 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   }
 
   async function removeMember(set: CachedStatefulSet, pod: CachedPod): Promise<void> {
+    const what = `delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
     try {
       await client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });
     } catch (error) {
       if (isStatus(error, 'NotFound', 'Conflict')) return;
+      events.event(set, 'Warning', 'FailedDelete', `${what} failed error: ${errorMessage(error)}`);
       throw error;
     }
-    const what = `delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} successful`;
-    events.event(set, 'Normal', 'SuccessfulDelete', what);
+    events.event(set, 'Normal', 'SuccessfulDelete', `${what} successful`);
   }
 }
 

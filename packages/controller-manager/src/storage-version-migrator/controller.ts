@@ -26,7 +26,11 @@ export function storageVersionMigrator({ client, clock }: ControllerDeps): Contr
         const { resources, failures } = await discover(client);
         const type = resources.find((each) => each.group === group && each.resource === resource);
         // The resource may be in a version whose discovery failed, so the migration is tried again later.
-        if (type === undefined && failures.some(({ groupVersion }) => parseGroupVersion(groupVersion).group === group)) continue;
+        if (
+          type === undefined &&
+          failures.some(({ groupVersion }) => parseGroupVersion(groupVersion).group === group)
+        )
+          continue;
         if (type === undefined || !type.verbs.has('patch')) {
           await report(migration, 'Failed', `the resource ${resource} of group "${group}" cannot be written`);
           continue;
@@ -76,8 +80,8 @@ async function writeAll(client: KubeClient, type: ServedType): Promise<number> {
   for await (const object of objectsOf(client, type)) {
     // The patch is empty. Somebody else may have written or deleted the object since the list (SVM-1).
     await patchSeen(client, type, object, {}).catch((error: unknown) => {
- if (isNotServed(error) || !isStatus(error, 'NotFound', 'Conflict')) throw error;
- });
+      if (isNotServed(error) || !isStatus(error, 'NotFound', 'Conflict')) throw error;
+    });
     count++;
   }
   return count;

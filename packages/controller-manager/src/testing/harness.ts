@@ -78,12 +78,14 @@ export class DiscoverableClient extends FakeKubeClient {
     if (served.length === 0) return super.raw(verb, path, body);
     const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection'];
     const resources = served.flatMap(({ group, resource, kind, namespaced }) =>
-      (['apps', 'example.com'].includes(group) ? [resource, `${resource}/scale`] : [resource]).map((name) => ({
-        name,
-        kind,
-        namespaced,
-        verbs,
-      })),
+      (['apps', 'example.com'].includes(group) ? [resource, `${resource}/scale`] : [resource]).map(
+        (name) => ({
+          name,
+          kind,
+          namespaced,
+          verbs,
+        }),
+      ),
     );
     return Promise.resolve({ resources } as R);
   }

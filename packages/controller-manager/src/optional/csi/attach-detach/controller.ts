@@ -14,6 +14,7 @@ import {
   VolumeAttachment,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
+import { errorMessage } from '@kubelab/component-base';
 import { indexByNode, podsOn } from '../../../shared/node-index.ts';
 import type { Cached } from '../../../shared/objects.ts';
 import { type CachedPod, claimNamesOf } from '../../../shared/pods.ts';
@@ -77,7 +78,13 @@ export function attachDetachController({ client, informers, events, clock }: Con
             metadata: { name },
             spec: { attacher: driver, nodeName: node, source: { persistentVolumeName: volume } },
           }),
-        ),
+        ).catch((error: unknown) => {
+          const message = `AttachVolume.Attach failed for volume "${volume}" : ${errorMessage(error)}`;
+          for (const pod of onNode)
+            if (volumesOf(pod).some(({ metadata }) => metadata.name === volume))
+              events.event(pod, 'Warning', 'FailedAttachVolume', message);
+          throw error;
+        }),
       ),
       ...plan.remove.map((attachment) => deleteSeen(client, VolumeAttachment, attachment)),
     ]);
