@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type ComponentOptions, isTuned, realDisk, stepBack } from '@kubelab/component-base';
+import { type ComponentOptions, realDisk, stepBack } from '@kubelab/component-base';
 import { GrpcServer, hostPort } from '@kubelab/rpc';
 import { authOptions } from './auth/index.ts';
 import { ClientListeners } from './client-listeners.ts';
@@ -21,9 +21,6 @@ import { peerCalls } from './transport/peer-calls.ts';
 import { PeerListener } from './transport/peer-listener.ts';
 import { addPeerService } from './transport/peer-service.ts';
 import { PeerStreams } from './transport/peer-streams.ts';
-import { SpinWait } from './tuning/spin-wait.ts';
-import { compileEarly } from './tuning/early-code.ts';
-import { keepElectionsWarm } from './tuning/election-warm-up.ts';
 
 /** Watch streams never end by themselves, so they are closed after this time. */
 const STOP_GRACE_MS = 200;
@@ -37,7 +34,6 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
   async start({ flags, log, clock, random, signal, onStop, stop, fatal, hasOwnProcess }) {
     // 1. This member and its cluster, according to the flags.
     const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
-    if (isTuned && hasOwnProcess && cluster.members.length === 1) compileEarly();
     const dataDir = flags['data-dir'] ?? `${flags.name}.etcd`;
     onStop(await takeDataFolder(dataDir));
     const clientSecurity = await clientListenerSecurity(flags, { dataDir, nowMs: clock.now(), log });
@@ -76,7 +72,6 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
       },
       onRemoved: leave,
       auth: authOptions({ clock, random, ...authFlagsOf(flags) }),
-      ...(isTuned && { spinWait: new SpinWait() }),
       clock,
       random,
       disk: realDisk,
@@ -103,7 +98,6 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     await clients.open();
     onStop(() => (hasOwnProcess && isOneOfSeveral() ? stepBack() : undefined));
     onStop(() => member.membershipManager.handover.toTransferee());
-    if (isTuned) onStop(keepElectionsWarm(clock, isOneOfSeveral));
     log.info('serving clients', { urls: flags['listen-client-urls'], member: member.clusterView.raftId });
   },
 };

@@ -7,7 +7,6 @@ import { WatchHub } from '../core/mvcc/watch-hub.ts';
 import { needsSpace, StateMachine } from '../core/state-machine.ts';
 import type { PeerServiceOptions } from '../transport/peer-types.ts';
 import { Peers, type PeersOptions, type PeerTransport } from '../transport/peers.ts';
-import type { SpinWait } from '../tuning/spin-wait.ts';
 import type { Wal } from '../wal/wal.ts';
 import { type InternalRequest, internalRequestCodec } from '../wire.ts';
 import { MemberCounts } from './counts.ts';
@@ -33,7 +32,6 @@ export interface MemberOptions extends StartUpOptions, MembershipManagerOptions 
   /** Default: simple tokens, as in etcd. */
   readonly auth?: AuthOptions;
   readonly random: Random;
-  readonly spinWait?: SpinWait;
   /** The connection to the other members; default: gRPC. */
   readonly makePeers?: (options: PeersOptions) => PeerTransport;
 }
@@ -344,7 +342,6 @@ export class Member {
       leadership: (state) => this.#leadershipChanged(state),
       leaderKnown: () => this.#reads.leaderKnown(),
       beforeRound: () => this.#reads.beforeRound(),
-      spinWait: this.options.spinWait,
       fatal: (error) => fatal('the Raft node failed', error),
     });
   }

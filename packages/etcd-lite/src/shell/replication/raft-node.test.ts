@@ -58,7 +58,6 @@ class World {
     leadership: () => undefined,
     leaderKnown: () => undefined,
     beforeRound: () => undefined,
-    spinWait: undefined,
     fatal: (error) => (this.failure = error),
   });
 

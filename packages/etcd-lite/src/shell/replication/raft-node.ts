@@ -11,7 +11,6 @@ import type {
   SoftState,
 } from 'raft-consensus';
 import { entryToWire, hardStateToWire } from '../../transport/message-codec.ts';
-import type { SpinWait } from '../../tuning/spin-wait.ts';
 import type { WalRecord } from '../../wire.ts';
 import { Rounds } from './rounds.ts';
 
@@ -39,8 +38,6 @@ export interface RaftNodeOptions {
   readonly leaderKnown: () => void;
   /** Called just before each round, so that requests of this turn can still join it. */
   readonly beforeRound: () => void;
-  /** Undefined turns it off; to be used only where the process has no other work than this member. */
-  readonly spinWait: SpinWait | undefined;
   /** Called when the disk failed or an invariant broke: the process must end. */
   readonly fatal: (error: unknown) => void;
 }
@@ -76,10 +73,6 @@ export class RaftNode {
   readonly #rounds: Rounds;
   #isDriving = false;
   #driving: Promise<void> | undefined;
-  /** True if messages were sent since the last write was done. */
-  #hasSent = false;
-  /** True if the last write was done at once and needed no other member. */
-  #isServedInPlace = false;
   /** A commit index that has moved, to be written with the next record. */
   #commitOnly: Ready['hardState'];
   #tickTimer: Timer | undefined;
@@ -90,7 +83,7 @@ export class RaftNode {
 
   constructor(options: RaftNodeOptions) {
     this.#options = options;
-    this.#rounds = new Rounds(() => this.#round(), options.spinWait);
+    this.#rounds = new Rounds(() => this.#round());
     this.#tick();
   }
 
@@ -154,7 +147,6 @@ export class RaftNode {
       // A leader's appends are sent now, before its own write.
       if (ready.messages.length > 0) {
         send(ready.messages);
-        this.#hasSent = true;
       }
       if (ready.softState !== undefined) {
         this.#isLeader = ready.softState.role === 'leader';
@@ -178,14 +170,12 @@ export class RaftNode {
   async #drive(): Promise<void> {
     const { raft, send, restore } = this.#options;
     this.#isDriving = true;
-    this.#isServedInPlace = false;
     try {
       while (this.#taken.length > 0 && !this.#rounds.isStopped) {
         const batch = this.#nextBatch();
         const written = this.#write(batch);
         if (written !== undefined) await written;
         if (this.#rounds.isStopped) return;
-        this.#hasSent = false;
         for (const taken of batch) {
           const { ready } = taken;
           taken.isPersisted = true;
@@ -201,7 +191,6 @@ export class RaftNode {
         }
         this.#take();
       }
-      if (this.#isServedInPlace) this.#rounds.servedInPlace();
     } catch (error) {
       // A record that waits for room on a full disk fails when the member stops, which is not an error.
       if (!this.#rounds.isStopped) this.#fail(error);
@@ -226,8 +215,7 @@ export class RaftNode {
       // With one entry, or a vote, the client or candidate waits for this write only.
       const isLone = record.snapshot === null && (record.entries?.length ?? 0) <= 1;
       written = this.#options.append(record, isLone);
-      if (written === undefined) this.#isServedInPlace = !this.#hasSent;
-      else this.#applyDurable();
+      if (written !== undefined) this.#applyDurable();
     }
     return written;
   }

@@ -16,7 +16,7 @@ export interface ReplicationOptions extends Omit<RaftNodeOptions, 'raft' | 'send
 
 /**
  * Raft as one member runs it: the core, its driver, the messages to the other members, and the requests that wait for
- * their log entry. `Member` runs it with a disk and clients, `tuning/election-warm-up.ts` in memory.
+ * their log entry.
  */
 export class Replication {
   readonly raft: Raft;

@@ -1,5 +1,4 @@
 import { Traffic } from '@kubelab/component-base';
-import type { SpinWait } from '../../tuning/spin-wait.ts';
 
 /**
  * Decides when the driver runs its next round. Requests that arrive together share a round at the end of the current turn of the event
@@ -7,14 +6,12 @@ import type { SpinWait } from '../../tuning/spin-wait.ts';
  */
 export class Rounds {
   readonly #run: () => void;
-  readonly #spinWait: SpinWait | undefined;
   readonly #traffic = new Traffic();
   #isAwake = false;
   #isStopped = false;
 
-  constructor(run: () => void, spinWait: SpinWait | undefined) {
+  constructor(run: () => void) {
     this.#run = run;
-    this.#spinWait = spinWait;
   }
 
   get isStopped(): boolean {
@@ -34,11 +31,6 @@ export class Rounds {
     queueMicrotask(this.#runNow);
   }
 
-  /** To be called when a request was completed within one turn, and its answer is about to leave. */
-  servedInPlace(): void {
-    this.#spinWait?.served();
-  }
-
   stop(): void {
     this.#isStopped = true;
   }
@@ -50,7 +42,6 @@ export class Rounds {
 
   readonly #runNow = (): void => {
     if (this.#isStopped) return;
-    this.#spinWait?.ended();
     this.#run();
   };
 }
