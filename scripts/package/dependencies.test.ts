@@ -16,8 +16,9 @@ function manifest(folder: string): Manifest {
 
 test('the published package asks npm for all that its parts need: their code is in it, other packages are not', () => {
   const needed = readdirSync(join(ROOT, 'packages'))
+    // The simulator is a development tool and is not packed.
+    .filter((name) => name !== 'sim')
     .map((name) => manifest(`packages/${name}`))
-    .filter((part) => part.private !== true)
     .flatMap(({ dependencies = {} }) => Object.entries(dependencies))
     .filter(([name]) => !/^(@kubelab\/|raft-consensus$)/.test(name));
   const { dependencies = {} } = manifest('.');
@@ -33,4 +34,13 @@ test('the published package asks npm for all that its parts need: their code is 
     [],
     'no part needs these any more',
   );
+});
+
+test('only the root package can be published', () => {
+  const names = readdirSync(join(ROOT, 'packages'));
+  assert.deepEqual(
+    names.filter((name) => manifest(`packages/${name}`).private !== true),
+    [],
+  );
+  assert.notEqual(manifest('.').private, true);
 });
