@@ -75,3 +75,18 @@ test('of two networks by comma each family finds its own', () => {
   assert.equal(ofFamily('10.96.0.0/16', 'IPv6'), undefined);
   assert.deepEqual([hostPort('10.0.0.1', 80), hostPort('fd00::1', 80)], ['10.0.0.1:80', '[fd00::1]:80']);
 });
+
+test('addresses are read as strictly as in Go', () => {
+  for (const text of [
+    '010.0.0.1',
+    '0x1.0.0.1',
+    '10.1',
+    '1',
+    'fe80::1%eth0',
+    '00001::',
+    '::01.2.3.4',
+    '1.2.3.4::',
+  ])
+    assert.equal(parseIp(text), undefined, text);
+  assert.deepEqual(parseIp('::0.0.0.1'), parseIp('::1'));
+});

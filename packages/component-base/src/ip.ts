@@ -1,4 +1,6 @@
 /** Addresses and networks of both families as numbers. Pure. */
+import ipaddr from 'ipaddr.js';
+
 export type IpFamily = 'IPv4' | 'IPv6';
 
 export interface IpAddress {
@@ -17,56 +19,26 @@ const BITS: Readonly<Record<IpFamily, number>> = { IPv4: 32, IPv6: 128 };
 
 /** `10.0.0.1`, `fd00::1`, `::ffff:10.0.0.1`; undefined for anything else. */
 export function parseIp(text: string): IpAddress | undefined {
-  if (!text.includes(':')) {
-    const value = parseIPv4(text);
-    return value === undefined ? undefined : { family: 'IPv4', value };
-  }
-  const halves = text.split('::');
-  if (halves.length > 2) return undefined;
-  const groups = halves.map((half) => groupsOf(half));
-  const [head, tail] = groups;
-  if (head === undefined || groups.includes(undefined)) return undefined;
-  const missing = 8 - head.length - (tail?.length ?? 0);
-  if (halves.length === 1 ? missing !== 0 : missing < 1) return undefined;
-  const all = tail === undefined ? head : [...head, ...Array<bigint>(missing).fill(0n), ...tail];
-  return { family: 'IPv6', value: all.reduce((sum, group) => (sum << 16n) | group, 0n) };
-}
-
-function parseIPv4(text: string): bigint | undefined {
-  const parts = text.split('.');
-  if (parts.length !== 4 || parts.some((part) => !/^(0|[1-9]\d{0,2})$/.test(part) || Number(part) > 255))
+  const family = ipFamilyOf(text);
+  // ipaddr.js accepts more than Kubernetes does: zones, long groups, and octets that are octal, hexadecimal or missing.
+  const last = text.slice(text.lastIndexOf(':') + 1);
+  const isDotted = family === 'IPv4' || last.includes('.');
+  if (/[^\da-f:.]|[\da-f]{5}/i.test(text) || (isDotted && !ipaddr.IPv4.isValidFourPartDecimal(last)))
     return undefined;
-  return parts.reduce((sum, part) => (sum << 8n) | BigInt(part), 0n);
+  // It also reads `::10.0.0.1` as `::ffff:10.0.0.1`.
+  const exact = isDotted && text === `::${last}` ? `0${text}` : text;
+  if (!ipaddr.isValid(exact)) return undefined;
+  const bytes = ipaddr.parse(exact).toByteArray();
+  return { family, value: bytes.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n) };
 }
 
-/** The groups of sixteen bits on one side of `::`; the last one may be an IPv4 address. */
-function groupsOf(half: string): bigint[] | undefined {
-  if (half === '') return [];
-  const groups: bigint[] = [];
-  for (const [index, part] of half.split(':').entries()) {
-    const isLast = index === half.split(':').length - 1;
-    const inner = isLast && part.includes('.') ? parseIPv4(part) : undefined;
-    if (inner !== undefined) groups.push(inner >> 16n, inner & 0xffffn);
-    else if (/^[0-9a-f]{1,4}$/i.test(part)) groups.push(BigInt(`0x${part}`));
-    else return undefined;
-  }
-  return groups;
-}
-
-/** The one way in which an address is written everywhere (RFC 5952): lower case, the longest run of zeros as `::`. */
+/** The canonical form of an address (RFC 5952): lower case, with the longest run of zeros as `::`. */
 export function formatIp({ family, value }: IpAddress): string {
-  if (family === 'IPv4') return [24n, 16n, 8n, 0n].map((shift) => (value >> shift) & 0xffn).join('.');
-  const groups = Array.from({ length: 8 }, (_, i) =>
-    ((value >> BigInt(112 - 16 * i)) & 0xffffn).toString(16),
+  const bytes = Array.from({ length: BITS[family] / 8 }, (_, index) =>
+    Number((value >> BigInt(8 * index)) & 0xffn),
   );
-  let best = { start: 0, length: 0 };
-  for (let start = 0; start < 8; start++) {
-    let length = 0;
-    while (groups[start + length] === '0') length++;
-    if (length > best.length) best = { start, length };
-  }
-  if (best.length < 2) return groups.join(':');
-  return `${groups.slice(0, best.start).join(':')}::${groups.slice(best.start + best.length).join(':')}`;
+  const address = ipaddr.fromByteArray(bytes.reverse());
+  return address instanceof ipaddr.IPv6 ? address.toRFC5952String() : address.toString();
 }
 
 /** `10.244.0.0/16` or `fd00:10:244::/56`; undefined for anything else. */
