@@ -1,7 +1,7 @@
 /** `Paths` of gnostic's `openapi.v2.Document`. kubectl 1.26 and earlier look here whether the server supports `dryRun`. */
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
-import { type Bytes, extensions, flag, message, named, text } from './wire.ts';
+import { type Fields, extensions, flag, message, named, text } from './wire.ts';
 
 const PATH = 2;
 const METHODS = { get: 2, put: 3, post: 4, delete: 5, patch: 8 } as const;
@@ -26,9 +26,9 @@ const OTHER = {
 /** Encodes the `paths` message; `schemaOf` encodes a schema. */
 export function encodePaths(
   paths: Readonly<Record<string, PathItemV2>>,
-  schemaOf: (schema: Json) => Bytes,
-): Bytes[] {
-  const operationOf = (operation: OperationV2): Bytes[] => [
+  schemaOf: (schema: Json) => Fields,
+): Fields[] {
+  const operationOf = (operation: OperationV2): Fields[] => [
     ...(operation.tags ?? []).map((tag) => text(OPERATION.tags, tag)),
     ...(operation.operationId === undefined ? [] : [text(OPERATION.operationId, operation.operationId)]),
     ...operation.produces.map((type) => text(OPERATION.produces, type)),
@@ -40,11 +40,11 @@ export function encodePaths(
     ...(operation.schemes ?? []).map((scheme) => text(OPERATION.schemes, scheme)),
     ...extensions(OPERATION.extension, operation),
   ];
-  const responseOf = ([code, { description, schema }]: [string, OperationV2['responses'][string]]): Bytes =>
+  const responseOf = ([code, { description, schema }]: [string, OperationV2['responses'][string]]): Fields =>
     named(
       1,
       code,
-      message(1, text(1, description), schema === undefined ? '' : message(2, message(1, schemaOf(schema)))),
+      message(1, text(1, description), schema === undefined ? [] : message(2, message(1, schemaOf(schema)))),
     );
   return Object.entries(paths).map(([path, item]) => {
     const operations = Object.entries(METHODS).flatMap(([method, field]) => {
@@ -59,8 +59,8 @@ export function encodePaths(
 /** Encodes `ParameterDefinitions`. */
 export function encodeParameters(
   parameters: Readonly<Record<string, ParameterV2>>,
-  schemaOf: (schema: Json) => Bytes,
-): Bytes[] {
+  schemaOf: (schema: Json) => Fields,
+): Fields[] {
   return Object.entries(parameters).map(([name, parameter]) =>
     named(1, name, contentOf(parameter, schemaOf)),
   );
@@ -69,14 +69,14 @@ export function encodeParameters(
 const ITEM = { parameter: 1, reference: 2 };
 
 /** A `ParametersItem` is either a parameter or a reference to one. */
-function parameterOf(parameter: ParameterV2, schemaOf: (schema: Json) => Bytes): Bytes {
+function parameterOf(parameter: ParameterV2, schemaOf: (schema: Json) => Fields): Fields {
   const { $ref } = parameter;
   return typeof $ref === 'string'
     ? message(ITEM.reference, text(1, $ref))
     : message(ITEM.parameter, contentOf(parameter, schemaOf));
 }
 
-function contentOf(parameter: ParameterV2, schemaOf: (schema: Json) => Bytes): Bytes {
+function contentOf(parameter: ParameterV2, schemaOf: (schema: Json) => Fields): Fields {
   const { name, required, type = 'string', schema = {}, uniqueItems } = parameter;
   if (parameter.in === 'body') {
     const body = [text(BODY.name, name), text(BODY.in, 'body'), flag(BODY.required, required)];

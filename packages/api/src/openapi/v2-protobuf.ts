@@ -6,7 +6,7 @@ import type { Json } from './schemas.ts';
 import type { PathItemV2 } from './v2-paths.ts';
 import { SHARED_PARAMETERS } from './v2-parameters.ts';
 import { encodeParameters, encodePaths } from './v2-protobuf-paths.ts';
-import { type Bytes, extensions, message, messageStart, named, text, toBuffer } from './wire.ts';
+import { type Fields, extensions, message, messageStart, named, text, toBuffer } from './wire.ts';
 
 export const V2_PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 
@@ -42,10 +42,10 @@ export function joinDocumentV2(
 ): Buffer[] {
   const info = message(DOCUMENT.info, text(INFO.title, 'Kubernetes'), text(INFO.version, version));
   return [
-    toBuffer(text(DOCUMENT.swagger, '2.0') + info),
-    toBuffer(messageStart(DOCUMENT.paths, sizeOf(paths))),
+    toBuffer([text(DOCUMENT.swagger, '2.0'), info]),
+    messageStart(DOCUMENT.paths, sizeOf(paths)),
     ...paths,
-    toBuffer(messageStart(DOCUMENT.definitions, sizeOf(schemas))),
+    messageStart(DOCUMENT.definitions, sizeOf(schemas)),
     ...schemas,
     toBuffer(message(DOCUMENT.parameters, ...encodeParameters(SHARED_PARAMETERS, schemaOf))),
   ];
@@ -56,19 +56,19 @@ function sizeOf(pieces: readonly Buffer[]): number {
 }
 
 export function pathPieces(paths: Readonly<Record<string, PathItemV2>>): Buffer {
-  return toBuffer(encodePaths(paths, schemaOf).join(''));
+  return toBuffer(encodePaths(paths, schemaOf));
 }
 
 export function schemaPiece(id: string, schema: Json): Buffer {
-  return toBuffer(namedSchemas({ [id]: schema }).join(''));
+  return toBuffer(namedSchemas({ [id]: schema }));
 }
 
 /** For definitions and properties: `repeated NamedSchema additional_properties = 1`. */
-function namedSchemas(schemas: Json): Bytes[] {
+function namedSchemas(schemas: Json): Fields[] {
   return Object.entries(schemas).map(([name, schema]) => named(1, name, schemaOf(schema)));
 }
 
-function schemaOf(value: unknown): Bytes {
+function schemaOf(value: unknown): Fields {
   const schema = value as {
     $ref?: string;
     format?: string;
@@ -92,5 +92,5 @@ function schemaOf(value: unknown): Bytes {
     ...(items === undefined ? [] : [message(SCHEMA.items, message(1, schemaOf(items)))]),
     ...(properties === undefined ? [] : [message(SCHEMA.properties, ...namedSchemas(properties))]),
     ...extensions(SCHEMA.vendorExtension, schema),
-  ].join('');
+  ];
 }

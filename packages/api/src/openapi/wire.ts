@@ -1,53 +1,57 @@
-import { varintSize, writeVarint } from '@kubelab/component-base/protobuf';
+/** The protobuf fields that OpenAPI documents need. They are collected as a tree, and then written by the codec's writer. */
+import { ProtobufWriter } from '../codec/protobuf-writer.ts';
 
-/**
- * Writes protobuf's wire format, as far as OpenAPI documents need it. A document contains a hundred thousand small nested messages. So
- * bytes are stored as text with one character for each (`latin1`), because joining strings copies nothing, while buffers would be copied at
- * every level.
- */
-export type Bytes = string;
+/** A field, or a sequence of fields. */
+export type Fields = { readonly field: number; readonly value: string | true | Fields } | readonly Fields[];
 
-/** Wire type 2: a length, followed by that many bytes. */
-export function message(field: number, ...parts: Bytes[]): Bytes {
-  let content = '';
-  for (const part of parts) content += part;
-  return messageStart(field, content.length) + content;
+const WIRE_TYPE = { varint: 0, lengthDelimited: 2 };
+
+export function message(field: number, ...value: Fields[]): Fields {
+  return { field, value };
 }
 
-/** The tag and the length of a message of `size` bytes. */
-export function messageStart(field: number, size: number): Bytes {
-  return varint(field * 8 + 2) + varint(size);
-}
-
-export function text(field: number, value: string): Bytes {
-  const isAscii = Buffer.byteLength(value) === value.length;
-  return message(field, isAscii ? value : Buffer.from(value).toString('latin1'));
+export function text(field: number, value: string): Fields {
+  return { field, value };
 }
 
 /** False is left out, because it is the default value. */
-export function flag(field: number, value: boolean | undefined): Bytes {
-  return value === true ? varint(field * 8) + varint(1) : '';
-}
-
-export function toBuffer(bytes: Bytes): Buffer {
-  return Buffer.from(bytes, 'latin1');
-}
-
-function varint(value: number): Bytes {
-  if (value < 0x80) return String.fromCharCode(value);
-  const bytes = new Uint8Array(varintSize(value));
-  writeVarint(bytes, 0, value);
-  return String.fromCharCode(...bytes);
+export function flag(field: number, value: boolean | undefined): Fields {
+  return value === true ? { field, value } : [];
 }
 
 /** A member of a map, which these messages have as a list of names with values. */
-export function named(field: number, name: string, ...value: Bytes[]): Bytes {
-  return message(field, text(1, name), message(2, ...value));
+export function named(field: number, name: string, ...value: Fields[]): Fields {
+  return message(field, text(1, name), message(2, value));
 }
 
 /** The members `x-...` of an object. Their values are YAML, of which JSON is a part. */
-export function extensions(field: number, object: object): Bytes[] {
+export function extensions(field: number, object: object): Fields[] {
   return Object.entries(object)
     .filter(([key]) => key.startsWith('x-'))
     .map(([key, value]) => named(field, key, text(2, JSON.stringify(value))));
+}
+
+export function toBuffer(fields: Fields): Buffer {
+  const writer = new ProtobufWriter(1024);
+  write(writer, fields);
+  return writer.bytes();
+}
+
+/** The tag and the length of a message of `size` bytes. */
+export function messageStart(field: number, size: number): Buffer {
+  const writer = new ProtobufWriter(16);
+  writer.varint(size);
+  writer.varint(field * 8 + WIRE_TYPE.lengthDelimited);
+  return writer.bytes();
+}
+
+/** The writer works backwards, so the last field comes first, and each value comes before its tag. */
+function write(writer: ProtobufWriter, fields: Fields): void {
+  if (!('field' in fields)) return fields.toReversed().forEach((each) => write(writer, each));
+  const { field, value } = fields;
+  const before = writer.length;
+  if (typeof value === 'string') writer.text(value);
+  else if (value !== true) write(writer, value);
+  writer.varint(value === true ? 1 : writer.length - before);
+  writer.varint(field * 8 + (value === true ? WIRE_TYPE.varint : WIRE_TYPE.lengthDelimited));
 }
