@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-/** Each entry of a package at commit f39ed481, followed by indented lines with the values that it exported. */
+/** Each named entry of a package at commit 944ecd7, f39ed481 or bf6499fe, followed by indented lines with the values that it exported. */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 
 for (const block of released.trim().split(/\n(?=\S)/)) {

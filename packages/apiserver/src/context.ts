@@ -1,5 +1,6 @@
 import type { Clock, Logger, Random } from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import type { ReleasedSettings } from './released-config.ts';
 
 /** What every part of a server gets. `F` are the parsed flags that the part reads. */
 export interface Context<F> {
@@ -10,4 +11,6 @@ export interface Context<F> {
   readonly log: Logger;
   /** Aborted when the server stops. */
   readonly signal: AbortSignal;
+  /** Only for a server that was created from a configuration object instead of flags. */
+  readonly released?: ReleasedSettings | undefined;
 }

@@ -10,6 +10,7 @@ import { Backends } from './aggregation/backends.ts';
 import { createAudit } from './audit/create-audit.ts';
 import { createAuthenticator } from './authn/create-authenticator.ts';
 import { Impersonation } from './authn/impersonation.ts';
+import type { AuthorizerEntry } from './authz/configuration.ts';
 import { createAuthorizer } from './authz/create-authorizer.ts';
 import { escalationGuard } from './authz/escalation.ts';
 import { advertiseAddress } from './bootstrap/advertise-address.ts';
@@ -27,9 +28,11 @@ import { nonResourceRoutes } from './non-resource/routes.ts';
 import { PARTS } from './optional/parts.ts';
 import { Pipeline } from './pipeline.ts';
 import { podDialer } from './proxy/dial-pod.ts';
-import { createStorage } from './registry/create-storage.ts';
+import { createStorage, wrapStore } from './registry/create-storage.ts';
 import { Dispatcher } from './registry/dispatch.ts';
 import type { Registry } from './registry/registry.ts';
+import type { ReleasedAuthentication, ReleasedConfig, ReleasedSettings } from './released-config.ts';
+import { flagsOf } from './released-flags.ts';
 import { ServiceAllocator } from './services/allocator.ts';
 import { dialEndpoint, serviceEndpoint } from './services/dial-service.ts';
 import { PortRange } from './services/port-range.ts';
@@ -50,26 +53,26 @@ export interface ApiServerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Aborted when the server stops. */
-  readonly signal: AbortSignal;
+  /** Aborted when the server stops. By default `stop` aborts one. */
+  readonly signal?: AbortSignal;
 }
 
 const CONVERSION_SECONDS_MAX = 30;
 
 /** All parts of a server except its listeners. Each needs only those above it, and takes what it needs from `base`. */
-async function createParts(flags: ApiServerFlags, deps: ApiServerDeps) {
+function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, released?: ReleasedSettings) {
   const { clock, random } = deps;
-  const context = { ...deps, flags, features: new FeatureGates(flags['feature-gates']) };
+  const context = { ...deps, flags, released, features: new FeatureGates(flags['feature-gates']) };
   const state = { isBootstrapped: false, isStopping: false };
 
   // 1. Storage: the store, and one cache of all its objects.
-  const base = { ...context, ...(await createStorage(deps.store, context)) };
+  const base = { ...context, ...createStorage(deps.store, context) };
   const { objects, lookup, gated, features } = base;
 
   // 2. What every request passes: who asks, whether there is room, and whether they may.
-  const { authenticator, tokens, authorities } = await createAuthenticator(base);
+  const { authenticator, tokens, authorities, joinParts } = createAuthenticator(base);
   const limiter = createFlowController(base);
-  const { authorizer, rbac } = createAuthorizer(base);
+  const { authorizer, rbac, useAuthorizers } = createAuthorizer(base);
   const impersonation = new Impersonation(authorizer, {
     isConstrained: features.enabled('ConstrainedImpersonation'),
   });
@@ -154,7 +157,10 @@ async function createParts(flags: ApiServerFlags, deps: ApiServerDeps) {
     ...base,
     state,
     address,
+    authenticator,
     authorities,
+    joinParts,
+    useAuthorizers,
     kubelets,
     webhooks,
     audit,
@@ -164,7 +170,10 @@ async function createParts(flags: ApiServerFlags, deps: ApiServerDeps) {
   };
 }
 
-type Parts = Awaited<ReturnType<typeof createParts>>;
+type Parts = ReturnType<typeof createParts>;
+
+/** Dependencies whose store `create` has wrapped. Without that step, a server would ignore its flags for encryption. */
+const wrapped = new WeakSet<ApiServerDeps>();
 
 /** An API server without ports. Listeners and tests send their requests to `pipeline`. */
 export class ApiServer {
@@ -174,28 +183,73 @@ export class ApiServer {
   readonly kubelets: Parts['kubelets'];
   /** The address at which other components reach this server. */
   readonly address: string;
-  /** The CAs whose client certificates the listeners accept. */
-  readonly authorities: Parts['authorities'];
   readonly #parts: Parts;
+  /** Resolves when the optional ways to authenticate are loaded. */
+  readonly #joined: Promise<void>;
+  readonly #stopper = new AbortController();
 
-  private constructor(parts: Parts) {
-    this.pipeline = parts.pipeline;
-    this.objects = parts.objects;
-    this.lookup = parts.lookup;
-    this.kubelets = parts.kubelets;
-    this.address = parts.address;
-    this.authorities = parts.authorities;
-    this.#parts = parts;
+  /** Takes a configuration object, as earlier releases did. With flags, use `create`, which also sets up encryption. */
+  constructor(config: ReleasedConfig | ApiServerFlags, given: ApiServerDeps) {
+    const deps = { ...given, signal: given.signal ?? this.#stopper.signal };
+    const isFlags = 'secure-port' in config;
+    if (isFlags && !wrapped.has(given)) throw new Error('a server with flags is created by ApiServer.create');
+    const { flags, removeFiles } = isFlags ? { flags: config, removeFiles: undefined } : flagsOf(config);
+    const released = isFlags ? undefined : { ...config, jwtIssuers: config.security?.jwtIssuers ?? [] };
+    try {
+      this.#parts = createParts(flags, deps, released);
+    } catch (error) {
+      removeFiles?.();
+      throw error;
+    }
+    this.#joined = this.#parts.joinParts().finally(removeFiles);
+    // `load` reports a failure.
+    this.#joined.catch(() => undefined);
+    ({
+      pipeline: this.pipeline,
+      objects: this.objects,
+      lookup: this.lookup,
+      kubelets: this.kubelets,
+      address: this.address,
+    } = this.#parts);
   }
 
   /** Reads the files that the flags name, and loads the optional parts that they ask for. Rejects if a flag or a file is invalid. */
-  static async create(flags: ApiServerFlags, deps: ApiServerDeps): Promise<ApiServer> {
-    return new ApiServer(await createParts(flags, deps));
+  static async create(flags: ApiServerFlags, given: Required<ApiServerDeps>): Promise<ApiServer> {
+    const features = new FeatureGates(flags['feature-gates']);
+    const deps = { ...given, store: await wrapStore(given.store, { ...given, flags, features }) };
+    wrapped.add(deps);
+    const server = new ApiServer(flags, deps);
+    await server.#joined;
+    return server;
   }
 
+  /** The CAs whose client certificates the listeners accept. */
+  get authorities(): ReturnType<Parts['authorities']> {
+    return this.#parts.authorities();
+  }
+  get isBootstrapped(): boolean {
+    return this.#parts.state.isBootstrapped;
+  }
+  get isStopping(): boolean {
+    return this.#parts.state.isStopping;
+  }
+
+  /** @deprecated A server with flags reloads `--authentication-config` by itself. */
+  readonly useAuthentication = ({ jwtIssuers, anonymous }: ReleasedAuthentication): void => {
+    const { released, authenticator } = this.#parts;
+    if (released === undefined) throw new Error('a server with flags follows --authentication-config');
+    released.useIssuers?.(jwtIssuers);
+    released.jwtIssuers = jwtIssuers;
+    authenticator.anonymous = anonymous;
+  };
+  /** @deprecated A server with flags reloads `--authorization-config` by itself. */
+  readonly useAuthorizers = (entries: readonly AuthorizerEntry[]): void =>
+    this.#parts.useAuthorizers(entries);
+
   /** Loads the cache. After that, requests are answered. */
-  load(): Promise<void> {
-    return this.objects.cache.start();
+  async load(): Promise<void> {
+    await this.#joined;
+    await this.objects.cache.start();
   }
 
   /** Creates the objects that every cluster has, and starts the work in the background. After that and `hook`, `/readyz` succeeds. */
@@ -224,6 +278,7 @@ export class ApiServer {
 
   async stop(): Promise<void> {
     const { objects, masterService, workers, webhooks, audit } = this.#parts;
+    this.#stopper.abort();
     for (const worker of workers) worker.stop();
     webhooks.close();
     objects.cache.closeWatchers();

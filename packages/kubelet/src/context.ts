@@ -28,6 +28,11 @@ export interface KubeletOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly random: Random;
+  /** By default the kubelet creates its own. */
+  readonly informers?: InformerFactory;
+  readonly events?: EventRecorder;
+  /** The version that the Node reports; by default kubelab's. */
+  readonly kubeletVersion?: string;
 }
 
 /** What all parts of one kubelet share. */
@@ -46,14 +51,16 @@ export interface KubeletContext extends KubeletOptions {
 export function createContext(options: KubeletOptions): KubeletContext {
   const { client, clock, flags, log, random } = options;
   const { nodeName } = options.facts;
-  const informers = createInformerFactory(client, { clock, log, random });
+  const informers = options.informers ?? createInformerFactory(client, { clock, log, random });
   // Only the routes to other nodes' pods need other Nodes, and Kubernetes' own API server lets a kubelet read no Node but its own.
   const nodes = flags['manage-network']
     ? informers.of(Node)
     : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
   const workers = new PodWorkers();
   const runtime = keepingLogs({ ...options, workers });
-  const recorder = createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });
+  const recorder =
+    options.events ??
+    createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });
   const tellsProgress = !runtime.isHollow || flags['hollow-progress'];
   const events: EventRecorder = {
     event(about, type, reason, message) {

@@ -12,12 +12,14 @@ import { shutDown, type ShutdownPeriods } from './node/graceful-shutdown.ts';
 import { renewNodeLease } from './node/node-lease.ts';
 import { NodeReporter } from './node/node-reporter.ts';
 import { podCgroups } from './node/pod-cgroups.ts';
+import type { OptionalPart } from './optional/part.ts';
 import { loadOptionalParts } from './optional/parts.ts';
 import { registerDrivers } from './plugins/plugin-registry.ts';
 import { PodManager } from './pods/pod-manager.ts';
 import type { PodWorkers } from './pods/pod-workers.ts';
 import { Prober } from './pods/prober.ts';
 import { StatusWriter } from './pods/status-writer.ts';
+import { fromReleased, type ReleasedOptions } from './released-options.ts';
 import { nodeVolumes } from './volumes/node-volumes.ts';
 import { ObjectStore } from './volumes/object-store.ts';
 import { TokenManager } from './volumes/token-manager.ts';
@@ -34,9 +36,12 @@ export interface Kubelet {
   shutDown(periods: ShutdownPeriods): Promise<void>;
 }
 
-/** Puts the kubelet together. Each part only knows those above it, and none opens a connection before `run`. */
-export async function createKubelet(options: KubeletOptions): Promise<Kubelet> {
-  const context = createContext(options);
+/**
+ * Puts the kubelet together. Each part only knows those above it, and none opens a connection before `run`. The result can be used at once,
+ * or awaited to learn before `run` whether the optional parts reject their flags.
+ */
+export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubelet & Promise<Kubelet> {
+  const context = createContext('flags' in options ? options : fromReleased(options));
   const { client, clock, flags, informers, log, runtime, workers } = context;
 
   // The node.
@@ -46,7 +51,7 @@ export async function createKubelet(options: KubeletOptions): Promise<Kubelet> {
   // What a pod needs before its containers can start.
   const objects = new ObjectStore(client, clock);
   const tokens = new TokenManager(client, clock);
-  const parts = await loadOptionalParts({ ...context, reporter, tokens });
+  const parts: OptionalPart[] = [];
   const images = new ImageManager({ ...context, objects, sources: context.imageSources });
   const volumes = nodeVolumes({ ...context, objects, tokens, images, parts });
   const cgroups = podCgroups(context);
@@ -75,6 +80,7 @@ export async function createKubelet(options: KubeletOptions): Promise<Kubelet> {
   const caretakers = runtime.isHollow ? [] : createCaretakers(context, reporter, volumes);
 
   async function run(signal: AbortSignal, onJoined?: () => void): Promise<void> {
+    await loaded;
     // 1. What works without an API server: the container runtime and static pods.
     const loops = [pods.run(signal)];
     for (const part of parts) await part.start?.(signal);
@@ -123,13 +129,17 @@ export async function createKubelet(options: KubeletOptions): Promise<Kubelet> {
     workers.kickAll();
   }
 
-  return {
+  const kubelet: Kubelet = {
     pods: workers,
     volumes,
     probes: prober.outcomes,
     run,
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),
   };
+  const loaded = loadOptionalParts({ ...context, reporter, tokens }, parts).then(() => kubelet);
+  // `run` reports a failure to callers that do not await the result.
+  loaded.catch(() => undefined);
+  return Object.assign(loaded, kubelet);
 }
 
 function createCaretakers(context: KubeletContext, reporter: NodeReporter, volumes: VolumeManager) {

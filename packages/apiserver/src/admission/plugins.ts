@@ -126,7 +126,9 @@ export function admissionPlugins(given: Omit<AdmissionDeps, 'kinds' | 'upToDate'
   const { flags, objects, served } = given;
   const deps: PluginDeps = {
     ...given,
-    configuration: readAdmissionConfiguration(flags['admission-control-config-file']),
+    configuration:
+      given.released?.admissionConfiguration ??
+      readAdmissionConfiguration(flags['admission-control-config-file']),
     upToDate: () => objects.upToDate(),
     createNamespace: (name) => new Ensure(objects).all([wantedNamespace(name)]),
     kinds: () => served.all,

@@ -8,7 +8,7 @@ import { LegacyServiceAccountTokens } from './legacy-token.ts';
 import { ServiceAccountTokens } from './service-account.ts';
 
 /** Every server knows client certificates and the tokens of service accounts. All further ways to authenticate are optional parts. */
-export async function createAuthenticator(context: Context<ApiServerFlags> & { readonly lookup: Lookup }) {
+export function createAuthenticator(context: Context<ApiServerFlags> & { readonly lookup: Lookup }) {
   const { flags, clock } = context;
   const issuer = flags['service-account-issuer'];
   const audiences = flags['api-audiences'] ?? [issuer];
@@ -17,10 +17,15 @@ export async function createAuthenticator(context: Context<ApiServerFlags> & { r
   const tokens = new ServiceAccountTokens({ ...context, issuer, signingKey, publicKeys });
 
   const authenticator = new Authenticator(audiences, clock);
-  authenticator.anonymous = { enabled: flags['anonymous-auth'] ?? true };
+  authenticator.anonymous = context.released?.security?.anonymous ?? {
+    enabled: flags['anonymous-auth'] ?? true,
+  };
   authenticator.tokens.push(tokens, new LegacyServiceAccountTokens({ ...context, publicKeys, audiences }));
-  for (const part of PARTS) await part.joinAuthenticator?.(authenticator, context);
+  const joinParts = async () => {
+    for (const part of PARTS) await part.joinAuthenticator?.(authenticator, context);
+  };
 
   const clientCa = readFileSync(flags['client-ca-file'], 'utf8');
-  return { authenticator, tokens, authorities: { clientCa, frontProxyCa: authenticator.frontProxy?.ca } };
+  const authorities = () => ({ clientCa, frontProxyCa: authenticator.frontProxy?.ca });
+  return { authenticator, tokens, authorities, joinParts };
 }

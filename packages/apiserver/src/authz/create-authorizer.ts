@@ -21,7 +21,8 @@ export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
   const { flags, lookup, objects } = context;
   const rbac = new Rbac(lookup, { aggregates: !flags.envtest });
   const node = new NodeAuthorizer(lookup);
-  const entries = ofFlag('authorization-mode', () => entriesOf(flags));
+  const entries =
+    context.released?.security?.authorizers ?? ofFlag('authorization-mode', () => entriesOf(flags));
   const abacPolicy = readIfGiven(flags['authorization-policy-file'])?.toString();
   const authorizerOf = (entry: AuthorizerEntry): Authorizer => {
     switch (entry.type) {
@@ -40,12 +41,13 @@ export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
     }
   };
   const authorizer = new UnionAuthorizer(entries.map(authorizerOf), () => objects.catchUp());
+  const useAuthorizers = (list: readonly AuthorizerEntry[]) => authorizer.use(list.map(authorizerOf));
   const path = flags['authorization-config'];
   if (path !== undefined) {
-    const apply = () => authorizer.use(entriesOf(flags).map(authorizerOf));
+    const apply = () => useAuthorizers(entriesOf(flags));
     followFile({ path, what: 'authorization configuration', apply }, context);
   }
-  return { authorizer, rbac };
+  return { authorizer, rbac, useAuthorizers };
 }
 
 function entriesOf(flags: ApiServerFlags): AuthorizerEntry[] {

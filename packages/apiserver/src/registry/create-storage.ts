@@ -28,11 +28,15 @@ export interface Storage {
 /** Writes to these API groups need the guard of an optional part, so a server without that part does not serve them. */
 const GUARDED_GROUPS = ['resource.k8s.io'];
 
-export async function createStorage(plain: Store, context: Context<ApiServerFlags>): Promise<Storage> {
-  const { flags, features, clock } = context;
+/** The store with what optional parts put around it, such as encryption. */
+export async function wrapStore(plain: Store, context: Context<ApiServerFlags>): Promise<Store> {
   let store = plain;
   for (const part of PARTS) store = (await part.wrapStore?.(store, context)) ?? store;
+  return store;
+}
 
+export function createStorage(store: Store, context: Context<ApiServerFlags>): Storage {
+  const { flags, features, clock } = context;
   const unguarded = GUARDED_GROUPS.filter((group) => !PARTS.some((part) => part.guardedGroup === group));
   const enabled = enabledResources(flags['runtime-config']).filter(({ group }) => !unguarded.includes(group));
   const gated = new GatedRules(features);

@@ -89,6 +89,12 @@ export function nodeFacts(
   };
 }
 
+/** Replaces the amounts that follow from the flags for reserved resources. */
+export function withResources(facts: NodeFacts, allocatable: Quantities, unreserved: Quantities): NodeFacts {
+  const quantities = { ...facts.quantities, allocatable };
+  return { ...facts, quantities, allocatable: resourceAmounts(allocatable), unreserved: sizeOf(unreserved) };
+}
+
 export function evictionThresholds(flags: KubeletFlags): Threshold[] {
   const graces = flags['eviction-soft-grace-period'].map((text) => {
     const [signal = '', duration = ''] = text.split('=');

@@ -218,7 +218,7 @@ export class NodeReporter {
       addresses: facts.hostIps,
       system: facts.system,
       port: flags.port,
-      kubeletVersion: KUBERNETES_VERSION,
+      kubeletVersion: this.#context.kubeletVersion ?? KUBERNETES_VERSION,
       hasPodCidr: podCidr.cidr !== undefined,
       images: this.#state.runtimeVersion === undefined ? [] : await images(runtime),
       previous: node?.status,

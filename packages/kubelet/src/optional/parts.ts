@@ -18,11 +18,11 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
   (needs) => needs.memory && import('./memory-manager/part.ts'),
 ];
 
-/** Throws if the flags of a part are wrong, or the state that an earlier kubelet has left does not fit them. */
+/** Adds the parts to `parts`. Throws if the flags of a part are wrong, or the state that an earlier kubelet has left does not fit them. */
 export async function loadOptionalParts(
   given: Omit<PartContext, 'folder' | 'parts'>,
+  parts: OptionalPart[] = [],
 ): Promise<readonly OptionalPart[]> {
-  const parts: OptionalPart[] = [];
   const context = { ...given, folder: given.facts.pluginDir ?? given.flags['root-dir'], parts };
   const needs = needsOf(context);
   for (const load of PARTS) {

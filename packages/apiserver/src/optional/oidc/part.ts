@@ -4,6 +4,7 @@
  */
 import type { OptionalPart } from '../part.ts';
 import { FLAGS, type OidcFlags } from './flags.ts';
+import type { JwtIssuer } from './jwt-issuer.ts';
 
 /** The other flags only have a meaning together with one of these. */
 const SWITCHES = ['authentication-config', 'oidc-issuer-url', 'oidc-client-id', 'oidc-ca-file'] as const;
@@ -11,6 +12,13 @@ const SWITCHES = ['authentication-config', 'oidc-issuer-url', 'oidc-client-id', 
 export const oidc: OptionalPart<OidcFlags> = {
   flags: FLAGS,
   async joinAuthenticator(authenticator, context) {
+    const { released } = context;
+    if (released !== undefined) {
+      const issuers = new (await import('./oidc.ts')).OidcIssuers(context);
+      released.useIssuers = (list) => issuers.use(list as readonly JwtIssuer[]);
+      released.useIssuers(released.jwtIssuers);
+      authenticator.tokens.push(issuers);
+    }
     if (SWITCHES.every((name) => context.flags[name] === undefined)) return;
     const { addIssuers } = await import('./add-issuers.ts');
     addIssuers(authenticator, context);

@@ -1,0 +1,84 @@
+/**
+ * The configuration that `new ApiServer(config, deps)` takes: file contents and parsed settings instead of flags. It is translated into
+ * flags. Fields that commit 944ecd7 did not have are optional.
+ */
+import type { AdmissionConfiguration } from './admission/read-configuration.ts';
+import type { Authenticator } from './authn/authenticator.ts';
+import type { AuthorizerEntry } from './authz/configuration.ts';
+import type { LogFileOptions } from './audit/log-file.ts';
+import type { AuditPolicy } from './audit/policy.ts';
+import type { AuditWebhookOptions } from './audit/webhook.ts';
+import type { Remote } from './authn/json-client.ts';
+import type { ReviewVersion } from './core/review-version.ts';
+import type { KubeletAddress } from './kubelet/locate.ts';
+
+export type Pem = string | Buffer | undefined;
+
+export interface GivenAudit {
+  readonly policy: AuditPolicy;
+  readonly file?: LogFileOptions | undefined;
+  readonly webhook?: AuditWebhookOptions | undefined;
+}
+
+export interface ReleasedAuthentication {
+  readonly jwtIssuers: readonly object[];
+  readonly anonymous: Authenticator['anonymous'];
+}
+
+/** @deprecated Use `ApiServer.create` with flags. */
+export interface ReleasedConfig {
+  readonly advertiseAddress: string;
+  readonly securePort: number;
+  readonly serviceClusterIpRange: string;
+  readonly serviceNodePortRange: string;
+  readonly issuer: string;
+  readonly audiences: readonly string[];
+  readonly signingKey: string | Buffer;
+  readonly publicKeys: readonly (string | Buffer)[];
+  readonly tokenSecondsMax: number;
+  readonly tokenFile: string | undefined;
+  readonly kubelet: {
+    readonly ca: Pem;
+    readonly cert: Pem;
+    readonly key: Pem;
+    readonly members?: KubeletAddress | undefined;
+  };
+  readonly notReadyTolerationSeconds: number;
+  readonly unreachableTolerationSeconds: number;
+  readonly eventTtlMs: number;
+  readonly compactionIntervalMs: number;
+  readonly extendsTokens?: boolean;
+  readonly security?: ReleasedAuthentication & {
+    readonly bootstrapTokens: boolean;
+    readonly tokenWebhook:
+      | { readonly remote: Remote; readonly ttlMs: number; readonly version: ReviewVersion }
+      | undefined;
+    readonly requestHeader:
+      | Readonly<
+          Record<
+            'allowedNames' | 'usernameHeaders' | 'uidHeaders' | 'groupHeaders' | 'extraHeaderPrefixes',
+            readonly string[]
+          >
+        >
+      | undefined;
+    readonly authorizers: readonly AuthorizerEntry[];
+    readonly abacPolicy: string | undefined;
+    readonly audit: GivenAudit | undefined;
+    readonly requestsMax: number;
+  };
+  readonly runtimeConfig?: readonly string[];
+  readonly featureGates?: readonly string[];
+  readonly admissionPlugins?: { readonly enabled: readonly string[]; readonly disabled: readonly string[] };
+  readonly admissionConfiguration?: AdmissionConfiguration;
+  readonly frontProxy?: { readonly cert: Pem; readonly key: Pem };
+  readonly frontProxyCa?: string | undefined;
+  readonly clientCa?: string | undefined;
+  readonly flags?: Readonly<Record<string, string>>;
+}
+
+/** The settings that no flag can express. The parts of the server take them from their context. */
+export interface ReleasedSettings extends Pick<ReleasedConfig, 'security' | 'admissionConfiguration'> {
+  /** The JWT issuers in use. The part `oidc` sets `useIssuers` when it has loaded. */
+  jwtIssuers: readonly object[];
+  useIssuers?: (issuers: readonly object[]) => void;
+}

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Node, Pod } from '@kubelab/api';
+import { createInformerFactory } from '@kubelab/client';
+import { FakeKubeClient } from '@kubelab/client/testing';
+import { realClock as clock, seededRandom, silentLogger as log } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
+import { createKubelet } from './index.ts';
+import { PodCidrFile } from './node/pod-cidr.ts';
+import { systemInfo } from './node/system-info.ts';
+import { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
+import { NODE_NAME, testPod } from './testing/test-kubelet.ts';
+
+test('createKubelet takes the options of commit f39ed481, and its result runs pods without being awaited', async (t) => {
+  const client = new FakeKubeClient({ clock, gracefulPods: true });
+  const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-test-'));
+  const podCidr = new PodCidrFile(undefined);
+  await podCidr.set('10.244.1.0/24');
+  const runtime = new HollowRuntime({ clock, podCidr: () => podCidr.cidr });
+  const reasons: string[] = [];
+  const kubelet = createKubelet({
+    client,
+    clock,
+    log,
+    runtime,
+    podCidr,
+    rootDir,
+    imageSources: [],
+    ownPaths: [rootDir],
+    informers: createInformerFactory(client, { clock, log, random: seededRandom(1) }),
+    events: { event: (_about, _type, reason) => void reasons.push(reason) },
+    system: await systemInfo(),
+    nodeName: NODE_NAME,
+    nodeIp: '192.0.2.1',
+    port: 10250,
+    labels: { zone: 'a' },
+    kubeletVersion: 'v1.36.7',
+    capacity: { cpu: '4', memory: '4Gi', pods: '110' },
+    allocatable: { cpu: '3', memory: '4Gi', pods: '110' },
+    clusterDns: ['10.96.0.10'],
+    clusterDomain: 'cluster.local',
+    clusterCidr: '10.244.0.0/16',
+    leaseDurationMs: 4000,
+    statusUpdateMs: 1000,
+    manageNetwork: false,
+    serializeImagePulls: false,
+    maxParallelStarts: 4,
+  });
+  const stop = new AbortController();
+  const running = kubelet
+    .run(stop.signal)
+    .catch((error: unknown) => assert.ok(stop.signal.aborted, String(error)));
+  t.after(async () => {
+    stop.abort(new Error('test over'));
+    await running;
+    runtime.close();
+    await rm(rootDir, { recursive: true, force: true });
+  });
+  await client.create(Pod, testPod('web'));
+  await eventually('the pod runs', () => client.objects(Pod)[0]?.status?.phase === 'Running');
+  const { metadata, status } = await client.get(Node, { name: NODE_NAME });
+  assert.deepEqual(
+    [metadata.labels?.['zone'], status?.allocatable?.['cpu'], status?.nodeInfo?.kubeletVersion],
+    ['a', '3', 'v1.36.7'],
+  );
+  assert.equal(kubelet.pods.pods().length, 1);
+  assert.ok(reasons.includes('Started'));
+  assert.equal((await kubelet).pods, kubelet.pods);
+});
