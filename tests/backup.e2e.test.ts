@@ -110,7 +110,7 @@ suite('what a lab holds is taken along', {
 
     const taken = await first.bare(['restore', file]);
     assert.equal(taken.code, 2);
-    assert.match(taken.stderr, /is there already[\s\S]*--name/);
+    assert.match(taken.stderr, /already exists[\s\S]*--name/);
 
     await second.ok(['down']);
     await second.ok(['restore', file]);

@@ -30,7 +30,7 @@ export const backup = defineCommand({
         `a backup holds a lab of kubelab's own parts, and lab "${lab.plan.name}" has others`,
         '"kubelab export" writes its objects as manifests, and "etcdctl snapshot save" its store',
       );
-    if (existsSync(file)) throw new UsageError(`${file} is there already`, 'choose a new file');
+    if (existsSync(file)) throw new UsageError(`${file} already exists`, 'choose a new file');
     // The lab's saves go into the file, and must not change meanwhile.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
     const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));

@@ -42,7 +42,7 @@ export const restore = defineCommand({
       await unpackBackup(file, scratch);
       const lab = await makeLab(folder, header, scratch);
       if (header.plan.insecurePort !== undefined)
-        tell('the port without credentials is not taken over: "kubelab up --insecure-port" opens one');
+        tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
       const [images] = membersOf(lab.plan, 'images');
       for (const port of lab.plan.driver === 'hollow' ? [] : (images?.formerRegistryPorts ?? []))
         tell(
@@ -63,7 +63,7 @@ async function hintForSave(labName: string, name: string): Promise<string | unde
 }
 
 const nameTaken = ({ path }: LabFolder) =>
-  new UsageError(`${path} is there already`, 'restore under another --name');
+  new UsageError(`${path} already exists`, 'restore under another --name');
 
 /** Creates the lab's folder as it was, or removes it again if that fails. */
 async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratch: string): Promise<OpenLab> {

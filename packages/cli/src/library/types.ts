@@ -50,7 +50,7 @@ export interface Lab extends AsyncDisposable {
   save(name?: string): Promise<void>;
   /**
    * Goes back to a save, and resolves when its pods are Ready again. Without a name that is the last `save()` without one, or else the lab
-   * as it was when first ready. With `restartPods`, pods that are unchanged start again too.
+   * as it was when first ready. With `restartPods`, unchanged pods are recreated too. It saves no undo.
    */
   reset(name?: string, options?: { readonly restartPods?: boolean }): Promise<void>;
   status(): Promise<LabStatus>;
