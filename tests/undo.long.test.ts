@@ -69,15 +69,16 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await rm(copy, { recursive: true });
     await assert.rejects(writeFile(join(folder, 'filler'), randomBytes(4 << 20)), /ENOSPC/);
   };
-  const goBack = async (path: string) => {
+  const click = async (path: string) => {
     const address = (await lab.ok(['open', '--no-browser'])).trim();
     const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
-    const response = await fetch(new URL(`/control/v1/back/${path}`, address), {
+    const response = await fetch(new URL(`/control/v1/${path}`, address), {
       method: 'POST',
       headers: { cookie },
     });
     return (await response.json()) as { undo?: string; reason?: string };
   };
+  const goBack = (path: string) => click(`back/${path}`);
   const revision = async () => (await lab.ask('GET', `${CORE}/configmaps`)).metadata.resourceVersion;
 
   before(async () => {
@@ -166,6 +167,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   test('"Go back here" on the dashboard is undone', async () => {
     const past = await revision();
     await work('clicked');
+    assert.equal((await click('saves/shop/new')).reason, 'AlreadyExists');
     assert.equal((await goBack(past)).undo, 'before-reset');
     await lab.ok(['reset', 'before-reset']);
     await assertState('clicked');

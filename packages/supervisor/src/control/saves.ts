@@ -1,11 +1,16 @@
 /** The dashboard's "Save" and "Go back here". This file is loaded at the first click. */
 import { goBack } from '@kubelab/lab/saves/go-back';
 import { saveLab } from '@kubelab/lab/saves/save';
+import { requireSaveName } from '@kubelab/lab/saves/save-folder';
 import type { Site } from '@kubelab/lab/saves/site';
 
 type Reply = [code: number, body: object];
 
-export async function saves(site: Site, name: string): Promise<Reply> {
+/** With `new`, an existing name fails with the reason `AlreadyExists`. The dashboard then asks, and repeats it without. */
+export async function saves(site: Site, name: string, option: string): Promise<Reply> {
+  requireSaveName(name);
+  if (option === 'new' && (await site.saves.names()).includes(name))
+    return [409, { reason: 'AlreadyExists', message: `A save named "${name}" already exists.` }];
   return [200, { objectCount: (await saveLab(site, name)).objectCount }];
 }
 

@@ -72,7 +72,7 @@ export interface PodLog {
 const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 
 /**
- * `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>` and `POST /v1/back/<revision>[/no-undo]`.
+ * `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>[/new]` and `POST /v1/back/<revision>[/no-undo]`.
  * CTRL-1: only the dashboard's identity is served, and only members of this lab can be operated on. API servers may read members' logs
  * and usage.
  */

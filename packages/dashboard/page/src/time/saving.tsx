@@ -14,13 +14,13 @@ export function Saving({ at, onClose }: Props) {
   const [name, setName] = useState(() => `at-${new Date().toTimeString().slice(0, 8).replaceAll(':', '')}`);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');
-  /** Set once the user has been told that the current state cannot be saved. */
-  const [skipsUndo, setSkipsUndo] = useState(false);
+  /** Set once the user has been told that the name is taken, or that the current state cannot be saved. */
+  const [isWarned, setWarned] = useState(false);
   const act = async () => {
     const path =
       at === undefined
-        ? `saves/${encodeURIComponent(name)}`
-        : `back/${at.revision}${skipsUndo ? '/no-undo' : ''}`;
+        ? `saves/${encodeURIComponent(name)}${isWarned ? '' : '/new'}`
+        : `back/${at.revision}${isWarned ? '/no-undo' : ''}`;
     const { objectCount, undo } = await askJson<{ objectCount: number; undo?: string }>(
       `/control/v1/${path}`,
       {
@@ -39,12 +39,14 @@ export function Saving({ at, onClose }: Props) {
     setBusy(true);
     setProblem('');
     act().catch((error: unknown) => {
-      if (error instanceof ApiError && error.status?.reason === 'NoUndo') setSkipsUndo(true);
+      if (error instanceof ApiError && ['NoUndo', 'AlreadyExists'].includes(error.status?.reason ?? ''))
+        setWarned(true);
       setProblem(sentenceOf(error));
       setBusy(false);
     });
   };
-  const goBack = skipsUndo ? 'Go back without undo' : 'Go back';
+  const keep = isWarned ? 'Replace' : 'Keep';
+  const goBack = isWarned ? 'Go back without undo' : 'Go back';
   return (
     <form class="time-question" onSubmit={onSubmit}>
       {at === undefined ? (
@@ -54,18 +56,21 @@ export function Saving({ at, onClose }: Props) {
             class="field"
             value={name}
             required
-            onInput={(event) => setName(event.currentTarget.value)}
+            onInput={(event) => {
+              setName(event.currentTarget.value);
+              setWarned(false);
+            }}
           />
         </label>
       ) : (
         <p>
           This restores all objects to this moment and starts any stopped components. Volume data can only be
           restored from a save.
-          {!skipsUndo && ' The current state is saved first, so you can undo this.'}
+          {!isWarned && ' The current state is saved first, so you can undo this.'}
         </p>
       )}
       <button type="submit" class="button is-main" disabled={isBusy}>
-        {at === undefined ? 'Keep' : goBack}
+        {at === undefined ? keep : goBack}
       </button>
       <button type="button" class="button" disabled={isBusy} onClick={() => onClose('')}>
         Cancel
