@@ -10,7 +10,7 @@ import { SaveFolder } from './save-folder.ts';
 import type { Site } from './site.ts';
 import { withUndo } from './undo.ts';
 
-test('RESET-5 "before-reset" survives failed resets, failed undos and resets that change nothing', async (t) => {
+test('RESET-5 the saved undo survives failed resets, failed undos and resets that change nothing', async (t) => {
   // An empty etcd. Its revision stands for the state of the lab.
   let revision = 0;
   const etcd = createServer((_, response) => response.end(JSON.stringify({ header: { revision } })));
