@@ -664,6 +664,12 @@ export const CLUSTER_CASES: Record<string, Case> = {
       'k taint node node-2 repair-',
     ],
   },
+  'no-scheduler': {
+    given: ['kubelab kill scheduler-1', pod()],
+    ask: 'pod/x',
+    answer: /No scheduler has looked[^]*`kubelab start scheduler-1`/,
+    fix: ['kubelab start scheduler-1'],
+  },
   'node-killed': {
     given: [
       pod(onNode2),

@@ -373,7 +373,7 @@ test('a wait that is not about nodes is explained by its own cause', async () =>
     [
       'device',
       { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] },
-      /made from its templates: gpu/,
+      /created from its templates: gpu/,
     ],
     ['claimless', using('absent'), /no node can change: .*"absent" not found/],
     ['provisioned', using('late'), /node-1 is chosen. The pod waits until its volumes/],

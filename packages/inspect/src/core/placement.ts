@@ -65,7 +65,7 @@ export async function askPlacements(
   }
   await board.patch(entries('ask', () => null));
   throw new Error(
-    'no scheduler answers: there may be none that leads just now, or it is upstream’s, which keeps no table',
+    'no scheduler responded: none may be running or leading, or it is the upstream scheduler, which does not keep its scores',
   );
 }
 
@@ -76,11 +76,11 @@ export function rulesOf(nodes: readonly PlacementRow[]): string[] {
 
 /** The table as text, for a terminal. */
 export function renderPlacement({ pod, node, nodes, advice, time, isUntried }: PlacementTable): string {
-  if (isUntried === true) return [`${pod} has no node, and is not tried.`, '', ...advice, ''].join('\n');
+  if (isUntried === true) return [`${pod} has no node, and the scheduler is not trying to place it.`, '', ...advice, ''].join('\n');
   const head =
     node === undefined
-      ? `${pod} waits for a node (last tried ${time}).`
-      : `${pod} is on ${node}, chosen ${time}.`;
+      ? `${pod} is waiting for a node (last tried ${time}).`
+      : `${pod} is on ${node}, chosen at ${time}.`;
   const rules = rulesOf(nodes);
   const rows = nodes.map((row) => [
     row.name === node ? `→ ${row.name}` : `  ${row.name}`,
@@ -89,7 +89,7 @@ export function renderPlacement({ pod, node, nodes, advice, time, isUntried }: P
     row.refusedBy.map(({ rule, reasons }) => `${rule}: ${reasons.join(', ')}`).join('; '),
   ]);
   const table = [
-    ['  NODE', 'POINTS', ...rules, rows.some((row) => row.at(-1) !== '') ? 'REFUSED BY' : ''],
+    ['  NODE', 'SCORE', ...rules, rows.some((row) => row.at(-1) !== '') ? 'REJECTED BY' : ''],
     ...rows,
   ];
   const widths =

@@ -7,7 +7,7 @@ import type { Diagnosis } from '../core/select-node.ts';
 
 /** Why a pod without a node is not tried at all; undefined if it is. */
 export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
-  if (isTerminating(pod)) return 'It is being deleted, and gets no node any more.';
+  if (isTerminating(pod)) return 'It is being deleted, so it will not be scheduled.';
   const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);
   if (gates.length > 0) return `It waits until its scheduling gates are removed: ${gates.join(', ')}.`;
   if (!isOurs)
@@ -15,7 +15,7 @@ export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
   const claims = missingClaims(pod);
   return claims.length === 0
     ? undefined
-    : `It waits until resource claims are made from its templates: ${claims.join(', ')}.`;
+    : `It waits until resource claims are created from its templates: ${claims.join(', ')}.`;
 }
 
 /** What a failed attempt has met that the profile's rules, asked again about each node, would not show. */
@@ -25,7 +25,7 @@ export function obstacleOf(
   nominatedNode: string | undefined,
 ): string | undefined {
   if (nominatedNode !== undefined)
-    return `It waits until the pods of lower priority that make room for it on ${nominatedNode} have ended.`;
+    return `It waits until the preempted pods of lower priority on ${nominatedNode} have terminated.`;
   if (preFilter?.plugin === GANG)
     return `It is placed only together with its group: ${preFilter.reasons.join(', ')}.`;
   const others = [...verdicts.values()].filter(({ plugin }) => !rules.has(plugin));
@@ -34,7 +34,7 @@ export function obstacleOf(
   );
   return reasons.size === 0
     ? undefined
-    : `Nodes were also refused by ${[...reasons].slice(0, REASONS_MAX).join('; ')}.`;
+    : `Nodes were also rejected by ${[...reasons].slice(0, REASONS_MAX).join('; ')}.`;
 }
 
 const REASONS_MAX = 3;

@@ -25,7 +25,7 @@ export function Why({ pod }: { pod: AnyObject }) {
     const recorded = source.replay?.recording.placements;
     if (recorded !== undefined) {
       setTable(recorded.find((each) => each.pod === key));
-      setNote('The recording has no table of the scheduler for this pod.');
+      setNote('The recording has no scheduler scores for this pod.');
       return;
     }
     askPlacement(board, key, id).then(
@@ -47,8 +47,8 @@ export function Why({ pod }: { pod: AnyObject }) {
     <div class="why">
       <p class="why-head">
         {table.node === undefined
-          ? 'It waits for a node.'
-          : `It is on ${table.node}, which had the most points.`}
+          ? 'It is waiting for a node.'
+          : `It is on ${table.node}, which had the highest score.`}
       </p>
       {table.advice.map((sentence) => (
         <p key={sentence} class="notice">
@@ -60,11 +60,11 @@ export function Why({ pod }: { pod: AnyObject }) {
           <thead>
             <tr>
               <th>Node</th>
-              <th>Points</th>
+              <th>Score</th>
               {rules.map((rule) => (
                 <th key={rule}>{rule}</th>
               ))}
-              <th>Turned away by</th>
+              <th>Rejected by</th>
             </tr>
           </thead>
           <tbody>

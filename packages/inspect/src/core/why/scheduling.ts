@@ -82,6 +82,11 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
       next,
     );
   }
+  const nominated = pod.status?.nominatedNodeName;
+  if (nominated) {
+    const answer = `${title(facts)} is waiting for the pods that it preempted on node ${nominated} to terminate.`;
+    return because('starting', answer, [verdict], 'Wait.');
+  }
   // What follows `preemption:` is about evicting other pods.
   const [reasons = ''] = (scheduled.message ?? '').split('preemption:');
   return (
