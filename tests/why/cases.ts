@@ -142,6 +142,12 @@ const WORKLOADS: Record<string, Case> = {
     answer: /No scheduler has looked[^]*without `schedulerName`/,
     fix: recreate(pod()),
   },
+  'pod-node': {
+    given: [pod(podSpec({}, { nodeName: 'absent' }))],
+    ask: 'pod/x',
+    answer: /bound to node absent, which does not exist[^]*without that `nodeName`/,
+    fix: ['k delete pod x --force --ignore-not-found', pod()],
+  },
   'pod-claim': {
     given: [pod(podSpec({}, usesClaim))],
     ask: 'pod/x',
@@ -321,6 +327,14 @@ const WORKLOADS: Record<string, Case> = {
       /Job x has failed\. .* exited with code 3[^]*BackoffLimitExceeded[^]*delete it .* and create it again/,
     fix: [SUGGESTED, ...recreate(job())],
   },
+  'job-restarts': {
+    given: [
+      job({ restartPolicy: 'OnFailure' }, { backoffLimit: 1 }, { 'hollow.kubelab.dev/exit-code': '3' }),
+    ],
+    ask: 'job/x',
+    answer: /Job x has failed\.[^]*BackoffLimitExceeded[^]*Its pods were deleted/,
+    fix: [SUGGESTED, job()],
+  },
   'job-deadline': {
     given: [job({}, { activeDeadlineSeconds: 1 }, { 'hollow.kubelab.dev/run-seconds': '4' })],
     ask: 'job/x',
@@ -422,6 +436,15 @@ const STORAGE_AND_NETWORK: Record<string, Case> = {
     ],
     ask: 'pvc/x',
     answer: /is Released and still reserved[^]*Remove the volume's `claimRef`/,
+  },
+  'pvc-mismatch': {
+    given: [
+      volume('pvc-mismatch', { capacity: { storage: '1Ki' } }),
+      claim({ storageClassName: 'pvc-mismatch', volumeName: 'pvc-mismatch' }),
+    ],
+    ask: 'pvc/x',
+    answer: /does not match volume pvc-mismatch[^]*Make the volume's class, size/,
+    fix: [merge('pv/pvc-mismatch', { spec: { capacity: { storage: '1Mi' } } })],
   },
   'pvc-in-use': {
     given: [claim(), pod(podSpec({}, usesClaim)), ['pod/x', HEALTHY], 'k delete pvc x --wait=false'],
@@ -572,6 +595,22 @@ const DELETIONS_AND_EXTENSIONS: Record<string, Case> = {
     ],
     ask: 'things.d.example.com/x',
     answer: /An object that Thing x owns has a problem\. The API server rejects the pods of Deployment x/,
+    after: 'unknown',
+  },
+  'custom-warning': {
+    given: [
+      definition('i.example.com'),
+      thing('i.example.com'),
+      object('v1', 'Event', 'x', {
+        type: 'Warning',
+        reason: 'NoDatabase',
+        lastTimestamp: '2000-01-01T00:00:00Z',
+        involvedObject: { kind: 'Thing', namespace: 'custom-warning', name: 'x' },
+      }),
+    ],
+    ask: 'things.i.example.com/x',
+    answer: /Thing x has Warning events\.\n {2}event NoDatabase/,
+    fix: [merge('things.i.example.com/x', { spec: { database: 'main' } })],
     after: 'unknown',
   },
   'custom-old-version': {

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
+import type { Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
+import { isMemberPod } from '@kubelab/inspect/objects';
 import { askPlacement, type PlacementTable, renderPlacement } from '@kubelab/inspect/placement';
 import {
   type Diagnosis,
@@ -68,7 +70,8 @@ export const why = defineCommand({
     const table = !isPod
       ? undefined
       : await tableOf(lab, client, key).catch((error: unknown) => {
-          if (!facts.isGone) process.stderr.write(`Note: ${errorMessage(error)}\n`);
+          if (!facts.isGone && !isMemberPod(facts.object as Pod))
+            process.stderr.write(`Note: ${errorMessage(error)}\n`);
           return undefined;
         });
     if (facts.isGone && diagnosis.explanation === undefined && table === undefined)

@@ -76,7 +76,8 @@ export function rulesOf(nodes: readonly PlacementRow[]): string[] {
 
 /** The table as text, for a terminal. */
 export function renderPlacement({ pod, node, nodes, advice, time, isUntried }: PlacementTable): string {
-  if (isUntried === true) return [`${pod} has no node, and the scheduler is not trying to place it.`, '', ...advice, ''].join('\n');
+  if (isUntried === true)
+    return [`${pod} has no node, and the scheduler is not trying to place it.`, '', ...advice, ''].join('\n');
   const head =
     node === undefined
       ? `${pod} is waiting for a node (last tried ${time}).`

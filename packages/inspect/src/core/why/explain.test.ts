@@ -7,9 +7,9 @@ import { evictionMessage, pressureRefusal } from '../../../../kubelet/src/core/e
 import { storageProblem } from '../../../../kubelet/src/core/eviction-for-storage.ts';
 import { HollowRuntime } from '../../../../kubelet/src/runtime/hollow/hollow-runtime.ts';
 import { startTestKubelet, type TestKubelet, testPod } from '../../../../kubelet/src/testing/test-kubelet.ts';
-import { explain, renderExplanation } from './explain.ts';
+import { diagnose, explain, renderExplanation } from './explain.ts';
 import type { Facts } from './facts.ts';
-import { PODS } from './kinds.ts';
+import { NODES, PODS } from './kinds.ts';
 
 /** The pods and events here are a kubelet's own. Troubles that need containers or controllers are in tests/why.long.test.ts. */
 suite('why a pod does not run', () => {
@@ -133,6 +133,22 @@ suite('why a pod does not run', () => {
     assert.equal(pressureRefusal(model, new Set(), true), undefined);
     const raised = await recreate('model', {}, { resources: { limits: { 'ephemeral-storage': '4Ki' } } });
     assert.equal(storageProblem(raised, written), undefined);
+  });
+
+  test('a node is explained while it is under pressure, and no longer when the pressure is over', () => {
+    const healthy = must(node.client.objects(Node)[0]);
+    const facts = { ...factsOf('none'), subject: { ...NODES, namespace: undefined, name: 'node-1' } };
+    for (const pressure of ['MemoryPressure', 'DiskPressure', 'PIDPressure']) {
+      const conditions = healthy.status?.conditions?.map((each) =>
+        each.type === pressure ? { ...each, status: 'True' } : each,
+      );
+      const object = { ...healthy, status: { conditions } };
+      assert.match(
+        textOf({ ...facts, object }),
+        new RegExp(`^node-pressure: .*\\n {2}condition ${pressure}=True`),
+      );
+    }
+    assert.equal(diagnose({ ...facts, object: healthy }).outcome, 'healthy');
   });
 
   test('an answer has two sentences at most, however many objects lie between', () => {
