@@ -600,7 +600,7 @@ const DELETIONS_AND_EXTENSIONS: Record<string, Case> = {
   'custom-warning': {
     given: [
       definition('i.example.com'),
-      thing('i.example.com'),
+      thing('i.example.com', { spec: { database: 'absent' } }),
       object('v1', 'Event', 'x', {
         type: 'Warning',
         reason: 'NoDatabase',
