@@ -55,6 +55,8 @@ suite('cleaning', () => {
     'a password with a slash in a URL': `postgres://app:a/${VALUE}@db/app`,
     'a token in a URL': `git clone https://${VALUE}@example.com/a.git`,
     'redis.conf': `port 6379\nrequirepass ${VALUE}\n`,
+    'aligned YAML and INI': [`password    : ${VALUE}`, `password =${VALUE}`],
+    "redis-cli's -a": `redis-cli -h db -a ${VALUE} ping`,
     "MySQL's -p": [`mysqladmin ping -uroot -p${VALUE}`, ['mysql', '-uroot', `-p${VALUE}`]],
     "curl's -u": [`curl -s -u app:${VALUE} x`, ['curl', '-u', `app:${VALUE}`]],
     'a Docker configuration': [
@@ -126,6 +128,18 @@ suite('cleaning', () => {
     }
   });
 
+  test("REC-1 the copies that deployment tools keep in annotations lose the Secret's value", () => {
+    const copy = JSON.stringify({ data: { a: base64(VALUE) } });
+    const annotations = {
+      'kopf.zalando.org/last-handled-configuration': copy,
+      'kapp.k14s.io/original': copy,
+      'objectset.rio.cattle.io/applied': gzipSync(copy).toString('base64').replace(/=+$/, ''),
+      'banzaicloud.com/last-applied': base64('PK\x03\x04 and so on'),
+    };
+    const cleaned = JSON.stringify({ data: { a: LEFT_OUT } });
+    assert.deepEqual(Object.values(knowing(VALUE).clean(annotations)), [cleaned, cleaned, LEFT_OUT, LEFT_OUT]);
+  });
+
   test('a short word or number is removed as a whole word, and a name is never changed', () => {
     const values = ['admin', 'true', 'postgres', 'bob7', 'carol', '4711', 'abc', '20201231', 'replicas'];
     const objects = [{ metadata: { name: 'cluster-admin' } }, { metadata: { name: 'postgresql-0' } }];
@@ -171,7 +185,8 @@ suite('cleaning', () => {
         `sha256:${'9f86d081884c7d65'.repeat(4)}`,
         'curl -s https://a/b; mkdir -p /data; date +%d%b; echo "a\\tb"',
         'system:bootstrappers:x',
-        'https://a:443/b@c',
+        'https://a:443/b@c https://a:443?b=c@d',
+        `oci://web:1.2@sha256:${'9f86d081884c7d65'.repeat(4)}`,
       ],
     };
     const data = { host: base64('postgresql'), short: base64('log'), ca: base64(CERTIFICATE) };

@@ -9,7 +9,8 @@ import { bytesOf, fromBase64, TextCache, textOf } from './redact/bytes.ts';
 import { isCredentialField, isSecretManifest } from './redact/credentials.ts';
 import { KnownValues, VALUE_BYTES_MIN } from './redact/known-values.ts';
 import { Search } from './redact/search.ts';
-import { harmlessPartOf, isSecret, keysOnly, LEFT_OUT, partsOf, valuesOf } from './redact/secret.ts';
+import { harmlessPartOf, isSecret, keysOnly, LEFT_OUT, valuesOf } from './redact/secret.ts';
+import { certificatesIn, partsOf } from './redact/secret-parts.ts';
 
 export { LEFT_OUT };
 
@@ -39,13 +40,7 @@ export class Cleaner {
    * A value that is part of a name or of one of the `publicWords` is not searched for, because the recording shows it anyway.
    */
   constructor(objects: readonly object[], publicWords: readonly string[] = []) {
-    const known = new KnownValues();
-    const added = new TextCache<boolean>();
-    for (const value of objects.filter(isSecret).flatMap(valuesOf)) {
-      if (added.get(value) === true) continue;
-      added.set(value, true);
-      for (const part of partsOf(fromBase64(value))) known.add(part);
-    }
+    const known = knownValuesOf(objects.filter(isSecret));
     this.#names = new Set([...COMMON_WORDS, ...publicWords, ...objects.flatMap(namesIn)]);
     for (const name of this.#names) known.forgetThoseIn(bytesOf(name));
     for (const object of objects) this.#names.add(String(fieldOf(fieldOf(object, 'metadata'), 'uid')));
@@ -93,8 +88,8 @@ export class Cleaner {
   }
 
   #list(list: readonly unknown[], depth: number): readonly unknown[] {
-    const isBytes = list.length >= VALUE_BYTES_MIN && list.every((item) => typeof item === 'number');
-    if (isBytes && this.#isUnsafe(list.join())) return [LEFT_OUT];
+    const isBytes = list.length >= VALUE_BYTES_MIN && list.every(isByte);
+    if (isBytes && this.#isUnsafe(Uint8Array.from(list).join())) return [LEFT_OUT];
     const items = list.map((_, index) => this.#field(list, String(index), depth));
     return items.every((item, index) => item === list[index]) ? list : items;
   }
@@ -124,8 +119,8 @@ export class Cleaner {
 
   #newText(text: string, depth: number): string {
     if (isSecretManifest(text)) return LEFT_OUT;
-    // The text is searched before it is parsed, because a Secret's value may itself be JSON.
     if (jsonIn(text) === undefined) return this.#redacted(text, true);
+    // JSON is searched as text before it is parsed, because a Secret's value may itself be JSON.
     const searched = this.#redacted(text, false);
     const json = jsonIn(searched);
     if (json === undefined) return LEFT_OUT;
@@ -151,6 +146,27 @@ export class Cleaner {
     }
     return textOf(kept + bytes.slice(from));
   }
+}
+
+function knownValuesOf(secrets: readonly object[]): KnownValues {
+  const known = new KnownValues();
+  const added = new TextCache<boolean>();
+  const certificates = new Set<string>();
+  for (const value of secrets.flatMap(valuesOf)) {
+    if (added.get(value) === true) continue;
+    added.set(value, true);
+    const bytes = fromBase64(value);
+    for (const part of partsOf(bytes)) known.add(part);
+    for (const certificate of certificatesIn(bytes)) certificates.add(certificate);
+  }
+  // A private key contains its public key, which is also in the certificate.
+  for (const certificate of certificates) known.forgetThoseIn(certificate);
+  return known;
+}
+
+/** Go and Python print bytes as 0 to 255, and Java as -128 to 127. */
+function isByte(item: unknown): item is number {
+  return typeof item === 'number' && item >= -128 && item <= 255;
 }
 
 function namesIn(object: object): string[] {

@@ -4,8 +4,8 @@ import type { Span } from './bytes.ts';
 
 /** The endings of names whose values are credentials. etcd's cluster token is only a name. */
 const WORDS =
-  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|private|secret)[._-]?key|key-data|' +
-  'secret_key_base|requirepass|masterauth|[._-]pass';
+  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|key-data|' +
+  'secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
 /** These count in capitals only, because `cache_key` and `topologyKey` are harmless. */
 const VARIABLES = '_(?:KEY|PASS|PWD)';
 const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');
@@ -18,9 +18,9 @@ const MYSQL = String.raw`\b(?:mysql|mariadb)[\w-]{0,10}`;
 function assignments(name: string, flags: string): RegExp[] {
   return [
     // `name=x`, `name = x` and `"name": x`.
-    String.raw`(?:${name})(?:=|[ \t]{1,80}=[ \t]{1,80}|${AFTER_QUOTED_KEY})(?<value>${QUOTED}|[^\s&]+)`,
+    String.raw`(?:${name})(?:=|[ \t]{1,80}=[ \t]{0,80}|${AFTER_QUOTED_KEY})(?<value>${QUOTED}|[^\s&]+)`,
     // A line of YAML or of an INI file. A block of YAML continues in the lines that are indented further.
-    String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?::|[ \t]{1,80}=)[ \t]+(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
+    String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?:[ \t]{0,80}:|[ \t]{1,80}=)[ \t]+(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
     // Flow YAML.
     String.raw`[{,] {0,8}[\w.-]{0,80}(?:${name}): {1,80}(?![{[ ])(?<value>${QUOTED}|[^\s,}]+)`,
     // An XML element.
@@ -35,9 +35,12 @@ const PATTERNS = [
   /(?<value>-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-{0,5}(?:[^-]|-(?!----)){0,16384}(?:-----END [A-Z ]{0,40}-----)?)/dg,
   // A JSON Web Token, or a signature in that form.
   /(?<![\w-])(?<value>eyJ[\w-]{8,}\.[\w-]*\.[\w-]{8,})/dg,
-  // A URL's password, which is not a port followed by a path, and a token in place of a user.
-  /:\/\/[^\s:/@]{0,256}:(?!\d+\/)(?<value>[^\s"]{1,256})@/dg,
+  // A URL's password. A port and the tag before an image's digest look similar.
+  /:\/\/[^\s:/@]{0,256}:(?!\d+[/?])(?<value>[^\s"]{1,256})@(?!sha256:)/dg,
+  // A token in place of a URL's user.
   /\bhttps?:\/\/(?<value>[^\s:/@"]{1,256})@/dg,
+  // The connection string of Go's MySQL driver.
+  /\w:(?<value>[^\s"]{1,256})@(?:tcp|unix)\(/dg,
   /\bBearer (?<value>[\w.~+/=-]{8,})/dg,
   /authorization["']?[:=] {0,8}\[?["']?(?:Basic|Token) (?<value>[\w.~+/=-]+)/dgi,
   // A Docker configuration or an .npmrc.
@@ -47,13 +50,14 @@ const PATTERNS = [
     'dgi',
   ),
   new RegExp(String.raw`${MYSQL} (?:[^\n]{0,200}? )?-p(?<value>${QUOTED}|\S+)`, 'dg'),
+  new RegExp(String.raw`\bredis-cli (?:[^\n]{0,200}? )?-a (?<value>${QUOTED}|\S+)`, 'dg'),
   /\bcurl (?:[^\n]{0,200}?\s{1,80})?(?:-[a-zA-Z]{0,5}u ?|--user[ =])["']?[^\s:]{0,256}:(?<value>[^\s"']+)/dg,
   /"kind": ?"Secret"[^\n]{0,4096}?"(?:data|stringData)": ?\{(?<value>[^{}]+)/dg,
   ...assignments(WORDS, 'i'),
   ...assignments(VARIABLES, ''),
 ];
 /** Most texts have none of these, which is much quicker to find out than trying each pattern. */
-const HINT = /pass|token|secret|credential|auth|key|_pwd|eyJ|@|bearer|mysql|mariadb|curl/i;
+const HINT = /pass|token|secret|credential|auth|key|pwd|eyJ|@|bearer|mysql|mariadb|redis|curl/i;
 
 export function credentialSpans(bytes: string): Span[] {
   if (!HINT.test(bytes)) return [];

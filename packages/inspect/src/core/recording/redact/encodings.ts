@@ -49,12 +49,19 @@ export const ENCODINGS: readonly Encoding[] = [
 /** Random base64 is 40% capitals and 40% small letters, with few that form words. Names and paths are mostly words, or of one case. */
 function looksRandom(run: string): boolean {
   if (run.length < BLOB_CHARACTERS_MIN) return false;
-  const shareOf = (pattern: RegExp) => 1 - run.replace(pattern, '').length / run.length;
   return (
-    shareOf(/[A-Z]+/g) >= 1 / 6 &&
-    (shareOf(/[a-z]+/g) >= 1 / 8 || run.length > DIGEST_CHARACTERS_MAX) &&
-    shareOf(/[A-Z]?[a-z]{3,}/g) < 1 / 2
+    shareOf(run, /[A-Z]+/g) >= 1 / 6 &&
+    (shareOf(run, /[a-z]+/g) >= 1 / 8 || run.length > DIGEST_CHARACTERS_MAX) &&
+    shareOfWords(run) < 1 / 2
   );
+}
+
+export function shareOfWords(text: string): number {
+  return shareOf(text, /[A-Z]?[a-z]{3,}/g);
+}
+
+function shareOf(text: string, pattern: RegExp): number {
+  return 1 - text.replace(pattern, '').length / text.length;
 }
 
 /** Tools wrap base64 and hex at 60 to 76 columns. */

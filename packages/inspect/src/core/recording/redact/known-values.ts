@@ -1,4 +1,7 @@
-/** Finds any of the Secrets' values in a text. The time depends on the length of the text, and not on the number of values. */
+/**
+ * Finds any of the Secrets' values in a text. The time depends on the length of the text, and not on the number of values.
+ * The values are kept as pieces in a set. At each position of the text, two hash tables say which lengths are worth looking up there.
+ */
 import type { Span } from './bytes.ts';
 
 /** A shorter value would match all over the recording by chance. */
@@ -27,7 +30,7 @@ export class KnownValues {
       if (/^[\t\n\r ]*$/.test(bytes.slice(start, start + length))) continue;
       const slot = slotAt(piece, 0);
       this.#pieces.add(piece);
-      this.#ends[slot ^ (slotAt(piece, length - VALUE_BYTES_MIN) >> 1)] = 1;
+      this.#ends[endsSlot(piece, 0, length)] = 1;
       this.#lengths[slot] = (this.#lengths[slot] ?? 0) | (1 << (length - VALUE_BYTES_MIN));
     }
   }
@@ -52,11 +55,9 @@ export class KnownValues {
     if (this.#pieces.size === 0) return;
     const text = withSpaces(bytes);
     for (let at = 0; at + VALUE_BYTES_MIN <= text.length; at++) {
-      const slot = slotAt(text, at);
-      for (let bits = this.#lengths[slot] ?? 0; bits !== 0; bits &= bits - 1) {
-        const end = at + VALUE_BYTES_MIN + 31 - Math.clz32(bits & -bits);
-        if (end > text.length) break;
-        if (this.#ends[slot ^ (slotAt(text, end - VALUE_BYTES_MIN) >> 1)] === 0) continue;
+      let bits = this.#lengths[slotAt(text, at)] ?? 0;
+      for (let end = at + VALUE_BYTES_MIN; bits !== 0 && end <= text.length; end++, bits >>>= 1) {
+        if ((bits & 1) === 0 || this.#ends[endsSlot(text, at, end)] === 0) continue;
         const piece = text.slice(at, end);
         if (!this.#pieces.has(piece)) continue;
         const isInWord = ALPHANUMERIC.test(text.charAt(at - 1) + text.charAt(at + piece.length));
@@ -71,6 +72,11 @@ function withSpaces(bytes: string): string {
   return bytes.replaceAll('+', ' ');
 }
 
+function endsSlot(bytes: string, start: number, end: number): number {
+  return slotAt(bytes, start) ^ (slotAt(bytes, end - VALUE_BYTES_MIN) >> 1);
+}
+
+/** A hash of the four bytes at this position. */
 function slotAt(bytes: string, at: number): number {
   let word = 0;
   for (let index = at; index < at + VALUE_BYTES_MIN; index++) word = (word << 8) | bytes.charCodeAt(index);

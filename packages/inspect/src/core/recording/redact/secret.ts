@@ -1,8 +1,5 @@
 /** What a recording keeps of a Secret, and which of its values are searched for elsewhere. */
 import { fieldOf, type Fields, isFields } from '../delta.ts';
-import { isText } from './binary.ts';
-import { fromBase64 } from './bytes.ts';
-import { credentialSpans } from './credentials.ts';
 
 export const LEFT_OUT = '(left out)';
 
@@ -76,32 +73,4 @@ export function valuesOf(secret: object): string[] {
   return Object.entries(isFields(data) ? data : {}).flatMap(([key, value]) =>
     typeof value !== 'string' || (isToken && PUBLIC_IN_BOOTSTRAP_TOKEN.test(key)) ? [] : [value],
   );
-}
-
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s+MI[A-Za-z\d+/=\s]+-----END CERTIFICATE-----/;
-const BASE64_DEPTH_MAX = 3;
-
-/** The parts of a value that may appear on their own: its lines, the credentials in it, and what it encodes. Certificates are public. */
-export function* partsOf(bytes: string, depth = 0): Generator<string> {
-  for (const part of bytes.split(CERTIFICATE).map(trimmed)) {
-    yield part;
-    if (!isText(part)) continue;
-    if (/[\r\n]/.test(part))
-      for (const line of part.split(/[\r\n]+/))
-        if (/[A-Za-z\d\x80-\xff]/.test(line) && !/^-----[A-Z ]+-----$/.test(line)) yield trimmed(line);
-    const credentials = credentialSpans(part).map(([start, end]) => part.slice(start, end));
-    yield* credentials;
-    for (const text of depth < BASE64_DEPTH_MAX ? new Set([part, ...credentials]) : []) {
-      const decoded = /^[\w+/-]{8,}={0,2}$/.test(text) ? fromBase64(text) : '';
-      if (decoded === '' || !isText(decoded)) continue;
-      yield* partsOf(decoded, depth + 1);
-      // `user:password`, as in a Docker configuration.
-      yield trimmed(decoded.slice(decoded.indexOf(':') + 1));
-    }
-  }
-}
-
-/** `String.trim` would also take the byte 0xA0 for a space. */
-function trimmed(bytes: string): string {
-  return /[^\t-\r ](?:[^]*[^\t-\r ])?/.exec(bytes)?.[0] ?? '';
 }

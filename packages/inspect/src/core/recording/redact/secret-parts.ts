@@ -1,0 +1,97 @@
+/** Splits a Secret's value into the parts that may appear on their own, such as the password in a connection URL. */
+import { isText } from './binary.ts';
+import { bytesOf, fromBase64, textOf } from './bytes.ts';
+import { credentialSpans } from './credentials.ts';
+import { shareOfWords } from './encodings.ts';
+import { ESCAPINGS, unescaped } from './escapes.ts';
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s+MI[A-Za-z\d+/=\s]+-----END CERTIFICATE-----/g;
+const BASE64 = /^[\w+/-]{8,}={0,2}$/;
+const BASE64_DEPTH_MAX = 3;
+
+/** A long word between the separators of URLs, JSON, YAML and the like. */
+const LONG_WORD = /[^\t-\r "'=:;,@/&?<>{}[\]()\\._|-]{10,}/g;
+/** A generated word is searched for in fragments of this size, so that a truncated copy is found too. */
+const FRAGMENT = /.{10,12}/g;
+const FRAGMENT_BYTES = 12;
+/** Larger values are archives, such as Helm releases, and their fragments would only fill the memory. */
+const FRAGMENTED_BYTES_MAX = 20_000;
+
+/** Certificates are public, so they are not among the parts. */
+export function certificatesIn(bytes: string): string[] {
+  return bytes.match(CERTIFICATE) ?? [];
+}
+
+export function* partsOf(bytes: string, depth = 0): Generator<string> {
+  for (const reading of new Set([bytes, ...readingsOf(bytes)]))
+    for (const part of reading.split(CERTIFICATE).map(trimmed)) {
+      yield part;
+      if (isText(part)) yield* partsOfText(part, depth);
+    }
+}
+
+function* partsOfText(text: string, depth: number): Generator<string> {
+  const credentials = credentialsIn(text);
+  yield* linesOf(text);
+  yield* credentials;
+  yield* fragmentsOf(text);
+  if (depth === BASE64_DEPTH_MAX) return;
+  for (const encoded of new Set([text, ...credentials].filter((each) => BASE64.test(each)))) {
+    const decoded = fromBase64(encoded);
+    if (!isText(decoded)) continue;
+    yield* partsOf(decoded, depth + 1);
+    // `user:password`, as in a Docker configuration.
+    yield trimmed(decoded.slice(decoded.indexOf(':') + 1));
+  }
+}
+
+/** The UTF-8 that a program may print after reading these bytes. A value from a file may have a byte order mark or another character set. */
+function readingsOf(bytes: string): string[] {
+  const units = Buffer.from(bytes.slice(0, bytes.length - (bytes.length % 2)), 'latin1');
+  let texts: string[];
+  if (bytes.startsWith('\xff\xfe') || /^[ -~]\0[ -~]\0/.test(bytes)) texts = [units.toString('utf16le')];
+  else if (bytes.startsWith('\xfe\xff') || /^\0[ -~]\0[ -~]/.test(bytes))
+    texts = [units.swap16().toString('utf16le')];
+  else if (isText(bytes)) texts = [textOf(bytes)];
+  // Latin-1, and UTF-8 with a replacement character for each invalid byte.
+  else texts = /^[\t-\r -~\xa0-\xff]*\0?$/.test(bytes) ? [bytes, textOf(bytes)] : [];
+  return texts.map((text) => bytesOf(text.replace(/^\ufeff|\0$/g, '')));
+}
+
+function linesOf(text: string): string[] {
+  return text
+    .split(/[\r\n]+/)
+    .filter((line) => /[A-Za-z\d\x80-\xff]/.test(line) && !/^-----[A-Z ]+-----$/.test(line))
+    .map(trimmed);
+}
+
+/** Each credential as it is written, and as a parser would return it. */
+function credentialsIn(text: string): string[] {
+  const written = credentialSpans(text).flatMap(([start, end]) => {
+    const credential = text.slice(start, end);
+    // The match may include a comment, or the rest of a connection string.
+    const [first = ''] = credential.split(/[;,@]|[ \t]#/, 1);
+    return [credential, trimmed(first).replace(/^["']|["']$/g, '')];
+  });
+  const parsed = written.flatMap((each) => ESCAPINGS.map((escaping) => unescaped(each, escaping)));
+  return [...new Set([...written, ...parsed])];
+}
+
+/** A private key is not split, because its fragments also occur in unrelated certificates. */
+function fragmentsOf(text: string): string[] {
+  if (text.length > FRAGMENTED_BYTES_MAX) return [];
+  const words = text.replace(/-----BEGIN [A-Z ]+-----[^-]*/g, ' ').match(LONG_WORD) ?? [];
+  return words
+    .filter(looksGenerated)
+    .flatMap((word) => [...(word.match(FRAGMENT) ?? []), word.slice(-FRAGMENT_BYTES)]);
+}
+
+function looksGenerated(word: string): boolean {
+  if (/\d/.test(word)) return /[A-Za-z]/.test(word);
+  return /[A-Z]/.test(word) && /[a-z]/.test(word) && shareOfWords(word) < 1 / 2;
+}
+
+/** `String.trim` would also take the byte 0xA0 for a space. */
+function trimmed(bytes: string): string {
+  return /[^\t-\r ](?:[^]*[^\t-\r ])?/.exec(bytes)?.[0] ?? '';
+}
