@@ -166,7 +166,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     const isTraced = async () => {
       await operator.reconciles(`traced ${++count}`);
       const tree = await lab.ok(['trace', 'site/one']);
-      return /updates configmap\/site-one .*attached to what its writer was sent last/.test(tree);
+      return /updates configmap\/site-one .*attached by its writer's last watch event/.test(tree);
     };
     await eventually("the operator's write is in the trace", isTraced, 90_000, 500);
     await operator.cleansUp();

@@ -91,7 +91,7 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
     const steps = [
       /kubectl\S* \(kubernetes-admin\) updates deployment\/web/,
       /apiserver-1 takes the request through authorization, admission/,
-      /store commits Raft index \d+ of term \d+/,
+      /etcd commits Raft index \d+ of term \d+/,
       /deployment controller gets it by its watch/,
       /deployment controller creates replicaset/,
       /replicaset controller creates pod/,

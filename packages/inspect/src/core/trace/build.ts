@@ -182,7 +182,7 @@ function spansOfWrite(step: Step, id: string, parent: string | undefined, inferr
   return [
     write,
     { id: `${id} admission`, parent: id, type: 'admission', ...admission, startMs: atMs, endMs: askedMs },
-    { id: `${id} commit`, parent: id, type: 'commit', actor: 'store', ...commit, startMs: askedMs, endMs },
+    { id: `${id} commit`, parent: id, type: 'commit', actor: 'etcd', ...commit, startMs: askedMs, endMs },
   ];
 }
 

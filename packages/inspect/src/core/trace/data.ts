@@ -3,7 +3,7 @@ import type { TraceStep } from '@kubelab/api/trace';
 export interface Step extends TraceStep {
   /** The API server that has kept it. */
   readonly server: string;
-  /** The index and the term of its entry in the store's log. */
+  /** The index and the term of its entry in etcd's Raft log. */
   readonly raft?: readonly [number, number] | undefined;
 }
 

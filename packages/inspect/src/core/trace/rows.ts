@@ -16,7 +16,7 @@ const DEPTH_MAX = 10;
 const PHASES = ['admission', 'commit', 'watch'];
 const INFERENCES = {
   owner: 'attached by its owner reference',
-  watch: 'attached to what its writer was sent last',
+  watch: "attached by its writer's last watch event",
   object: 'attached as a write to the same object',
 } as const;
 
@@ -49,7 +49,7 @@ export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
   return rows;
 }
 
-/** A watch may be quicker than the store's answer, but is shown after it. */
+/** A watch may be quicker than etcd's response, but is shown after it. */
 function rankOf({ type }: Span): number {
   return type === 'admission' || type === 'commit' ? 0 : 1;
 }

@@ -86,7 +86,7 @@ test('the tree shows who did what and when, and users’ text stays on its line'
     '   AFTER     TOOK  STEP',
     '  0.0 ms   3.0 ms  kubectl (admin) creates pod/web (revision 10, Raft 15)',
     '  0.0 ms   1.0 ms  ├ apiserver-1 takes the request through authorization, admission and validation',
-    '  1.0 ms   2.0 ms  ├ store commits Raft index 15 of term 2 as revision 10',
+    '  1.0 ms   2.0 ms  ├ etcd commits Raft index 15 of term 2 as revision 10',
     '  3.0 ms   2.0 ms  ├ kubelet on node-1 gets it by its watch',
     '   15 ms   4.0 ms  ├ kubelet on node-1 gets the image web:1 ✗ no such ␛[2Jimage',
     '   20 ms   3.0 ms  └ kubelet on node-1 writes the status of pod/web: Pending (revision 12, Raft 17)',
