@@ -36,9 +36,9 @@ export const record = defineCommand({
       `lab "${lab.plan.name}" is recorded in ${file} (revisions ${first} to ${last}, ${kilobytes} kB)\n`,
     );
     process.stdout.write(
-      'The data of Secrets is left out. Copies of their values were removed from objects and logs, except values that are\n' +
-        'shorter than 4 bytes or part of a name (see docs/recording.md for the exact rules). Removing other credentials is\n' +
-        'best effort, so review the recording before you share it.\n',
+      'The data of Secrets is left out. Copies of the values that are still in the history of etcd were removed from objects\n' +
+        'and logs, unless they are shorter than 4 bytes or part of a name (see docs/recording.md for the exact rules).\n' +
+        'Removing older values and other credentials is best effort, so review the recording before you share it.\n',
     );
     return 0;
   },
