@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { unpackedText, unpackRecording } from '@kubelab/dashboard/recording';
 import { namesIn } from '../support/recording.ts';
-import { soon } from './cluster.ts';
 import { labOf } from './driver-part.ts';
 import type { Guest } from './guest.ts';
 import { ARCHIVES } from './home-disk.ts';
@@ -17,8 +16,7 @@ export function commandsPart(guest: Guest): void {
   const lab = labOf(guest, 'docker', USER.name);
   const { cluster } = lab;
   const kubelab = (words: string) => guest.ok(USER.name, `./kubelab ${words}`);
-  const inKeeper = (line: string) =>
-    soon('the pod with the claim runs', async () => cluster.exec(await onlyPod(lab, 'keeper'), line));
+  const inKeeper = async (line: string) => cluster.exec(await onlyPod(lab, 'keeper'), line);
   const secrets = () => cluster.kubectl(['get', 'secrets', '--output=name']);
 
   step("the members' image is loaded from outside", () => guest.loadImage());
