@@ -14,7 +14,7 @@ const noEngine = await reserveEngine();
 
 async function checkLightLab(driver: string, kubelab: (line: string) => Promise<string>): Promise<void> {
   assert.match(await kubelab(`up --light --driver ${driver} --nodes 2`), /is ready/);
-  assert.match(await kubelab('demo'), /The demo runs/);
+  assert.match(await kubelab('demo'), /The demo is running/);
   const { members } = await (await visitPage((await kubelab('open')).trim())).read();
   assert.deepEqual(members.flatMap(({ name, isLeader }) => (isLeader ? [name] : [])).toSorted(), [
     'controller-manager-1',

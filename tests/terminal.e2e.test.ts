@@ -92,7 +92,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   async open() {
     seen.page = (await typed('lab open', /^http:.*key=/)).trim();
   },
-  demo: () => typed('lab demo', /The demo runs/),
+  demo: () => typed('lab demo', /The demo is running/),
   async kubectl() {
     await typed('lab kubectl get nodes', /node-1 +Ready/);
     await typed(

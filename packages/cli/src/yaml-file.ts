@@ -63,7 +63,7 @@ function* tokensOf(text: string, file: string, lines: LineCounter): Generator<CS
       throw new UsageError(`${file} has more than ${ALIASES_MAX} aliases`);
     if (parser.stack.length > NESTING_MAX)
       throw new UsageError(`${file} is nested deeper than ${NESTING_MAX} levels`);
-    if (++count > TOKENS_MAX) throw new UsageError(`${file} has more than ${TOKENS_MAX} words and signs`);
+    if (++count > TOKENS_MAX) throw new UsageError(`${file} has more than ${TOKENS_MAX} tokens`);
   }
   yield* parser.end();
 }

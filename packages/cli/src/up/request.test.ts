@@ -25,7 +25,7 @@ test("relative paths start at a lab's file, and in kind's file at the working fo
 test("a lab's file past a limit is refused with that limit", async () => {
   await assert.rejects(read('#'.repeat(2 ** 20 + 1)), /lab\.yaml is larger than 1 MiB/);
   await assert.rejects(read('['.repeat(1000)), /lab\.yaml is nested deeper than 100 levels/);
-  await assert.rejects(read('\n'.repeat(200_001)), /lab\.yaml has more than 200000 words and signs/);
+  await assert.rejects(read('\n'.repeat(200_001)), /lab\.yaml has more than 200000 tokens/);
   await assert.rejects(read(`[&a x, ${'*a, '.repeat(1001)}]`), /lab\.yaml has more than 1000 aliases/);
 });
 
