@@ -137,7 +137,12 @@ suite('cleaning', () => {
       'banzaicloud.com/last-applied': base64('PK\x03\x04 and so on'),
     };
     const cleaned = JSON.stringify({ data: { a: LEFT_OUT } });
-    assert.deepEqual(Object.values(knowing(VALUE).clean(annotations)), [cleaned, cleaned, LEFT_OUT, LEFT_OUT]);
+    assert.deepEqual(Object.values(knowing(VALUE).clean(annotations)), [
+      cleaned,
+      cleaned,
+      LEFT_OUT,
+      LEFT_OUT,
+    ]);
   });
 
   test('a short word or number is removed as a whole word, and a name is never changed', () => {
