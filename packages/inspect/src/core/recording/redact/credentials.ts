@@ -4,8 +4,8 @@ import type { Span } from './bytes.ts';
 
 /** The endings of names whose values are credentials. etcd's cluster token is only a name. */
 const WORDS =
-  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|key-data|' +
-  'secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
+  'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|' +
+  'key-data|secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
 /** These count in capitals only, because `cache_key` and `topologyKey` are harmless. */
 const VARIABLES = '_(?:KEY|PASS|PWD)';
 const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');

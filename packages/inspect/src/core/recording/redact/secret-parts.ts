@@ -45,7 +45,7 @@ function* partsOfText(text: string, depth: number): Generator<string> {
   }
 }
 
-/** The UTF-8 that a program may print after reading these bytes. A value from a file may have a byte order mark or another character set. */
+/** The UTF-8 that a program may print after reading these bytes, which can have a byte order mark or another character set. */
 function readingsOf(bytes: string): string[] {
   const units = Buffer.from(bytes.slice(0, bytes.length - (bytes.length % 2)), 'latin1');
   let texts: string[];
