@@ -179,3 +179,19 @@ suite('DNS server', () => {
     assert.deepEqual(await resolver.resolve4('web.default.svc.cluster.local'), ['10.96.0.7']);
   });
 });
+
+test('a DnsServer accepts a list of upstream servers, as at commit 944ecd7', async (t) => {
+  const server = new DnsServer({
+    address: '127.0.0.1',
+    port: 0,
+    view: { service: () => web, slices: () => [], hasNamespace: () => true },
+    respond: { domain: 'cluster.local', ttl: 5, reverse: () => undefined },
+    upstream: [],
+    log: silentLogger,
+  });
+  await server.start();
+  t.after(() => server.stop());
+  const resolver = new Resolver({ timeout: 5000, tries: 1 });
+  resolver.setServers([`127.0.0.1:${server.port}`]);
+  assert.deepEqual(await resolver.resolve4('web.default.svc.cluster.local'), ['10.96.0.7']);
+});

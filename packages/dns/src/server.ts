@@ -1,12 +1,12 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
 import { decode, encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
-import { errorMessage, listen, type Logger } from '@kubelab/component-base';
+import { errorMessage, listen, type Logger, realClock } from '@kubelab/component-base';
 import { encodeAnswer } from './core/fit.ts';
 import { answerFromHosts, formatError, type RespondOptions, respond, serverFailure } from './core/respond.ts';
 import type { ClusterView } from './core/zone.ts';
 import { FrameReader, frame } from './frames.ts';
-import type { Upstream } from './upstream.ts';
+import { Upstream } from './upstream.ts';
 
 export interface DnsServerOptions {
   /** The address has to be specific, because a wildcard socket may send an answer from another address than the one that was asked. */
@@ -14,7 +14,8 @@ export interface DnsServerOptions {
   readonly port: number;
   readonly view: ClusterView;
   readonly respond: RespondOptions;
-  readonly upstream: Upstream;
+  /** The resolver for names outside the cluster, or the addresses of its servers. */
+  readonly upstream: Upstream | readonly string[];
   readonly log: Logger;
   /** `A`, `SRV`, and what else was asked for. */
   onQuestion?(transport: 'udp' | 'tcp', type: string): void;
@@ -29,11 +30,14 @@ const TCP_CONNECTIONS_MAX = 256;
 /** Serves DNS over UDP and TCP: the cluster's names from the caches, all other names from the upstream servers. */
 export class DnsServer {
   readonly #options: DnsServerOptions;
+  readonly #upstream: Upstream;
   readonly #udp: UdpSocket;
   readonly #tcp: Server;
 
   constructor(options: DnsServerOptions) {
     this.#options = options;
+    const { upstream } = options;
+    this.#upstream = 'ask' in upstream ? upstream : new Upstream({ servers: upstream, clock: realClock });
     this.#udp = createSocket(
       options.address.includes(':') ? 'udp6' : 'udp4',
       (message, { address, port }) => {
@@ -99,7 +103,8 @@ export class DnsServer {
 
   /** Returns the answer of this server, or the unchanged bytes of an upstream server's answer. */
   async #resolve(query: Packet, message: Uint8Array, transport: 'udp' | 'tcp'): Promise<Packet | Uint8Array> {
-    const { view, upstream } = this.#options;
+    const { view } = this.#options;
+    const upstream = this.#upstream;
     const fromHosts = answerFromHosts((name) => upstream.hosts(name), query);
     if (fromHosts !== undefined) return fromHosts;
     const response = respond(view, this.#options.respond, query);

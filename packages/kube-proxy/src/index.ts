@@ -1,3 +1,4 @@
-export { compileRules, type ProxySettings, TABLE } from './core/nftables.ts';
+export { type ProxySettings, TABLE } from './core/nftables.ts';
+export { compileRules } from './core/released-ports.ts';
 export { diffScript, fullScript, type RuleSet } from './core/ruleset.ts';
 export { type ServicePort, servicePorts, type Target } from './core/services.ts';
