@@ -16,5 +16,5 @@ test('compileRules accepts a port as commit 944ecd7 described it', () => {
   const settings = { clusterCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16', bridgeBypass: false };
   const script = fullScript(TABLE, compileRules([port], settings));
   assert.match(script, /10\.96\.0\.7 \. tcp \. 80 : goto/);
-  assert.match(script, /dnat to 10\.244\.1\.2:8080/);
+  assert.match(script, /dnat .* 10\.244\.1\.2 \. 8080/);
 });

@@ -226,5 +226,5 @@ test("downloads and Killercoda's addresses are needs, and links and servers with
   const { hosts, impossible } = needsOf(code.join('\n'), '');
   assert.deepEqual(hosts, ['one.example', 'two.example']);
   assert.deepEqual(impossible, ['packages from apt, which require network access and the docker driver']);
-  assert.match(needsOf('ping 172.30.2.2', '').impossible.join(), /addresses of the nodes/);
+  assert.match(needsOf('ping 172.30.2.2', '').impossible.join(), /node addresses/);
 });
