@@ -10,6 +10,10 @@ const allowed = (line: string) => allowedCommand(line.split(' '), 'learn').join(
 test('a command of a lesson gets the name of its lab', () => {
   assert.equal(allowed('kill node01 -w'), 'kill --name=learn --watch=true node01');
   assert.equal(allowed('why pod/web -n shop --name learn'), 'why --name=learn --namespace=shop pod/web');
+  assert.equal(
+    allowed('why pod web -nshop -o=json'),
+    'why --name=learn --namespace=shop --output=json pod web',
+  );
   assert.equal(allowed('learn next --skip'), 'learn --name=learn --skip=true next');
 });
 

@@ -29,8 +29,7 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
   const words: string[] = [];
   for (let at = 0; at < rest.length; at++) {
     const word = rest[at] ?? '';
-    const [, name = '', value] =
-      /^--([^=]+)(?:=(.*))?$/s.exec(Object.hasOwn(SHORT, word) ? (SHORT[word] ?? '') : word) ?? [];
+    const [, name = '', value] = /^--([^=]+)(?:=(.*))?$/s.exec(longForm(word)) ?? [];
     // Every flag is given with its value in one word, so that the command divides the words as this function does.
     if (name === 'help') flags.push('--help');
     // Hints name the lab.
@@ -45,6 +44,14 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
   if (FAULTS.includes(verb) && words.includes(LESSON_NODES[0]))
     throw new Error(`this terminal and the checks run on ${LESSON_NODES[0]}: try it with ${LESSON_NODES[1]}`);
   return [verb, `--name=${lab}`, ...flags, ...words];
+}
+
+/** Expands a short flag, which may have its value attached as in kubectl: `-nshop` or `-n=shop`. */
+function longForm(word: string): string {
+  const [, short = '', value] = /^(-[a-z])=?(.+)?$/s.exec(word) ?? [];
+  const long = SHORT[short];
+  if (long === undefined) return word;
+  return value === undefined ? long : `${long}=${value}`;
 }
 
 /** Whether the command only shows something until it is interrupted. Any other is left to finish when its caller goes away. */
