@@ -20,7 +20,8 @@ function assignments(name: string, flags: string): RegExp[] {
     // `name=x`, `name = x` and `"name": x`.
     String.raw`(?:${name})(?:=|[ \t]{1,80}=[ \t]{0,80}|${AFTER_QUOTED_KEY})(?<value>${QUOTED}|[^\s&]+)`,
     // A line of YAML or of an INI file. A block of YAML continues in the lines that are indented further.
-    String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?:[ \t]{0,80}:|[ \t]{1,80}=)[ \t]+(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
+    String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?:[ \t]{0,80}:|[ \t]{1,80}=)[ \t]+` +
+      String.raw`(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
     // Flow YAML.
     String.raw`[{,] {0,8}[\w.-]{0,80}(?:${name}): {1,80}(?![{[ ])(?<value>${QUOTED}|[^\s,}]+)`,
     // An XML element.
