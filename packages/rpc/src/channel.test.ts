@@ -13,7 +13,7 @@ import { echoServer, services } from './grpc-server/testing/echo-server.ts';
 import { GrpcServer } from './grpc-server/server.ts';
 import { RpcError, StatusCode, UnsentError } from './status.ts';
 
-const { kv, lease } = services;
+const { kv, lease, maintenance } = services;
 const ODD_TEXT = ' 100 % größer ';
 
 async function ownServer(t: TestContext, port = 0) {
@@ -103,6 +103,31 @@ test('a call to a server that is not there is unsent, and the next one finds the
   await ownServer(t, port);
   await eventually('an answer', () => channel.unary(kv, 'Range', {}).then(Boolean, () => false));
   assert.ok(channel.isReady);
+});
+
+test('calls that fail as unsent while the server is starting are not sent when it is ready', async (t) => {
+  const { port, events } = await ownServer(t);
+  const held: Socket[] = [];
+  const gate = createServer((socket) => held.push(socket.on('error', () => undefined)));
+  await once(gate.listen(0, '127.0.0.1'), 'listening');
+  const gatePort = (gate.address() as AddressInfo).port;
+  await once(gate.close(), 'close');
+  const channel = channelTo(t, `http://127.0.0.1:${gatePort}`);
+  const failsUnsent = () =>
+    assert.rejects(channel.unary(maintenance, 'Status', {}), failure(StatusCode.UNAVAILABLE, true));
+  await failsUnsent();
+
+  await once(gate.listen(gatePort, '127.0.0.1'), 'listening');
+  t.after(() => (gate.close(), held.forEach((socket) => socket.destroy())));
+  await eventually('a connection is waiting', () => failsUnsent().then(() => held.length > 0));
+  for (let call = 0; call < 3; call++) await failsUnsent();
+  for (const near of held)
+    near.pipe(createConnection(port, '127.0.0.1').on('error', () => undefined)).pipe(near);
+  await eventually('the channel is connected', () => channel.isReady);
+  await channel.unary(kv, 'Range', {});
+  await assert.rejects(channel.unary(maintenance, 'Status', {}, { signal: AbortSignal.abort() }));
+  await channel.unary(kv, 'Range', {});
+  assert.deepEqual(events, []);
 });
 
 test('a deadline that passes before the server has said anything leaves the call unsent', async (t) => {

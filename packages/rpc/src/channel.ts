@@ -38,6 +38,7 @@ export class Channel {
     options: UnaryOptions = {},
   ): Promise<Res> {
     const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);
+    if (options.signal?.aborted === true) throw new RpcError(StatusCode.CANCELLED, 'Cancelled on client');
     const bytes = requestSerialize(request);
     const send = () =>
       new Promise<Res>((resolve, reject) => {
@@ -95,7 +96,7 @@ export class Channel {
         void (call.write(request) ? done() : call.once('drain', done)),
       final: (done) => void call.end(() => done()),
       destroy(error, done) {
-        call.cancel();
+        cancelCall(call);
         done(error);
       },
     });
@@ -110,7 +111,7 @@ export class Channel {
       // Destroying the stream would drop the messages that were not read yet.
       if (failure !== undefined && !messages.destroyed) messages.emit('error', failure);
     });
-    return Object.assign(messages, { cancel: () => call.cancel() });
+    return Object.assign(messages, { cancel: () => cancelCall(call) });
   }
 
   /** Uses a bidirectional stream as a call: sends one request and resolves to the first answer. */
@@ -157,9 +158,15 @@ function deadlineOf({ timeoutMs }: UnaryOptions): CallOptions {
   return timeoutMs === undefined ? {} : { deadline: realClock.now() + Math.ceil(timeoutMs) };
 }
 
+/** Cancels twice, because grpc-js leaves the stream of a call open if it is cancelled in the turn in which it started. */
+function cancelCall(call: { cancel(): void }): void {
+  call.cancel();
+  setImmediate(() => call.cancel());
+}
+
 /** Returns a function that removes the listener. */
 function cancelOnAbort(call: { cancel(): void }, { signal }: UnaryOptions): () => void {
-  const cancel = () => call.cancel();
+  const cancel = () => cancelCall(call);
   if (signal?.aborted === true) cancel();
   signal?.addEventListener('abort', cancel);
   return () => signal?.removeEventListener('abort', cancel);

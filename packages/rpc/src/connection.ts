@@ -42,7 +42,11 @@ export class Connection {
   add(call: Call): void {
     if (this.#hasConnected) return;
     this.#waiting.add(call);
-    if (this.failure !== undefined) this.#rejectWaiting(this.failure);
+    if (this.failure === undefined) return;
+    // If a call is cancelled in the turn in which it started, grpc-js reports it as cancelled, but still sends it once it has connected.
+    setImmediate(() => {
+      if (this.failure !== undefined) this.#rejectWaiting(this.failure);
+    });
   }
 
   /** Converts the error of a call. The result is an `UnsentError` if the server cannot have received the call. */
