@@ -1,6 +1,6 @@
 import { test } from 'node:test';
-import { isThorough } from '@kubelab/component-base/testing';
-import { etcd, ours, report } from '../testing/fault-targets.ts';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { ANSWERS_MIN, etcd, ours, report } from '../testing/fault-targets.ts';
 import { killOften } from './faults.ts';
 
 /** Number of kills on every run of the tests; `soak.ts` makes a thousand. */
@@ -20,6 +20,8 @@ for (const [target, kills] of [
       let deaths: ReadonlyMap<string, number> = new Map();
       const sums = await trial.chapter(async () => {
         deaths = await killOften(trial, kills);
+        // On a busy machine, a few kills are over before the clients have made enough requests to check.
+        await eventually('enough requests are answered', () => trial.answeredCount > ANSWERS_MIN, 60_000);
       });
       t.diagnostic(`killed: ${[...deaths].map(([member, count]) => `${member} ${count} times`).join(', ')}`);
       report(t, sums);

@@ -38,12 +38,14 @@ function target(name: string, skip: string | false, own: Partial<TrialOptions>):
   return { name, skip, start };
 }
 
+export const ANSWERS_MIN = 50;
+
 /** Reports the totals of the checks, and fails if there was nothing to check. */
 export function report(t: TestContext, sums: Sums): void {
   t.diagnostic(
     `${sums.answeredCount} of ${sums.operationCount} requests answered (${sums.unknownCount} outcomes unknown), ` +
       `${sums.revisionCount} revisions, ${sums.watchEventCount} watch events, ${sums.keysSearched} keys searched`,
   );
-  assert.ok(sums.answeredCount > 50, 'there was load');
+  assert.ok(sums.answeredCount > ANSWERS_MIN, 'there was load');
   assert.ok(sums.watchEventCount > sums.revisionCount, 'watches were at work');
 }
