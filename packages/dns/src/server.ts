@@ -140,7 +140,7 @@ export class DnsServer {
       const response = respond(this.#options.view, this.#options.respond, next);
       if (response.kind === 'forward') {
         // An upstream server has already followed its own aliases.
-        const reply = await this.#options.upstream.ask(next, encode(next), 'udp');
+        const reply = await this.#upstream.ask(next, encode(next), 'udp');
         const found = reply === undefined ? [] : (decode(Buffer.from(reply)).answers ?? []);
         return { ...packet, answers: [...aliases, ...found] };
       }
