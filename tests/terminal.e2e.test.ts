@@ -152,7 +152,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   },
   async learn() {
     const learn = `./kubelab learn --name ${LESSONS}`;
-    await typed(`${learn} labels --driver docker`, /in your browser/);
+    await typed(`${learn} labels --driver docker`, /in the dashboard/);
     const tools =
       'k get nodes -o json | jq -r ".items[].metadata.name"; kubelab status | grep -c etcd-; ssh node01 hostname';
     await typed(`${learn} shell`, /controlplane\nnode01\n3\nnode01\n/, `{ ${tools}; } </dev/null; exit\n`);
