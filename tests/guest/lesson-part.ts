@@ -14,7 +14,7 @@ export function lessonPart(guest: Guest): void {
   step("the members' image is loaded from outside", () => guest.loadImage());
 
   step('a lesson starts in its own lab, and its first check fails', async () => {
-    await learn('pods --driver docker');
+    await learn('pods --driver docker --timings light');
     await learn('next');
     const { code, stdout } = await check();
     assert.match(stdout, /Pod duo/);

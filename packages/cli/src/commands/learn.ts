@@ -48,6 +48,10 @@ export const learn = defineCommand({
       type: 'string',
       description: 'the driver for a new lab; default: the first one that works on this machine',
     },
+    timings: {
+      type: 'string',
+      description: 'the timings of a new lab, as for "up"; on a slow machine, use light or kubernetes',
+    },
     skip: {
       type: 'boolean',
       default: false,

@@ -24,6 +24,7 @@ import { isWithinLesson } from './show.ts';
 export interface LabWish {
   readonly name: string;
   readonly driver: string | undefined;
+  readonly timings?: string | undefined;
   readonly yes: boolean;
 }
 
@@ -122,7 +123,7 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
 }
 
 async function planLessonLab(
-  { name, driver: wanted, yes }: LabWish,
+  { name, driver: wanted, timings, yes }: LabWish,
   lessons: readonly Lesson[],
 ): Promise<OpenLab> {
   const [{ requestOf }, { usableDriver }, { chooseRuntime }] = await Promise.all([
@@ -135,7 +136,7 @@ async function planLessonLab(
   await folder.requireOwn();
   const asked = requestOf(
     name,
-    { driver: wanted, etcd: 3, apiservers: 1 },
+    { driver: wanted, timings, etcd: 3, apiservers: 1 },
     { nodes: NODES, notices: [] },
     undefined,
   );
