@@ -128,8 +128,8 @@ suite('what a lab holds is taken along', {
     const other = join(first.home, 'other.backup');
     await writeFile(other, 'a letter');
     for (const [file, message] of [
-      [cut, /is damaged: it cannot be read to its end/],
-      [other, /is no backup of a lab, or is damaged/],
+      [cut, /is damaged: unexpected end of file/],
+      [other, /is not a lab backup, or is damaged/],
     ] as const) {
       const { code, stderr } = await first.bare(['restore', file, '--name', 'third']);
       assert.equal(code, 1);

@@ -278,7 +278,7 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     const url = await page.getAttribute('a:has-text("Open its page")', 'href', { timeout: 2 * WAIT_MS });
     const said = await lab.ok(['demo']);
     assert.ok(said.includes(`  ${url}\n`), said);
-    const [, victim = ''] = /the front on node-1, node-2, node-3, the counter on (\S+)\./.exec(said) ?? [];
+    const [, victim = ''] = /the frontend on node-1, node-2, node-3, the counter on (\S+)\./.exec(said) ?? [];
     await page.goto(url ?? '');
     const count = async () => Number(await page.innerText('#count'));
     const lanes = (text: string) => page.locator('.lane', { hasText: text }).count();

@@ -110,7 +110,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
   test('the demo answers without a registry, and kubelab kubectl works without an installed kubectl', async () => {
     assert.match(
       await lab.ok(['demo']),
-      /the front on node-1, node-2,[^]*http:\/\/demo\.kubelab\.localhost:\d+\//,
+      /the frontend on node-1, node-2,[^]*http:\/\/demo\.kubelab\.localhost:\d+\//,
     );
     await checkKubectlOfImage(lab);
     await lab.ok(['demo', '--remove']);

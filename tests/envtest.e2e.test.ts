@@ -202,6 +202,6 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     await rm(join(plain, 'kubectl'));
     assert.equal(await assetsFor(), plain);
     assert.deepEqual((await readdir(plain)).toSorted(), ['etcd', 'kube-apiserver', 'kubectl']);
-    assert.match((await kubelabEnvtest('--nodes', '2')).stderr, /--nodes needs --controllers/);
+    assert.match((await kubelabEnvtest('--nodes', '2')).stderr, /--nodes requires --controllers/);
   });
 });

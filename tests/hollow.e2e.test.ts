@@ -37,7 +37,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     const cases: readonly (readonly [readonly string[], RegExp])[] = [
       [['upp'], /did you mean "up"\?/],
       [['up', '--nods', '3'], /unknown flag: --nods[\s\S]*did you mean --nodes\?/],
-      [['up', '--nodes', '0'], /whole number from 1 to/],
+      [['up', '--nodes', '0'], /integer from 1 to/],
       [['up', '--driver', 'vm'], /docker, netns or hollow/],
       [['kill'], /an argument is missing/],
       [['status'], new RegExp(`no lab "${lab.name}"`)],
@@ -88,7 +88,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     await mkdir(folder);
     await writeFile(own, 'mine');
     const { code, stderr } = await lab.kubelab(['export-logs', folder]);
-    assert.match(stderr, /already has pods\.json/);
+    assert.match(stderr, /already contains pods\.json/);
     assert.deepEqual([code, await readFile(own, 'utf8')], [2, 'mine']);
     await rm(own);
     for (let i = 0; i < 2; i++) await lab.ok(['export-logs', folder]);
@@ -120,7 +120,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     await lab.kubectlOk(['apply', '-f', '-'], { input: await lab.ok(['demo', '--print']) });
     await lab.kubectlOk(['scale', '-n', 'kubelab-demo', 'deployment/front', '--replicas=0']);
     const said = await lab.ok(['demo']);
-    assert.match(said, /the front on node-1, node-2, node-3,[^]*Hollow nodes run no containers/);
+    assert.match(said, /the frontend on node-1, node-2, node-3,[^]*Hollow nodes run no containers/);
     assert.doesNotMatch(said, /http:/);
     assert.match(await lab.ok(['demo', '--remove']), /were deleted/);
     assert.doesNotMatch(await lab.kubectlOk(['get', 'namespaces']), /demo/);

@@ -438,7 +438,7 @@ spec:
       await lab.ok(['kill', 'etcd-1', 'etcd-2']);
       await eventually(
         'status says that the store has no leader',
-        async () => (await lab.ok(['status'])).includes('The API does not answer: the store has no leader'),
+        async () => (await lab.ok(['status'])).includes('The API is not responding: etcd has no leader'),
         60_000,
       );
       await lab.ok(['start', 'etcd-1', 'etcd-2']);

@@ -205,11 +205,11 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   });
 });
 
-test('a lab that was not made for lessons is not reset by one', async (t) => {
+test('a lab that was not created for lessons is not reset by one', async (t) => {
   const lab = new TestLab('work');
   t.after(() => lab.remove());
   await lab.ok(['up', '--light']);
   const { code, stderr } = await lab.kubelab(['learn', 'labels']);
-  assert.match(stderr, /was not made for lessons/);
+  assert.match(stderr, /was not created for lessons/);
   assert.equal(code, 2);
 });

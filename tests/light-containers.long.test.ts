@@ -24,7 +24,7 @@ async function checkLightLab(driver: string, kubelab: (line: string) => Promise<
   await kubelab('kill node-1');
   const isLeft = async () => /node-1 +Unknown/.test(stripVTControlCharacters(await kubelab('status')));
   await eventually('the killed node is silent', isLeft, 120_000, 2000);
-  assert.match(await kubelab('demo'), /The demo is running: the front on node-2, the counter on node-2/);
+  assert.match(await kubelab('demo'), /The demo is running: the frontend on node-2, the counter on node-2/);
 }
 
 test('a light lab in namespaces runs containers, and heals', {

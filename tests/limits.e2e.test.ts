@@ -119,7 +119,10 @@ suite('past each limit comes a refusal', () => {
     const header = { name: 'kubelab-backup.json', content };
     const restore = async (entries: readonly Entry[], reason: RegExp) =>
       refuses(['restore', file], gzipSync(await tarOf(entries), { level: 1 }), reason);
-    await restore([{ ...header, content: content.padEnd(4 * MIB + 1) }], /plan is larger than 4 MiB/);
+    await restore(
+      [{ ...header, content: content.padEnd(4 * MIB + 1) }],
+      /configuration is larger than 4 MiB/,
+    );
     await restore([header, { name: 'store.db' }, { name: '../out' }], /leads out of its folder/);
     await restore([header, { name: 'a'.repeat(4097) }], /longer than 4096 characters/);
     const links = times(

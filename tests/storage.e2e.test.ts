@@ -100,6 +100,6 @@ suite('claims of the default class', { skip: !isPossible, timeout: 300_000 }, ()
   });
 
   test('are named when their data goes with the lab', async () => {
-    assert.match(await lab.ok(['down']), /^with the data of default\/www-web-0, default\/www-web-1$/m);
+    assert.match(await lab.ok(['down']), /^including the data of default\/www-web-0, default\/www-web-1$/m);
   });
 });

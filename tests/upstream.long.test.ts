@@ -98,7 +98,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
     const pod = await lab.kubectlOk(['get', 'pods', '-o', 'jsonpath={.items[0].metadata.name}']);
     assert.match((await lab.kubelab(['why', pod])).stderr, /only kubelab's own scheduler keeps a table/);
     await refuses(lab, ['trace', 'deployment/web'], /only kubelab's own API server keeps traces/);
-    await refuses(lab, ['backup', join(lab.home, 'lab.tar')], /kubelab's own parts/);
+    await refuses(lab, ['backup', join(lab.home, 'lab.tar')], /kubelab's own components/);
     await refuses(lab, ['cut', 'etcd-1'], /only kubelab's own programs can be cut off/);
     await refuses(lab, ['up', '--scheduler-arg=no-such=1'], /unknown flag: --no-such/);
     await refuses(lab, ['up', '--etcd-arg=no-such=1'], /not defined: -no-such/);

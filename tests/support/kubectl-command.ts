@@ -64,7 +64,7 @@ export async function checkFetchedKubectl(lab: TestLab): Promise<void> {
     assert.match(refused.stderr, /kubectl is not installed: .*--yes/);
     assert.deepEqual([refused.code, asked.length], [1, 0]);
 
-    assert.match((await machine.run(['--yes', 'get', 'nodes'])).stderr, /is not used: its SHA-256/);
+    assert.match((await machine.run(['--yes', 'get', 'nodes'])).stderr, /checksum mismatch .*: its SHA-256/);
     const kept = await readdir(machine.folder, { recursive: true, withFileTypes: true });
     assert.deepEqual(
       kept.filter((entry) => entry.isFile()),

@@ -54,8 +54,8 @@ export async function checkArguments(lab: TestLab): Promise<void> {
   }
 
   const errors = [
-    [['why', 'pod/nosuch'], 1, /there is no Pod default\/nosuch\n/],
-    [['why', 'node-1'], 1, /there is no Pod default\/node-1\. For another kind, write <kind>\/node-1/],
+    [['why', 'pod/nosuch'], 1, /Pod default\/nosuch not found\n/],
+    [['why', 'node-1'], 1, /Pod default\/node-1 not found\. For another kind, write <kind>\/node-1/],
     [['why', 'deplyment/web'], 1, /doesn't have a resource type "deplyment"; did you mean "deployment"/],
     [['why', 'deploy/web', '-o', 'yaml'], 2, /one of text, json/],
     [['trace', 'deploy/a', 'deploy/b'], 2, /does not name one object/],

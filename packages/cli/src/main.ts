@@ -33,7 +33,8 @@ async function runCommand(argv: readonly string[]): Promise<number> {
   const [name = '', ...rest] = argv;
   const load = COMMANDS[name === '--version' ? 'version' : name];
   const otherName = hintForOtherTools(argv);
-  if (otherName !== undefined) throw new UsageError(`no command "${argv.slice(0, 2).join(' ')}"`, otherName);
+  if (otherName !== undefined)
+    throw new UsageError(`unknown command "${argv.slice(0, 2).join(' ')}"`, otherName);
   if (load === undefined) {
     const near = nearest(name, [...Object.keys(COMMANDS), ...COMPONENTS]);
     throw new UsageError(

@@ -35,8 +35,7 @@ export function yamlValue(text: string, file: string): unknown {
       return contentOf(document, file);
     })
     .filter((value) => value !== null);
-  if (values.length > 1)
-    throw new UsageError(`${file} holds ${values.length} documents; one lab is expected`);
+  if (values.length > 1) throw new UsageError(`${file} contains ${values.length} documents; expected one`);
   return values[0] ?? {};
 }
 
@@ -74,8 +73,7 @@ function requireSingleKeys(document: Document, file: string): void {
       const seen = new Set<unknown>();
       for (const { key } of items) {
         if (!isScalar(key)) continue;
-        if (seen.has(key.value))
-          throw new UsageError(`${file}: the key "${String(key.value)}" is there twice`);
+        if (seen.has(key.value)) throw new UsageError(`${file}: duplicate key "${String(key.value)}"`);
         seen.add(key.value);
       }
     },

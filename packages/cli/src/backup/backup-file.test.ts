@@ -74,12 +74,12 @@ suite('the file of a backup', () => {
     const tar = Buffer.concat(parts);
     for (const content of [Buffer.alloc(0), Buffer.from('text'), tar, gzipSync(tar), gzipSync('text')]) {
       await writeFile(path, content);
-      await assert.rejects(readHeader(path), /is no backup of a lab, or is damaged/);
+      await assert.rejects(readHeader(path), /is not a lab backup, or is damaged/);
     }
     await assert.rejects(readHeader(await written('later', { ...HEADER, version: 2 })), /a newer kubelab/);
     const members = [{ kind: '../..', index: 1 }];
     const strange = await written('strange', { ...HEADER, plan: { ...PLAN, members } });
-    await assert.rejects(readHeader(strange), /has no plan of a lab/);
+    await assert.rejects(readHeader(strange), /the lab's configuration is missing/);
     await assert.rejects(readHeader(join(folder, 'missing')), /ENOENT/);
 
     const flipped = Buffer.from(bytes);
@@ -88,7 +88,7 @@ suite('the file of a backup', () => {
     for (const content of [flipped, bytes.subarray(0, -20)]) {
       await writeFile(path, content);
       const target = await mkdtemp(join(folder, 'target-'));
-      await assert.rejects(unpackBackup(path, target), /is damaged: it cannot be read to its end/);
+      await assert.rejects(unpackBackup(path, target), /is damaged: unexpected end of file/);
     }
   });
 });

@@ -78,10 +78,10 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
 export async function readHeader(path: string): Promise<BackupHeader> {
   const text = await readFirstEntry(path);
   const header = text === undefined ? undefined : parseHeader(text);
-  if (header?.format !== 'kubelab-backup') throw new Error(`${path} is no backup of a lab, or is damaged`);
+  if (header?.format !== 'kubelab-backup') throw new Error(`${path} is not a lab backup, or is damaged`);
   if (header.version !== 1)
-    throw new Error(`${path} has version ${String(header.version)} of the format: a newer kubelab reads it`);
-  if (!isPlan(header.plan)) throw new Error(`${path} is damaged: it has no plan of a lab`);
+    throw new Error(`${path} has format version ${String(header.version)}, which needs a newer kubelab`);
+  if (!isPlan(header.plan)) throw new Error(`${path} is damaged: the lab's configuration is missing`);
   return header as BackupHeader;
 }
 
@@ -97,7 +97,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
     for await (const entry of entries) {
       if (entry.header.name !== HEADER) return undefined;
       if ((entry.header.size ?? 0) > HEADER_BYTES_MAX)
-        throw new TarRefusal(`${path} is refused: its plan is larger than 4 MiB`);
+        throw new TarRefusal(`${path} was rejected: its lab configuration is larger than 4 MiB`);
       const parts: Buffer[] = [];
       for await (const part of entry) parts.push(part as Buffer);
       return Buffer.concat(parts).toString('utf8');
@@ -150,9 +150,10 @@ export async function unpackBackup(path: string, folder: string): Promise<void> 
     pipeline(createReadStream(path), createGunzip(), tar.child.stdin).catch(() => undefined),
     tar.ended,
   ]);
-  if (code !== 0) throw new Error(`${path} cannot be unpacked: ${lines[0] ?? `tar ended with ${code}`}`);
+  if (code !== 0)
+    throw new Error(`${path} cannot be unpacked: ${lines[0] ?? `tar exited with code ${code}`}`);
   if (!existsSync(join(folder, SNAPSHOT)))
-    throw new Error(`${path} is damaged: it has no snapshot of the store`);
+    throw new Error(`${path} is damaged: the etcd snapshot is missing`);
 }
 
 /** Checks every entry, and reads to the end of the file, where the checksum is. */
@@ -176,7 +177,7 @@ async function requireSound(path: string, folder: string): Promise<void> {
     await Promise.all([checkTar(unpacked, rules), reading]);
   } catch (error) {
     if (error instanceof TarRefusal) throw error;
-    throw new Error(`${path} is damaged: it cannot be read to its end`, { cause: error });
+    throw new Error(`${path} is damaged: unexpected end of file`, { cause: error });
   }
 }
 

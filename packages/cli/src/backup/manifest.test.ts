@@ -93,7 +93,7 @@ suite('objects as manifests for another cluster', () => {
       account,
     ];
     assert.deepEqual(objects.map(isUsersObject), [false, false, true, true, true]);
-    assert.match(boundToLab(storageClass('fast')) ?? '', /fast has the lab's provisioner/);
+    assert.match(boundToLab(storageClass('fast')) ?? '', /fast uses the lab's provisioner/);
   });
 
   test("only users' objects are taken", () => {

@@ -76,9 +76,9 @@ export function isMarked({ metadata: { labels = {}, annotations = {} } }: Manife
 /** Says what of the object only works in a lab, and has to be changed for another cluster. */
 export function boundToLab({ kind, metadata: { name }, spec, provisioner }: Manifest): string | undefined {
   if (kind === 'StorageClass' && String(provisioner).endsWith('.storage.kubelab.dev'))
-    return `StorageClass ${name} has the lab's provisioner: give it one of the other cluster`;
+    return `StorageClass ${name} uses the lab's provisioner: change it to one that the target cluster has`;
   if (kind === 'Gateway' && spec?.gatewayClassName === 'kubelab')
-    return `Gateway ${name} has the lab's class: give it one of the other cluster`;
+    return `Gateway ${name} uses the lab's GatewayClass: change it to one that the target cluster has`;
   return undefined;
 }
 

@@ -73,9 +73,13 @@ async function dialPod(lab: DriverLab, { namespace, pod, port }: PodPort): Promi
     });
     asked.once('response', (response) => {
       response.resume();
-      reject(new Error(`the API server answers ${response.statusCode} to a forward to ${namespace}/${pod}`));
+      reject(
+        new Error(
+          `port forwarding to ${namespace}/${pod} failed: the API server returned ${response.statusCode}`,
+        ),
+      );
     });
-    asked.once('timeout', () => asked.destroy(new Error('the API server is silent')));
+    asked.once('timeout', () => asked.destroy(new Error('the API server is not responding')));
     asked.once('error', reject);
     asked.end();
   });

@@ -30,7 +30,7 @@ test('the namespace flag has the forms that kubectl accepts, before or after the
       assert.equal(await parse(line), 'up po a', line);
   await assert.rejects(parse('why po/a -o json'), { message: 'unknown flag: -o' });
   await assert.rejects(parse('why po/a -name x'), { hint: 'did you mean --name?' });
-  await assert.rejects(parse('--json why po/a'), /flags come after the command/);
+  await assert.rejects(parse('--json why po/a'), /flags must come after the command/);
   await assert.rejects(parse('-n shop'), /a command is missing/);
   for (const words of ['po', 'po/', '/a', 'po/a/b', 'po/a po/b', 'po/..'])
     await assert.rejects(parse(`why ${words}`), /does not name one object/);

@@ -41,7 +41,7 @@ export function chooseOutput<T>(
   if (chosen !== undefined) return chosen;
   throw new UsageError(
     `invalid argument "${flags.output}" for --output`,
-    `one of ${[...keyed.keys()].join(', ')}`,
+    `use one of ${[...keyed.keys()].join(', ')}`,
   );
 }
 

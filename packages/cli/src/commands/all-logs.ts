@@ -122,7 +122,7 @@ async function removedLogs(
         .filter(({ pod }) => (namespace ?? pod.namespace) === pod.namespace && matcher.matches(pod.labels))
         .map((log) => keptLines(lab, `${folder}removed-pods/${encodeURI(log.path)}`, log, sinceMs));
     } catch (error) {
-      tell(`logs that ${name} has kept cannot be read: ${errorMessage(error)}`);
+      tell(`cannot read the logs stored on ${name}: ${errorMessage(error)}`);
       return [];
     }
   });

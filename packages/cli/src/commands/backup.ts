@@ -24,13 +24,13 @@ export const backup = defineCommand({
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
     const lab = await openLab(flags.name);
-    refuseCompose(lab, 'back it up', () => '"kubelab export" writes its objects as manifests');
+    refuseCompose(lab, 'back it up', () => 'use "kubelab export" to write its objects as manifests');
     if (lab.plan.upstream !== undefined || lab.plan.store !== undefined)
       throw new UsageError(
-        `a backup holds a lab of kubelab's own parts, and lab "${lab.plan.name}" has others`,
-        '"kubelab export" writes its objects as manifests, and "etcdctl snapshot save" its store',
+        `only labs that run kubelab's own components can be backed up, and lab "${lab.plan.name}" uses external ones`,
+        'use "kubelab export" to write its objects as manifests, or "etcdctl snapshot save" to back up etcd',
       );
-    if (existsSync(file)) throw new UsageError(`${file} already exists`, 'choose a new file');
+    if (existsSync(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
     // The lab's saves go into the file, and must not change meanwhile.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
     const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));
@@ -57,7 +57,7 @@ export const backup = defineCommand({
       for (const line of await leftOut(lab)) process.stderr.write(`left out: ${line}\n`);
       const kilobytes = Math.ceil((await stat(file)).size / 1000);
       process.stdout.write(
-        `lab "${lab.plan.name}" is in ${file} (${kilobytes} kB), with its keys and Secrets: keep it to yourself\n`,
+        `lab "${lab.plan.name}" backed up to ${file} (${kilobytes} kB). The file contains keys and Secrets, so keep it private.\n`,
       );
       return 0;
     } finally {
@@ -69,7 +69,9 @@ export const backup = defineCommand({
 /** A backup only needs the store, so it is made also while the API is down. */
 async function leftOut(lab: OpenLab): Promise<string[]> {
   using client = await adminClient(lab);
-  const unknown = ['static pods and the data of your own volumes, if there are any: the API does not answer'];
+  const unknown = [
+    'static pods and the data of your own volumes, if there are any, because the API is not responding',
+  ];
   const asked = leftOutOfBackup(client).catch(() => unknown);
   return await Promise.race([asked, delay(ANSWER_MS, unknown, { ref: false })]);
 }

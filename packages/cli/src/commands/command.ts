@@ -74,7 +74,7 @@ function longForm(specs: FlagSpecs, word: string): string {
   const spec = specs[long.slice(2)];
   if (word === short && spec !== undefined) return long;
   if (spec !== undefined && (spec.type !== 'boolean' || equals === '=')) return `${long}=${value}`;
-  throw new UsageError(`unknown flag: ${word}`, '--help lists the flags of this command');
+  throw new UsageError(`unknown flag: ${word}`, 'use --help to list the flags of this command');
 }
 
 /** Separates flags and their values from the other words. */

@@ -21,7 +21,7 @@ const WAIT_MS = 300_000;
 export const demo = defineCommand({
   usage: 'demo [--remove | --print]',
   summary:
-    'Starts a small web application that needs no registry, waits until it answers, and prints its address.',
+    'Deploys a small web application that needs no registry, waits until it responds, and prints its address.',
   flags: {
     remove: {
       type: 'boolean',
@@ -31,7 +31,7 @@ export const demo = defineCommand({
     print: { type: 'boolean', default: false, description: 'only print the manifests' },
     wait: {
       type: 'duration',
-      description: 'how long to wait for the demo to answer, or to be deleted (default 5m)',
+      description: 'how long to wait for the demo to respond, or to be deleted (default 5m)',
     },
   },
   async run({ flags }) {
@@ -56,7 +56,7 @@ async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise
   await applyDemo(client);
   const webPort = plan.driver === 'hollow' ? undefined : membersOf(plan, 'lb')[0]?.published.web;
   await until(
-    'the demo does not answer',
+    'the demo is not responding',
     waitMs,
     async () => (await missingPods(client)) ?? (webPort === undefined ? undefined : failedVisit(webPort)),
   );
@@ -76,10 +76,10 @@ async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promi
     const members = membersOf(lab.plan, kind).map(({ name }) => name);
     if (members.every((name) => (states.get(name)?.state ?? 'down') === 'down'))
       throw new Error(
-        `${members[0]} is down, so the API does not answer: "kubelab start${nameFlag(lab.plan)}" starts the lab`,
+        `${members[0]} is down, so the API is not responding: run "kubelab start${nameFlag(lab.plan)}" to start the lab`,
       );
   }
-  await until('the API does not answer', waitMs, () => demoState(client).then(() => undefined));
+  await until('the API is not responding', waitMs, () => demoState(client).then(() => undefined));
 }
 
 /** Polls until `check` returns undefined. Its text says what is still missing. */
@@ -116,21 +116,21 @@ function nextSteps(plan: LabPlan, pods: readonly Pod[], webPort: number | undefi
     webPort === undefined ? `${KUBELAB} open svc/front -n ${DEMO_NAMESPACE}${name}` : demoUrl(webPort);
   const outcome =
     membersOf(plan, 'node').length > 1
-      ? 'its pods come back on other nodes'
-      : 'no other node can take its pods';
+      ? 'its pods are recreated on other nodes'
+      : 'no other node can run its pods';
   return [
-    `The demo is running: the front on ${nodesOf('front').toSorted().join(', ')}, the counter on ${victim}.`,
+    `The demo is running: the frontend on ${nodesOf('front').toSorted().join(', ')}, the counter on ${victim}.`,
     '',
     ...(plan.driver === 'hollow'
       ? [`  ${HOLLOW_DEMO.replace('. ', '.\n  ')}`]
-      : [`  ${page}`, '  shows which pod answers. Keep it open, and see requests fail and recover:']),
+      : [`  ${page}`, '  shows which pod responds. Keep it open to see requests fail and recover:']),
     '',
     ...commandLines([
       [`${KUBELAB} kill ${victim}${name} --watch`, outcome],
-      [`${KUBELAB} start ${victim}${name}`, 'the node returns'],
-      [`${KUBELAB} kubectl${name} get pods -n ${DEMO_NAMESPACE} -o wide`, 'where the pods are'],
-      [`${KUBELAB} demo --print`, 'the manifests, with comments'],
-      [`${KUBELAB} demo --remove${name}`, 'takes it away'],
+      [`${KUBELAB} start ${victim}${name}`, 'start the node again'],
+      [`${KUBELAB} kubectl${name} get pods -n ${DEMO_NAMESPACE} -o wide`, 'show where the pods run'],
+      [`${KUBELAB} demo --print`, 'print the manifests, with comments'],
+      [`${KUBELAB} demo --remove${name}`, 'delete the demo'],
     ]),
   ].join('\n');
 }

@@ -14,7 +14,8 @@ export const docker = defineCommand({
   async run({ flags, words, rest }) {
     const lab = await openLab(flags.name);
     const node = requireMember(lab.plan, words[0] ?? '');
-    if (node.kind !== 'node') throw new UsageError(`${node.name} is not a node`, 'only nodes have an engine');
+    if (node.kind !== 'node')
+      throw new UsageError(`${node.name} is not a node`, 'only nodes have a container engine');
     const args = rest.length === 0 ? ['ps'] : rest;
     if (lab.plan.runtime === 'containerd') return runOnContainerd(lab, node, args);
     return runHere(await lab.driver.dockerCommand(lab, node, args, { isHere: true }));
@@ -43,7 +44,7 @@ function socketOf(server: ChildProcess, node: MemberPlan): Promise<string> {
     let problem = '';
     server.stderr?.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
     server.once('error', reject);
-    server.once('exit', () => reject(new Error(`${node.name} does not answer: ${problem.trim()}`)));
+    server.once('exit', () => reject(new Error(`${node.name} is not responding: ${problem.trim()}`)));
     if (server.stdout !== null) createInterface({ input: server.stdout }).once('line', resolve);
   });
 }

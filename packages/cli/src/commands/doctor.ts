@@ -27,7 +27,7 @@ export const doctor = defineCommand({
   },
   async run({ flags }) {
     if (flags.output !== 'text' && flags.output !== 'json')
-      throw new UsageError(`invalid argument "${flags.output}" for "--output" flag`, 'text or json');
+      throw new UsageError(`invalid argument "${flags.output}" for "--output" flag`, 'use text or json');
     const driver = driverName(flags.driver);
     const folder = new LabFolder(flags.name);
     // The machine is checked even if the lab is damaged.

@@ -33,7 +33,11 @@ async function remove(flags: { readonly name: string; readonly images: boolean }
     const compose =
       wasThere || flags.images ? undefined : await openCompose(flags.name).catch(() => undefined);
     if (compose !== undefined)
-      refuseCompose(compose, 'remove it', (words) => `"${words} down" ends it, and with -v deletes its data`);
+      refuseCompose(
+        compose,
+        'remove it',
+        (words) => `run "${words} down" to stop it, and add -v to delete its data`,
+      );
     const left = existsSync(folder.path) ? `; ${folder.path} is not a lab's folder, so it was kept` : '';
     process.stdout.write(
       `${wasThere ? `leftovers of lab "${flags.name}" removed` : `no lab "${flags.name}"`}${left}\n`,
@@ -50,7 +54,7 @@ async function remove(flags: { readonly name: string; readonly images: boolean }
     process.stderr.write(`Could not remove the lab's context from your kubeconfig: ${errorMessage(error)}\n`);
   });
   process.stdout.write(`lab "${flags.name}" removed\n`);
-  if (claims.length > 0) process.stdout.write(`with the data of ${nameSome(claims)}\n`);
+  if (claims.length > 0) process.stdout.write(`including the data of ${nameSome(claims)}\n`);
   if (others.length > 0)
     process.stdout.write(
       `${lab.folder.path} was kept, because it also contains ${others.slice(0, 5).join(', ')}\n`,

@@ -28,7 +28,7 @@ export const envtest = defineCommand({
   },
   async run({ flags }) {
     const { controllers, nodes = 1 } = flags;
-    if (!controllers && flags.nodes !== undefined) throw new UsageError('--nodes needs --controllers');
+    if (!controllers && flags.nodes !== undefined) throw new UsageError('--nodes requires --controllers');
     if (!Number.isInteger(nodes) || nodes < 0 || nodes > NODES_MAX)
       throw new UsageError(`--nodes must be a whole number from 0 to ${NODES_MAX}`);
     await bundleMembers();
@@ -47,7 +47,7 @@ export const envtest = defineCommand({
 /** The script becomes the member, so envtest's signals reach it. It names Node by its path, because a test's PATH may have any or none. */
 function memberScript(words: readonly string[]): string {
   const { command, args } = kubelabCommand(words);
-  const help = `This is a program of kubelab. "kubelab ${words[0]} --help" lists its flags.`;
+  const help = `This program is part of kubelab. Run "kubelab ${words[0]} --help" to list its flags.`;
   return [
     '# envtest searches the help before each start for flags that kubelab does not need. No Node is started for that.',
     `[ "$*" != --help ] || { echo ${shellQuote(help)}; exit; }`,
@@ -78,7 +78,7 @@ async function writeScripts(scripts: Readonly<Record<string, string>>): Promise<
       await rename(fresh, join(folder, name));
     }
   } catch (cause) {
-    throw new Error(`${errorMessage(cause)}; XDG_CACHE_HOME chooses another folder`, { cause });
+    throw new Error(`${errorMessage(cause)}; set XDG_CACHE_HOME to use another folder`, { cause });
   }
   return folder;
 }

@@ -22,7 +22,7 @@ const OBJECTS: Readonly<Record<string, string>> = {
 export const exportLogs = defineCommand({
   usage: 'export-logs <folder>',
   summary:
-    "Writes the logs of all members and pods, the lab's state, and its nodes, pods and events into a folder, as for a bug report.",
+    "Writes the logs of all members and pods, the lab's state, and its nodes, pods and events into a folder, for example for a bug report.",
   flags: {},
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {
@@ -43,7 +43,7 @@ export const exportLogs = defineCommand({
       await attempt(file, async () => writeFile(join(folder, file), await readApiText(lab, path)));
     await attempt('pods', () => writePodLogs(lab, folder, attempt));
     for (const problem of problems) process.stderr.write(`left out: ${problem}\n`);
-    process.stdout.write(`logs of lab "${lab.plan.name}" are in ${folder}\n`);
+    process.stdout.write(`logs of lab "${lab.plan.name}" exported to ${folder}\n`);
     return 0;
   },
 });
@@ -55,7 +55,7 @@ function requireNothingLost(folder: string): void {
   const taken = ['status.json', ...Object.keys(OBJECTS), 'members', 'pods'].filter(isThere);
   if (taken.length > 0)
     throw new UsageError(
-      `${folder} already has ${taken.join(', ')}, which the logs would overwrite`,
+      `${folder} already contains ${taken.join(', ')}, which the logs would overwrite`,
       'choose another folder',
     );
 }

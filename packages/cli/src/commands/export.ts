@@ -43,7 +43,7 @@ export const exportObjects = defineCommand({
     const hasDefinitions = wanted.some(({ object }) => object.kind === 'CustomResourceDefinition');
     process.stdout.write(
       [
-        `${wanted.length} ${wanted.length === 1 ? 'object' : 'objects'} of lab "${lab.plan.name}" are in ${folder}`,
+        `${wanted.length} ${wanted.length === 1 ? 'object' : 'objects'} of lab "${lab.plan.name}" exported to ${folder}`,
         secretsLine(flags.secrets, found.length - wanted.length),
         ...skippedLines(skipped),
         ...(wanted.length === 0 ? [] : ['', ...applyLines(folder, hasDefinitions)]),
@@ -60,7 +60,7 @@ async function requireEmpty(folder: string): Promise<void> {
     if (error.code === 'ENOENT') return [];
     throw error.code === 'ENOTDIR' ? new UsageError(`${folder} is not a folder`) : error;
   });
-  if (entries.length > 0) throw new UsageError(`${folder} is not empty`, 'choose a new folder');
+  if (entries.length > 0) throw new UsageError(`${folder} is not empty`, 'choose an empty or new folder');
 }
 
 async function defaultsOf(lab: OpenLab, client: KubeClient): Promise<LabDefaults> {
@@ -82,7 +82,7 @@ function secretsLine(areWritten: boolean, leftOut: number): string {
   if (areWritten) return 'Secrets are included in plain text, so keep the folder private';
   return leftOut === 0
     ? 'there are no Secrets to write'
-    : `${leftOut} Secrets are left out: --secrets writes them too`;
+    : `${leftOut} Secrets are left out: use --secrets to include them`;
 }
 
 function skippedLines(skipped: readonly FoundObject[]): string[] {

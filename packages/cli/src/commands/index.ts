@@ -58,7 +58,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     load: async () => (await import('./why.ts')).why,
   },
   trace: {
-    summary: 'show what the last change of an object has caused, step by step',
+    summary: "show the effects of an object's last change, step by step",
     load: async () => (await import('./trace.ts')).trace,
   },
   prometheus: {
@@ -127,7 +127,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     summary: 'open a shell on a node, or run a command there',
     load: async () => (await import('./shell.ts')).shell,
   },
-  cp: { summary: 'copy files to a node or from it', load: async () => (await import('./shell.ts')).copy },
+  cp: { summary: 'copy files to or from a node', load: async () => (await import('./shell.ts')).copy },
   docker: {
     summary: "run docker against a node's own engine",
     load: async () => (await import('./docker.ts')).docker,
@@ -157,7 +157,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
 export function usage(): string {
   const rows = Object.entries(COMMANDS).map(([name, { summary }]) => `  ${name.padEnd(13)}${summary}`);
   return [
-    'kubelab: a Kubernetes you can see through',
+    'kubelab runs a Kubernetes cluster that you can inspect, break and reset.',
     '',
     'Usage: kubelab <command> [flags]',
     '',

@@ -36,7 +36,7 @@ export const join = defineCommand({
     token: { type: 'string', required: true, description: 'a bootstrap token of the lab' },
     'discovery-token-ca-cert-hash': {
       type: 'string',
-      description: "the hash of the lab's CA, sha256:…; a cluster with another CA is refused",
+      description: "the hash of the lab's CA, sha256:…; a cluster with another CA is rejected",
     },
     'node-name': {
       type: 'string',
@@ -48,7 +48,8 @@ export const join = defineCommand({
   words: [1, 1],
   async run({ flags, words: [address = ''] }) {
     const server = address.replace(/^https:\/\//, '').replace(/\/$/, '');
-    if (!/^[\w.-]+:\d+$/.test(server)) throw new UsageError(`"${address}" is not host:port`);
+    if (!/^[\w.-]+:\d+$/.test(server))
+      throw new UsageError(`invalid address "${address}": expected host:port`);
     const token = parseToken(flags.token);
     if (token === undefined)
       throw new UsageError(
@@ -72,7 +73,7 @@ export const join = defineCommand({
       const name = nodeName(flags['node-name'], new Set(nodes.map(({ metadata }) => metadata.name)));
       const folderName = flags.name === COMMON.name.default ? name : flags.name;
       const folder = new LabFolder(folderName);
-      if (existsSync(folder.path)) throw new UsageError(`${folder.path} is there already`, 'another --name');
+      if (existsSync(folder.path)) throw new UsageError(`${folder.path} already exists`, 'another --name');
       const addresses = nodes.flatMap(({ status }) => (status?.addresses ?? []).map((each) => each.address));
       const { memberCidr } = info;
       const link =
@@ -103,8 +104,8 @@ export const join = defineCommand({
       await lab.driver.start(lab, plan.members);
       await untilReady(client, name, flags.timeout, folderName);
       process.stdout.write(
-        `${name} has joined lab "${joined.lab}"; "kubelab down --name ${folderName}" stops it on this machine, ` +
-          `"kubelab remove ${name}" removes it from the lab\n`,
+        `${name} has joined lab "${joined.lab}". Run "kubelab down --name ${folderName}" to stop it on this machine, ` +
+          `or "kubelab remove ${name}" to remove it from the lab.\n`,
       );
     } finally {
       client.close();
@@ -122,16 +123,16 @@ function usableDriver(wanted: string | undefined, joined: JoinInfo): DriverName 
   const driver = wanted ?? joined.driver;
   if (driver === 'hollow') return driver;
   if (driver !== 'netns' && driver !== 'docker')
-    throw new UsageError(`invalid argument "${driver}" for "--driver" flag`, 'netns or hollow');
+    throw new UsageError(`invalid argument "${driver}" for "--driver" flag`, 'use netns or hollow');
   if (driver === 'docker' && joined.driver !== 'docker')
     throw new UsageError(
       'a node cannot join with the docker driver, because a Docker container cannot reach the network of the lab',
-      '"--driver netns", or "--driver hollow" for a node whose pods have no processes',
+      'use "--driver netns", or "--driver hollow" for a node that runs no containers',
     );
   if (joined.driver !== 'netns')
     throw new UsageError(
-      `nodes with containers cannot join a lab of the ${joined.driver} driver`,
-      '"kubelab up --nodes N" adds some there; "--driver hollow" joins a node whose pods have no processes',
+      `nodes that run containers cannot join a lab that uses the ${joined.driver} driver`,
+      'run "kubelab up --nodes N" in that lab to add nodes, or use "--driver hollow" to join a node that runs no containers',
     );
   return driver;
 }
@@ -141,7 +142,7 @@ async function requireNamespaces(): Promise<void> {
   if (!probe.ok)
     throw new UsageError(
       `this machine cannot run nodes with containers: ${probe.why}`,
-      '"--driver hollow" joins a node whose pods have no processes',
+      'use "--driver hollow" to join a node that runs no containers',
     );
 }
 
@@ -160,7 +161,7 @@ function nodeName(wanted: string | undefined, taken: ReadonlySet<string>): strin
   if (!NODE_NAME.test(wanted))
     throw new UsageError(
       `"${wanted}" is not a valid node name`,
-      'lower-case letters, digits and "-", at most 22',
+      'use up to 22 lowercase letters, digits and "-"',
     );
   if (taken.has(wanted))
     throw new UsageError(`the lab already has a node named "${wanted}"`, 'choose another --node-name');
@@ -169,7 +170,7 @@ function nodeName(wanted: string | undefined, taken: ReadonlySet<string>): strin
 
 function requireAddress(memberCidr: string, taken: ReadonlySet<string>) {
   const free = freeNodeAddress(memberCidr, taken);
-  if (free === undefined) throw new Error(`all addresses for nodes in ${memberCidr} are taken`);
+  if (free === undefined) throw new Error(`no node addresses are left in ${memberCidr}`);
   return free;
 }
 
@@ -180,7 +181,7 @@ async function untilReady(
   folder: string,
 ): Promise<void> {
   const endMs = performance.now() + timeoutMs;
-  for (let last = 'the kubelet has not registered it'; ; await delay(POLL_MS)) {
+  for (let last = 'the kubelet has not registered the node'; ; await delay(POLL_MS)) {
     try {
       const ready = getCondition((await client.get(Node, { name })).status?.conditions, 'Ready');
       if (ready?.status === 'True') return;
@@ -189,6 +190,6 @@ async function untilReady(
       last = errorMessage(error);
     }
     if (performance.now() > endMs)
-      throw new Error(`${name} is not Ready: ${last} ("kubelab logs ${name} --name ${folder}" shows more)`);
+      throw new Error(`${name} is not Ready: ${last} (see "kubelab logs ${name} --name ${folder}")`);
   }
 }

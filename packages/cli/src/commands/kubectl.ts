@@ -48,7 +48,7 @@ function runInstead(path: string, args: readonly string[], env: NodeJS.ProcessEn
     for (const signal of ['SIGINT', 'SIGQUIT'] as const)
       process.on(signal, () => isatty(0) || child.kill(signal));
     const child = spawn(path, args, { stdio: 'inherit', env: { ...process.env, ...env } });
-    child.once('error', (error) => reject(new Error(`${path} does not start: ${error.message}`)));
+    child.once('error', (error) => reject(new Error(`cannot start ${path}: ${error.message}`)));
     child.once('exit', (code, signal) =>
       resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
     );

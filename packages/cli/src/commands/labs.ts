@@ -58,7 +58,7 @@ async function stateOf(lab: OpenLab): Promise<string> {
 }
 
 function listOf(rows: readonly LabRow[]): string {
-  if (rows.length === 0) return 'no labs: "kubelab up" makes one\n';
+  if (rows.length === 0) return 'no labs: run "kubelab up" to create one\n';
   return table([
     ['NAME', 'DRIVER', 'STATE', 'NODES', 'SERVER'],
     ...rows.map((row) => [row.name, row.driver, row.state, String(row.nodes), row.server]),

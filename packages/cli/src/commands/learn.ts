@@ -87,7 +87,7 @@ export const learn = defineCommand({
   },
   words: [0, Infinity],
   async run({ flags, words, rest }) {
-    if (flags.report && flags.verify) throw new UsageError('either --report or --verify');
+    if (flags.report && flags.verify) throw new UsageError('--report and --verify cannot be used together');
     if (flags.report) return report(words, flags.format);
     if (flags.verify) return verify(words, flags, flags.wait);
     if (flags.tutor) return beTutor(flags);
@@ -99,7 +99,7 @@ export const learn = defineCommand({
     const known = await findLessonLab(flags);
     const place = known && readPlace(known.folder);
     if (place === undefined)
-      throw new UsageError('no lesson has been started', '"kubelab learn" lists the lessons');
+      throw new UsageError('no lesson has been started', 'run "kubelab learn" to list the lessons');
     // A script or an earlier version may have started the current lesson without asking.
     const lessons = hasTerminal() && (word === 'check' || word === 'next') ? ifValid(place.folder) : [];
     return verb({ ...(await resume(flags, lessons)), skips: flags.skip, rest });

@@ -20,11 +20,11 @@ const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'
 export const load = defineCommand({
   usage: 'load <image or tar>...',
   summary:
-    "Makes images available to all nodes. Each argument is an image of the host's engine, or an archive as from docker save.",
+    'Makes images available to all nodes. Each argument is an image of the host\'s engine, or an archive created by "docker save".',
   flags: {
     as: {
       type: 'string',
-      description: 'the name to give the image of an archive that holds only one, such as web:1',
+      description: 'the name for the image in an archive that contains only one, such as web:1',
     },
   },
   words: [1, 100],
@@ -60,8 +60,8 @@ export async function loadImage(lab: OpenLab, what: string, name?: string): Prom
 async function saveFromHost(image: string, path: string): Promise<string> {
   if ((await tryRun(['docker', 'save', '-o', path, image])) !== undefined) return path;
   throw new UsageError(
-    `"${image}" is neither a file nor an image of the host's engine`,
-    'docker images shows what the engine has',
+    `"${image}" is neither a file nor an image in the host's container engine`,
+    'run "docker images" to list the available images',
   );
 }
 

@@ -31,7 +31,8 @@ export const logs = defineCommand({
       await printAllLogs(lab, { selector, namespace, sinceMs, follow });
       return 0;
     }
-    if (name === undefined) throw new UsageError('an argument is missing', 'a member, or --all for all pods');
+    if (name === undefined)
+      throw new UsageError('an argument is missing', 'specify a member, or --all for all pods');
     const member = requireMember(lab.plan, name);
     return runHere(await lab.driver.logCommand(lab, member, flags.follow));
   },

@@ -13,7 +13,7 @@ export const kill = faultCommand(
 );
 export const pause = faultCommand(
   'pause',
-  'Freezes a node or component: its connections stay open, but it does not answer.',
+  'Freezes a node or component: its connections stay open, but it does not respond.',
   'paused',
 );
 export const cut = faultCommand(
@@ -56,7 +56,10 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
       const lab = await openLab(flags.name);
       const [member, ...others] = requireMembers(lab.plan, words);
       if (member === undefined || others.length > 0)
-        throw new UsageError('--watch can follow only one member', '"kubelab status --watch" shows all');
+        throw new UsageError(
+          '--watch can follow only one member',
+          'use "kubelab status --watch" to follow all members',
+        );
       const { watchFault } = await import('./watch-fault.ts');
       await watchFault(lab, member, done, () => operate(lab, [member], verb));
       return 0;

@@ -83,7 +83,10 @@ function parseService(word: string, namespace: string): ServiceName {
   const [path = '', port] = word.split(':');
   const [kind = '', name, ...more] = path.split('/');
   if (more.length > 0 || kind === '' || name === '' || port === '')
-    throw new UsageError(`"${word}" is not a Service`, 'svc/<name>, with :<port> for one of several');
+    throw new UsageError(
+      `"${word}" is not a Service`,
+      'use svc/<name>, or svc/<name>:<port> if the Service has several ports',
+    );
   if (name === undefined) return { namespace, name: kind, port };
   return /^(svc|services?)$/.test(kind) ? { namespace, name, port } : { namespace: kind, name, port };
 }
@@ -98,8 +101,8 @@ async function getService(client: KubeClient, { namespace, name }: ServiceName):
     throw new UsageError(
       `no Service "${name}" in namespace "${namespace}"`,
       other === undefined
-        ? '"kubectl get services -A" lists them'
-        : `it is in -n ${other.metadata.namespace}`,
+        ? 'run "kubectl get services -A" to list Services'
+        : `it is in another namespace: use -n ${other.metadata.namespace}`,
     );
   }
 }
@@ -137,7 +140,7 @@ async function chooseEndpoint(
       );
   });
   const chosen = pods[Math.floor(performance.now()) % Math.max(1, pods.length)];
-  if (chosen === undefined) throw new Error(`no pod is ready behind Service "${metadata.name}"`);
+  if (chosen === undefined) throw new Error(`Service "${metadata.name}" has no ready pods`);
   return chosen;
 }
 

@@ -14,12 +14,12 @@ export const open = defineCommand({
     forward: {
       type: 'boolean',
       default: false,
-      description: 'forward a port on loopback to the Service, even if this machine can reach it directly',
+      description: 'forward a local port to the Service, even if this machine can reach it directly',
     },
     'local-port': {
       type: 'number',
       default: 0,
-      description: 'the port on loopback to forward; 0 picks a free one',
+      description: 'the local port to forward; 0 picks a free one',
     },
   },
   words: [0, 1],
@@ -40,14 +40,14 @@ export const open = defineCommand({
     const url = await pageAddress(lab);
     if (url === undefined) {
       throw new Error(
-        `lab "${flags.name}" was created without a dashboard: "kubelab up --name ${flags.name}" adds it`,
+        `lab "${flags.name}" was created without a dashboard: run "kubelab up --name ${flags.name}" to add it`,
       );
     }
     const { state } = (await lab.driver.status(lab)).get('dashboard-1') ?? { state: 'down' };
     process.stdout.write(`${url}\n`);
     if (state === 'down')
       process.stderr.write(
-        `dashboard-1 is down: "kubelab start dashboard-1 --name ${flags.name}" starts it\n`,
+        `dashboard-1 is down: run "kubelab start dashboard-1 --name ${flags.name}" to start it\n`,
       );
     else if (isForPeople) openBrowser(url);
     return 0;

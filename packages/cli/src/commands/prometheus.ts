@@ -10,7 +10,7 @@ export const prometheus = defineCommand({
     'token-file': {
       type: 'string',
       default: 'prometheus.token',
-      description: 'the file with the token of a service account that may read metrics',
+      description: 'a file with the token of a ServiceAccount that is allowed to read metrics',
     },
   },
   async run({ flags }) {

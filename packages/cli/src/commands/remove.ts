@@ -17,7 +17,7 @@ const DRAIN_POLL_MS = 250;
 
 export const remove = defineCommand({
   usage: 'remove <node>',
-  summary: 'Drains a node and removes it from the lab. "kubelab up --nodes N" adds new ones.',
+  summary: 'Drains a node and removes it from the lab. To add nodes, run "kubelab up --nodes N".',
   flags: {
     timeout: {
       type: 'duration',
@@ -41,14 +41,21 @@ export const remove = defineCommand({
     )
       return 0;
     const node = requireMember(lab.plan, words[0] ?? '');
-    refuseCompose(lab, 'remove its members', () => `"kubelab stop ${node.name}" takes it out of service`);
+    refuseCompose(
+      lab,
+      'remove its members',
+      () => `run "kubelab stop ${node.name}" to take it out of service`,
+    );
     if (node.kind !== 'node')
-      throw new UsageError(`${node.name} is not a node`, 'other members can be stopped');
+      throw new UsageError(
+        `${node.name} is not a node`,
+        'only nodes can be removed; use "kubelab stop" for other members',
+      );
     const hosted = hostedBy(lab.plan, node.name);
     if (hosted.length > 0)
       throw new UsageError(
         `${node.name} runs ${hosted.map(({ name }) => name).join(', ')}`,
-        'it can be stopped',
+        'use "kubelab stop" to stop it instead',
       );
     if (membersOf(lab.plan, 'node').length === 1)
       throw new UsageError(`${node.name} is the only node of lab "${lab.plan.name}"`);
@@ -93,7 +100,7 @@ export async function vacate(
   if (volumes.length > 0 && !flags['delete-data'])
     throw new UsageError(
       `the data of ${volumes.map(claimNameOf).join(', ')} is only on ${node}`,
-      '"--delete-data" deletes these claims and volumes with it',
+      'use "--delete-data" to delete these claims and volumes along with the node',
     );
   if (!flags.force) await drain(client, node, flags.timeout);
   await deleteClaims(client, volumes);

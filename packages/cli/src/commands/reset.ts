@@ -59,7 +59,7 @@ export const reset = defineCommand({
       }),
     );
     if (contested.length > 0) tell(`a client keeps changing ${JSON.stringify(contested.slice(0, 10))}`);
-    const state = name === FIRST_READY ? 'when first ready' : `at "${name}"`;
+    const state = name === FIRST_READY ? 'when it first became ready' : `at "${name}"`;
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
     const differed = `${counted(objectCount, 'object')} and ${counted(volumeCount, 'volume')} differed`;
     const counts = `${differed}, ${counted(startedPodCount, 'pod')} recreated`;

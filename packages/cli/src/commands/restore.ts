@@ -28,7 +28,7 @@ export const restore = defineCommand({
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
     if (!existsSync(file))
-      throw new UsageError(`there is no file ${file}`, await hintForSave(flags.name, file));
+      throw new UsageError(`file not found: ${file}`, await hintForSave(flags.name, file));
     const header = await readHeader(file);
     const folder = new LabFolder(flags.name === COMMON.name.default ? header.plan.name : flags.name);
     if (existsSync(folder.path)) throw nameTaken(folder);
@@ -46,7 +46,7 @@ export const restore = defineCommand({
       const [images] = membersOf(lab.plan, 'images');
       for (const port of lab.plan.driver === 'hollow' ? [] : (images?.formerRegistryPorts ?? []))
         tell(
-          `the registry is now localhost:${images?.published.registry}; nodes also know it as localhost:${port}`,
+          `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
         );
       return await bringUp(lab, { quiet: false });
     } finally {
@@ -63,7 +63,7 @@ async function hintForSave(labName: string, name: string): Promise<string | unde
 }
 
 const nameTaken = ({ path }: LabFolder) =>
-  new UsageError(`${path} already exists`, 'restore under another --name');
+  new UsageError(`${path} already exists`, 'use --name to restore under another name');
 
 /** Creates the lab's folder as it was, or removes it again if that fails. */
 async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratch: string): Promise<OpenLab> {

@@ -74,7 +74,8 @@ export const saves = defineCommand({
       ),
     );
     if (flags.json) process.stdout.write(`${JSON.stringify(rows)}\n`);
-    else if (rows.length === 0) process.stdout.write(asCalled('no saves: "kubelab save NAME" creates one\n'));
+    else if (rows.length === 0)
+      process.stdout.write(asCalled('no saves: run "kubelab save NAME" to create one\n'));
     else process.stdout.write(table([['NAME', 'MADE', 'OBJECTS', 'VOLUMES', 'NODES', 'SIZE'], ...cells]));
     return 0;
   },

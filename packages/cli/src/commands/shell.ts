@@ -20,7 +20,7 @@ export const shell = defineCommand({
 export const copy = defineCommand({
   usage: 'cp <from> <to>',
   summary:
-    'Copies a file or a folder to a node or from it: kubelab cp web.yaml node-1:/etc/kubernetes/manifests/',
+    'Copies a file or a folder to or from a node: kubelab cp web.yaml node-1:/etc/kubernetes/manifests/',
   flags: {},
   words: [2, 2],
   async run({ flags, words: [from = '', to = ''] }) {
@@ -29,10 +29,10 @@ export const copy = defineCommand({
     if ((source.member === undefined) === (target.member === undefined))
       throw new UsageError(
         'either the source or the destination must be a path on a member',
-        'such as node-1:/tmp/file',
+        'for example node-1:/tmp/file',
       );
     if (source.member === undefined && !existsSync(source.path))
-      throw new UsageError(`there is no file ${source.path}`);
+      throw new UsageError(`file not found: ${source.path}`);
     // Copies as `cp` does: into an existing folder, otherwise under the new name.
     const read = ['sh', '-c', 'cd "$(dirname "$1")" && tar -cf - "$(basename "$1")"', 'sh', source.path];
     const write = ['sh', '-c', WRITE, 'sh', target.path];

@@ -41,7 +41,7 @@ export const start = defineCommand({
 export const stop = defineCommand({
   usage: 'stop [member]...',
   summary:
-    'Stops a member gracefully, or the whole lab if no member is named. "kubelab start" brings the same cluster back.',
+    'Stops a member gracefully, or the whole lab if no member is named. "kubelab start" starts it again with its data.',
   flags: {},
   words: [0, Infinity],
   async run({ flags, words }) {
@@ -50,7 +50,9 @@ export const stop = defineCommand({
       await logFault(lab.folder.images, 'stop', lab.plan.members, () => lab.driver.stopAll(lab));
       await setDown(lab, () => lab.plan.members.map((member) => member.name));
       process.stdout.write(
-        asCalled(`lab "${lab.plan.name}" stopped; "kubelab start${nameFlag(lab.plan)}" brings it back\n`),
+        asCalled(
+          `lab "${lab.plan.name}" stopped; run "kubelab start${nameFlag(lab.plan)}" to start it again\n`,
+        ),
       );
       return 0;
     }

@@ -26,7 +26,7 @@ export const token = defineCommand({
       default: DAY_MS,
       description: 'how long a new token is valid; 0 means that it never expires',
     },
-    description: { type: 'string', description: 'a note on what the new token is for' },
+    description: { type: 'string', description: 'a description of the new token' },
   },
   words: [1, 2],
   async run({ flags, words: [verb = '', id] }) {
@@ -43,7 +43,7 @@ export const token = defineCommand({
         process.stdout.write(`bootstrap token "${id}" deleted\n`);
         return 0;
       default:
-        throw new UsageError(`unknown command "token ${verb}"`, 'create, list or delete');
+        throw new UsageError(`unknown command "token ${verb}"`, 'use create, list or delete');
     }
   },
 });
@@ -95,11 +95,11 @@ async function list(lab: OpenLab): Promise<string> {
 async function remove(lab: OpenLab, text: string | undefined): Promise<void> {
   const id = text === undefined ? undefined : (parseToken(text)?.id ?? text);
   if (id === undefined || !/^[a-z0-9]{6}$/.test(id))
-    throw new UsageError('which token?', '"kubelab token list" shows the ids');
+    throw new UsageError('a token ID is required', 'run "kubelab token list" to see the IDs');
   using client = await adminClient(lab);
   await client
     .delete(Secret, { name: `bootstrap-token-${id}`, namespace: NAMESPACE })
     .catch((error: unknown) => {
-      throw isStatus(error, 'NotFound') ? new UsageError(`there is no bootstrap token "${id}"`) : error;
+      throw isStatus(error, 'NotFound') ? new UsageError(`bootstrap token "${id}" not found`) : error;
     });
 }

@@ -29,7 +29,7 @@ const OUTPUTS: Readonly<Record<string, (trace: Trace, lab: string) => string>> =
 export const trace = defineCommand({
   usage: 'trace <kind>/<name> [-n <namespace>]',
   summary:
-    'Shows what the last change of an object has caused, as a tree with times: from the request to containers and packet rules.',
+    "Shows the effects of an object's last change as a tree with timings, from the API request to containers and packet rules.",
   flags: {
     ...OBJECT_FLAGS,
     revision: {
@@ -40,7 +40,7 @@ export const trace = defineCommand({
       type: 'string',
       default: 'tree',
       description:
-        "tree; wide, with the phases of every write and the source files; json; or otlp, OpenTelemetry's JSON (-o)",
+        'the output format (-o): tree, wide (adds write phases and source files), json, or otlp (OpenTelemetry JSON)',
     },
     otlp: {
       type: 'string',
@@ -68,7 +68,9 @@ async function subjectOf(lab: DriverLab, words: ObjectWords, namespace: string):
   const read = readerOf(client);
   const subject = await findSubject(read, words, namespace);
   if (['Lease', 'Event'].includes(subject.kind) && /^$|\.k8s\.io$/.test(subject.group))
-    throw new Error(`${subject.kind}s are not traced, because their many writes would push all others out`);
+    throw new Error(
+      `${subject.kind}s are not traced, because their frequent writes would fill the trace buffer`,
+    );
   // The server's cache answers also while the store has no quorum.
   const object = await read<KubeObject>(
     `${pathOf(subject, subject.namespace)}/${encodeURIComponent(subject.name)}?resourceVersion=0`,

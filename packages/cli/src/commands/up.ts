@@ -31,7 +31,7 @@ const flags = {
   light: {
     type: 'boolean',
     description:
-      'run the members of a new lab in one process; by default one of each kind, and a hollow node (docs/library.md)',
+      'run all components of a new lab in one process; by default one of each, and one hollow node (docs/library.md)',
   },
   nodes: {
     type: 'number',
@@ -42,12 +42,12 @@ const flags = {
   apiservers: { type: 'number', description: 'the number of API servers (default 2)' },
   driver: {
     type: 'string',
-    description: 'what runs the members: docker, netns or hollow; default: the first that works here',
+    description: 'how the lab runs: docker, netns or hollow; default: the first that works on this machine',
   },
   timings: {
     type: 'string',
     description:
-      "how fast failures are acted on: lab (within seconds, the default), light (five times slower) or kubernetes (upstream's timeouts)",
+      "how quickly the cluster reacts to failures: lab (within seconds, the default), light (five times slower) or kubernetes (upstream's timeouts)",
   },
   runtime: {
     type: 'string',
@@ -59,8 +59,8 @@ const flags = {
     description: 'the IP family of the pods, Services and nodes of a new lab: ipv4 (default), ipv6 or dual',
   },
   ...proxyFlags,
-  'node-cpu': { type: 'string', description: 'the CPU of each node, as a quantity (default 4)' },
-  'node-memory': { type: 'string', description: 'the memory of each node, as a quantity (default 4Gi)' },
+  'node-cpu': { type: 'string', description: 'the CPU capacity of each node (default 4)' },
+  'node-memory': { type: 'string', description: 'the memory capacity of each node (default 4Gi)' },
   'kubelet-arg': {
     type: 'list',
     keepsCommas: true,
@@ -82,7 +82,8 @@ const flags = {
   },
   history: {
     type: 'duration',
-    description: "how far back the dashboard's time bar can go (default 30m); more takes more memory",
+    description:
+      "how far back the dashboard's time bar can go (default 30m); a longer history uses more memory",
   },
   'kept-logs': {
     type: 'string',
@@ -98,11 +99,11 @@ const flags = {
   'runtime-config': {
     type: 'list',
     default: [],
-    description: 'API versions to turn on or off, such as api/beta=true or group/version=true',
+    description: 'API versions to enable or disable, such as api/beta=true or group/version=true',
   },
   wait: {
     type: 'duration',
-    description: 'how long etcd, the nodes and DNS may each take to be ready (default 3m)',
+    description: 'how long to wait for each of etcd, the nodes and DNS to be ready (default 3m)',
   },
   yes: { type: 'boolean', default: false, description: 'install missing programs without asking (-y)' },
 } as const;
@@ -110,7 +111,7 @@ const flags = {
 export const up = defineCommand({
   usage: 'up [flags]',
   summary:
-    'Starts a lab and waits until it can be used. If the lab exists, it adds the members that are missing.',
+    'Starts a lab and waits until it is ready. If the lab already exists, adds any missing nodes and components.',
   flags,
   async run({ flags }) {
     const config = await readConfigFile(flags.config);
@@ -154,10 +155,12 @@ export const up = defineCommand({
     const code = await bringUp(lab, { quiet: false, waitMs: flags.wait });
     if (plan.listen !== undefined && plan.listen.address !== '127.0.0.1') {
       const places = plan.listen.names.map((name) => `${name}:${portOf(plan)}`).join(', ');
-      tell(`The API answers on ${places}: anyone who can reach it can try to log in.`);
-      tell('"kubelab token create" lets other machines join; "kubelab up --listen 127.0.0.1" closes it.');
+      tell(`The API is listening on ${places}: anyone who can reach it can try to log in.`);
+      tell(
+        'Run "kubelab token create" to let other machines join, or "kubelab up --listen 127.0.0.1" to turn remote access off.',
+      );
     }
-    if (flags['merge-kubeconfig']) tell(`Context "${await mergeIntoKubeconfig(lab)}" is now the current one`);
+    if (flags['merge-kubeconfig']) tell(`Switched to context "${await mergeIntoKubeconfig(lab)}"`);
     return code;
   },
 });
@@ -172,13 +175,13 @@ function requireHosts(
   if (driver === 'hollow')
     throw new UsageError(
       'hollow nodes run no containers, so they cannot run the control plane',
-      '"--driver docker" and "--driver netns" can; without "--control-plane" members are shown as pods everywhere',
+      'use "--driver docker" or "--driver netns"; without "--control-plane", components are still shown as pods',
     );
   // A container's names and mounts are those that it was made with.
   if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
     throw new UsageError(
       `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,
-      'choose the number when you create a lab',
+      'set --apiservers when you create the lab',
     );
 }
 
@@ -211,7 +214,7 @@ const HISTORY_MAX_MS = 24 * 3_600_000;
 
 function history(ms: number | undefined): number | undefined {
   if (ms === undefined || (ms >= HISTORY_MIN_MS && ms <= HISTORY_MAX_MS)) return ms;
-  throw new UsageError('invalid argument for "--history" flag', 'a duration from 1m to 24h');
+  throw new UsageError('invalid argument for "--history" flag', 'use a duration from 1m to 24h');
 }
 
 function tell(line: string): void {

@@ -46,7 +46,7 @@ export const why = defineCommand({
     'For a pod it also shows how the scheduler rated each node.',
   flags: {
     ...OBJECT_FLAGS,
-    output: { type: 'string', default: 'text', description: 'text or json (-o)' },
+    output: { type: 'string', default: 'text', description: 'the output format (-o): text or json' },
   },
   words: [1, 2],
   async run({ flags, words }) {
@@ -76,7 +76,7 @@ export const why = defineCommand({
         });
     if (facts.isGone && diagnosis.explanation === undefined && table === undefined)
       throw new Error(
-        `there is no ${subject.kind} ${key}${isBareName ? `. For another kind, write <kind>/${subject.name}` : ''}`,
+        `${subject.kind} ${key} not found${isBareName ? `. For another kind, write <kind>/${subject.name}` : ''}`,
       );
     process.stdout.write(render(diagnosis, table));
     return diagnosis.outcome === 'unknown' && diagnosis.unread.length > 0 ? 1 : 0;
@@ -119,7 +119,7 @@ function forLab(diagnosis: Diagnosis, { plan }: DriverLab): Diagnosis {
 }
 
 async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {
-  const hint = '"kubectl describe pod" shows its events';
+  const hint = 'run "kubectl describe pod" to see its events';
   requireOwnPart(plan, 'scheduler', 'scheduler keeps a table of its decisions', hint);
   const table = await askPlacement(boardOf(client), key, randomBytes(6).toString('hex'));
   if (table !== undefined) return table;

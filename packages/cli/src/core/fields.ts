@@ -11,7 +11,7 @@ export class Fields {
 
   constructor(value: unknown, path: string) {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
-      throw new UsageError(`${path}: keys and values are expected`);
+      throw new UsageError(`${path}: expected a map`);
     this.#values = value as Record<string, unknown>;
     this.#path = path;
   }
@@ -31,7 +31,7 @@ export class Fields {
     const value = this.raw(name);
     if (value === undefined || typeof value === 'string') return value;
     if (typeof value === 'number' || typeof value === 'boolean') return String(value);
-    return this.fail(name, 'a text is expected');
+    return this.fail(name, 'expected a string');
   }
 
   number(name: string, least: number, most: number): number | undefined {
@@ -39,7 +39,7 @@ export class Fields {
     if (given === undefined) return undefined;
     const value = typeof given === 'string' && given.trim() !== '' ? Number(given) : given;
     if (typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most) return value;
-    return this.fail(name, `a whole number from ${least} to ${most} is expected`);
+    return this.fail(name, `expected an integer from ${least} to ${most}`);
   }
 
   flag(name: string): boolean | undefined {
@@ -47,7 +47,7 @@ export class Fields {
     if (value === undefined || typeof value === 'boolean') return value;
     if (typeof value === 'string' && /^(true|yes|on)$/i.test(value)) return true;
     if (typeof value === 'string' && /^(false|no|off)$/i.test(value)) return false;
-    return this.fail(name, 'true or false is expected');
+    return this.fail(name, 'expected true or false');
   }
 
   choice<T extends string>(name: string, choices: readonly T[]): T | undefined {
@@ -55,7 +55,7 @@ export class Fields {
     if (value === undefined) return undefined;
     return (
       choices.find((choice) => choice.toLowerCase() === value.toLowerCase()) ??
-      this.fail(name, `${choices.join(' or ')} is expected`)
+      this.fail(name, `expected ${choices.join(' or ')}`)
     );
   }
 
@@ -72,15 +72,14 @@ export class Fields {
     return this.list(name, (value) => {
       if (typeof value === 'string') return value;
       if (typeof value === 'number' || typeof value === 'boolean') return String(value);
-      return this.fail(name, 'a list of texts is expected');
+      return this.fail(name, 'expected a list of strings');
     });
   }
 
   pairs(name: string): Record<string, string> | undefined {
     const value = this.raw(name);
     if (value === undefined) return undefined;
-    if (typeof value !== 'object' || Array.isArray(value))
-      return this.fail(name, 'keys and values are expected');
+    if (typeof value !== 'object' || Array.isArray(value)) return this.fail(name, 'expected a map');
     return Object.fromEntries(
       Object.entries(value as object).map(([key, each]) => [key, String(each ?? '')]),
     );
@@ -107,7 +106,7 @@ export class Fields {
     this.fail(
       unknown,
       'unknown key',
-      near === undefined ? `known: ${this.#asked.join(', ')}` : `did you mean ${near}?`,
+      near === undefined ? `valid keys: ${this.#asked.join(', ')}` : `did you mean ${near}?`,
     );
   }
 }

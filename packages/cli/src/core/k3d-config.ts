@@ -45,16 +45,20 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   ) =>
     from?.list(list, (entry, path) => {
       const own = new Fields(entry, path);
-      const text = own.text(key) ?? own.fail(key, 'a text is expected');
+      const text = own.text(key) ?? own.fail(key, 'expected a string');
       const filters = own.texts('nodeFilters') ?? ['all'];
       own.end();
       const wrong = filters.find((filter) => !FILTER.test(filter));
       if (wrong !== undefined)
-        own.fail('nodeFilters', `"${wrong}" is no filter`, 'such as all, server:0, agent:0-1 or agent:*');
+        own.fail(
+          'nodeFilters',
+          `invalid node filter "${wrong}"`,
+          'use a filter such as all, server:0, agent:0-1 or agent:*',
+        );
       const nodes = places.filter((node) => filters.some((filter) => matches(filter, node)));
       const isBalanced = list === 'ports' && filters.includes('loadbalancer');
       if (nodes.length === 0 && !isBalanced)
-        notices.push(`${text} is ignored: ${filters.join(', ')} names no node`);
+        notices.push(`${text} is ignored: ${filters.join(', ')} matches no node`);
       return { nodes: nodes.length === 0 && isBalanced ? places : nodes, value: read(text, path) };
     }) ?? [];
 
@@ -66,7 +70,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   const args = filtered(k3s, 'extraArgs', 'arg', (text) => text);
   const isForKubelet = ({ value }: { readonly value: string }) => value.startsWith(KUBELET_ARG);
   for (const { value } of args.filter((arg) => !isForKubelet(arg)))
-    notices.push(`${value} is ignored: there is no k3s`);
+    notices.push(`${value} is ignored: kubelab does not use k3s`);
   const nodes = places.map((node): NodeSettings => {
     const forNode = <T>(entries: readonly { readonly nodes: readonly K3dNode[]; readonly value: T }[]) =>
       entries.filter((entry) => entry.nodes.includes(node)).map((entry) => entry.value);
@@ -92,19 +96,19 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   const api = fields.fields('kubeAPI');
   const apiPort = Number(api?.text('hostPort') ?? 0);
   const apiAddress = api?.text('hostIP');
-  ignore(api, ['host'], 'the kubeconfig names an address');
+  ignore(api, ['host'], 'the kubeconfig always uses an IP address');
   api?.end();
-  ignore(fields, ['image'], 'nodes are of the version of this kubelab');
-  ignore(fields, ['network', 'subnet'], 'a lab takes a network that is free');
-  ignore(fields, ['token'], '"kubelab token create" makes one');
-  ignore(fields, ['env', 'files', 'hostAliases'], 'a lab has nothing like it');
+  ignore(fields, ['image'], 'nodes always run the Kubernetes version of this kubelab');
+  ignore(fields, ['network', 'subnet'], 'kubelab picks a free network');
+  ignore(fields, ['token'], 'use "kubelab token create" to create a token');
+  ignore(fields, ['env', 'files', 'hostAliases'], 'kubelab has no equivalent');
   ignore(
     fields,
     ['registries'],
-    'each lab has a registry of its own, and "registries" of its own file others',
+    'each lab has its own registry; configure others with "registries" in a kubelab configuration file',
   );
-  ignore(options, ['k3d', 'runtime'], 'it concerns k3d');
-  ignore(options, ['kubeconfig'], '"--merge-kubeconfig" adds the lab to ~/.kube/config');
+  ignore(options, ['k3d', 'runtime'], 'it only applies to k3d');
+  ignore(options, ['kubeconfig'], 'use "--merge-kubeconfig" to add the lab to ~/.kube/config');
   k3s?.end();
   options?.end();
   fields.end();

@@ -88,7 +88,7 @@ function readKindNode(value: unknown, path: string, { ignore, parseYaml, tell }:
     }),
     ports: fields.list('extraPortMappings', (port, at) => readKindPort(port, at, tell))?.flat(),
   };
-  ignore(fields, ['image'], 'nodes are of the version of this kubelab');
+  ignore(fields, ['image'], 'nodes always run the Kubernetes version of this kubelab');
   ignore(fields, ['kubeadmConfigPatchesJSON6902'], 'there is no kubeadm');
   fields.end();
   return { role, node };

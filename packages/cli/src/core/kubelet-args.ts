@@ -20,7 +20,8 @@ const OPTIONAL = Object.fromEntries(
 
 /** Why the kubelet of a lab's node would not take this flag; undefined if it does. Pure. */
 export function kubeletArgProblem(name: string, value: string): UsageError | undefined {
-  if (OWN.has(name)) return new UsageError(`--${name} of the kubelet is set by the lab itself`);
+  if (OWN.has(name))
+    return new UsageError(`the kubelet flag --${name} is managed by kubelab and cannot be set`);
   try {
     parseFlags(OPTIONAL, { argv: [`--${name}=${value}`] });
     return undefined;

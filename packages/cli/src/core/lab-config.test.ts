@@ -44,21 +44,24 @@ suite('a lab from a file', () => {
   const wrong: readonly (readonly [string, RegExp, RegExp?])[] = [
     ['nodes: [{memry: 1Gi}]', /^lab\.yaml: nodes\[0\]\.memry: unknown key$/, /did you mean memory\?/],
     ['node: 3', /^lab\.yaml: node: unknown key$/, /did you mean nodes\?/],
-    ['nodes: 0', /nodes: a whole number from 1 to/],
-    ['nodes: [{memory: 1}]', /memory: a quantity such as .* at least 128Mi/],
-    ['nodes: [{taints: [db]}]', /taints: "db" is not key=value:Effect/],
-    ['nodes: [{count: 2, ports: [{containerPort: 80}]}]', /a port of the host leads to one node only/],
+    ['nodes: 0', /nodes: expected an integer from 1 to/],
+    ['nodes: [{memory: 1}]', /memory: expected a quantity such as .* at least 128Mi/],
+    ['nodes: [{taints: [db]}]', /taints: invalid taint "db": expected key=value:Effect/],
+    ['nodes: [{count: 2, ports: [{containerPort: 80}]}]', /a host port can be mapped to only one node/],
     [
       'nodes: [{kubeletExtraArgs: {max-pod: 9}}]',
       /nodes\[0\]\.kubeletExtraArgs: unknown flag: --max-pod$/,
       /max-pods/,
     ],
-    ['kubeletExtraArgs: {port: 9}', /^lab\.yaml: kubeletExtraArgs: --port .* set by the lab/],
-    ['driver: vm', /driver: docker or netns or hollow is expected/],
-    ['kind: Deployment', /kind: Lab, or Cluster/],
-    ['{etcd: 1, etcd: 3}', /^lab\.yaml: the key "etcd" is there twice$/],
+    [
+      'kubeletExtraArgs: {port: 9}',
+      /^lab\.yaml: kubeletExtraArgs: the kubelet flag --port is managed by kubelab/,
+    ],
+    ['driver: vm', /driver: expected docker or netns or hollow/],
+    ['kind: Deployment', /kind: expected Lab, Cluster/],
+    ['{etcd: 1, etcd: 3}', /^lab\.yaml: duplicate key "etcd"$/],
     ['etcd: [', /^lab\.yaml: .* at line 1/],
-    ['[1]', /keys and values are expected/],
+    ['[1]', /expected a map/],
   ];
   for (const [yaml, message, hint] of wrong) {
     test(`"${yaml}" is refused by its name`, () => {
@@ -112,7 +115,7 @@ suite("kind's configuration files", () => {
     assert.deepEqual(config.notices, [
       'kubeletExtraArgs: cgroup-driver is ignored: unknown flag: --cgroup-driver',
       'port 80 is published on 127.0.0.1 only: "listenAddress: 0.0.0.0" opens it to other machines, as kind does',
-      'image is ignored: nodes are of the version of this kubelab',
+      'image is ignored: nodes always run the Kubernetes version of this kubelab',
     ]);
   });
 
@@ -169,7 +172,9 @@ suite("k3d's configuration files", () => {
     assert.deepEqual(second?.ports, [
       { containerPort: 30_000, hostPort: 9000, listenAddress: '0.0.0.0', protocol: 'UDP' },
     ]);
-    assert.deepEqual(config.notices, ['image is ignored: nodes are of the version of this kubelab']);
+    assert.deepEqual(config.notices, [
+      'image is ignored: nodes always run the Kubernetes version of this kubelab',
+    ]);
   });
 
   test('ranges name nodes, a port leads to one of them, and what has no effect is named', () => {
@@ -190,7 +195,7 @@ suite("k3d's configuration files", () => {
     );
     assert.deepEqual(nodes[0]?.kubeletExtraArgs, { 'max-pods': '9' });
     assert.deepEqual(notices, [
-      '/b:/b is ignored: agent:7 names no node',
+      '/b:/b is ignored: agent:7 matches no node',
       '--kubelet-arg=no-such is ignored: unknown flag: --no-such',
     ]);
   });
@@ -206,7 +211,7 @@ suite("k3d's configuration files", () => {
   test('what a filter cannot mean, or a port, is refused', () => {
     assert.throws(
       () => read('{kind: Simple, ports: [{port: 80, nodeFilters: [agnet]}]}'),
-      /"agnet" is no filter/,
+      /invalid node filter "agnet"/,
     );
     assert.throws(() => read('{kind: Simple, ports: [{port: "a:b"}]}'), /ports\[0\]/);
     assert.throws(() => read('{kind: Simple, server: 2}'), /server: unknown key/);

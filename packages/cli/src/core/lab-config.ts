@@ -21,7 +21,7 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
     return readKindConfig(value, file, parseYaml);
   if (kind === 'Simple' || apiVersion?.startsWith('k3d.io/') === true) return readK3dConfig(value, file);
   if (kind !== undefined && kind !== 'Lab')
-    fields.fail('kind', 'Lab, or Cluster of kind.x-k8s.io, or Simple of k3d.io, is expected');
+    fields.fail('kind', 'expected Lab, Cluster (kind.x-k8s.io) or Simple (k3d.io)');
   const config: LabConfig = {
     name: fields.text('name'),
     driver: fields.choice('driver', ['docker', 'netns', 'hollow']),
@@ -72,7 +72,7 @@ function readStore(fields: Fields): LabConfig['store'] {
     keyFile: fields.text('keyFile'),
   };
   fields.end();
-  return store.urls.length === 0 ? fields.fail('urls', 'the URLs of its members are missing') : store;
+  return store.urls.length === 0 ? fields.fail('urls', 'the URLs of the etcd members are required') : store;
 }
 
 /** Either a number of equal nodes, or a list with the settings of each node. */
@@ -81,7 +81,7 @@ function readNodes(fields: Fields): NodeSettings[] | undefined {
     return Array.from({ length: fields.number('nodes', 1, HOLLOW_NODES_MAX) ?? 0 }, () => ({}));
   const nodes = fields.list('nodes', readNode)?.flat();
   if (nodes !== undefined && (nodes.length === 0 || nodes.length > HOLLOW_NODES_MAX))
-    fields.fail('nodes', `1 to ${HOLLOW_NODES_MAX} nodes are expected`);
+    fields.fail('nodes', `expected 1 to ${HOLLOW_NODES_MAX} nodes`);
   return nodes;
 }
 
@@ -97,7 +97,10 @@ function readNetwork(fields: Fields | undefined): Pick<LabConfig, 'network' | 'i
   for (const name of ['podSubnet', 'serviceSubnet'] as const) {
     const cidrs = splitList(network[name] ?? '');
     if (cidrs.some((cidr) => parseNetwork(cidr) === undefined))
-      fields.fail(name, 'a network such as 10.244.0.0/16 is expected, or one of each family with a comma');
+      fields.fail(
+        name,
+        'expected a CIDR such as 10.244.0.0/16, or one for each IP family, separated by a comma',
+      );
   }
   fields.end();
   return { network, ...(ipFamily === undefined ? {} : { ipFamily }) };

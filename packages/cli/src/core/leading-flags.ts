@@ -11,7 +11,7 @@ export function commandFirst(argv: readonly string[]): readonly string[] {
     if (VALUE_FOLLOWS.test(word)) at += 2;
     else if (VALUE_ATTACHED.test(word)) at += 1;
     else if (word === '--version') break;
-    else throw new UsageError(`flags come after the command`, `kubelab <command> ${word}`);
+    else throw new UsageError(`flags must come after the command`, `kubelab <command> ${word}`);
   }
   const command = argv[at];
   if (command === undefined) throw new UsageError('a command is missing', 'see "kubelab help"');

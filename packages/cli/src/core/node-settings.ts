@@ -15,7 +15,7 @@ export function readNode(value: unknown, path: string): NodeSettings[] {
   const count = fields.number('count', 1, HOLLOW_NODES_MAX) ?? 1;
   const taints = fields.texts('taints');
   const wrong = taints?.find((taint) => !TAINT.test(taint));
-  if (wrong !== undefined) fields.fail('taints', `"${wrong}" is not key=value:Effect`);
+  if (wrong !== undefined) fields.fail('taints', `invalid taint "${wrong}": expected key=value:Effect`);
   const node: NodeSettings = {
     cpu: quantity(fields, 'cpu', NODE_CPU_MIN),
     memory: quantity(fields, 'memory', NODE_MEMORY_MIN),
@@ -27,7 +27,7 @@ export function readNode(value: unknown, path: string): NodeSettings[] {
   };
   fields.end();
   if (count > 1 && node.ports !== undefined)
-    fields.fail('ports', 'a port of the host leads to one node only');
+    fields.fail('ports', 'a host port can be mapped to only one node');
   return Array.from({ length: count }, () => node);
 }
 
@@ -44,19 +44,18 @@ export function kubeletExtraArgs(fields: Fields): KubeletArgs | undefined {
 function quantity(fields: Fields, name: string, least: string): string | undefined {
   const text = fields.text(name);
   if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
-  return fields.fail(name, `a quantity such as 2, 500m or 4Gi is expected, at least ${least}`);
+  return fields.fail(name, `expected a quantity such as 2, 500m or 4Gi, at least ${least}`);
 }
 
 export function readMount(value: unknown, path: string): NodeMount {
   const fields = new Fields(value, path);
-  const hostPath =
-    fields.text('hostPath') ?? fields.fail('hostPath', 'the folder of this machine is missing');
+  const hostPath = fields.text('hostPath') ?? fields.fail('hostPath', 'the path on the host is required');
   const mount = {
     hostPath,
     containerPath: fields.text('containerPath') ?? hostPath,
     readOnly: fields.flag('readOnly') ?? false,
   };
-  if (!mount.containerPath.startsWith('/')) fields.fail('containerPath', 'a whole path is expected');
+  if (!mount.containerPath.startsWith('/')) fields.fail('containerPath', 'expected an absolute path');
   fields.end();
   return mount;
 }
@@ -65,7 +64,7 @@ export function readPort(value: unknown, path: string): NodePort {
   const fields = new Fields(value, path);
   const containerPort =
     fields.number('containerPort', 1, PORT_MAX) ??
-    fields.fail('containerPort', 'the port of the node is missing');
+    fields.fail('containerPort', 'the port on the node is required');
   const port = {
     containerPort,
     // kind also writes -1 for any free port.

@@ -1,17 +1,17 @@
 /** What the commands of kind and k3d are called here. Pure. */
 const HERE: readonly (readonly [RegExp, string])[] = [
-  [/^(create cluster|cluster create)\b/, '"kubelab up" makes a lab'],
-  [/^(delete clusters?|cluster delete)\b/, '"kubelab down" removes a lab'],
-  [/^(get clusters|cluster list)\b/, '"kubelab labs" lists the labs'],
-  [/^cluster (start|stop)\b/, '"kubelab stop" and "kubelab start" do this'],
-  [/^(get nodes|node list)\b/, '"kubelab status" shows members and nodes'],
-  [/^node (create|delete)\b/, '"kubelab up --nodes N" adds nodes, "kubelab remove" takes one out'],
-  [/^image import\b/, '"kubelab load" makes images known to all nodes'],
+  [/^(create cluster|cluster create)\b/, 'use "kubelab up" to create a lab'],
+  [/^(delete clusters?|cluster delete)\b/, 'use "kubelab down" to delete a lab'],
+  [/^(get clusters|cluster list)\b/, 'use "kubelab labs" to list the labs'],
+  [/^cluster (start|stop)\b/, 'use "kubelab stop" and "kubelab start"'],
+  [/^(get nodes|node list)\b/, 'use "kubelab status" to list nodes and components'],
+  [/^node (create|delete)\b/, 'use "kubelab up --nodes N" to add nodes, and "kubelab remove" to remove one'],
+  [/^image import\b/, 'use "kubelab load" to make images available to all nodes'],
   [
     /^(export|get) kubeconfig$|^kubeconfig (get|merge)\b/,
-    '"kubelab up --merge-kubeconfig" adds the lab to ~/.kube/config, and "kubelab kubeconfig" prints the path of its own file',
+    'use "kubelab up --merge-kubeconfig" to add the lab to ~/.kube/config, or "kubelab kubeconfig" to print the path of its kubeconfig',
   ],
-  [/^export logs\b/, '"kubelab export-logs" writes them into a folder'],
+  [/^export logs\b/, 'use "kubelab export-logs" to write the logs to a folder'],
 ];
 
 /** A hint for these words of a command line, if kind or k3d would know them. */

@@ -49,7 +49,7 @@ export function otlpUrl(text: string): URL {
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new UsageError(
       `invalid argument "${text.replace(/^(\w+:\/\/)?.*@/s, '$1***@')}" for --otlp`,
-      'a URL such as http://localhost:4318',
+      'use a URL such as http://localhost:4318',
     );
   if (url.pathname === '/') url.pathname = '/v1/traces';
   return url;

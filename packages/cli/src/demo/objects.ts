@@ -79,7 +79,7 @@ export async function demoPods(client: KubeClient): Promise<Pod[]> {
 function reasonOf({ spec, status }: Pod): string {
   if (spec.nodeName === undefined) {
     const why = getCondition(status?.conditions, 'PodScheduled')?.message;
-    return `waits for a node${why === undefined ? '' : `: ${why}`}`;
+    return `is waiting for a node${why === undefined ? '' : `: ${why}`}`;
   }
   const { reason = 'not ready', message } = status?.containerStatuses?.[0]?.state?.waiting ?? {};
   return `on ${spec.nodeName}: ${reason}${message === undefined ? '' : `: ${message}`}`;

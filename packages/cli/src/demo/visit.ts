@@ -9,11 +9,11 @@ export function failedVisit(webPort: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     // Browsers know names below "localhost", but not every system's resolver does.
     const place = { host: '127.0.0.1', port: webPort, path: '/visit', headers: { host: DEMO_HOST } };
-    const fail = ({ message }: Error) => resolve(`port ${webPort} of 127.0.0.1 does not answer: ${message}`);
+    const fail = ({ message }: Error) => resolve(`cannot connect to 127.0.0.1:${webPort}: ${message}`);
     http
       .get({ ...place, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, (response) => {
         text(response).then((body) => {
-          if (response.statusCode !== 200) resolve(`the Ingress answers ${response.statusCode}`);
+          if (response.statusCode !== 200) resolve(`the Ingress returned ${response.statusCode}`);
           else resolve(/"count":\d/.test(body) ? undefined : 'the frontend cannot reach the counter');
         }, fail);
       })

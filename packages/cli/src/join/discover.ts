@@ -30,7 +30,7 @@ export async function discover(
   if (!isSignedBy(kubeconfig, data[SIGNATURE_PREFIX + token.id] ?? '', token.id, token.secret))
     throw new UsageError(
       `the cluster at ${server} does not know the token "${token.id}", or the token has expired`,
-      '"kubelab token create" in the lab prints a new command',
+      'run "kubelab token create" in the lab to get a new join command',
     );
   const { clusters = [] } = JSON.parse(kubeconfig) as {
     clusters?: { cluster: { 'certificate-authority-data': string } }[];
@@ -57,13 +57,15 @@ function ask(server: string): Promise<{ readonly text: string } & Omit<Discovere
           : reject(
               new UsageError(
                 `the cluster at ${server} does not accept nodes yet`,
-                '"kubelab token create" there prepares it',
+                'run "kubelab token create" in that lab first',
               ),
             ),
       );
     });
-    outgoing.once('timeout', () => outgoing.destroy(new Error(`${server} does not answer`)));
-    outgoing.once('error', (error) => reject(new Error(`no API server at ${server}: ${error.message}`)));
+    outgoing.once('timeout', () => outgoing.destroy(new Error(`${server} is not responding`)));
+    outgoing.once('error', (error) =>
+      reject(new Error(`cannot reach an API server at ${server}: ${error.message}`)),
+    );
     outgoing.end();
   });
 }

@@ -25,7 +25,7 @@ export async function reserveLink(
     const { [node]: _, ...others } = links.data ?? {};
     const linked = parseLinks(others);
     const free = freeNodeAddress(memberCidr, new Set([...taken, ...linked.map(({ address }) => address)]));
-    if (free === undefined) throw new Error(`all addresses for nodes in ${memberCidr} are taken`);
+    if (free === undefined) throw new Error(`no node addresses are left in ${memberCidr}`);
     const link = { address: free.address, machine, vni: 1 + realRandom.int(VNI_MAX) };
     try {
       await client.update(ConfigMap, { ...links, data: { ...others, [node]: JSON.stringify(link) } });

@@ -32,15 +32,15 @@ export async function download(url: string, path: string, env: Environment): Pro
   let published: string | undefined;
   try {
     published = /^[0-9a-f]{64}\b/i.exec((await text(await get(`${url}.sha256`, proxyEnv))).trim())?.[0];
-    if (published === undefined) throw new Error('the file with its sum holds no SHA-256');
+    if (published === undefined) throw new Error('the checksum file contains no SHA-256 hash');
     const body = (await get(url, proxyEnv)).on('data', (chunk: Buffer) => hash.update(chunk));
     await pipeline(body, createWriteStream(path));
   } catch (error) {
-    throw new Error(`${url} was not fetched: ${errorMessage(error)}`, { cause: error });
+    throw new Error(`cannot download ${url}: ${errorMessage(error)}`, { cause: error });
   }
   const actual = hash.digest('hex');
   if (actual !== published.toLowerCase())
-    throw new Error(`${url} is not used: its SHA-256 is ${actual}, but ${published} is published`);
+    throw new Error(`checksum mismatch for ${url}: its SHA-256 is ${actual}, expected ${published}`);
 }
 
 /** curl and Go also take a proxy without a scheme, which Node does not. */
@@ -61,10 +61,10 @@ async function get(start: string, proxyEnv: Record<string, string>): Promise<Inc
     const { statusCode = 0, headers } = response;
     if (statusCode === 200) return response;
     response.destroy();
-    if (headers.location === undefined) throw new Error(`${url.host} answers ${statusCode}`);
+    if (headers.location === undefined) throw new Error(`${url.host} returned ${statusCode}`);
     const next = new URL(headers.location, url);
     if (url.protocol === 'https:' && next.protocol !== 'https:')
-      throw new Error(`${url.host} leads to an address without TLS`);
+      throw new Error(`${url.host} redirects to an address without TLS`);
     url = next;
   }
   throw new Error(`${url.host} redirects more than ${REDIRECTS_MAX} times`);
@@ -80,7 +80,7 @@ function send(url: URL, proxyEnv: Record<string, string>): Promise<IncomingMessa
   return new Promise((resolve, reject) => {
     const request = (isTls ? https : http).get(url, { agent }, resolve).on('error', reject);
     request.once('timeout', () =>
-      request.destroy(new Error(`${url.host} is silent for ${SILENCE_MS / 1000} s`)),
+      request.destroy(new Error(`${url.host} did not respond for ${SILENCE_MS / 1000} s`)),
     );
   });
 }

@@ -31,7 +31,7 @@ suite('the words of kubelab kubectl', () => {
     });
 
   test('--name without a value is refused', () => {
-    assert.throws(() => divideWords(['--name', '--', 'get', 'nodes']), /needs the name of a lab/);
+    assert.throws(() => divideWords(['--name', '--', 'get', 'nodes']), /requires a lab name/);
   });
 });
 
@@ -97,10 +97,10 @@ suite('fetching kubectl', () => {
   });
 
   for (const [how, message] of [
-    ['altered', new RegExp(`is not used: its SHA-256 is [0-9a-f]{64}, but ${SUM} is published`)],
-    ['missing', /was not fetched: 127.0.0.1:\d+ answers 404/],
-    ['portal', /holds no SHA-256/],
-    ['to-plain', /leads to an address without TLS/],
+    ['altered', new RegExp(`checksum mismatch .*: its SHA-256 is [0-9a-f]{64}, expected ${SUM}`)],
+    ['missing', /cannot download .*: 127.0.0.1:\d+ returned 404/],
+    ['portal', /contains no SHA-256/],
+    ['to-plain', /redirects to an address without TLS/],
   ] as const)
     test(`the site "${how}" is refused with the cause`, () =>
       assert.rejects(download(`${secure}/${how}/kubectl`, file, {}), message));

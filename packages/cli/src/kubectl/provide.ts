@@ -56,7 +56,7 @@ export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<s
   const other =
     kept ??
     (await keep(async (target) => ((await copyFromImage(lab, target)) ? versionOf(target) : undefined)));
-  const hint = `"kubelab kubectl --yes …" downloads ${RELEASE} from ${url}`;
+  const hint = `run "kubelab kubectl --yes …" to download ${RELEASE} from ${url}`;
   if (other === undefined) throw failure ?? new Error(`kubectl is not installed: ${hint}`);
   const why = failure === undefined ? hint : errorMessage(failure);
   process.stderr.write(`Using a kubectl whose version may not match the lab's: ${why}\n`);

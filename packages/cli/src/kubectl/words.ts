@@ -9,7 +9,7 @@ export function divideWords(argv: readonly string[]): { own: string[]; theirs: s
   for (;;) {
     const word = argv[count] ?? '';
     if (word === '--name' && (argv[count + 1] ?? '--') === '--')
-      throw new UsageError('--name needs the name of a lab');
+      throw new UsageError('--name requires a lab name');
     if (word === '--name') count += 2;
     else if (/^(--name=.*|--yes(=.*)?|-y|--help|-h)$/.test(word)) count += 1;
     else return { own: argv.slice(0, count), theirs: argv.slice(word === '--' ? count + 1 : count) };

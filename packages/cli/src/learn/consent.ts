@@ -26,7 +26,7 @@ export async function requireConsent(
     const notice = noticeFor(unknown, driver);
     if (!hasTerminal()) {
       process.stderr.write(
-        `Warning: ${notice}\nThere is no terminal to ask on, so kubelab continues. --yes turns this warning off.\n`,
+        `Warning: ${notice}\nContinuing without confirmation, because there is no terminal. Use --yes to hide this warning.\n`,
       );
       for (const { folder } of unknown) warned.add(folder);
       return;

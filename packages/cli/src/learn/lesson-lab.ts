@@ -45,13 +45,13 @@ export async function findLessonLab({ name, driver }: LabWish): Promise<OpenLab 
   const lab = await openFolder(folder);
   if (lab.plan.joined !== undefined || findMember(lab.plan, LESSON_NODES[0]) === undefined)
     throw new UsageError(
-      `lab "${name}" was not made for lessons, which would reset it`,
+      `lab "${name}" was not created for lessons, and a lesson would reset it`,
       'choose another --name',
     );
   if (driver !== undefined && driver !== lab.plan.driver)
     throw new UsageError(
       `lab "${name}" runs on the ${lab.plan.driver} driver`,
-      `"kubelab down --name ${name}" removes it and keeps your progress`,
+      `run "kubelab down --name ${name}" to delete it; your progress is kept`,
     );
   return lab;
 }

@@ -16,16 +16,22 @@ export function parseSize(text: string): number {
   const prefix = binary === '' && /k/i.test(unit) ? 'k' : unit.toUpperCase() + binary.toLowerCase();
   const bytes = quantityValue(number === undefined ? text : number + prefix) ?? 0;
   if (bytes < BYTES_MIN || bytes > BYTES_MAX)
-    throw new UsageError(`invalid argument "${text}" for "--max-size" flag`, 'a size from 500kB to 200MB');
+    throw new UsageError(
+      `invalid argument "${text}" for "--max-size" flag`,
+      'use a size from 500kB to 200MB',
+    );
   return bytes;
 }
 
 /** Only an earlier recording or an empty file may be overwritten. */
 export async function requireOutputFile(file: string): Promise<void> {
   const found = await stat(file).catch(() => undefined);
-  if (file === '') throw new UsageError('the file name is empty', 'a file name, such as run.html');
+  if (file === '') throw new UsageError('the file name is empty', 'specify a file name, such as run.html');
   if (/(?:^|\/)\.{0,2}$/.test(file) || found?.isDirectory() === true)
-    throw new UsageError(`"${file}" is a directory`, `a file name, such as ${join(file, 'run.html')}`);
+    throw new UsageError(
+      `"${file}" is a directory`,
+      `specify a file name, such as ${join(file, 'run.html')}`,
+    );
   if (found === undefined && SUBCOMMANDS.test(file))
     throw new UsageError(
       'there is nothing to start or stop: a lab always keeps its history, and "record" writes it to a file',
@@ -34,7 +40,7 @@ export async function requireOutputFile(file: string): Promise<void> {
   if (found !== undefined && !(found.isFile() && (found.size === 0 || (await isRecording(file)))))
     throw new UsageError(
       `"${file}" already exists and is not a recording`,
-      'choose a new file, such as run.html',
+      'choose another file name, such as run.html',
     );
   try {
     await mkdir(dirname(file), { recursive: true });

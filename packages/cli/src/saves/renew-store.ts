@@ -57,7 +57,7 @@ export async function faultOfStore(lab: OpenLab, store: StoreGateway): Promise<s
     );
     const { errors = [] } = await store.askMember<Status>(url, 'maintenance/status', {});
     const alarm = /alarm:(\w+)/.exec(errors.join())?.[1];
-    if (alarm !== undefined) throw new StoreRefusal(`it has the alarm ${alarm}`);
+    if (alarm !== undefined) throw new StoreRefusal(`it has raised the ${alarm} alarm`);
     if (failure !== undefined) throw failure;
     return undefined;
   };

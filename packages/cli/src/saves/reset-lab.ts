@@ -39,7 +39,7 @@ export async function resetLab(
   // These are about to be removed, so it does not matter whether they can start.
   const later = laterNodes(lab, save);
   const revived: Revived[] = [...(await site.revive(later.map(({ name }) => name)))];
-  if (revived.length > 0) tell(`brought back: ${listNames(revived.map(({ name }) => name))}`);
+  if (revived.length > 0) tell(`started again: ${listNames(revived.map(({ name }) => name))}`);
   await using files = new VolumeRestore(save.volumes, site.saves.dataOf(save));
   const members = lab.plan.members.filter((member) => !later.includes(member));
   const places = await labSite({ ...lab, plan: { ...lab.plan, members } }).places();

@@ -149,7 +149,7 @@ async function failWithoutLeader(stores: Promise<ReadonlyMap<string, Role>>): Pr
   const roles = [...(await stores).values()];
   // A store that was not reached may have a leader all the same.
   if (roles.length === 0 || roles.some(({ role }) => role === 'leader')) return;
-  throw new Error('the store has no leader');
+  throw new Error('etcd has no leader');
 }
 
 function reportNode(node: Node, pods: readonly Pod[]): NodeReport {

@@ -32,7 +32,7 @@ export function renderView(view: LabView, palette: Palette): string {
   for (const [text, alike] of Map.groupBy(isLarge ? nodeMembers : [], (node) => memberText(node, palette)))
     lines.push(`  ${nodeCount(alike).padEnd(width)}${text}  ${palette.faint(namesText(alike))}`);
   lines.push('');
-  if (apiError !== undefined) lines.push(palette.bad(`  The API does not answer: ${apiError}`));
+  if (apiError !== undefined) lines.push(palette.bad(`  The API is not responding: ${apiError}`));
   if (isLarge)
     for (const [state, alike] of Map.groupBy(nodes, (node) => node.status))
       lines.push(summaryLine(state, alike, palette));

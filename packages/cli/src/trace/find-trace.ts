@@ -18,6 +18,6 @@ export async function findTrace(
 function whyNone({ kind, namespace, name }: TraceSubject, revision: number | undefined): string {
   const key = namespace === undefined ? name : `${namespace}/${name}`;
   return revision === undefined
-    ? `there is no ${kind} ${key}, and no API server has a change of it in its trace buffer`
+    ? `${kind} ${key} not found, and no API server has a change to it in its trace buffer`
     : `no API server has revision ${revision} in its trace buffer`;
 }

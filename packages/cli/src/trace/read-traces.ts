@@ -30,13 +30,13 @@ async function fromDashboard(lab: DriverLab): Promise<TraceData> {
     headers: { cookie },
     signal: AbortSignal.timeout(ANSWER_MS),
   });
-  if (!answer.ok) throw new Error(`the dashboard answers ${answer.status}`);
+  if (!answer.ok) throw new Error(`the dashboard returned ${answer.status}`);
   return (await answer.json()) as TraceData;
 }
 
 async function fromBalancer(lab: DriverLab): Promise<TraceData> {
   using client = await adminClient(lab);
   const { steps } = await client.raw<TraceRingPart>('get', TRACES_PATH);
-  const missing = ['The dashboard does not answer, so only one API server was asked.'];
+  const missing = ['The dashboard is not responding, so only one API server was queried.'];
   return { steps: steps.map((step) => ({ ...step, server: 'apiserver' })), cursor: '', missing };
 }

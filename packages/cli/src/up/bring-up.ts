@@ -83,54 +83,54 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   const steps = new Listr(
     [
       {
-        title: 'Certificates',
+        title: 'Creating certificates',
         enabled: () => open.plan.compose === undefined,
         task: () => writeNodeFiles(open),
       },
       {
-        title: `Network (${open.plan.driver})`,
+        title: `Preparing the network (${open.plan.driver})`,
         task: (_, step) => open.driver.prepare(open, (line) => (step.output = line)),
       },
-      { title: `${first.length} members`, task: () => open.driver.start(open, first) },
+      { title: `Starting ${first.length} members`, task: () => open.driver.start(open, first) },
       {
-        title: 'Store has a leader',
+        title: 'Waiting for etcd to elect a leader',
         // A light lab is ready in about the time that the store's client takes to load.
         enabled: () => open.plan.light !== true,
         task: (_, step) => storeReady(waiter(step)),
       },
       {
-        title: `The lab's roles in kube-apiserver, and ${needed.length - first.length} more members`,
+        title: `Creating RBAC roles and starting ${needed.length - first.length} more members`,
         enabled: () => isUpstream(open.plan, 'apiserver'),
         task: async (_, step) => {
           await rolesReady(waiter(step));
           await open.driver.start(open, needed);
         },
       },
-      { title: 'Nodes Ready', task: (_, step) => readyNodes(waiter(step)) },
+      { title: 'Waiting for nodes to be Ready', task: (_, step) => readyNodes(waiter(step)) },
       {
-        title: 'Scheduler and controllers ready',
+        title: 'Waiting for the scheduler and controllers',
         task: (_, step) => controllersReady(waiter(step), needed, started, sinceMs),
       },
       {
-        title: 'DNS answers',
+        title: 'Waiting for DNS',
         skip: () => open.plan.driver === 'hollow',
         task: (_, step) => dnsReady(waiter(step)),
       },
       {
-        title: 'A save for "kubelab reset"',
+        title: 'Saving the initial state for "kubelab reset"',
         enabled: () => new SaveFolder(open.folder.images).isFirstDue && !isUpstream(open.plan, 'apiserver'),
         task: (_, step) =>
           saveFirstReady(labSite(open), open.plan.driver !== 'hollow').catch((error: unknown) =>
-            step.skip(`No save for "kubelab reset": ${errorMessage(error)}`),
+            step.skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
           ),
       },
       {
-        title: `${standby.length} members that stand by`,
+        title: `Starting ${standby.length} standby members`,
         enabled: () => standby.length > 0,
         task: () => open.driver.start(open, standby),
       },
       {
-        title: `Proxy without credentials on 127.0.0.1:${open.plan.insecurePort}`,
+        title: `Starting the unauthenticated proxy on 127.0.0.1:${open.plan.insecurePort}`,
         enabled: () => open.plan.insecurePort !== undefined,
         task: () => startProxy(open),
       },
@@ -138,7 +138,7 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     { renderer: options.quiet ? 'silent' : process.stdout.isTTY ? 'default' : 'simple' },
   );
   const flag = nameFlag(open.plan);
-  const left = `what has started goes on; "kubelab up${flag}" completes it, "kubelab down${flag}" removes it`;
+  const left = `the lab is partly started; run "kubelab up${flag}" to finish, or "kubelab down${flag}" to delete it`;
   await tellIfInterrupted(left, () => steps.run()).catch(async (error: unknown) => {
     if (!options.quiet) process.stderr.write(await explainFailure(open, failing));
     throw error;
@@ -178,9 +178,9 @@ async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberS
     const state = states.get(member.name)?.state ?? 'down';
     for (const port of state === 'down' ? neededPorts(member) : []) {
       if (await becomesFree(port)) continue;
-      const again = `"kubelab down --name ${lab.plan.name}" deletes this lab with all that is in it`;
+      const again = `or run "kubelab down --name ${lab.plan.name}" to delete this lab and all its data`;
       throw new Error(
-        `port ${port} on 127.0.0.1, which ${member.name} of this lab needs, is in use: end what uses it and try again (${again})`,
+        `port ${port} on 127.0.0.1, which ${member.name} of this lab needs, is in use: free the port and try again (${again})`,
       );
     }
   }
@@ -198,18 +198,23 @@ function nextSteps({ plan, folder }: OpenLab, tookMs: number, page: string | und
   return [
     '',
     `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${size}.`,
-    ...Object.entries(plan.upstream ?? {}).map(([part, program]) => `Its ${part} is ${program}.`),
+    ...Object.entries(plan.upstream ?? {}).map(([part, program]) => `It uses ${program} as its ${part}.`),
     '',
     ...(page === undefined
       ? []
-      : [`  ${page}`, '  is the lab in your browser: watch it, kill a node, see its pods come back.', '']),
+      : [`  ${page}`, '  is the dashboard. Open it, kill a node, and watch its pods being recreated.', '']),
     ...commandLines([
-      [`${KUBELAB} demo${name}`, 'a small application to look at and to break'],
-      [`${KUBELAB} kubectl${name} get pods -A`, 'works without an installed kubectl too'],
+      [`${KUBELAB} demo${name}`, 'deploy a small application to experiment with'],
+      [`${KUBELAB} kubectl${name} get pods -A`, 'works even if kubectl is not installed'],
       ...(nodes.length > 1
-        ? [[`${KUBELAB} kill ${nodes.at(-1)?.name}${name} --watch`, 'its pods come back elsewhere'] as const]
+        ? [
+            [
+              `${KUBELAB} kill ${nodes.at(-1)?.name}${name} --watch`,
+              'watch its pods being recreated on other nodes',
+            ] as const,
+          ]
         : []),
-      [`${KUBELAB} status${name}`, 'who leads, what runs where'],
+      [`${KUBELAB} status${name}`, 'show the leaders, nodes and pods'],
       ...ownApplicationRows(plan),
     ]),
     '',
@@ -225,11 +230,11 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
   const registry = membersOf(plan, 'images')[0]?.published.registry;
   const web = membersOf(plan, 'lb')[0]?.published.web;
   const rows: [string, string][] = [
-    [`${KUBELAB} load <image>${nameFlag(plan)}`, "from the host's engine, or a tar"],
+    [`${KUBELAB} load <image>${nameFlag(plan)}`, 'load an image from Docker or an archive'],
   ];
   if (registry !== undefined)
-    rows.push([`docker push localhost:${registry}/web:1`, 'a registry that all nodes know']);
+    rows.push([`docker push localhost:${registry}/web:1`, "push to the lab's registry"]);
   if (web !== undefined)
-    rows.push([`http://<name>.kubelab.localhost:${web}/`, 'what an Ingress for that host serves']);
+    rows.push([`http://<name>.kubelab.localhost:${web}/`, 'reach an Ingress with that host name']);
   return rows;
 }

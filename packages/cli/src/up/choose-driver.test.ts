@@ -18,7 +18,7 @@ function listener() {
 for (const name of ['rootless', 'podmanScript', 'podmanSocket', 'remote'] as const) {
   test(`an engine that cannot run nodes is refused with the ways out, unless it is to be tried: ${name}`, async (t) => {
     onlyPrograms(t, { docker: dockerScript(ENGINES[name]) });
-    const ways = /does not work here: the .*engine.*\nTo fix that, .*\n.*--driver hollow/;
+    const ways = /does not work on this machine: the .*engine.*\nTo fix that, .*\n.*--driver hollow/;
     await assert.rejects(chooseDriver(listener()), ways);
     await assert.rejects(requireDriver('docker', listener()), ways);
     process.env.KUBELAB_ANY_ENGINE = '1';
@@ -59,5 +59,5 @@ test('hollow nodes raise an alarm, unless they were asked for', async (t) => {
 test('a lab that fell back says when real nodes have become possible', async (t) => {
   onlyPrograms(t, { docker: dockerScript(ENGINES.rootful) });
   const notice = await hollowNotice({ name: 'old', isFallback: true } as LabPlan);
-  assert.match(notice, /POSSIBLE NOW.*\n.*kubelab down --name old.*kubelab up --name old/);
+  assert.match(notice, /CAN NOW RUN REAL NODES.*\n.*kubelab down --name old.*kubelab up --name old/);
 });

@@ -13,7 +13,7 @@ import { hollowAlarm } from './hollow-notice.ts';
 /** Optional tools of nodes, and what does not work without them. */
 const HELPFUL: Readonly<Record<string, string>> = {
   conntrack: 'UDP clients of a Service keep sending to deleted pods',
-  iptables: 'on a machine with rules of its own (Docker, ufw) nodes may not reach one another',
+  iptables: 'nodes may not reach each other on a machine with its own firewall rules (Docker, ufw)',
 };
 
 export interface Choice {
@@ -30,13 +30,13 @@ export async function chooseDriver(choice: Choice): Promise<DriverName> {
   const engine = await findEngine(WAKING_MS, tell);
   const docker = obstacleOf(engine);
   if (docker === undefined) {
-    tell('Driver: docker (an engine answers)');
+    tell('Driver: docker (a Docker engine is running)');
     return 'docker';
   }
   if (refusal(engine) !== undefined) throw noDocker(docker);
   const netns = await setUpNetns(choice);
   if (netns.ok) {
-    tell(`Driver: netns (${docker.why}; nodes run in Linux namespaces with an engine each)`);
+    tell(`Driver: netns (${docker.why}; nodes run in Linux namespaces with their own container runtime)`);
     return 'netns';
   }
   tell(`Driver: hollow, nodes without containers (${docker.why}; ${netns.why})`);
@@ -59,15 +59,15 @@ export async function requireDriver(driver: DriverName, choice: Choice): Promise
   }
   if (driver === 'netns') {
     const probe = await setUpNetns(choice);
-    if (!probe.ok) throw new Error(`the netns driver does not work here: ${probe.why}`);
+    if (!probe.ok) throw new Error(`the netns driver does not work on this machine: ${probe.why}`);
   }
 }
 
 function noDocker({ why, mend }: Obstacle): Error {
-  const netns = '"kubelab up --driver netns" as root has real nodes, and ';
-  const others = `${process.platform === 'linux' ? netns : ''}"kubelab up --driver hollow" has nodes that run no containers`;
+  const netns = '"kubelab up --driver netns" as root creates real nodes, and ';
+  const others = `${process.platform === 'linux' ? netns : ''}"kubelab up --driver hollow" creates nodes that run no containers`;
   return new Error(
-    `the docker driver does not work here: ${why}.\nTo fix that, ${mend}.\nWithout an engine, ${others}.`,
+    `the docker driver does not work on this machine: ${why}.\nTo fix that, ${mend}.\nWithout an engine, ${others}.`,
   );
 }
 
@@ -93,7 +93,7 @@ export async function maySetUp(
 ): Promise<boolean> {
   if ((await tryRun(['apt-get', '--version'])) === undefined) return false;
   if (mayInstall || !process.stdin.isTTY) return true;
-  tell(`To run containers kubelab needs ${missing.join(', ')}.`);
+  tell(`To run containers, kubelab needs ${missing.join(', ')}.`);
   const question = createInterface({ input: process.stdin, output: process.stdout });
   const answer = await question.question(`Install ${packages.join(' ')} with apt-get? [Y/n] `);
   question.close();

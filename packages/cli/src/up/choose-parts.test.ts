@@ -74,7 +74,7 @@ test("UP-1 upstream's programs listen on the member's own address, and no flag c
     '--scheduler-arg=bind_address=::',
     '--etcd-arg=-listen-peer-urls=x',
   ])
-    await assert.rejects(up([arg], { current: plan }), /is set by the lab itself/);
+    await assert.rejects(up([arg], { current: plan }), /is managed by kubelab/);
 });
 
 test("kubelab's members speak HTTPS to upstream's API server, and the controllers use their own accounts", async () => {
@@ -109,22 +109,22 @@ test('what cannot work is refused with its reason', async () => {
   const current = await up([]);
   const cases: [readonly string[], Given, RegExp][] = [
     [['--upstream=kubelet'], {}, /invalid argument "kubelet"/],
-    [['--upstream=etcd', '--upstream-dir=/no/where'], {}, /no program etcd in \/no\/where/],
-    [[FROM], {}, /no part is named/],
-    [['--upstream=all', FROM], { driver: 'docker' }, /are containers/],
-    [['--upstream=all', FROM], { controlPlanePods: true }, /control plane of pods/],
-    [['--upstream=all', FROM], { ipFamily: 'ipv6' }, /listens on one address/],
+    [['--upstream=etcd', '--upstream-dir=/no/where'], {}, /etcd not found in \/no\/where/],
+    [[FROM], {}, /requires "--upstream"/],
+    [['--upstream=all', FROM], { driver: 'docker' }, /runs components in containers/],
+    [['--upstream=all', FROM], { controlPlanePods: true }, /control plane that runs as pods/],
+    [['--upstream=all', FROM], { ipFamily: 'ipv6' }, /listens on only one address/],
     [['--upstream=all', FROM], { current }, /cannot read its files/],
-    [['--upstream=all', FROM, '--scheduler-arg=wrong'], {}, /does not start: Error: unknown flag/],
+    [['--upstream=all', FROM, '--scheduler-arg=wrong'], {}, /cannot start .*: Error: unknown flag/],
     [['--apiserver-arg=event-tl=5m'], {}, /"--apiserver-arg" flag: unknown flag/],
-    [['--apiserver-arg=event-ttl=5m'], { current, driver: 'docker' }, /keep the flags/],
-    [['--store=127.0.0.1:2379'], {}, /not the URL of a store/],
-    [['--store=https://127.0.0.1:2379'], {}, /authority .* is missing/],
-    [['--store=http://127.0.0.1:2379', '--store-ca-file=ca.crt'], {}, /not the URL of a store/],
+    [['--apiserver-arg=event-ttl=5m'], { current, driver: 'docker' }, /flags cannot be changed/],
+    [['--store=127.0.0.1:2379'], {}, /invalid etcd URL/],
+    [['--store=https://127.0.0.1:2379'], {}, /CA certificate .* is required/],
+    [['--store=http://127.0.0.1:2379', '--store-ca-file=ca.crt'], {}, /invalid etcd URL/],
     [['--store=https://127.0.0.1:2379', '--store-ca-file=/no/ca.crt'], {}, /cannot be used: .*\/no\/ca.crt/],
-    [['--store=http://127.0.0.1:2379', '--upstream=etcd'], {}, /has no store members/],
-    [['--store=http://127.0.0.1:2379'], { current }, /has a store of its own/],
-    [[], { file: 'store: {caFile: ca.crt}' }, /store.urls: .* missing/],
+    [['--store=http://127.0.0.1:2379', '--upstream=etcd'], {}, /has no etcd members/],
+    [['--store=http://127.0.0.1:2379'], { current }, /already has its own etcd/],
+    [[], { file: 'store: {caFile: ca.crt}' }, /store.urls: .* required/],
   ];
   for (const [argv, given, sentence] of cases) await assert.rejects(up(argv, given), sentence);
 });

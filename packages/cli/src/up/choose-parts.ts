@@ -37,7 +37,7 @@ export const partFlags = {
     type: 'list',
     default: [],
     description:
-      "the parts to run from upstream's binaries: any of etcd,apiserver,scheduler,controller-manager, or all or none (docs/upstream.md)",
+      "the components to run from upstream's binaries: any of etcd,apiserver,scheduler,controller-manager, or all or none (docs/upstream.md)",
   },
   'upstream-dir': {
     type: 'string',
@@ -46,7 +46,7 @@ export const partFlags = {
   store: {
     type: 'list',
     default: [],
-    description: 'the URLs of an existing etcd cluster, which a new lab uses as its store',
+    description: 'the URLs of an existing etcd cluster for a new lab to use',
   },
   'store-ca-file': { type: 'string', description: 'the CA that signed the certificates of --store' },
   'store-cert-file': { type: 'string', description: 'the client certificate for --store' },
@@ -77,21 +77,21 @@ export async function chooseParts(
   const folder = flags['upstream-dir'] ?? config.upstreamDir;
   if (flags['upstream-dir'] !== undefined && parts.length === 0)
     throw new UsageError(
-      '"--upstream-dir" says where programs are, but no part is named',
-      '"--upstream all" names all four',
+      '"--upstream-dir" requires "--upstream"',
+      'use "--upstream all" to select all four components',
     );
   const store = storeOf(flags, config) ?? current?.store;
   if (parts.length > 0 && wanted.light === true)
     throw new UsageError(
-      "a light lab is one process, in which upstream's programs cannot run",
-      'leave out "--light" or "--upstream"',
+      'a light lab runs in one process, so it cannot use upstream binaries',
+      'remove "--light" or "--upstream"',
     );
   if (parts.length > 0) requireProcesses("upstream's programs", wanted);
-  if (store !== undefined) requireProcesses('a store outside the lab', wanted);
+  if (store !== undefined) requireProcesses('an external etcd', wanted);
   if (store !== undefined && (parts.includes('etcd') || (flags.etcd ?? config.etcd) !== undefined))
     throw new UsageError(
-      'a lab with "--store" has no store members',
-      'leave out "--etcd", and etcd in "--upstream"',
+      'a lab with "--store" has no etcd members of its own',
+      'remove "--etcd", and remove etcd from "--upstream"',
     );
   if (parts.includes('apiserver')) requireIpv4First(wanted, current);
   if (current !== undefined) requireSameStore(current, parts.includes('etcd'), store);
@@ -100,11 +100,11 @@ export async function chooseParts(
   for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
   const extraArgs = argsOf(flags, config, current?.extraArgs);
   if (store !== undefined && extraArgs.etcd !== undefined)
-    throw new UsageError('a lab with "--store" has no store members that could take flags');
+    throw new UsageError('a lab with "--store" has no etcd members of its own to pass flags to');
   const argsChange = JSON.stringify(extraArgs) !== JSON.stringify(current?.extraArgs ?? {});
   if (current !== undefined && argsChange && (wanted.driver === 'docker' || wanted.controlPlanePods === true))
     throw new UsageError(
-      `the control plane of lab "${current.name}" runs in containers, which keep the flags that they were made with`,
+      `the control plane of lab "${current.name}" runs in containers, whose flags cannot be changed`,
       'another --name',
     );
   const versions: Partial<Record<Part, ProgramVersion>> = {};
@@ -124,11 +124,14 @@ function unlessEmpty<T extends object>(value: T): T | undefined {
 function requireProcesses(what: string, { driver, controlPlanePods }: Wanted): void {
   if (driver === 'docker')
     throw new UsageError(
-      `the members of the docker driver are containers, which cannot use ${what}`,
-      '"--driver netns" and "--driver hollow" can',
+      `the docker driver runs components in containers, so it cannot use ${what}`,
+      'use "--driver netns" or "--driver hollow"',
     );
   if (controlPlanePods === true)
-    throw new UsageError(`a control plane of pods cannot use ${what}`, 'leave out "--control-plane pods"');
+    throw new UsageError(
+      `a control plane that runs as pods cannot use ${what}`,
+      'remove "--control-plane pods"',
+    );
 }
 
 /** The balancer reaches API servers by IPv4, and pods by the first family of the Services. */
@@ -136,20 +139,20 @@ function requireIpv4First({ ipFamily, network }: Wanted, current: LabPlan | unde
   const { serviceCidr } = current ?? labNetworks(ipFamily ?? 'ipv4', network);
   if (serviceCidr.split(',')[0]?.includes(':') === true)
     throw new UsageError(
-      'kube-apiserver listens on one address, and in a lab whose first IP family is IPv6 it would need two',
-      '"--ip-family dual" works with it',
+      'kube-apiserver listens on only one address, but a lab whose primary IP family is IPv6 needs two',
+      'use "--ip-family dual"',
     );
 }
 
 function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore | undefined): void {
-  const hint = 'another --name; "kubelab export" writes the objects as manifests for it';
+  const hint = 'another --name; "kubelab export" writes the objects as manifests that you can apply there';
   if (isUpstream(current, 'etcd') !== isEtcd)
     throw new UsageError(
-      `the store of lab "${current.name}" is ${isEtcd ? "kubelab's" : 'etcd'}, and the other one cannot read its files`,
-      `${isEtcd ? 'leave etcd out of' : 'keep etcd in'} "--upstream", or use ${hint}`,
+      `the etcd of lab "${current.name}" is ${isEtcd ? "kubelab's" : 'etcd'}, and the other implementation cannot read its files`,
+      `${isEtcd ? 'remove etcd from' : 'keep etcd in'} "--upstream", or use ${hint}`,
     );
   if (store !== undefined && current.store === undefined)
-    throw new UsageError(`lab "${current.name}" has a store of its own`, hint);
+    throw new UsageError(`lab "${current.name}" already has its own etcd`, hint);
 }
 
 /** A lab keeps the program that it has, unless a folder is named or the program is gone. */
@@ -160,8 +163,8 @@ async function programFor(part: Part, folder: string | undefined, had: string | 
   const found = folder === undefined ? await findProgram(name) : undefined;
   if (found !== undefined) return found;
   throw new UsageError(
-    `there is no program ${name} in ${folder ?? 'PATH'}`,
-    '"--upstream-dir" names its folder; docs/upstream.md says where to get it',
+    `${name} not found in ${folder ?? 'PATH'}`,
+    'set "--upstream-dir" to its folder; see docs/upstream.md for where to get it',
   );
 }
 
@@ -175,22 +178,25 @@ function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined 
   const hasFiles = Object.values(files).some((path) => path !== undefined);
   if (urls.length === 0) {
     if (hasFiles)
-      throw new UsageError('the certificates of a store are named, but not its URLs', '"--store" names them');
+      throw new UsageError(
+        'certificates for an external etcd were given, but no URLs',
+        'specify the URLs with "--store"',
+      );
     return undefined;
   }
   const scheme = hasFiles || urls[0]?.startsWith('http:') !== true ? 'https' : 'http';
   const wrong = urls.find((url) => !new RegExp(`^${scheme}://[^/@]+:\\d+$`).test(url));
   if (wrong !== undefined)
-    throw new UsageError(`"${wrong}" is not the URL of a store`, `${scheme}://host:port is expected`);
+    throw new UsageError(`invalid etcd URL "${wrong}"`, `expected ${scheme}://host:port`);
   if (scheme === 'https' && files.caFile === undefined)
     throw new UsageError(
-      "the authority of the store's certificates is missing",
-      '"--store-ca-file" names it',
+      'the CA certificate of the external etcd is required',
+      'specify it with "--store-ca-file"',
     );
   if ((files.certFile === undefined) !== (files.keyFile === undefined))
     throw new UsageError(
-      'a client certificate and its key go together',
-      '"--store-cert-file" and "--store-key-file" name them',
+      'a client certificate and its key must be given together',
+      'use both "--store-cert-file" and "--store-key-file"',
     );
   return { urls, ...files };
 }
@@ -224,7 +230,8 @@ async function checkArgs(
 ): Promise<ProgramVersion | undefined> {
   const own = Object.keys(args ?? {}).find((name) => isSetByLab(part, name));
   // UP-1: no flag moves a program to another address.
-  if (own !== undefined) throw new UsageError(`--${own} of the ${part} is set by the lab itself`);
+  if (own !== undefined)
+    throw new UsageError(`the ${part} flag --${own} is managed by kubelab and cannot be set`);
   const argv = withArgs([], args);
   if (program !== undefined) {
     const { stdout } = await promisify(execFile)(program, [...argv, '--version'], {
@@ -233,7 +240,7 @@ async function checkArgs(
       const { stderr = '' } = error as { stderr?: string };
       const lines = stderr.split('\n').filter((line) => line.trim() !== '');
       const reason = lines.find((line) => /^(error: |flag provided|invalid )/i.test(line)) ?? lines[0];
-      throw new UsageError(`${program} does not start: ${reason ?? errorMessage(error)}`);
+      throw new UsageError(`cannot start ${program}: ${reason ?? errorMessage(error)}`);
     });
     return { program, output: stdout };
   }

@@ -27,14 +27,17 @@ test('a failed start shows the member that keeps ending, and only the rows that 
   const text = await explain(() =>
     Promise.resolve(new Map([['etcd-3', { state: 'restarting', restarts: 2 }]])),
   );
-  assert.match(text, /last lines of etcd-3.*\n {2}error: etcd-3 cannot start: EACCES\n {2}a plain line\n/);
+  assert.match(
+    text,
+    /Last log lines of etcd-3.*\n {2}error: etcd-3 cannot start: EACCES\n {2}a plain line\n/,
+  );
   assert.match(text, /WRONG +engine/);
   assert.doesNotMatch(text, /^(ok|note) /m);
 });
 
 test('if no member ends, it shows the one that was waited for', async (t) => {
   onlyPrograms(t, {});
-  assert.match(await explain(() => Promise.resolve(new Map())), /last lines of node-2/);
+  assert.match(await explain(() => Promise.resolve(new Map())), /Last log lines of node-2/);
 });
 
 test('an engine that is gone leaves the rows', async (t) => {

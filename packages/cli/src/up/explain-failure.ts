@@ -22,7 +22,7 @@ async function memberLines(lab: OpenLab, failing: FailingMembers): Promise<strin
   const lines = (await lab.driver.lastLines(lab, member)).filter((line) => line.trim() !== '');
   if (lines.length === 0) return '';
   const title = asCalled(
-    `The last lines of ${member.name} ("kubelab logs ${member.name}${nameFlag(lab.plan)}" has all):`,
+    `Last log lines of ${member.name} (run "kubelab logs ${member.name}${nameFlag(lab.plan)}" for the full log):`,
   );
   return ['', title, ...lines.slice(-LINES_SHOWN).map((line) => `  ${readableLine(line)}`), ''].join('\n');
 }
@@ -30,7 +30,6 @@ async function memberLines(lab: OpenLab, failing: FailingMembers): Promise<strin
 async function machineRows({ folder, plan }: OpenLab): Promise<string> {
   const rows = judge(await gatherFacts({ folder, plan, driver: plan.driver }));
   const matter = rows.filter(({ level }) => level === 'wrong' || level === 'warning');
-  const text =
-    matter.length === 0 ? 'finds nothing wrong with this machine.\n' : `finds:\n${renderRows(matter)}`;
+  const text = matter.length === 0 ? 'found no problems on this machine.\n' : `finds:\n${renderRows(matter)}`;
   return asCalled(`\n"kubelab doctor" ${text}\n`);
 }

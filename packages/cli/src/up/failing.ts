@@ -38,10 +38,10 @@ export class FailingMembers {
     const worst = await this.#worst();
     if (worst === undefined) return undefined;
     const reason = lastError(await this.#lab.driver.lastLines(this.#lab, worst.member));
-    const text = `${worst.member.name} has ended ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
+    const text = `${worst.member.name} has exited ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
     // On a busy machine a leader often renews its lease too late. It starts again, and there is nothing to repair.
     if (worst.ends < ENDS_MAX || reason.includes('leader election lost')) return text;
     const name = nameFlag(this.#lab.plan);
-    throw new Error(`${text} ("kubelab logs ${worst.member.name}${name}" shows more)`);
+    throw new Error(`${text} (see "kubelab logs ${worst.member.name}${name}")`);
   }
 }

@@ -9,7 +9,8 @@ const RULE = '!'.repeat(100);
 
 /** Frames the news that nodes are hollow, because such a lab looks like one that works. */
 export function hollowAlarm(lines: readonly string[]): string {
-  const alarm = 'THE NODES ARE HOLLOW: pods are shown as Running, but no container runs and nothing answers.';
+  const alarm =
+    'THE NODES ARE HOLLOW: pods are shown as Running, but no container runs and nothing responds.';
   return [RULE, ...[alarm, ...lines].map((line) => `!!  ${line}`), RULE].join('\n');
 }
 
@@ -17,12 +18,12 @@ export function hollowAlarm(lines: readonly string[]): string {
 export async function hollowNotice(plan: LabPlan): Promise<string> {
   if (plan.isFallback !== true) return '';
   const name = nameFlag(plan);
-  const renew = `"kubelab down${name}" deletes this lab, and "kubelab up${name}" creates one with real nodes.`;
-  const keep = `To keep your objects, "kubelab export <folder>${name}" first writes them as manifests.`;
+  const renew = `run "kubelab down${name}" to delete this lab, and "kubelab up${name}" to create one with real nodes.`;
+  const keep = `To keep your objects, first run "kubelab export <folder>${name}" to write them as manifests.`;
   const docker = obstacleOf(await findEngine());
   const isPossible = docker === undefined || ((await probeNetns()).ok && (await checkKernel()).ok);
   const lines = isPossible
-    ? ['REAL NODES ARE POSSIBLE NOW on this machine.', renew, keep]
+    ? ['THIS MACHINE CAN NOW RUN REAL NODES.', `To switch, ${renew}`, keep]
     : [
         `Why: ${docker.why}.`,
         `For real nodes, ${docker.mend}.`,

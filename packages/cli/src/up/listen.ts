@@ -22,6 +22,8 @@ export function apiListener(address: string | undefined): ApiListener | undefine
   if (own.includes(address)) return { address, names: [address] };
   throw new UsageError(
     `"${address}" is not an IPv4 address of this machine`,
-    own.length === 0 ? 'it has only loopback' : `it has ${own.join(', ')}; ${ANY} listens on all of them`,
+    own.length === 0
+      ? 'this machine has only a loopback address'
+      : `use one of ${own.join(', ')}, or ${ANY} to listen on all addresses`,
   );
 }

@@ -10,7 +10,7 @@ const API_SERVERS = {
 
 /** Throws a usage error if the store does not answer, or if it is the store of a cluster that runs, whose objects the lab would change. */
 export async function requireUnusedStore(store: OutsideStore): Promise<void> {
-  const where = `the store at ${store.urls.join(',')}`;
+  const where = `etcd at ${store.urls.join(',')}`;
   const refuse = (error: unknown): never => {
     throw new UsageError(`${where} cannot be used: ${errorMessage(error)}`);
   };
@@ -20,7 +20,7 @@ export async function requireUnusedStore(store: OutsideStore): Promise<void> {
     if (kvs.length > 0)
       throw new UsageError(
         `${where} is in use by the API servers of another cluster, whose objects this lab would change`,
-        'use an etcd cluster that no Kubernetes runs on',
+        'use an etcd cluster that no other Kubernetes cluster uses',
       );
   } finally {
     client.close();

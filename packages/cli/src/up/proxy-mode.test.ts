@@ -12,7 +12,7 @@ import { onlyPrograms } from '@kubelab/lab/testing/programs';
 import { missingTools } from '@kubelab/lab/tools';
 import { kernelHasIpvs, proxyChoice, requireProxyMode } from './proxy-mode.ts';
 
-const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" works without it/;
+const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" instead/;
 const hasTool = (await missingTools(['ipvsadm'])).length === 0;
 const skip = (await kernelHasIpvs())
   ? 'this kernel has IPVS'
@@ -37,10 +37,7 @@ test('unknown modes and schedulers are refused, and so is a scheduler without IP
     () => proxyChoice({ 'proxy-mode': 'ipvs', 'ipvs-scheduler': 'rr -p' }, undefined),
     /"--ipvs-scheduler" flag/,
   );
-  assert.throws(
-    () => proxyChoice({ 'ipvs-scheduler': 'lc' }, undefined),
-    /only has an effect in the mode ipvs/,
-  );
+  assert.throws(() => proxyChoice({ 'ipvs-scheduler': 'lc' }, undefined), /only has an effect in ipvs mode/);
 });
 
 test('only real nodes in the mode ipvs need a kernel with it', async () => {
@@ -59,7 +56,7 @@ test('nodes in namespaces get ipvsadm from apt, or are refused without it', {
   const folder = onlyPrograms(t, { 'apt-get': 'echo "$*" >>calls' });
   const choice = { mayInstall: true, tell: () => undefined };
   const asked = requireProxyMode({ driver: 'netns', proxyMode: 'ipvs' }, choice, () => Promise.resolve(true));
-  await assert.rejects(asked, /needs the program ipvsadm.*--proxy-mode nftables/);
+  await assert.rejects(asked, /needs ipvsadm.*--proxy-mode nftables/);
   assert.match(await readFile(join(folder, 'calls'), 'utf8'), / install .*--no-remove ipvsadm\n/);
 });
 

@@ -13,11 +13,11 @@ export const proxyFlags = {
   'proxy-mode': {
     type: 'string',
     description:
-      "kube-proxy's mode: nftables (default), iptables, ipvs or userspace; a change restarts the nodes",
+      "kube-proxy's mode: nftables (default), iptables, ipvs or userspace; changing it restarts the nodes",
   },
   'ipvs-scheduler': {
     type: 'string',
-    description: 'how the mode ipvs chooses an endpoint: rr (round robin, the default), lc, sh and others',
+    description: 'the IPVS scheduling algorithm: rr (round robin, the default), lc, sh and others',
   },
 } as const;
 
@@ -31,12 +31,12 @@ export function proxyChoice(
   const oneOf = (flag: keyof typeof proxyFlags, names: readonly string[]) => {
     const text = flags[flag];
     if (text === undefined || names.includes(text)) return text;
-    throw new UsageError(`invalid argument "${text}" for "--${flag}" flag`, names.join(', '));
+    throw new UsageError(`invalid argument "${text}" for "--${flag}" flag`, `use one of ${names.join(', ')}`);
   };
   const proxyMode = oneOf('proxy-mode', PROXY_MODES) ?? current?.proxyMode;
   const ipvsScheduler = oneOf('ipvs-scheduler', IPVS_SCHEDULERS);
   if (ipvsScheduler !== undefined && proxyMode !== 'ipvs')
-    throw new UsageError('"--ipvs-scheduler" only has an effect in the mode ipvs', 'add "--proxy-mode ipvs"');
+    throw new UsageError('"--ipvs-scheduler" only has an effect in ipvs mode', 'add "--proxy-mode ipvs"');
   return { proxyMode, ipvsScheduler: ipvsScheduler ?? current?.ipvsScheduler };
 }
 
@@ -52,13 +52,12 @@ export async function requireProxyMode(
   const engine = driver === 'docker' ? await findEngine() : undefined;
   // The kernel of an engine's virtual machine cannot be asked from here. There kube-proxy itself tells what is missing.
   if (engine?.state === 'running' && !engine.isHere) return;
-  const wayOut = '"kubelab up --proxy-mode nftables" works without it';
+  const wayOut = 'use "kubelab up --proxy-mode nftables" instead';
   if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${wayOut}`);
   const lacksTool = async () => driver === 'netns' && (await missingTools(['ipvsadm'])).length > 0;
   if ((await lacksTool()) && (await maySetUp(choice, ['ipvsadm'], ['ipvsadm'])))
     await installPackages(process.stdout, ['ipvsadm']);
-  if (await lacksTool())
-    throw new Error(`the mode ipvs needs the program ipvsadm, which is not installed; ${wayOut}`);
+  if (await lacksTool()) throw new Error(`ipvs mode needs ipvsadm, which is not installed; ${wayOut}`);
 }
 
 /** The kernel loads the module when a node first asks for IPVS. */

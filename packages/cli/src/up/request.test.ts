@@ -37,11 +37,11 @@ test('a light lab is small and hollow unless more is asked for, and stays what i
   const plan = planLab({ ...wanted, driver: 'hollow' }, testAllocator());
   assert.equal(requestOf('lab', { nodes: 2 }, none, plan).light, true);
   const refused: readonly (readonly [UpFlags, typeof plan | undefined, RegExp])[] = [
-    [{ light: false }, plan, /lab "lab" is a light one/],
-    [{ light: true }, { ...plan, light: undefined }, /lab "lab" is not a light one/],
+    [{ light: false }, plan, /lab "lab" is a light lab/],
+    [{ light: true }, { ...plan, light: undefined }, /lab "lab" is not a light lab/],
     [{ apiservers: 2 }, plan, /API servers cannot be added/],
     [{ light: true, 'control-plane': 'pods' }, undefined, /one process, so it cannot run as pods/],
-    [{ light: true, driver: 'docker', etcd: 3 }, undefined, /has one store member and one API server/],
+    [{ light: true, driver: 'docker', etcd: 3 }, undefined, /has one etcd member and one API server/],
   ];
   for (const [flags, current, message] of refused)
     assert.throws(() => requestOf('lab', flags, none, current), message);

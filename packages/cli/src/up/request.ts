@@ -54,7 +54,7 @@ const LIGHT = { driver: 'hollow', timings: 'light', nodes: 1, etcd: 1, apiserver
 export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
   if (path === undefined) return NO_CONFIG;
   const text = await readText(path, FILE_BYTES_MAX).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') throw new UsageError(`there is no file ${path}`);
+    if (error.code === 'ENOENT') throw new UsageError(`file not found: ${path}`);
     throw error.code === 'EISDIR' ? new UsageError(`${path} is a folder`) : error;
   });
   const { yamlValue } = await import('../yaml-file.ts');
@@ -105,11 +105,11 @@ export function requestOf(
     if (driver !== undefined && driver !== current.driver)
       throw new UsageError(
         `lab "${name}" runs on the ${current.driver} driver`,
-        `another --name, or "kubelab down --name ${name}", which deletes it with all its data`,
+        `use another --name, or run "kubelab down --name ${name}" to delete the lab and all its data`,
       );
     if (etcd !== undefined && etcd !== have('etcd'))
       throw new UsageError(
-        `lab "${name}" has ${have('etcd')} store members`,
+        `lab "${name}" has ${have('etcd')} etcd members`,
         '"up" cannot change the number of etcd members',
       );
   }
@@ -174,17 +174,17 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
   const copies = Math.max(flags.etcd ?? config.etcd ?? 1, flags.apiservers ?? config.apiservers ?? 1);
   if (light && copies > 1 && (flags.driver ?? config.driver) === 'docker')
     throw new UsageError(
-      'a light lab of containers has one store member and one API server',
-      '"--driver netns" and "--driver hollow" can have more',
+      'a light lab with the docker driver has one etcd member and one API server',
+      'use "--driver netns" or "--driver hollow" for more',
     );
   if (current === undefined) return light;
   if (light !== (current.light === true))
-    throw new UsageError(`lab "${name}" is ${light ? 'not ' : ''}a light one`, 'another --name');
+    throw new UsageError(`lab "${name}" is ${light ? 'not ' : ''}a light lab`, 'another --name');
   const have = membersOf(current, 'apiserver').length;
   if (light && (flags.apiservers ?? config.apiservers ?? have) > have)
     throw new UsageError(
       'API servers cannot be added to a light lab',
-      'choose the number when you create the lab',
+      'set --apiservers when you create the lab',
     );
   return light;
 }
@@ -192,7 +192,7 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
 /** Whether the control plane runs as pods. This cannot be changed for an existing lab. */
 function controlPlanePods(name: string, text: string | undefined, current: LabPlan | undefined): boolean {
   if (text !== undefined && text !== 'pods' && text !== 'processes')
-    throw new UsageError(`invalid argument "${text}" for "--control-plane" flag`, 'processes or pods');
+    throw new UsageError(`invalid argument "${text}" for "--control-plane" flag`, 'use processes or pods');
   if (current === undefined) return text === 'pods';
   const hasPods = controlPlaneNodes(current).size > 0;
   if (text !== undefined && (text === 'pods') !== hasPods)
@@ -207,37 +207,40 @@ function controlPlanePods(name: string, text: string | undefined, current: LabPl
 export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): void {
   if (driver === 'hollow' || nodes <= NODES_MAX) return;
   throw new UsageError(
-    `a lab whose nodes run containers has at most ${NODES_MAX} nodes`,
-    `a lab with "--driver hollow" has up to ${HOLLOW_NODES_MAX}`,
+    `a lab whose nodes run containers can have at most ${NODES_MAX} nodes`,
+    `use "--driver hollow" for up to ${HOLLOW_NODES_MAX} nodes`,
   );
 }
 
 export function driverName(text: string | undefined): DriverName | undefined {
   if (text === undefined || text === 'docker' || text === 'netns' || text === 'hollow') return text;
-  throw new UsageError(`invalid argument "${text}" for "--driver" flag`, 'docker, netns or hollow');
+  throw new UsageError(`invalid argument "${text}" for "--driver" flag`, 'use docker, netns or hollow');
 }
 
 function runtimeName(text: string | undefined): NodeRuntime | undefined {
   if (text === undefined || text === 'docker' || text === 'containerd') return text;
-  throw new UsageError(`invalid argument "${text}" for "--runtime" flag`, 'docker or containerd');
+  throw new UsageError(`invalid argument "${text}" for "--runtime" flag`, 'use docker or containerd');
 }
 
 function ipFamilyName(text: string | undefined): LabIpFamily | undefined {
   const known = IP_FAMILIES.find((family) => family === text);
   if (text === undefined || known !== undefined) return known;
-  throw new UsageError(`invalid argument "${text}" for "--ip-family" flag`, IP_FAMILIES.join(', '));
+  throw new UsageError(
+    `invalid argument "${text}" for "--ip-family" flag`,
+    `use one of ${IP_FAMILIES.join(', ')}`,
+  );
 }
 
 function timingsName(text: string | undefined): Timings | undefined {
   if (text === undefined || text === 'lab' || text === 'light' || text === 'kubernetes') return text;
-  throw new UsageError(`invalid argument "${text}" for "--timings" flag`, 'lab, light or kubernetes');
+  throw new UsageError(`invalid argument "${text}" for "--timings" flag`, 'use lab, light or kubernetes');
 }
 
 function count(flag: string, value: number | undefined, most: number): number | undefined {
   if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= most)) return value;
   throw new UsageError(
     `invalid argument "${value}" for "--${flag}" flag`,
-    `a whole number from 1 to ${most}`,
+    `use an integer from 1 to ${most}`,
   );
 }
 
@@ -245,6 +248,6 @@ function quantity(flag: string, text: string | undefined, least: string): string
   if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
   throw new UsageError(
     `invalid argument "${text}" for "--${flag}" flag`,
-    `a quantity such as 2, 500m or 4Gi, at least ${least}`,
+    `use a quantity such as 2, 500m or 4Gi, at least ${least}`,
   );
 }

@@ -11,7 +11,7 @@ export async function addLabRoles(lab: OpenLab): Promise<void> {
   // The server is ready once it has written its own roles and namespaces.
   await readApiText(lab, '/readyz').catch((error: Error) => {
     const waiting = error.message.match(/(?<=\[-\])\S+/g);
-    throw waiting === null ? error : new Error(`kube-apiserver waits for ${waiting.join(', ')}`);
+    throw waiting === null ? error : new Error(`kube-apiserver is waiting for ${waiting.join(', ')}`);
   });
   const client = await adminClient(lab);
   const unlessThere = (created: Promise<unknown>) =>

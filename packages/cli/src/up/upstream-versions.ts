@@ -35,7 +35,10 @@ export function checkVersions(
     if (minor === undefined) return [`cannot determine the version of ${program}; kubelab needs ${wanted}`];
     const found = `${program} is version ${major}.${minor}`;
     if ((part === 'apiserver' && minor < oldest) || (part === 'etcd' && minor < OLDEST_USABLE_ETCD))
-      throw new UsageError(`${found}, but kubelab needs ${wanted}`, 'docs/upstream.md says where to get it');
+      throw new UsageError(
+        `${found}, but kubelab needs ${wanted}`,
+        'see docs/upstream.md for where to get it',
+      );
     if (minor < oldest) return [`${found}, and kubelab is only tested with ${wanted}`];
     if (part !== 'etcd' && serverMinor !== undefined && minor > serverMinor)
       return [`${found}, and Kubernetes does not support it with an API server of version 1.${serverMinor}`];

@@ -50,7 +50,7 @@ async function until(
     last = missing;
     await delay(Math.min(POLL.maxMs, Math.max(POLL.minMs, POLL.share * (performance.now() - startMs))));
   }
-  throw new Error(`${what} not within ${waitMs / 1000} s: ${last}`);
+  throw new Error(`timed out after ${waitMs / 1000} s waiting for ${what}: ${last}`);
 }
 
 /** The system's own words within gRPC's message about a failed connection. */
@@ -63,10 +63,10 @@ export async function storeReady(waiter: Waiter): Promise<void> {
   const client = await storeClient(waiter.lab);
   waiter.failing.awaited = membersOf(waiter.lab.plan, 'etcd');
   try {
-    await until('the store was ready', waiter, () =>
+    await until('etcd to be ready', waiter, () =>
       client.range({ key: Buffer.from('/registry/health') }).then(
         () => undefined,
-        (error: unknown) => `the store does not answer yet: ${connectionError(errorMessage(error))}`,
+        (error: unknown) => `etcd is not responding yet: ${connectionError(errorMessage(error))}`,
       ),
     );
   } finally {
@@ -78,7 +78,7 @@ export async function storeReady(waiter: Waiter): Promise<void> {
 export async function rolesReady(waiter: Waiter): Promise<void> {
   const { addLabRoles } = await import('./upstream-roles.ts');
   waiter.failing.awaited = membersOf(waiter.lab.plan, 'apiserver');
-  await until('kube-apiserver was ready', waiter, () => addLabRoles(waiter.lab).then(() => undefined));
+  await until('kube-apiserver to be ready', waiter, () => addLabRoles(waiter.lab).then(() => undefined));
 }
 
 /**
@@ -92,7 +92,7 @@ export async function nodesReady(
 ): Promise<void> {
   const { lab } = waiter;
   const expected = expectedNodes(lab);
-  await until('all nodes were Ready', waiter, async () => {
+  await until('all nodes to be Ready', waiter, async () => {
     waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
     const nodes = await listNodes(lab);
     const ready = new Set(
@@ -128,11 +128,11 @@ export async function controllersReady(
         );
   const waitFor = async (member: MemberPlan, path: string, isThere: (text: string) => boolean) => {
     waiter.failing.awaited = [member];
-    await until(`${member.name} was ready`, waiter, async () => {
+    await until(`${member.name} to be ready`, waiter, async () => {
       const text = await readApiText(lab, path).catch(() => undefined);
       return text !== undefined && isThere(text)
         ? undefined
-        : `waiting for ${member.name} to fill its caches`;
+        : `waiting for ${member.name} to sync its caches`;
     });
   };
   const manager = expected('controller-manager', /^controllers$/);
@@ -150,7 +150,7 @@ export async function controllersReady(
 
 /** Gives new nodes their labels and taints. On a slow machine the API may fail to answer once more, although the nodes are Ready. */
 export async function nodesLabelled(waiter: Waiter): Promise<void> {
-  await until('the nodes had their labels', waiter, () => labelNodes(waiter.lab).then(() => undefined));
+  await until('the nodes to be labeled', waiter, () => labelNodes(waiter.lab).then(() => undefined));
 }
 
 /** Nodes that take part by themselves. Another one waits for the Node object that somebody makes for it. */
@@ -165,7 +165,7 @@ export async function dnsReady(waiter: Waiter): Promise<void> {
   const { lab } = waiter;
   const nodes = expectedNodes(lab);
   const name = `kubernetes.default.svc.${lab.plan.clusterDomain}`;
-  await until('DNS answered', waiter, async () => {
+  await until('DNS to respond', waiter, async () => {
     const answers = await Promise.all(nodes.map((node) => lab.driver.resolves(lab, node, name)));
     const silent = nodes.filter((_, i) => answers[i] !== true);
     waiter.failing.awaited = silent;

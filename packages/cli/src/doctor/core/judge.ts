@@ -55,9 +55,8 @@ function bestDriver({ engine, netns }: Facts): DriverName {
 
 function nodes(facts: Facts, driver: DriverName): Verdict {
   const { engine, netns, isFallback, nameFlag = '' } = facts;
-  if (facts.driver === 'hollow') return fine('hollow, as asked for');
-  const found =
-    driver === 'docker' ? 'containers of the engine (docker driver)' : 'Linux namespaces (netns driver)';
+  if (facts.driver === 'hollow') return fine('hollow, as requested');
+  const found = driver === 'docker' ? 'Docker containers (docker driver)' : 'Linux namespaces (netns driver)';
   const isUsable = (engine.state === 'running' || engine.state === 'podman') && refusal(facts) === undefined;
   if (driver === 'hollow' || (driver === 'docker' && !isUsable)) {
     const asRoot = facts.host.platform === 'linux' ? ', or as root run "kubelab up --driver netns"' : '';
@@ -71,13 +70,13 @@ function nodes(facts: Facts, driver: DriverName): Verdict {
   if (driver === 'netns' && !netns.ok) {
     return netns.missing === undefined
       ? { level: 'wrong', found: 'none', problem: netns.why, mend: 'run "kubelab up --driver docker"' }
-      : { level: 'note', found, problem: netns.why, mend: '"kubelab up" installs them' };
+      : { level: 'note', found, problem: netns.why, mend: 'run "kubelab up" to install them' };
   }
   if (isFallback !== true) return fine(found);
   return {
     level: 'wrong',
-    found: `hollow, though they could now be ${found}`,
+    found: `hollow, but this machine now supports ${found}`,
     problem: 'the lab was created when real nodes were unavailable, and keeps its driver',
-    mend: `"kubelab down${nameFlag}" deletes the lab, and "kubelab up${nameFlag}" creates one with real nodes`,
+    mend: `run "kubelab down${nameFlag}" to delete the lab, then "kubelab up${nameFlag}" to create one with real nodes`,
   };
 }

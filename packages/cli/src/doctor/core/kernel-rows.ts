@@ -40,7 +40,7 @@ export function cgroups({ kernel: { cgroupVersion, controllers } }: Facts): Verd
   return {
     level: 'wrong',
     found: `v${cgroupVersion} without ${missing.join(', ')}`,
-    problem: 'nodes and pods cannot be held to their limits, nor measured',
+    problem: 'resource limits cannot be enforced, and the usage of nodes and pods cannot be measured',
     mend: `add "${missing.map((name) => `cgroup_enable=${name}`).join(' ')}" to the kernel's command line and restart the machine`,
   };
 }
@@ -51,17 +51,17 @@ export function memory(facts: Facts, driver: DriverName): Verdict | undefined {
   const vm = vmOf(facts, driver);
   const free = availableBytes === undefined ? '' : `, ${gib(availableBytes)} available`;
   const found = `${gib(memoryBytes)}${vm === undefined ? '' : " in the engine's virtual machine"}${free}`;
-  const smaller = '"kubelab up --nodes 1 --etcd 1 --apiservers 1" makes a smaller lab';
-  const problem = 'the usual lab takes 1.2 GB before it has any pod';
+  const smaller = 'run "kubelab up --nodes 1 --etcd 1 --apiservers 1" for a smaller lab';
+  const problem = 'a default lab uses 1.2 GB before any pod runs';
   if (memoryBytes >= MEMORY_GOOD_BYTES) {
     const isShort = availableBytes !== undefined && availableBytes < MEMORY_MIN_BYTES;
     return isShort
-      ? { level: 'warning', found, problem, mend: `end other programs; ${smaller}` }
+      ? { level: 'warning', found, problem, mend: `close other programs, or ${smaller}` }
       : fine(found);
   }
   const more = moreMemory(facts, vm);
   const level = memoryBytes < MEMORY_MIN_BYTES ? 'wrong' : 'warning';
-  return { level, found, problem, mend: more === undefined ? smaller : `${more}; ${smaller}` };
+  return { level, found, problem, mend: more === undefined ? smaller : `${more}, or ${smaller}` };
 }
 
 function moreMemory({ host }: Facts, vm: string | undefined): string | undefined {
@@ -78,11 +78,11 @@ export function disk({ kernel: { diskFreeBytes } }: Facts, driver: DriverName): 
   return {
     level: diskFreeBytes < DISK_MIN_BYTES ? 'wrong' : 'warning',
     found,
-    problem: 'each node keeps its own copy of every image, and the store stops on a full disk',
+    problem: 'each node keeps its own copy of every image, and etcd stops when the disk is full',
     mend:
       driver === 'docker'
-        ? 'make room; "docker system df" shows what the engine keeps'
-        : 'make room, or set KUBELAB_HOME to a folder on another disk',
+        ? 'free up disk space; "docker system df" shows what Docker uses'
+        : 'free up disk space, or set KUBELAB_HOME to a folder on another disk',
   };
 }
 
@@ -112,10 +112,10 @@ export function modules(facts: Facts, driver: DriverName): Verdict | undefined {
     return {
       level: 'wrong',
       found: `this kernel lacks ${missingModules.join(', ')}`,
-      problem: 'nodes need them for containers, the network of pods, and Services',
+      problem: 'nodes need them for containers, the pod network and Services',
       mend: isWsl(facts.host)
         ? 'run "wsl --update" in Windows'
-        : 'install all modules of the kernel; on Ubuntu "sudo apt-get install linux-modules-extra-$(uname -r)"',
+        : 'install all kernel modules; on Ubuntu, run "sudo apt-get install linux-modules-extra-$(uname -r)"',
     };
   }
   if (filtersBridges === undefined) return undefined;
@@ -124,7 +124,7 @@ export function modules(facts: Facts, driver: DriverName): Verdict | undefined {
   return {
     level: 'warning',
     found: 'br_netfilter is not loaded',
-    problem: 'NetworkPolicies do not hold between pods of the same node',
+    problem: 'NetworkPolicies are not enforced between pods on the same node',
     mend: asRoot('modprobe br_netfilter', facts, driver),
   };
 }
@@ -135,7 +135,7 @@ export function selinux({ selinux, engine }: Facts, driver: DriverName): Verdict
   if (!labels) return selinux === undefined ? undefined : fine(selinux);
   return {
     level: 'note',
-    found: selinux ?? 'on in the engine',
+    found: selinux ?? 'enabled in the engine',
     problem:
       "the lab's containers run with label=disable, so that they can read its folder and the engine's socket",
   };
@@ -146,13 +146,14 @@ export function wsl({ host, home }: Facts): Verdict | undefined {
   // The first WSL has no Linux kernel, and calls what it has "4.4.0-19041-Microsoft".
   if (host.release.endsWith('-Microsoft')) {
     const mend = 'run "wsl --set-version <distribution> 2" in Windows';
-    return { level: 'wrong', found: 'WSL 1', problem: 'it has no Linux kernel for nodes', mend };
+    return { level: 'wrong', found: 'WSL 1', problem: 'WSL 1 has no Linux kernel, which nodes need', mend };
   }
   if (!/^\/mnt\/[a-z]\//.test(home)) return fine('WSL 2');
   return {
     level: 'warning',
     found: `WSL 2, with labs in ${home}`,
-    problem: 'a drive of Windows is slow, and holds neither sockets nor the modes of keys',
+    problem:
+      'Windows drives are slow, and support neither Unix sockets nor the file permissions that keys need',
     mend: 'run "export KUBELAB_HOME=~/.kubelab"',
   };
 }

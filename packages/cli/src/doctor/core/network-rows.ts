@@ -10,7 +10,7 @@ import { vmOf } from './kernel-rows.ts';
 export function ports({ takenPorts }: Facts): Verdict {
   const taken = COMPOSE_PORTS.filter(({ port }) => takenPorts.includes(port));
   if (taken.length === 0)
-    return fine(`no other program has ${COMPOSE_PORTS.map(({ port }) => port).join(', ')}`);
+    return fine(`no other program uses ${COMPOSE_PORTS.map(({ port }) => port).join(', ')}`);
   const moves = taken.flatMap(({ port, variable }) =>
     variable === undefined ? [] : [`${variable}=${port + 10_000}`],
   );
@@ -31,19 +31,19 @@ export function firewall(facts: Facts, driver: DriverName): Verdict | undefined 
   const { active, forward = '' } = facts.firewall;
   const policy = /^-P FORWARD (\w+)/m.exec(forward)?.[1];
   const programs = active.length === 0 ? 'neither ufw nor firewalld' : active.join(' and ');
-  const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is not known' : `FORWARD policy ${policy}`}`;
+  const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is unknown' : `FORWARD policy ${policy}`}`;
   // The netns driver adds the rules that it needs.
   if (driver !== 'docker' || engine.state !== 'running') return fine(found);
   if (policy === 'DROP' && !/-j (DOCKER|ACCEPT)/.test(forward)) {
     return {
       level: 'wrong',
       found,
-      problem: 'the engine has no rules of its own there, so its containers cannot reach each other',
-      mend: 'run "sudo systemctl restart docker"; if the engine is set to make no iptables rules, "sudo iptables -P FORWARD ACCEPT"',
+      problem: 'Docker has no rules in that chain, so its containers cannot reach each other',
+      mend: 'run "sudo systemctl restart docker"; if iptables is disabled in Docker, run "sudo iptables -P FORWARD ACCEPT"',
     };
   }
   if (engine.info.IPv4Forwarding !== false) return fine(found);
-  const problem = 'the kernel forwards no packets, so nodes cannot reach registries';
+  const problem = 'IP forwarding is disabled, so nodes cannot reach registries';
   return { level: 'wrong', found, problem, mend: 'run "sudo sysctl -w net.ipv4.ip_forward=1"' };
 }
 
@@ -76,11 +76,11 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
         level: 'warning',
         found,
         problem,
-        mend: `let the proxy listen on another address, and ${set}`,
+        mend: `make the proxy listen on another address, and ${set}`,
       };
     }
     const why = missed.some((url) => url?.includes(HIDDEN_LOGIN))
-      ? ', because the engine hides its login'
+      ? ', because the engine hides the proxy credentials'
       : '';
     return { level: 'warning', found, problem: `nodes pull images without this proxy${why}`, mend: set };
   }
@@ -90,7 +90,7 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
     level: 'warning',
     found,
     problem: "the engine itself has no proxy, so it may fail to pull kubelab's base image",
-    mend: 'give it one (https://docs.docker.com/engine/daemon/proxy/)',
+    mend: 'configure a proxy for Docker (https://docs.docker.com/engine/daemon/proxy/)',
   };
 }
 
@@ -104,7 +104,7 @@ export function mtu(
   if (found === undefined) return undefined;
   if (smallest >= USUAL_MTU || driver !== 'docker') return fine(found);
   if (labMtu !== undefined && labMtu > smallest) {
-    const problem = `the lab's network has ${labMtu}, so pulls and downloads can stall`;
+    const problem = `the lab's network has an MTU of ${labMtu}, so pulls and downloads can stall`;
     return {
       level: 'warning',
       found,
@@ -124,8 +124,8 @@ export function routes(facts: Facts, driver: DriverName): Verdict | undefined {
   if (vmOf(facts, driver) === undefined) return undefined;
   return {
     level: 'note',
-    found: "the engine's networks are not this machine's",
-    problem: 'addresses of pods, Services and nodes cannot be reached from here',
+    found: "the engine's networks are separate from this machine's",
+    problem: 'the addresses of pods, Services and nodes are not reachable from this machine',
     mend: 'use an Ingress, or "kubelab open svc/<name>"',
   };
 }

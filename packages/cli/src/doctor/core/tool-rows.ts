@@ -50,8 +50,8 @@ export function engine(facts: Facts, driver: DriverName): Verdict {
   return {
     level: isNeeded ? 'warning' : 'note',
     found,
-    problem: `it asks for API ${engine.oldestApi}, and the lab's client speaks ${IMAGE_CLIENT_API}: the dashboard cannot control members`,
-    mend: `put "min-api-version": "${IMAGE_CLIENT_API}" into the engine's daemon.json and restart it`,
+    problem: `the engine requires API version ${engine.oldestApi}, but the lab's client uses ${IMAGE_CLIENT_API}, so the dashboard cannot control members`,
+    mend: `add "min-api-version": "${IMAGE_CLIENT_API}" to Docker's daemon.json and restart Docker`,
   };
 }
 
@@ -61,7 +61,7 @@ export function compose({ compose, engine }: Facts): Verdict | undefined {
   return {
     level: 'note',
     found: compose ?? 'not installed',
-    problem: `"docker compose up" needs Compose ${COMPOSE_MIN} or newer; "kubelab up" needs none`,
+    problem: `"docker compose up" needs Compose ${COMPOSE_MIN} or newer; "kubelab up" does not need it`,
     mend: 'install the package docker-compose-plugin, or docker-compose',
   };
 }
@@ -78,18 +78,18 @@ export function kubectl({ kubectl }: Facts): Verdict {
   return {
     level: 'note',
     found: kubectl,
-    problem: `kubectl supports servers one minor version from its own, and labs are ${ours}`,
+    problem: `kubectl only supports servers within one minor version of its own, and labs run ${ours}`,
     mend: `install kubectl ${ours} (https://kubernetes.io/docs/tasks/tools/)`,
   };
 }
 
 export function clock({ clockSkewMs, engine }: Facts, driver: DriverName): Verdict | undefined {
   if (clockSkewMs === undefined || driver !== 'docker' || engine.state !== 'running') return undefined;
-  if (Math.abs(clockSkewMs) <= CLOCK_SKEW_MAX_MS) return fine("the engine's agrees with this machine's");
+  if (Math.abs(clockSkewMs) <= CLOCK_SKEW_MAX_MS) return fine("the engine's clock matches this machine's");
   return {
     level: 'warning',
-    found: `the engine's is ${Math.round(Math.abs(clockSkewMs) / 1000)} s ${clockSkewMs < 0 ? 'behind' : 'ahead'}`,
-    problem: 'ages of objects are wrong, and new certificates and tokens may be rejected',
+    found: `the engine's clock is ${Math.round(Math.abs(clockSkewMs) / 1000)} s ${clockSkewMs < 0 ? 'behind' : 'ahead'}`,
+    problem: 'object ages are wrong, and new certificates and tokens may be rejected',
     mend: engine.mode === 'colima' ? 'run "colima restart"' : "restart the engine's virtual machine",
   };
 }
