@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { LabPlan } from '@kubelab/lab/core/plan';
-import { labPkiPlan } from '@kubelab/lab/folder/pki-plan';
+import { labPkiPlan } from '@kubelab/lab/folder';
+import type { LabPlan } from '@kubelab/lab/plan';
 import { ensureLabPki } from '@kubelab/pki';
 import { TestLab } from './support/lab.ts';
 

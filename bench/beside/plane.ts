@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually, freePort } from '@kubelab/component-base/testing';
-import { PROGRAM_NAMES, type Part } from '@kubelab/lab/core/upstream';
+import { type Part, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { kubelabCommand } from '@kubelab/lab/self';
 import { createAuthority, createServiceAccountKeys, issueCertificate, kubeconfigText } from '@kubelab/pki';
 import { endProcess } from '@kubelab/rpc/testing';

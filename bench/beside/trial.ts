@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { cpuNanoseconds } from '@kubelab/component-base/processes';
-import type { Part } from '@kubelab/lab/core/upstream';
+import type { Part } from '@kubelab/lab/plan';
 import type { Unit } from '../core/measure.ts';
 import { sum } from '../core/stats.ts';
 import { TEMPLATE } from '../support/pod-template.ts';

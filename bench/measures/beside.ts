@@ -1,4 +1,4 @@
-import { bundleMembers } from '@kubelab/lab/drivers/bundle-members';
+import { bundleMembers } from '@kubelab/lab/processes';
 import { withoutUpstream } from '../../tests/support/upstream.ts';
 import { deployment } from '../beside/deployment.ts';
 import { Plane, type Side } from '../beside/plane.ts';

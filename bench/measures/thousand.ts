@@ -1,6 +1,5 @@
 import { cpuSeconds, descendants, pssMegabytes } from '@kubelab/component-base/processes';
-import { askSupervisor } from '@kubelab/lab/drivers/supervisor-protocol';
-import { LabFolder } from '@kubelab/lab/folder/folder';
+import { askSupervisor, LabFolder } from '@kubelab/lab';
 import type { TestLab } from '../../tests/support/lab.ts';
 import type { Measure, Row } from '../core/measure.ts';
 import { sum } from '../core/stats.ts';

@@ -1,4 +1,4 @@
-import { KUBELAB } from '@kubelab/lab/main-file';
+import { KUBELAB } from '@kubelab/lab/self';
 
 /** Writes commands in a message as they work here: `./kubelab up` in a checkout, `npx kubelab up` where npx runs the command. */
 export function asCalled(message: string): string {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from '@kubelab/lab/run';
+import { run } from '@kubelab/lab/processes';
 
 /** Runs the lines as a command would, with the shell's words `after` behind it. Returns the output, and the command's exit code last. */
 async function piped(lines: string, after: string): Promise<string[]> {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { silentLogger, startMember } from '@kubelab/component-base';
-import { freePort } from '@kubelab/lab/folder/allocate';
+import { freePort } from '@kubelab/lab/folder';
 import { createAuthority } from '@kubelab/pki';
 import { images } from './member.ts';
 

@@ -12,9 +12,9 @@ import {
 } from '@kubelab/component-base';
 import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { serveMetricsPort } from '@kubelab/component-base/metrics-port';
-import { giveToOwnerOf } from '@kubelab/lab/folder/owners';
-import { ImageStore } from '@kubelab/lab/images/store';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { giveToOwnerOf } from '@kubelab/lab/folder';
+import { ImageStore } from '@kubelab/lab/images';
+import { SaveFolder } from '@kubelab/lab/saves';
 import { parseAddress } from '@kubelab/lb';
 import { containerLab } from '@kubelab/supervisor/containers/container-lab';
 import { identityOf, serveControl } from '@kubelab/supervisor/control/serve';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { ImageStore } from '@kubelab/lab/images/store';
+import { ImageStore } from '@kubelab/lab/images';
 import { serveImages } from './serve.ts';
 import { TOOLBOX_IMAGE } from './toolbox.ts';
 

@@ -2,8 +2,7 @@ import { createReadStream } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { inspectInEngine, saveFromEngine } from '@kubelab/lab/images/engine';
-import type { ImageStore } from '@kubelab/lab/images/store';
+import { type ImageStore, inspectInEngine, saveFromEngine } from '@kubelab/lab/images';
 import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
 
 /** Kubelets take this id for any image. The toolbox's own id is only known once it is packed, which may take longer than they wait. */

@@ -12,9 +12,8 @@ import { pipeline } from 'node:stream/promises';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { readArchive } from '@kubelab/lab/images/archive';
-import { run } from '@kubelab/lab/run';
-import { findProgram } from '@kubelab/lab/tools';
+import { readArchive } from '@kubelab/lab/images';
+import { findProgram, run } from '@kubelab/lab/processes';
 import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
 
 const skip =

@@ -4,9 +4,8 @@ import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { imageConfig } from '@kubelab/lab/images/image-config';
-import { tryRun } from '@kubelab/lab/run';
-import { findProgram } from '@kubelab/lab/tools';
+import { imageConfig } from '@kubelab/lab/images';
+import { findProgram, tryRun } from '@kubelab/lab/processes';
 import { type Pack, pack } from 'tar-stream';
 import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 

@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { tryRun } from '@kubelab/lab/run';
+import { tryRun } from '@kubelab/lab/processes';
 
 /** The copy of BusyBox that the applets link to. BusyBox requires that its name starts with "busybox". */
 export const APPLETS_PROGRAM = 'busybox-applets';

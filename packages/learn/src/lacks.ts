@@ -1,11 +1,10 @@
 /** Compares what a lesson needs with what its lab has. */
 import { join } from 'node:path';
-import { LESSON_NODES } from '@kubelab/lab/core/plan';
-import { type EngineSettings, readEngineSettings } from '@kubelab/lab/folder/engine-config';
-import { normalizeImage } from '@kubelab/lab/images/reference';
-import { ImageStore } from '@kubelab/lab/images/store';
-import type { OpenLab } from '@kubelab/lab/open';
-import { tryRun } from '@kubelab/lab/run';
+import type { OpenLab } from '@kubelab/lab';
+import { type EngineSettings, readEngineSettings } from '@kubelab/lab/folder';
+import { ImageStore, normalizeImage } from '@kubelab/lab/images';
+import { LESSON_NODES } from '@kubelab/lab/plan';
+import { tryRun } from '@kubelab/lab/processes';
 import { needsOf } from './core/needs.ts';
 import { commandsIn } from './core/step-text.ts';
 import { isFile, type Lesson, readAssets, readLessonFile } from './lesson.ts';

@@ -8,11 +8,10 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { must } from '@kubelab/component-base';
-import { inside, membersOf } from '@kubelab/lab/core/plan';
-import { CONTAINER_PATHS } from '@kubelab/lab/drivers/docker/containers';
-import type { TerminalOptions } from '@kubelab/lab/drivers/driver';
-import { ALLOWLIST_MARK } from '@kubelab/lab/drivers/netns/node-spec';
-import { type OpenLab, requireMember } from '@kubelab/lab/open';
+import { type OpenLab, requireMember, type TerminalOptions } from '@kubelab/lab';
+import { CONTAINER_PATHS } from '@kubelab/lab/docker';
+import { ALLOWLIST_MARK } from '@kubelab/lab/netns';
+import { inside, membersOf } from '@kubelab/lab/plan';
 import { pack } from 'tar-stream';
 import type { AssetFile } from './lesson.ts';
 

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeText } from '@kubelab/component-base/text';
-import { type LabFolder, labHome } from '@kubelab/lab/folder/folder';
+import { type LabFolder, labHome } from '@kubelab/lab';
 import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
 
 /** The place in a lesson belongs to the lab's present state, and is deleted with the lab. */

@@ -2,8 +2,8 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { LESSON_NODES } from '@kubelab/lab/core/plan';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
+import { LESSON_NODES } from '@kubelab/lab/plan';
 import type { Page } from './core/scenario.ts';
 import { lacksOf } from './lacks.ts';
 import { isBuiltIn, type Lesson, readAssets, readLessonFile } from './lesson.ts';

@@ -1,7 +1,7 @@
 /** Tells an author whether each check of a lesson is red before the work, refuses a wrong solution, and is green after the right one. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
 import type { Page } from './core/scenario.ts';
 import { commandsIn } from './core/step-text.ts';
 import { type Lesson, readLessonFile } from './lesson.ts';

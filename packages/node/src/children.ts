@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
-import { DAEMON_CONFIG } from '@kubelab/lab/folder/engine-config';
+import { DAEMON_CONFIG } from '@kubelab/lab/folder';
 import type { NodeFlags } from './flags.ts';
 
 /** One process of a node: either `kubelab` with these words or another program. */

@@ -2,7 +2,7 @@ import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
-import type { EngineSettings } from '@kubelab/lab/folder/engine-config';
+import type { EngineSettings } from '@kubelab/lab/folder';
 import type { ChildCommand } from './children.ts';
 import type { NodeFlags } from './flags.ts';
 

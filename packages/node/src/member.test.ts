@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { silentLogger, startMember } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { run } from '@kubelab/lab/run';
+import { run } from '@kubelab/lab/processes';
 import { node } from './member.ts';
 
 /** The names of the nodes whose kubelets are children of this process. */

@@ -1,16 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import type { Clock, ComponentOptions, Logger } from '@kubelab/component-base';
-import { ownNodeAddresses } from '@kubelab/lab/core/ip-family';
 import {
   engineEnvironment,
   readEngineSettings,
   readMachineConfig,
   withMachineSettings,
   writeDaemonConfig,
-} from '@kubelab/lab/folder/engine-config';
-import { Keeper } from '@kubelab/lab/processes/keeper';
-import { spawnProcess } from '@kubelab/lab/processes/spawn';
+} from '@kubelab/lab/folder';
+import { ownNodeAddresses } from '@kubelab/lab/plan';
+import { Keeper, spawnProcess } from '@kubelab/lab/processes';
 import { kubelabCommand } from '@kubelab/lab/self';
 import {
   type ChildCommand,

@@ -4,12 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
-import {
-  daemonConfig,
-  engineEnvironment,
-  proxiesOfDaemon,
-  withMachineSettings,
-} from '@kubelab/lab/folder/engine-config';
+import { daemonConfig, engineEnvironment, proxiesOfDaemon, withMachineSettings } from '@kubelab/lab/folder';
 import { dockerdCommand } from './children.ts';
 import type { NodeFlags } from './flags.ts';
 import { registryHosts } from './containerd.ts';

@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import type { NodeMount } from '@kubelab/lab/core/settings';
+import type { NodeMount } from '@kubelab/lab/plan';
 import { MANIFESTS } from './children.ts';
 import type { NodeFlags } from './flags.ts';
 import { enforceLimits } from './limits.ts';

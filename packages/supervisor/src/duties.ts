@@ -2,9 +2,8 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import { HostRoutes } from '@kubelab/lab/drivers/netns/host-routes';
-import { applyLinks } from '@kubelab/lab/drivers/netns/links';
+import { applyLinks, HostRoutes } from '@kubelab/lab/netns';
+import { fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { keepMarks, recordedMarks } from './cluster/keep-marks.ts';
 import { MemberApi } from './cluster/member-api.ts';
 import { MemberPods } from './cluster/member-pods.ts';

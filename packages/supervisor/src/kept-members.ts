@@ -1,12 +1,14 @@
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
-import { findMember, type LabPlan, type MemberPlan } from '@kubelab/lab/core/plan';
-import { SUPERVISOR } from '@kubelab/lab/core/shared-processes';
-import { firstToStart, withoutStandby } from '@kubelab/lab/core/standby';
-import { processSpec } from '@kubelab/lab/drivers/process-spec';
-import type { LabFolder, LabState } from '@kubelab/lab/folder/folder';
-import { Keeper, type Spawn } from '@kubelab/lab/processes/keeper';
-import { recordPids } from '@kubelab/lab/processes/leftovers';
-import { spawnProcess } from '@kubelab/lab/processes/spawn';
+import type { LabFolder, LabState } from '@kubelab/lab';
+import {
+  findMember,
+  firstToStart,
+  type LabPlan,
+  type MemberPlan,
+  SUPERVISOR,
+  withoutStandby,
+} from '@kubelab/lab/plan';
+import { Keeper, processSpec, recordPids, type Spawn, spawnProcess } from '@kubelab/lab/processes';
 import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
 

@@ -5,9 +5,8 @@ import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { silentLogger, startMember } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { askSupervisor, type SupervisorRequest } from '@kubelab/lab/drivers/supervisor-protocol';
-import { LabFolder } from '@kubelab/lab/folder/folder';
-import { testPlan } from '@kubelab/lab/testing/plans';
+import { askSupervisor, LabFolder, type SupervisorRequest } from '@kubelab/lab';
+import { testPlan } from '@kubelab/lab/testing';
 import { supervisor } from './member.ts';
 
 /** Supervises a lab in a home of its own. Its only member is a program that sleeps. */

@@ -1,8 +1,7 @@
 import { rm } from 'node:fs/promises';
 import type { ComponentOptions } from '@kubelab/component-base';
-import { serveSupervisor, type SupervisorRequest } from '@kubelab/lab/drivers/supervisor-protocol';
-import { LabFolder, labHome } from '@kubelab/lab/folder/folder';
-import { endLeftovers } from '@kubelab/lab/processes/leftovers';
+import { LabFolder, labHome, serveSupervisor, type SupervisorRequest } from '@kubelab/lab';
+import { endLeftovers } from '@kubelab/lab/processes';
 import type * as duties from './duties.ts';
 import { Duty } from './duty.ts';
 import { KeptMembers } from './kept-members.ts';

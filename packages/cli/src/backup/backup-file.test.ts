@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import type { LabPlan } from '@kubelab/lab/core/plan';
+import type { LabPlan } from '@kubelab/lab/plan';
 import { pack } from 'tar-stream';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, writeBackup } from './backup-file.ts';
 

@@ -5,9 +5,9 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { CONTROL_PLANE_MAX, type LabPlan, MEMBER_KINDS, HOLLOW_NODES_MAX } from '@kubelab/lab/core/plan';
-import { EXACT, HARMLESS } from '@kubelab/lab/folder/exact-tar';
-import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images/check-tar';
+import { EXACT, HARMLESS } from '@kubelab/lab/folder';
+import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
+import { CONTROL_PLANE_MAX, HOLLOW_NODES_MAX, type LabPlan, MEMBER_KINDS } from '@kubelab/lab/plan';
 import { extract } from 'tar-stream';
 
 /**

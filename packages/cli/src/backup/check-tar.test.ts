@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { readArchive } from '@kubelab/lab/images/archive';
+import { readArchive } from '@kubelab/lab/images';
 import { type Header, pack } from 'tar-stream';
 import { type BackupHeader, unpackBackup, writeBackup } from './backup-file.ts';
 

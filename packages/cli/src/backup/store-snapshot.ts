@@ -6,10 +6,10 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { errorMessage } from '@kubelab/component-base';
-import { inside, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { gatewayAccess } from '@kubelab/lab/folder/store-access';
-import { StoreGateway } from '@kubelab/lab/saves/store-gateway';
+import type { DriverLab } from '@kubelab/lab';
+import { gatewayAccess } from '@kubelab/lab/folder';
+import { inside, type LabPlan, membersOf } from '@kubelab/lab/plan';
+import { StoreGateway } from '@kubelab/lab/saves';
 import { kubelabCommand } from '@kubelab/lab/self';
 
 const SILENCE_MS = 30_000;

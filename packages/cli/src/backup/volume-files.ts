@@ -2,13 +2,18 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import { dataVolumeName, sharedVolumeName, volumeMount } from '@kubelab/lab/drivers/docker/containers';
-import { ensureImage } from '@kubelab/lab/drivers/docker/image';
-import { imageInUse, labLabels } from '@kubelab/lab/drivers/docker/objects';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { run } from '@kubelab/lab/run';
-import { pack, type Place, runAt, unpack } from '@kubelab/lab/saves/volume-archive';
+import type { DriverLab } from '@kubelab/lab';
+import {
+  dataVolumeName,
+  ensureImage,
+  imageInUse,
+  labLabels,
+  sharedVolumeName,
+  volumeMount,
+} from '@kubelab/lab/docker';
+import { type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { run } from '@kubelab/lab/processes';
+import { pack, type Place, runAt, unpack } from '@kubelab/lab/saves';
 
 /** Within a node's volume: the data of claims that pods of this node have. */
 const CLAIMS = 'kubelet/volumes';

@@ -1,4 +1,4 @@
-import { type LabPlan, membersOf } from '@kubelab/lab/core/plan';
+import { type LabPlan, membersOf } from '@kubelab/lab/plan';
 
 /**
  * The folders with the data of persistent volumes, relative to the lab's folder: the volumes of each node, and the volumes that all nodes

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import type { KubeClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
-import type { OutsideStore } from '@kubelab/lab/core/upstream';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { storeAccess } from '@kubelab/lab/folder/store-access';
+import type { DriverLab } from '@kubelab/lab';
+import { storeAccess } from '@kubelab/lab/folder';
+import type { OutsideStore } from '@kubelab/lab/plan';
 import type { EtcdClient } from '@kubelab/rpc/client';
 
 /** The path of the administrator's kubeconfig. The folder of a node that has joined another lab has none. */

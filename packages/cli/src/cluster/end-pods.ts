@@ -1,9 +1,8 @@
 import { Node } from '@kubelab/api';
-import type { MemberPlan } from '@kubelab/lab/core/plan';
-import { CONTAINER_PATHS } from '@kubelab/lab/drivers/docker/containers';
-import { askSupervisor } from '@kubelab/lab/drivers/supervisor-protocol';
-import type { OpenLab } from '@kubelab/lab/open';
-import { tryRun } from '@kubelab/lab/run';
+import { askSupervisor, type OpenLab } from '@kubelab/lab';
+import { CONTAINER_PATHS } from '@kubelab/lab/docker';
+import type { MemberPlan } from '@kubelab/lab/plan';
+import { tryRun } from '@kubelab/lab/processes';
 import { adminClient } from './clients.ts';
 import { STOPPING } from './nodes.ts';
 

@@ -3,8 +3,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '@kubelab/component-base';
+import type { DriverLab } from '@kubelab/lab';
 import { adminAccess } from '@kubelab/lab/api';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
 import { forwardedConnection, PORT_FORWARD_PROTOCOL, SpdyConnection } from '@kubelab/streams';
 
 /** A port of a pod that is reached through the API server. */

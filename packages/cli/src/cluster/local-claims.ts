@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ignoring, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { DriverLab } from '@kubelab/lab';
 import { adminClient } from './clients.ts';
 
 type NodeSelectorTerm = NonNullable<

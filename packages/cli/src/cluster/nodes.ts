@@ -1,6 +1,6 @@
 import type { Node } from '@kubelab/api';
+import type { DriverLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
 
 export const NODES_PATH = '/api/v1/nodes';
 

@@ -2,7 +2,7 @@
 import { discoverResources } from '@kubelab/api/discovery';
 import { type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
 import { kindNamed, type Read, type Subject } from '@kubelab/inspect/why';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { DriverLab } from '@kubelab/lab';
 import { contextNamespace } from '../kubeconfig/context-namespace.ts';
 import { adminKubeconfig } from './clients.ts';
 

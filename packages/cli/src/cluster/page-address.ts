@@ -1,9 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeKey, visitSecret } from '@kubelab/dashboard';
-import { pageUrl } from '@kubelab/lab/core/dashboard-command';
-import { membersOf } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { DriverLab } from '@kubelab/lab';
+import { membersOf, pageUrl } from '@kubelab/lab/plan';
 
 /** The page's address with a new access key. Undefined if the lab has no dashboard. */
 export async function pageAddress({ folder, plan }: DriverLab): Promise<string | undefined> {

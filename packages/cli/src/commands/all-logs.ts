@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, Node, parseLabelSelector, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
+import type { OpenLab } from '@kubelab/lab';
 import { openApiStream } from '@kubelab/lab/api';
-import type { OpenLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';
 import { isBefore, joinCriLines, type LogLine, mergeByTime, parseLine } from '../core/merge-lines.ts';
 

@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { UsageError } from '@kubelab/component-base';
-import type { MemberPlan } from '@kubelab/lab/core/plan';
-import { type OpenLab, openLab, requireMember } from '@kubelab/lab/open';
-import { runHere } from '@kubelab/lab/run';
+import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
+import type { MemberPlan } from '@kubelab/lab/plan';
+import { runHere } from '@kubelab/lab/processes';
 import { defineCommand } from './command.ts';
 
 export const docker = defineCommand({

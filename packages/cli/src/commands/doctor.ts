@@ -1,6 +1,5 @@
 import { UsageError } from '@kubelab/component-base';
-import { LabFolder } from '@kubelab/lab/folder/folder';
-import { openCompose } from '@kubelab/lab/open';
+import { LabFolder, openCompose } from '@kubelab/lab';
 import { asCalled } from '../as-called.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';

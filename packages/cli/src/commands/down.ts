@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
 import { errorMessage } from '@kubelab/component-base';
-import { withdrawClaim } from '@kubelab/lab/folder/claims';
-import { LabFolder } from '@kubelab/lab/folder/folder';
-import { withRemovalLock } from '@kubelab/lab/folder/removal-lock';
-import { openCompose, openForRemoval, refuseCompose } from '@kubelab/lab/open';
-import { stopProxy } from '@kubelab/lab/proxy/control';
+import { LabFolder, openCompose, openForRemoval, refuseCompose } from '@kubelab/lab';
+import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
+import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
+import { stopProxy } from '@kubelab/lab/processes';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { defineCommand } from './command.ts';
 
@@ -71,10 +70,8 @@ function nameSome(claims: readonly string[]): string {
 
 /** Removes objects that an engine still holds of a lab whose folder is gone, and returns whether there were any. */
 async function clearForgotten(folder: LabFolder, { images }: { readonly images: boolean }): Promise<boolean> {
-  const { probeDocker } = await import('@kubelab/lab/drivers/docker/probe');
   if (!(await probeDocker()).ok) return false;
-  const { removeObjects } = await import('@kubelab/lab/drivers/docker/objects');
   const count = await removeObjects(folder);
-  if (images) await (await import('@kubelab/lab/drivers/docker/image')).removeImages();
+  if (images) await removeImages();
   return count > 0;
 }

@@ -1,5 +1,5 @@
-import { openLab } from '@kubelab/lab/open';
-import { storeAccess } from '@kubelab/lab/folder/store-access';
+import { openLab } from '@kubelab/lab';
+import { storeAccess } from '@kubelab/lab/folder';
 import { shellQuote } from '../core/shell-quote.ts';
 import { defineCommand } from './command.ts';
 

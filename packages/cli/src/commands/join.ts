@@ -3,22 +3,20 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ConfigMap, getCondition, Node } from '@kubelab/api';
 import { createClient, type KubeClient } from '@kubelab/client';
 import { errorMessage, realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
+import { driverOf, LabFolder } from '@kubelab/lab';
+import { claimOf, freePort, otherClaims, withOwnName, writeClaim, writeNodeFiles } from '@kubelab/lab/folder';
+import { networkNames, probeNetns } from '@kubelab/lab/netns';
 import {
+  type DriverName,
   freeNodeAddress,
   freeNodeName,
   JOIN_CONFIG,
+  type JoinedLab,
+  type JoinInfo,
   parseToken,
   planJoined,
-} from '@kubelab/lab/core/joining';
-import type { DriverName, JoinedLab, JoinInfo } from '@kubelab/lab/core/plan';
-import { driverOf } from '@kubelab/lab/drivers/index';
-import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
-import { networkNames } from '@kubelab/lab/drivers/netns/network';
-import { freePort } from '@kubelab/lab/folder/allocate';
-import { claimOf, otherClaims, withOwnName, writeClaim } from '@kubelab/lab/folder/claims';
-import { LabFolder } from '@kubelab/lab/folder/folder';
-import { writeNodeFiles } from '@kubelab/lab/folder/node-files';
-import { tryRun } from '@kubelab/lab/run';
+} from '@kubelab/lab/plan';
+import { tryRun } from '@kubelab/lab/processes';
 import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
 import { reserveLink } from '../join/reserve-link.ts';

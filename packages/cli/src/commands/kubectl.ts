@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import { openLab } from '@kubelab/lab/open';
-import { findProgram } from '@kubelab/lab/tools';
+import { openLab } from '@kubelab/lab';
+import { findProgram } from '@kubelab/lab/processes';
 import { adminKubeconfig } from '../cluster/clients.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
 import { divideWords } from '../kubectl/words.ts';

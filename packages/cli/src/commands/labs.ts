@@ -1,7 +1,5 @@
-import { COMPOSE_LAB } from '@kubelab/lab/compose/plan';
-import { fromHost, membersOf } from '@kubelab/lab/core/plan';
-import { labNames } from '@kubelab/lab/folder/folder';
-import { type OpenLab, openCompose, openLab } from '@kubelab/lab/open';
+import { labNames, openCompose, type OpenLab, openLab } from '@kubelab/lab';
+import { COMPOSE_LAB, fromHost, membersOf } from '@kubelab/lab/plan';
 import { table } from '../core/table.ts';
 import { defineCommand } from './command.ts';
 

@@ -1,16 +1,32 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import { KUBELAB } from '@kubelab/lab/main-file';
-import type { OpenLab } from '@kubelab/lab/open';
-import { runHere } from '@kubelab/lab/run';
-import { REPORTS } from '@kubelab/learn/core/progress';
-import { oneLine } from '@kubelab/learn/core/risks';
-import { foldersNamed, type Lesson, lessonFolders, readLesson } from '@kubelab/learn/lesson';
-import { KIT } from '@kubelab/learn/machine';
-import { begin, check, currentOf, help, next, requireCurrent, requireIdle } from '@kubelab/learn/player';
-import { readPlace, readProgress, writePlace } from '@kubelab/learn/records';
-import { firstMachine, type Host } from '@kubelab/learn/stage';
-import { verifyLesson } from '@kubelab/learn/verify';
-import { courseRows, currentView, reportOf } from '@kubelab/learn/view';
+import type { OpenLab } from '@kubelab/lab';
+import { runHere } from '@kubelab/lab/processes';
+import { KUBELAB } from '@kubelab/lab/self';
+import {
+  begin,
+  check,
+  courseRows,
+  currentOf,
+  currentView,
+  firstMachine,
+  foldersNamed,
+  help,
+  type Host,
+  KIT,
+  type Lesson,
+  lessonFolders,
+  next,
+  oneLine,
+  readLesson,
+  readPlace,
+  readProgress,
+  reportOf,
+  REPORTS,
+  requireCurrent,
+  requireIdle,
+  verifyLesson,
+  writePlace,
+} from '@kubelab/learn';
 import { pageAddress } from '../cluster/page-address.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { hasTerminal } from '../learn/consent.ts';
@@ -263,6 +279,6 @@ async function verifyOne(lab: OpenLab, folder: string, host: Host, waitMs: numbe
 
 async function beTutor(wish: LabWish): Promise<number> {
   const lab = await findLessonLab(wish);
-  if (lab !== undefined) await (await import('@kubelab/learn/tutor/serve')).serveLab(lab, THIS_COMMAND);
+  if (lab !== undefined) await (await import('@kubelab/learn/tutor')).serveLab(lab, THIS_COMMAND);
   return 0;
 }

@@ -5,12 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { UsageError } from '@kubelab/component-base';
-import { membersOf } from '@kubelab/lab/core/plan';
-import { flushLab } from '@kubelab/lab/folder/flush';
-import { readArchive } from '@kubelab/lab/images/archive';
-import { ImageStore } from '@kubelab/lab/images/store';
-import { type OpenLab, openLab } from '@kubelab/lab/open';
-import { tryRun } from '@kubelab/lab/run';
+import { type OpenLab, openLab } from '@kubelab/lab';
+import { flushLab } from '@kubelab/lab/folder';
+import { ImageStore, readArchive } from '@kubelab/lab/images';
+import { membersOf } from '@kubelab/lab/plan';
+import { tryRun } from '@kubelab/lab/processes';
 import { registersItself } from '../core/kubelet-args.ts';
 import { defineCommand } from './command.ts';
 

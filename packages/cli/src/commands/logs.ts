@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/component-base';
-import { openLab, requireMember } from '@kubelab/lab/open';
-import { runHere } from '@kubelab/lab/run';
+import { openLab, requireMember } from '@kubelab/lab';
+import { runHere } from '@kubelab/lab/processes';
 import { endWithReader } from '../output.ts';
 import { defineCommand } from './command.ts';
 

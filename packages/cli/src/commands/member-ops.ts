@@ -1,7 +1,6 @@
 import { UsageError } from '@kubelab/component-base';
-import { listNames } from '@kubelab/lab/core/member-ranges';
-import { openLab, requireMembers } from '@kubelab/lab/open';
-import { type Operation, operate } from '@kubelab/lab/operate';
+import { openLab, operate, type Operation, requireMembers } from '@kubelab/lab';
+import { listNames } from '@kubelab/lab/plan';
 import { type Command, defineCommand } from './command.ts';
 
 const MANY = 'A range such as node-1..100 selects several members.';

@@ -10,8 +10,8 @@ import {
 } from '@kubelab/api';
 import type { DeepReadonly, KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
-import { membersOf } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { DriverLab } from '@kubelab/lab';
+import { membersOf } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { openForward, type PodPort } from '../cluster/forward.ts';
 import { addressOf, type Way, waysTo } from '../core/service-access.ts';

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { openLab } from '@kubelab/lab/open';
+import { openLab } from '@kubelab/lab';
 import { pageAddress } from '../cluster/page-address.ts';
 import { defineCommand } from './command.ts';
 import { openService } from './open-service.ts';

@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path';
-import { openLab } from '@kubelab/lab/open';
+import { openLab } from '@kubelab/lab';
 import { scrapeConfig } from '../core/scrape-config.ts';
 import { defineCommand } from './command.ts';
 

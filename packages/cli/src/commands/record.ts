@@ -1,5 +1,5 @@
 import { packRecording, recordingTemplate } from '@kubelab/dashboard/recording';
-import { openLab } from '@kubelab/lab/open';
+import { openLab } from '@kubelab/lab';
 import { adminKubeconfig } from '../cluster/clients.ts';
 import { gatherRecording } from '../record/gather.ts';
 import { parseSize, requireOutputFile, writeWhole } from '../record/output-file.ts';

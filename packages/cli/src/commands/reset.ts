@@ -1,8 +1,6 @@
 import { UsageError } from '@kubelab/component-base';
-import { openLab } from '@kubelab/lab/open';
-import { labSite } from '@kubelab/lab/saves/lab-site';
-import { takeTurn } from '@kubelab/lab/saves/lock';
-import { FIRST_READY } from '@kubelab/lab/saves/save-folder';
+import { openLab } from '@kubelab/lab';
+import { FIRST_READY, labSite, takeTurn } from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { confirmLoss } from '../saves/confirm.ts';

@@ -2,14 +2,11 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
-import { membersOf } from '@kubelab/lab/core/plan';
-import { relocatePlan, requestOf } from '@kubelab/lab/core/relocate-plan';
-import { driverOf } from '@kubelab/lab/drivers/index';
-import { claimPlan } from '@kubelab/lab/folder/allocate';
-import { withdrawClaim } from '@kubelab/lab/folder/claims';
-import { LabFolder } from '@kubelab/lab/folder/folder';
-import { type OpenLab, openLab } from '@kubelab/lab/open';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
+import { removeObjects } from '@kubelab/lab/docker';
+import { claimPlan, withdrawClaim } from '@kubelab/lab/folder';
+import { membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
+import { SaveFolder } from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, VOLUMES } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
@@ -87,8 +84,7 @@ async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratc
     else await restoreStore(lab, join(scratch, SNAPSHOT), (member) => folder.data(member));
     return lab;
   } catch (error) {
-    if (before.driver === 'docker')
-      await (await import('@kubelab/lab/drivers/docker/objects')).removeObjects(folder);
+    if (before.driver === 'docker') await removeObjects(folder);
     await folder.remove();
     await rmdir(folder.path).catch(() => undefined);
     await withdrawClaim(folder.path);

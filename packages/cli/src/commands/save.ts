@@ -1,9 +1,14 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import { openLab } from '@kubelab/lab/open';
-import { labSite } from '@kubelab/lab/saves/lab-site';
-import { takeTurn } from '@kubelab/lab/saves/lock';
-import { saveLab } from '@kubelab/lab/saves/save';
-import { FIRST_READY, requireSaveName, type Save, SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { openLab } from '@kubelab/lab';
+import {
+  FIRST_READY,
+  labSite,
+  requireSaveName,
+  type Save,
+  SaveFolder,
+  saveLab,
+  takeTurn,
+} from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { table } from '../core/table.ts';

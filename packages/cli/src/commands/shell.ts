@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
-import { type OpenLab, openLab, requireMember } from '@kubelab/lab/open';
-import { runHere } from '@kubelab/lab/run';
+import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
+import { runHere } from '@kubelab/lab/processes';
 import { defineCommand } from './command.ts';
 
 export const shell = defineCommand({

@@ -1,9 +1,6 @@
-import { listNames } from '@kubelab/lab/core/member-ranges';
-import type { MemberPlan } from '@kubelab/lab/core/plan';
-import { requireOwnContainers } from '@kubelab/lab/drivers/docker/shared-container';
-import { logFault } from '@kubelab/lab/fault-log';
-import { openLab, requireMembers, setDown } from '@kubelab/lab/open';
-import { inTurns, operate } from '@kubelab/lab/operate';
+import { inTurns, logFault, openLab, operate, requireMembers, setDown } from '@kubelab/lab';
+import { requireOwnContainers } from '@kubelab/lab/docker';
+import { listNames, type MemberPlan } from '@kubelab/lab/plan';
 import { asCalled } from '../as-called.ts';
 import { endPodsOf, setStopping } from '../cluster/end-pods.ts';
 import { nameFlag } from '../core/name-flag.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { openLab } from '@kubelab/lab/open';
+import { openLab } from '@kubelab/lab';
 import { endWithReader } from '../output.ts';
 import { gatherView } from '../status/gather.ts';
 import { COLOUR, PLAIN, renderView } from '../status/render.ts';

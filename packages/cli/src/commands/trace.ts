@@ -1,9 +1,8 @@
 import type { KubeObject } from '@kubelab/api';
 import { renderTrace, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
 import { pathOf } from '@kubelab/inspect/why';
-import { requireOwnPart } from '@kubelab/lab/core/upstream';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { openLab } from '@kubelab/lab/open';
+import { type DriverLab, openLab } from '@kubelab/lab';
+import { requireOwnPart } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import {
   chooseNamespace,

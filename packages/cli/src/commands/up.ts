@@ -2,15 +2,19 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
-import { apiAddress, type DriverName, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
-import { extendPlan, type LabRequest, planLab } from '@kubelab/lab/core/planning';
-import { isUpstream } from '@kubelab/lab/core/upstream';
-import { driverOf } from '@kubelab/lab/drivers/index';
-import { logFault } from '@kubelab/lab/fault-log';
-import { claimPlan } from '@kubelab/lab/folder/allocate';
-import { LabFolder } from '@kubelab/lab/folder/folder';
-import { type OpenLab, openCompose } from '@kubelab/lab/open';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { driverOf, LabFolder, logFault, openCompose, type OpenLab } from '@kubelab/lab';
+import { claimPlan } from '@kubelab/lab/folder';
+import {
+  apiAddress,
+  type DriverName,
+  extendPlan,
+  isUpstream,
+  type LabPlan,
+  type LabRequest,
+  membersOf,
+  planLab,
+} from '@kubelab/lab/plan';
+import { SaveFolder } from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { bringUp } from '../up/bring-up.ts';

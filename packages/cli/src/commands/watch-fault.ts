@@ -10,8 +10,8 @@ import {
   type Stage,
   startStopwatch,
 } from '@kubelab/inspect/stopwatch';
-import type { MemberPlan } from '@kubelab/lab/core/plan';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
+import type { MemberPlan } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { gatherView } from '../status/gather.ts';
 

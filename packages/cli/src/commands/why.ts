@@ -14,9 +14,8 @@ import {
   renderDiagnosis,
   type Subject,
 } from '@kubelab/inspect/why';
-import { requireOwnPart } from '@kubelab/lab/core/upstream';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { openLab } from '@kubelab/lab/open';
+import { type DriverLab, openLab } from '@kubelab/lab';
+import { requireOwnPart } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import {
   chooseNamespace,

@@ -1,4 +1,4 @@
-import type { LabConfig, NodeSettings } from '@kubelab/lab/core/settings';
+import type { LabConfig, NodeSettings } from '@kubelab/lab/plan';
 import { Fields } from './fields.ts';
 import { splitKubeletArg, usableKubeletArgs } from './kubelet-args.ts';
 import { readMount, readPort } from './node-settings.ts';

@@ -1,5 +1,10 @@
-import { IP_FAMILIES } from '@kubelab/lab/core/ip-family';
-import type { KubeletArgs, LabConfig, NodePort, NodeSettings } from '@kubelab/lab/core/settings';
+import {
+  IP_FAMILIES,
+  type KubeletArgs,
+  type LabConfig,
+  type NodePort,
+  type NodeSettings,
+} from '@kubelab/lab/plan';
 import { Fields, flagValue } from './fields.ts';
 import { usableKubeletArgs } from './kubelet-args.ts';
 import { readMount, readPort } from './node-settings.ts';

@@ -1,6 +1,6 @@
 import { parseFlags, UsageError } from '@kubelab/component-base';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
-import type { KubeletArgs } from '@kubelab/lab/core/settings';
+import type { KubeletArgs } from '@kubelab/lab/plan';
 
 /** Flags by which the lab connects its nodes. Other values would only break the node. */
 const OWN: ReadonlySet<string> = new Set(

@@ -1,8 +1,14 @@
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
-import { IP_FAMILIES } from '@kubelab/lab/core/ip-family';
-import { CONTROL_PLANE_MAX, HOLLOW_NODES_MAX } from '@kubelab/lab/core/plan';
-import type { LabConfig, LabNetwork, NodeSettings, RegistrySettings } from '@kubelab/lab/core/settings';
-import { readParts } from '@kubelab/lab/core/upstream';
+import {
+  CONTROL_PLANE_MAX,
+  HOLLOW_NODES_MAX,
+  IP_FAMILIES,
+  type LabConfig,
+  type LabNetwork,
+  type NodeSettings,
+  readParts,
+  type RegistrySettings,
+} from '@kubelab/lab/plan';
 import { Fields } from './fields.ts';
 import { readK3dConfig } from './k3d-config.ts';
 import { readKindConfig } from './kind-config.ts';

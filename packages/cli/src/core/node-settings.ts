@@ -1,6 +1,11 @@
 import { quantityValue } from '@kubelab/api/quantity';
-import { HOLLOW_NODES_MAX } from '@kubelab/lab/core/plan';
-import type { KubeletArgs, NodeMount, NodePort, NodeSettings } from '@kubelab/lab/core/settings';
+import {
+  HOLLOW_NODES_MAX,
+  type KubeletArgs,
+  type NodeMount,
+  type NodePort,
+  type NodeSettings,
+} from '@kubelab/lab/plan';
 import { Fields } from './fields.ts';
 import { kubeletArgProblem } from './kubelet-args.ts';
 

@@ -1,4 +1,4 @@
-import { inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
+import { inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 
 export interface ScrapeFiles {
   /** The token of a service account that may read metrics. */

@@ -1,5 +1,5 @@
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
-import type { LabConfig } from '@kubelab/lab/core/settings';
+import type { LabConfig } from '@kubelab/lab/plan';
 import type { Fields } from './fields.ts';
 
 /** Converts kind's map of enabled and disabled switches to the syntax of the members' flags. */

@@ -1,20 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { COMPOSE_PORTS } from '@kubelab/lab/compose/plan';
-import { ANY_ENGINE, type RunningEngine } from '@kubelab/lab/core/engine';
-import type { DriverName, LabPlan } from '@kubelab/lab/core/plan';
-import { PROXY_VARIABLES } from '@kubelab/lab/core/proxies';
-import { networkName } from '@kubelab/lab/drivers/docker/containers';
-import { networkMtu, wayOutMtu } from '@kubelab/lab/drivers/docker/network';
-import { findEngine, obstacleOf, THIS_HOST } from '@kubelab/lab/drivers/docker/probe';
-import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
-import { checkKernel } from '@kubelab/lab/drivers/netns/kernel';
-import { canListen } from '@kubelab/lab/folder/allocate';
-import { otherClaims } from '@kubelab/lab/folder/claims';
-import type { LabFolder } from '@kubelab/lab/folder/folder';
-import { readProxyFiles } from '@kubelab/lab/folder/node-files';
-import { pkiExpiry } from '@kubelab/lab/folder/pki';
-import { run, tryRun } from '@kubelab/lab/run';
+import type { LabFolder } from '@kubelab/lab';
+import { findEngine, networkMtu, networkName, obstacleOf, THIS_HOST, wayOutMtu } from '@kubelab/lab/docker';
+import { canListen, otherClaims, pkiExpiry, readProxyFiles } from '@kubelab/lab/folder';
+import { checkKernel, probeNetns } from '@kubelab/lab/netns';
+import {
+  ANY_ENGINE,
+  COMPOSE_PORTS,
+  type DriverName,
+  type LabPlan,
+  PROXY_VARIABLES,
+  type RunningEngine,
+} from '@kubelab/lab/plan';
+import { run, tryRun } from '@kubelab/lab/processes';
 import { nameFlag } from '../core/name-flag.ts';
 import type { Facts, FirewallFacts } from './core/facts.ts';
 import { engineKernel, ownKernel } from './kernel.ts';

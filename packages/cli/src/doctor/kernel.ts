@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import type { RunningEngine } from '@kubelab/lab/core/engine';
-import { tryDocker } from '@kubelab/lab/drivers/docker/engine';
-import { tryRun } from '@kubelab/lab/run';
+import { tryDocker } from '@kubelab/lab/docker';
+import type { RunningEngine } from '@kubelab/lab/plan';
+import { tryRun } from '@kubelab/lab/processes';
 import { type KernelFacts, MODULES } from './core/facts.ts';
 
 /** Prints one fact a line, on this machine or in a container. `$1` is a folder on the disk that matters, which need not exist yet. */

@@ -1,6 +1,6 @@
 import { request } from 'node:https';
 import { UsageError } from '@kubelab/component-base';
-import type { BootstrapToken } from '@kubelab/lab/core/joining';
+import type { BootstrapToken } from '@kubelab/lab/plan';
 import { caCertificateHash, isSignedBy, SIGNATURE_PREFIX } from '@kubelab/pki/cluster-info';
 
 const INFO = '/api/v1/namespaces/kube-public/configmaps/cluster-info';

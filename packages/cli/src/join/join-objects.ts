@@ -13,16 +13,20 @@ import {
   ServiceAccount,
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
+import type { DriverLab } from '@kubelab/lab';
 import {
+  apiAddress,
+  inside,
   JOIN_CONFIG,
   JOIN_GROUP,
   JOIN_LINKS,
+  type JoinInfo,
+  type LabPlan,
+  membersOf,
   NODE_ACCOUNTS,
   nodeEnvironmentOf,
-} from '@kubelab/lab/core/joining';
-import { registryForward } from '@kubelab/lab/core/member-command';
-import { apiAddress, inside, type JoinInfo, type LabPlan, membersOf } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+  registryForward,
+} from '@kubelab/lab/plan';
 
 const RBAC = 'rbac.authorization.k8s.io';
 /** The label that API servers put on objects of every cluster. Exports leave such objects out. */

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ServiceAccount } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { NODE_ACCOUNTS } from '@kubelab/lab/core/joining';
+import { NODE_ACCOUNTS } from '@kubelab/lab/plan';
 import { kubeconfigText } from '@kubelab/pki/kubeconfig';
 
 /** The tokens are valid as long as the certificates of the lab's own nodes. */

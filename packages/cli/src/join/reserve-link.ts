@@ -1,7 +1,7 @@
 import { ConfigMap, ignoring, isStatus } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { realRandom } from '@kubelab/component-base';
-import { freeNodeAddress, JOIN_LINKS, type NodeLink, parseLinks, VNI_MAX } from '@kubelab/lab/core/joining';
+import { freeNodeAddress, JOIN_LINKS, type NodeLink, parseLinks, VNI_MAX } from '@kubelab/lab/plan';
 
 const PLACE = { namespace: 'kube-system', name: JOIN_LINKS };
 const TRIES_MAX = 20;

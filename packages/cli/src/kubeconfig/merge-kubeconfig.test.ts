@@ -3,8 +3,8 @@ import { lstat, mkdtemp, readdir, readFile, rm, symlink, truncate, writeFile } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, suite, test } from 'node:test';
-import type { LabPlan } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { DriverLab } from '@kubelab/lab';
+import type { LabPlan } from '@kubelab/lab/plan';
 import { createAuthority, issueCertificate, kubeconfigText } from '@kubelab/pki';
 import { parse } from 'yaml';
 import { addContext, type Kubeconfig, removeContext } from './kubeconfig-text.ts';

@@ -17,9 +17,8 @@ import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readText } from '@kubelab/component-base/text';
-import { type LabPlan, machineName } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { labHome } from '@kubelab/lab/folder/folder';
+import { type DriverLab, labHome } from '@kubelab/lab';
+import { type LabPlan, machineName } from '@kubelab/lab/plan';
 import type { Kubeconfig } from './kubeconfig-text.ts';
 
 const LOCK_TRIES = 40;

@@ -4,8 +4,8 @@ import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { attempt, errorMessage, must } from '@kubelab/component-base';
-import type { OpenLab } from '@kubelab/lab/open';
-import { tryRun } from '@kubelab/lab/run';
+import type { OpenLab } from '@kubelab/lab';
+import { tryRun } from '@kubelab/lab/processes';
 import { download, kubectlUrl, RELEASE } from './download.ts';
 
 /** The places of kubectl in the members' image. */

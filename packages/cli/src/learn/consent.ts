@@ -1,9 +1,6 @@
 /** Asks the user before a third-party lesson runs. */
 import { createInterface } from 'node:readline/promises';
-import { type Driver, oneLine } from '@kubelab/learn/core/risks';
-import type { Lesson } from '@kubelab/learn/lesson';
-import { addTrusted } from '@kubelab/learn/records';
-import { needsConsent, noticeFor } from '@kubelab/learn/trust';
+import { addTrusted, type Driver, type Lesson, needsConsent, noticeFor, oneLine } from '@kubelab/learn';
 import { isWithinLesson } from './show.ts';
 
 /** The folders that this process has warned about. A warning is not consent, so it is not stored. */

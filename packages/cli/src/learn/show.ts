@@ -1,9 +1,7 @@
 /** What `kubelab learn` prints. */
 import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/dashboard/lesson';
-import { KUBELAB } from '@kubelab/lab/main-file';
-import { oneLine } from '@kubelab/learn/core/risks';
-import { table, terminalText } from '@kubelab/learn/core/terminal-text';
-import { WITHIN_LESSON } from '@kubelab/learn/tutor/presence';
+import { KUBELAB } from '@kubelab/lab/self';
+import { oneLine, table, terminalText, WITHIN_LESSON } from '@kubelab/learn';
 import { commandLines } from '../core/command-lines.ts';
 
 export const DEFAULT_LAB = 'learn';

@@ -5,13 +5,16 @@ import { isMemberPod, type Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { askPlacements } from '@kubelab/inspect/placement';
 import { type History, idOf, type Recording } from '@kubelab/inspect/recording';
+import { loggedFaults, type MemberStatus, type OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { leadsUnelected } from '@kubelab/lab/core/light';
-import { type MemberKind, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import { isUpstream, upstreamProgram } from '@kubelab/lab/core/upstream';
-import type { MemberStatus } from '@kubelab/lab/drivers/driver';
-import { loggedFaults } from '@kubelab/lab/fault-log';
-import type { OpenLab } from '@kubelab/lab/open';
+import {
+  isUpstream,
+  leadsUnelected,
+  type MemberKind,
+  type MemberPlan,
+  membersOf,
+  upstreamProgram,
+} from '@kubelab/lab/plan';
 import { storeOfFolder, StoreReader } from '@kubelab/supervisor/control/store-status';
 import { adminClient } from '../cluster/clients.ts';
 import { boardOf } from '../cluster/question-board.ts';

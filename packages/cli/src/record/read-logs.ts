@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { isMemberPod, type Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { lastLines, LEFT_OUT, type RecordedLog } from '@kubelab/inspect/recording';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
 import type { RemovedLog } from '../commands/all-logs.ts';
 import { joinCriLines } from '../core/merge-lines.ts';
 

@@ -3,12 +3,11 @@ import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
-import { fromHost, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import { isUpstream } from '@kubelab/lab/core/upstream';
-import { CONTAINER_PATHS, containerName, HOSTED_PATHS } from '@kubelab/lab/drivers/docker/containers';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { storeAccess } from '@kubelab/lab/folder/store-access';
-import { run } from '@kubelab/lab/run';
+import type { DriverLab } from '@kubelab/lab';
+import { CONTAINER_PATHS, containerName, HOSTED_PATHS } from '@kubelab/lab/docker';
+import { storeAccess } from '@kubelab/lab/folder';
+import { fromHost, isUpstream, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { run } from '@kubelab/lab/processes';
 import { Channel } from '@kubelab/rpc/client';
 import {
   etcdServices,

@@ -6,15 +6,20 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
-import { inside, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import { isUpstream } from '@kubelab/lab/core/upstream';
-import { CONTAINER_PATHS, containerName } from '@kubelab/lab/drivers/docker/containers';
-import type { OpenLab } from '@kubelab/lab/open';
-import { EVENTS, NODES, type Objects, PODS } from '@kubelab/lab/saves/core/objects';
-import { viaContainer } from '@kubelab/lab/saves/in-containers';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
-import { StoreCopy } from '@kubelab/lab/saves/store-copy';
-import { type StoreGateway, StoreRefusal } from '@kubelab/lab/saves/store-gateway';
+import type { OpenLab } from '@kubelab/lab';
+import { CONTAINER_PATHS, containerName } from '@kubelab/lab/docker';
+import { inside, isUpstream, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import {
+  EVENTS,
+  NODES,
+  type Objects,
+  PODS,
+  SaveFolder,
+  StoreCopy,
+  type StoreGateway,
+  StoreRefusal,
+  viaContainer,
+} from '@kubelab/lab/saves';
 
 /** A store whose members all run, and that has not answered after this time, counts as broken. */
 const ANSWER_MS = 30_000;

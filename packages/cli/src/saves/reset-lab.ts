@@ -1,16 +1,21 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
+import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { listNames } from '@kubelab/lab/core/member-ranges';
-import type { OpenLab } from '@kubelab/lab/open';
-import { VolumeRestore } from '@kubelab/lab/saves/claim-files';
-import { NODES } from '@kubelab/lab/saves/core/objects';
-import { labSite } from '@kubelab/lab/saves/lab-site';
-import { Reset, type ResetOutcome } from '@kubelab/lab/saves/reset';
-import type { Save } from '@kubelab/lab/saves/save-folder';
-import type { Revived } from '@kubelab/lab/saves/site';
-import { StoreGateway, StoreRefusal } from '@kubelab/lab/saves/store-gateway';
-import { type UndoOptions, withUndo } from '@kubelab/lab/saves/undo';
+import { listNames } from '@kubelab/lab/plan';
+import {
+  labSite,
+  NODES,
+  Reset,
+  type ResetOutcome,
+  type Revived,
+  type Save,
+  StoreGateway,
+  StoreRefusal,
+  type UndoOptions,
+  VolumeRestore,
+  withUndo,
+} from '@kubelab/lab/saves';
 import { forgetDiscovery } from './kubectl-cache.ts';
 import { faultOfStore, renewStore } from './renew-store.ts';
 import { laterNodes, removedNodes, withoutLaterNodes, withRemovedNodes } from './saved-nodes.ts';

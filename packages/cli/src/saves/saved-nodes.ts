@@ -1,13 +1,16 @@
 /** Makes a lab's nodes those of a save. Each function returns the lab with its new plan. */
-import { type LabPlan, LESSON_NODES, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import { planMember } from '@kubelab/lab/core/planning';
-import { requestOf } from '@kubelab/lab/core/relocate-plan';
-import { sharedProcessOf } from '@kubelab/lab/core/shared-processes';
-import { claimPlan } from '@kubelab/lab/folder/allocate';
-import { claimOf, writeClaim } from '@kubelab/lab/folder/claims';
-import type { OpenLab } from '@kubelab/lab/open';
-import { inTurns } from '@kubelab/lab/operate';
-import type { Save } from '@kubelab/lab/saves/save-folder';
+import { inTurns, type OpenLab } from '@kubelab/lab';
+import { claimOf, claimPlan, writeClaim } from '@kubelab/lab/folder';
+import {
+  type LabPlan,
+  LESSON_NODES,
+  type MemberPlan,
+  membersOf,
+  planMember,
+  requestOf,
+  sharedProcessOf,
+} from '@kubelab/lab/plan';
+import type { Save } from '@kubelab/lab/saves';
 import { recordMarks } from '../up/label-nodes.ts';
 
 /** The nodes that were added since the save. */

@@ -1,12 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import { leadsUnelected } from '@kubelab/lab/core/light';
-import { fromHost, type MemberKind, membersOf } from '@kubelab/lab/core/plan';
-import { upstreamProgram } from '@kubelab/lab/core/upstream';
-import type { MemberState } from '@kubelab/lab/drivers/driver';
-import type { OpenLab } from '@kubelab/lab/open';
-import { upstreamLeaders } from '@kubelab/lab/upstream-leaders';
+import type { MemberState, OpenLab } from '@kubelab/lab';
+import { upstreamLeaders } from '@kubelab/lab/api';
+import { fromHost, leadsUnelected, type MemberKind, membersOf, upstreamProgram } from '@kubelab/lab/plan';
 import { adminClient, storeClient } from '../cluster/clients.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */

@@ -1,4 +1,4 @@
-import { listNames } from '@kubelab/lab/core/member-ranges';
+import { listNames } from '@kubelab/lab/plan';
 import type { LabView, MemberReport, NodeReport, PodReport } from './gather.ts';
 
 type Paint = (text: string) => string;

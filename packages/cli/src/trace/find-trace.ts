@@ -1,5 +1,5 @@
 import { buildTrace, notesWithHint, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { DriverLab } from '@kubelab/lab';
 import { readTraces } from './read-traces.ts';
 
 /** The trace of the write at `revision`, or else of the subject's last change. Throws an explanation if there is none. */

@@ -1,7 +1,6 @@
 import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
 import type { TraceData } from '@kubelab/inspect/trace';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import { loggedResets } from '@kubelab/lab/fault-log';
+import { type DriverLab, loggedResets } from '@kubelab/lab';
 import { adminClient } from '../cluster/clients.ts';
 import { pageAddress } from '../cluster/page-address.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { onlyPrograms } from '@kubelab/lab/testing/programs';
+import { onlyPrograms } from '@kubelab/lab/testing';
 import { installPackages, packagesFor } from './apt.ts';
 
 test('the engine’s client is installed by its own package where there is one', () => {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { tryRun } from '@kubelab/lab/run';
+import { tryRun } from '@kubelab/lab/processes';
 
 /** Packages of Debian and Ubuntu that a node in namespaces needs. */
 export const PACKAGES = ['docker.io', 'nftables', 'iptables', 'iproute2', 'procps', 'conntrack'];

@@ -1,19 +1,19 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
-import { type LabPlan, MEMBER_KINDS, type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import { firstToStart, withoutStandby } from '@kubelab/lab/core/standby';
-import { isUpstream } from '@kubelab/lab/core/upstream';
-import type { MemberStatus } from '@kubelab/lab/drivers/driver';
-import { canListen } from '@kubelab/lab/folder/allocate';
-import { claimOf, writeClaim } from '@kubelab/lab/folder/claims';
-import { flushLab } from '@kubelab/lab/folder/flush';
-import { writeNodeFiles } from '@kubelab/lab/folder/node-files';
-import { KUBELAB } from '@kubelab/lab/main-file';
-import type { OpenLab } from '@kubelab/lab/open';
-import { startProxy } from '@kubelab/lab/proxy/control';
-import { labSite } from '@kubelab/lab/saves/lab-site';
-import { saveFirstReady } from '@kubelab/lab/saves/save';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
+import type { MemberStatus, OpenLab } from '@kubelab/lab';
+import { canListen, claimOf, flushLab, writeClaim, writeNodeFiles } from '@kubelab/lab/folder';
+import {
+  firstToStart,
+  isUpstream,
+  type LabPlan,
+  MEMBER_KINDS,
+  type MemberPlan,
+  membersOf,
+  withoutStandby,
+} from '@kubelab/lab/plan';
+import { startProxy } from '@kubelab/lab/processes';
+import { labSite, saveFirstReady, SaveFolder } from '@kubelab/lab/saves';
+import { KUBELAB } from '@kubelab/lab/self';
 import { Listr } from 'listr2';
 import { pageAddress } from '../cluster/page-address.ts';
 import { commandLines } from '../core/command-lines.ts';

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { LabPlan } from '@kubelab/lab/core/plan';
-import { DockerDriver } from '@kubelab/lab/drivers/docker/driver';
-import { findEngine } from '@kubelab/lab/drivers/docker/probe';
-import { dockerScript, onlyPrograms } from '@kubelab/lab/testing/programs';
+import { DockerDriver, findEngine } from '@kubelab/lab/docker';
+import type { LabPlan } from '@kubelab/lab/plan';
+import { dockerScript, onlyPrograms } from '@kubelab/lab/testing';
 import { answers, ENGINES } from '../doctor/testing/machines.ts';
 import { chooseDriver, requireDriver } from './choose-driver.ts';
 import { hollowNotice } from './hollow-notice.ts';

@@ -1,12 +1,9 @@
 import { createInterface } from 'node:readline/promises';
-import type { Obstacle } from '@kubelab/lab/core/engine';
-import type { DriverName } from '@kubelab/lab/core/plan';
-import { findEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/drivers/docker/probe';
-import type { Probe } from '@kubelab/lab/drivers/driver';
-import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
-import { checkKernel } from '@kubelab/lab/drivers/netns/kernel';
-import { tryRun } from '@kubelab/lab/run';
-import { missingTools } from '@kubelab/lab/tools';
+import type { Probe } from '@kubelab/lab';
+import { findEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/docker';
+import { checkKernel, probeNetns } from '@kubelab/lab/netns';
+import type { DriverName, Obstacle } from '@kubelab/lab/plan';
+import { missingTools, tryRun } from '@kubelab/lab/processes';
 import { installPackages, PACKAGES } from './apt.ts';
 import { hollowAlarm } from './hollow-notice.ts';
 

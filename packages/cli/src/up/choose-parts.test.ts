@@ -4,12 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { parseFlags } from '@kubelab/component-base';
-import { memberCommand } from '@kubelab/lab/core/member-command';
-import { findMember, type LabPlan } from '@kubelab/lab/core/plan';
-import { extendPlan, type LabRequest, planLab } from '@kubelab/lab/core/planning';
-import { relocatePlan } from '@kubelab/lab/core/relocate-plan';
-import { PROGRAM_NAMES } from '@kubelab/lab/core/upstream';
-import { SMALL_LAB } from '@kubelab/lab/testing/plans';
+import {
+  extendPlan,
+  findMember,
+  type LabPlan,
+  type LabRequest,
+  memberCommand,
+  planLab,
+  PROGRAM_NAMES,
+  relocatePlan,
+} from '@kubelab/lab/plan';
+import { SMALL_LAB } from '@kubelab/lab/testing';
 import { chooseParts, partFlags } from './choose-parts.ts';
 import { readConfigFile } from './request.ts';
 

@@ -3,13 +3,13 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type FlagSpecs, type Flags, parseFlags, UsageError } from '@kubelab/component-base';
 import { splitKubeletArg } from '../core/kubelet-args.ts';
-import { labNetworks } from '@kubelab/lab/core/ip-family';
-import type { LabPlan } from '@kubelab/lab/core/plan';
-import type { LabRequest } from '@kubelab/lab/core/planning';
-import type { LabConfig } from '@kubelab/lab/core/settings';
 import {
   isSetByLab,
   isUpstream,
+  type LabConfig,
+  labNetworks,
+  type LabPlan,
+  type LabRequest,
   type OutsideStore,
   type Part,
   type PartArgs,
@@ -18,8 +18,8 @@ import {
   PROGRAM_NAMES,
   readParts,
   withArgs,
-} from '@kubelab/lab/core/upstream';
-import { findProgram, isProgram } from '@kubelab/lab/tools';
+} from '@kubelab/lab/plan';
+import { findProgram, isProgram } from '@kubelab/lab/processes';
 import { requireUnusedStore } from './outside-store.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { extendPlan } from '@kubelab/lab/core/planning';
-import { SMALL_LAB, testAllocator, testPlan } from '@kubelab/lab/testing/plans';
+import { extendPlan } from '@kubelab/lab/plan';
+import { SMALL_LAB, testAllocator, testPlan } from '@kubelab/lab/testing';
 import { chooseRuntime } from './choose-runtime.ts';
 import { requestOf } from './request.ts';
 

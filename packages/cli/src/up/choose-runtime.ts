@@ -1,5 +1,5 @@
-import type { DriverName, NodeRuntime } from '@kubelab/lab/core/plan';
-import { missingTools } from '@kubelab/lab/tools';
+import type { DriverName, NodeRuntime } from '@kubelab/lab/plan';
+import { missingTools } from '@kubelab/lab/processes';
 
 /** containerd itself, what it starts for each pod, and its client, which imports images. */
 const CONTAINERD = ['containerd', 'containerd-shim-runc-v2', 'ctr'];

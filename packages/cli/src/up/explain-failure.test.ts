@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { composePlan } from '@kubelab/lab/compose/plan';
-import { type MemberPlan, membersOf } from '@kubelab/lab/core/plan';
-import type { MemberStatus } from '@kubelab/lab/drivers/driver';
-import type { OpenLab } from '@kubelab/lab/open';
-import { onlyPrograms } from '@kubelab/lab/testing/programs';
+import type { MemberStatus, OpenLab } from '@kubelab/lab';
+import { composePlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { onlyPrograms } from '@kubelab/lab/testing';
 import { explainFailure } from './explain-failure.ts';
 import { FailingMembers } from './failing.ts';
 

@@ -1,5 +1,5 @@
-import { readableLine } from '@kubelab/lab/core/last-error';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
+import { readableLine } from '@kubelab/lab/plan';
 import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { judge } from '../doctor/core/judge.ts';

@@ -1,7 +1,5 @@
-import { lastError } from '@kubelab/lab/core/last-error';
-import type { MemberPlan } from '@kubelab/lab/core/plan';
-import type { MemberStatus } from '@kubelab/lab/drivers/driver';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { MemberStatus, OpenLab } from '@kubelab/lab';
+import { lastError, type MemberPlan } from '@kubelab/lab/plan';
 import { nameFlag } from '../core/name-flag.ts';
 
 /** A member that has ended this often during the wait will not recover by itself. */

@@ -1,7 +1,6 @@
-import type { LabPlan } from '@kubelab/lab/core/plan';
-import { findEngine, obstacleOf } from '@kubelab/lab/drivers/docker/probe';
-import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
-import { checkKernel } from '@kubelab/lab/drivers/netns/kernel';
+import { findEngine, obstacleOf } from '@kubelab/lab/docker';
+import { checkKernel, probeNetns } from '@kubelab/lab/netns';
+import type { LabPlan } from '@kubelab/lab/plan';
 import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
 

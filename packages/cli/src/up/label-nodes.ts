@@ -1,10 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { patchObject } from '@kubelab/lab/api';
-import { MARKS_FILE, marksPatch } from '@kubelab/lab/core/node-marks';
-import { membersOf } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
-import type { OpenLab } from '@kubelab/lab/open';
+import { MARKS_FILE, marksPatch, membersOf } from '@kubelab/lab/plan';
 import { listNodes, NODES_PATH, STOPPING } from '../cluster/nodes.ts';
 
 /** Sets the labels and taints from the lab's configuration on new nodes. */

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { UsageError } from '@kubelab/component-base';
-import type { ApiListener } from '@kubelab/lab/core/plan';
+import type { ApiListener } from '@kubelab/lab/plan';
 
 const ANY = '0.0.0.0';
 /** Of engines and of labs: other machines do not reach these. */

@@ -1,5 +1,5 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import type { OutsideStore } from '@kubelab/lab/core/upstream';
+import type { OutsideStore } from '@kubelab/lab/plan';
 import { clientOfStore } from '../cluster/clients.ts';
 
 /** Running API servers keep a key each below this prefix, which expires soon after their end. */

@@ -5,11 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { memberCommand } from '@kubelab/lab/core/member-command';
-import { composePlan } from '@kubelab/lab/compose/plan';
-import { probeNetns } from '@kubelab/lab/drivers/netns/driver';
-import { onlyPrograms } from '@kubelab/lab/testing/programs';
-import { missingTools } from '@kubelab/lab/tools';
+import { probeNetns } from '@kubelab/lab/netns';
+import { composePlan, memberCommand } from '@kubelab/lab/plan';
+import { missingTools } from '@kubelab/lab/processes';
+import { onlyPrograms } from '@kubelab/lab/testing';
 import { kernelHasIpvs, proxyChoice, requireProxyMode } from './proxy-mode.ts';
 
 const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" instead/;

@@ -1,6 +1,6 @@
 import { errorMessage } from '@kubelab/component-base';
-import { ensurePki } from '@kubelab/lab/folder/pki';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
+import { ensurePki } from '@kubelab/lab/folder';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 
 /** Brings the lab's certificates up to date, and their copy in the user's kubeconfig. Returns true if any were renewed. */

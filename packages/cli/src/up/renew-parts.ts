@@ -1,7 +1,5 @@
-import { memberCommand } from '@kubelab/lab/core/member-command';
-import { findMember, type LabPlan, type MemberPlan } from '@kubelab/lab/core/plan';
-import { clocksOfLab } from '@kubelab/lab/core/timings';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
+import { clocksOfLab, findMember, type LabPlan, memberCommand, type MemberPlan } from '@kubelab/lab/plan';
 
 /** Stops the members that get another program or other flags by a new choice of parts, proxy mode or size, or that are no longer needed. */
 export async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {

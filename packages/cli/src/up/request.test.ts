@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { after, test } from 'node:test';
-import { planLab } from '@kubelab/lab/core/planning';
-import { testAllocator } from '@kubelab/lab/testing/plans';
+import { planLab } from '@kubelab/lab/plan';
+import { testAllocator } from '@kubelab/lab/testing';
 import { readConfigFile, requestOf, type UpFlags } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));

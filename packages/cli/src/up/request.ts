@@ -2,21 +2,23 @@ import { dirname, resolve } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
-import { controlPlaneNodes, workerCount } from '@kubelab/lab/core/control-plane-pods';
-import { IP_FAMILIES } from '@kubelab/lab/core/ip-family';
 import {
   CONTROL_PLANE_MAX,
+  controlPlaneNodes,
   type DriverName,
   HOLLOW_NODES_MAX,
+  IP_FAMILIES,
+  type LabConfig,
+  type LabIpFamily,
   type LabPlan,
+  type LabRequest,
   type MemberKind,
   membersOf,
   type NodeRuntime,
   NODES_MAX,
   type Timings,
-} from '@kubelab/lab/core/plan';
-import type { LabRequest } from '@kubelab/lab/core/planning';
-import type { LabConfig, LabIpFamily } from '@kubelab/lab/core/settings';
+  workerCount,
+} from '@kubelab/lab/plan';
 import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readKubeletArgs } from '../core/kubelet-args.ts';
 import { readLabConfig } from '../core/lab-config.ts';

@@ -1,7 +1,7 @@
 import { ClusterRole, ClusterRoleBinding, isStatus, Role, RoleBinding } from '@kubelab/api';
 import { additionsToUpstream } from '@kubelab/apiserver/lab-roles';
+import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import type { OpenLab } from '@kubelab/lab/open';
 import { adminClient } from '../cluster/clients.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';

@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/component-base';
-import { type Part, type PartArgs, PARTS } from '@kubelab/lab/core/upstream';
+import { type Part, type PartArgs, PARTS } from '@kubelab/lab/plan';
 
 /** The minor version of Kubernetes 1.x that kubelab's own API server implements. */
 const OWN_MINOR = 36;

@@ -1,11 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease, Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { leadsUnelected } from '@kubelab/lab/core/light';
-import { listNames } from '@kubelab/lab/core/member-ranges';
-import { type MemberPlan, membersOf, NODES_MAX } from '@kubelab/lab/core/plan';
-import type { OpenLab } from '@kubelab/lab/open';
+import { leadsUnelected, listNames, type MemberPlan, membersOf, NODES_MAX } from '@kubelab/lab/plan';
 import { storeClient } from '../cluster/clients.ts';
 import { listNodes } from '../cluster/nodes.ts';
 import { registersItself } from '../core/kubelet-args.ts';

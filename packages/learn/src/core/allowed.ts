@@ -2,7 +2,7 @@
  * Decides which commands of `kubelab` a lesson may have run on the user's machine. Pure.
  * LEARN-2: they act on the lesson's lab alone, and name no file and no URL. What is not listed here is refused.
  */
-import { LESSON_NODES } from '@kubelab/lab/core/plan';
+import { LESSON_NODES } from '@kubelab/lab/plan';
 
 const FAULTS = ['kill', 'stop', 'pause', 'cut'];
 const ON_MEMBERS = [...FAULTS, 'start', 'resume', 'reconnect'];

@@ -1,5 +1,5 @@
 /** Describes what a third-party lesson can do to the user's machine. It only searches text, so it can miss things. Pure. */
-import type { LabPlan } from '@kubelab/lab/core/plan';
+import type { LabPlan } from '@kubelab/lab/plan';
 
 export type Driver = LabPlan['driver'];
 

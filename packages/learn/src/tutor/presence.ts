@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, openSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { realClock } from '@kubelab/component-base';
-import { type LabFolder, labHome } from '@kubelab/lab/folder/folder';
+import { type LabFolder, labHome } from '@kubelab/lab';
 import { isRunning, playerFolder } from '../records.ts';
 
 /** Set for the commands that the tutor runs. Their hints then name commands as they are typed within the lab. */

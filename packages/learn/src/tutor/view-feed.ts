@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
 import type { LessonView } from '@kubelab/dashboard/lesson';
-import type { OpenLab } from '@kubelab/lab/open';
+import type { OpenLab } from '@kubelab/lab';
 import { check, currentOf } from '../player.ts';
 import { lessonView } from '../view.ts';
 

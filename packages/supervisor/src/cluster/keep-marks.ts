@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
-import { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '@kubelab/lab/core/node-marks';
+import { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '@kubelab/lab/plan';
 import type { MemberApi } from './member-api.ts';
 
 /** The pause after a change or a failure, which keeps a lab of many nodes from listing them all the time. */

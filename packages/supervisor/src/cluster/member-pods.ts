@@ -1,6 +1,6 @@
 import type { ClientRequest } from 'node:http';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
-import type { KeptProcess } from '@kubelab/lab/processes/keeper';
+import type { KeptProcess } from '@kubelab/lab/processes';
 import {
   hasStateChanged,
   isSamePod,

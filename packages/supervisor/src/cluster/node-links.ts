@@ -1,5 +1,5 @@
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
-import { JOIN_LINKS, type NodeLink, parseLinks } from '@kubelab/lab/core/joining';
+import { JOIN_LINKS, type NodeLink, parseLinks } from '@kubelab/lab/plan';
 import { MemberApi } from './member-api.ts';
 
 const LINKS = '/api/v1/namespaces/kube-system/configmaps';

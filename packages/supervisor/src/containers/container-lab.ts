@@ -1,15 +1,17 @@
-import { cutContainer, reconnectContainer } from '@kubelab/lab/drivers/docker/cable';
-import { CONTAINER_PATHS, HOSTED_PATHS } from '@kubelab/lab/drivers/docker/containers';
-import { CutMarks } from '@kubelab/lab/drivers/docker/cut-marks';
-import { docker } from '@kubelab/lab/drivers/docker/engine';
-import { hostedProcesses, moveManifest, signalHosted } from '@kubelab/lab/drivers/docker/hosted-processes';
-import { refuseAlone } from '@kubelab/lab/drivers/docker/shared-container';
-import type { MemberState } from '@kubelab/lab/drivers/driver';
-import { logFault } from '@kubelab/lab/fault-log';
-import { lastFault } from '@kubelab/lab/last-fault';
-import type { Operation } from '@kubelab/lab/operate';
-import { isTurnTaken } from '@kubelab/lab/saves/lock';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
+import { lastFault, logFault, type MemberState, type Operation } from '@kubelab/lab';
+import {
+  CONTAINER_PATHS,
+  cutContainer,
+  CutMarks,
+  docker,
+  HOSTED_PATHS,
+  hostedProcesses,
+  moveManifest,
+  reconnectContainer,
+  refuseAlone,
+  signalHosted,
+} from '@kubelab/lab/docker';
+import { isTurnTaken, SaveFolder } from '@kubelab/lab/saves';
 import { memberOfPod } from '../core/member-pods.ts';
 import { logOfContainer } from '../control/log-sources.ts';
 import type { ControlledMember, LabControl, StoreStatus } from '../control/serve.ts';

@@ -1,6 +1,4 @@
-import { holdContainers, placesInContainers } from '@kubelab/lab/saves/in-containers';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
-import type { Site } from '@kubelab/lab/saves/site';
+import { holdContainers, placesInContainers, SaveFolder, type Site } from '@kubelab/lab/saves';
 import { recordedMarks } from '../cluster/keep-marks.ts';
 import type { LabControl } from '../control/serve.ts';
 import type { StoreAccess } from '../control/store-status.ts';

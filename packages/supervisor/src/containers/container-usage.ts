@@ -1,4 +1,4 @@
-import { docker } from '@kubelab/lab/drivers/docker/engine';
+import { docker } from '@kubelab/lab/docker';
 import { podsOfMember } from '../core/member-pods.ts';
 import { type Container, kindOf, shownMember } from './list.ts';
 import type { MemberUsage } from '../control/member-usage.ts';

@@ -1,10 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { marksPatch } from '@kubelab/lab/core/node-marks';
-import { isReady, nodeOf, NODES } from '@kubelab/lab/saves/core/objects';
-import { saveFirstReady } from '@kubelab/lab/saves/save';
-import type { Site } from '@kubelab/lab/saves/site';
-import { StoreCopy } from '@kubelab/lab/saves/store-copy';
-import { StoreGateway } from '@kubelab/lab/saves/store-gateway';
+import { marksPatch } from '@kubelab/lab/plan';
+import {
+  isReady,
+  nodeOf,
+  NODES,
+  saveFirstReady,
+  type Site,
+  StoreCopy,
+  StoreGateway,
+} from '@kubelab/lab/saves';
 import { findOwnLab, isOfCompose } from './list.ts';
 
 const POLL_MS = 250;

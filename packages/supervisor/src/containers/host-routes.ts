@@ -1,5 +1,5 @@
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import { docker } from '@kubelab/lab/drivers/docker/engine';
+import { docker } from '@kubelab/lab/docker';
 import { type Container, kindOf } from './list.ts';
 
 /** Other routes of the machine to the same networks come first, and so do those of `netns` labs, which start at the same number. */

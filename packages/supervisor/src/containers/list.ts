@@ -1,9 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { LESSON_NODES, MEMBER_KINDS, type MemberKind } from '@kubelab/lab/core/plan';
-import { docker, inspectContainers } from '@kubelab/lab/drivers/docker/engine';
-import { COMPOSE_LABELS, LABELS } from '@kubelab/lab/drivers/docker/objects';
-import { commandsIn } from '@kubelab/lab/drivers/docker/shared-container';
+import { commandsIn, COMPOSE_LABELS, docker, inspectContainers, LABELS } from '@kubelab/lab/docker';
+import { LESSON_NODES, MEMBER_KINDS, type MemberKind } from '@kubelab/lab/plan';
 import type { ShownMember } from '../core/member-pods.ts';
 
 /** A member's container as the engine describes it. */

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { type Clock, type Logger, must } from '@kubelab/component-base';
-import type { KeptState } from '@kubelab/lab/processes/keeper';
+import type { KeptState } from '@kubelab/lab/processes';
 import { podsOfMember } from '../core/member-pods.ts';
 import {
   type Container,

@@ -1,8 +1,5 @@
 /** The dashboard's "Save" and "Go back here". This file is loaded at the first click. */
-import { goBack } from '@kubelab/lab/saves/go-back';
-import { saveLab } from '@kubelab/lab/saves/save';
-import { requireSaveName } from '@kubelab/lab/saves/save-folder';
-import type { Site } from '@kubelab/lab/saves/site';
+import { goBack, requireSaveName, saveLab, type Site } from '@kubelab/lab/saves';
 
 type Reply = [code: number, body: object];
 

@@ -2,11 +2,9 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { createServer, type Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { errorMessage } from '@kubelab/component-base';
-import type { MemberKind } from '@kubelab/lab/core/plan';
-import type { MemberState } from '@kubelab/lab/drivers/driver';
-import type { LastFault } from '@kubelab/lab/last-fault';
-import { isOperation, type Operation, OPERATIONS } from '@kubelab/lab/operate';
-import type { Site } from '@kubelab/lab/saves/site';
+import { isOperation, type LastFault, type MemberState, type Operation, OPERATIONS } from '@kubelab/lab';
+import type { MemberKind } from '@kubelab/lab/plan';
+import type { Site } from '@kubelab/lab/saves';
 import { DASHBOARD_USER } from '@kubelab/pki/names';
 import { logRequestOf } from '../core/member-log.ts';
 import { type MemberUsage, usageSummary } from './member-usage.ts';

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
-import { fromHost, membersOf } from '@kubelab/lab/core/plan';
-import type { DriverLab } from '@kubelab/lab/drivers/driver';
+import type { DriverLab } from '@kubelab/lab';
+import { fromHost, membersOf } from '@kubelab/lab/plan';
 import type { StoreStatus } from './serve.ts';
 
 /** A member that takes longer to answer is shown without its status. */

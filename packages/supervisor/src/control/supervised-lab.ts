@@ -1,13 +1,8 @@
 import type { Clock } from '@kubelab/component-base';
-import { leadsUnelected } from '@kubelab/lab/core/light';
-import { requireOwnPart, upstreamProgram } from '@kubelab/lab/core/upstream';
-import type { LabFolder } from '@kubelab/lab/folder/folder';
-import { lastFault } from '@kubelab/lab/last-fault';
-import { openFolder, requireMember } from '@kubelab/lab/open';
-import { operate } from '@kubelab/lab/operate';
-import { isTurnTaken } from '@kubelab/lab/saves/lock';
-import { SaveFolder } from '@kubelab/lab/saves/save-folder';
-import { upstreamLeaders } from '@kubelab/lab/upstream-leaders';
+import { type LabFolder, lastFault, openFolder, operate, requireMember } from '@kubelab/lab';
+import { upstreamLeaders } from '@kubelab/lab/api';
+import { leadsUnelected, requireOwnPart, upstreamProgram } from '@kubelab/lab/plan';
+import { isTurnTaken, labSite, SaveFolder } from '@kubelab/lab/saves';
 import { memberOfPod } from '../core/member-pods.ts';
 import { logOfFile } from './log-sources.ts';
 import { MemberMeter } from './member-usage.ts';
@@ -79,7 +74,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
         }),
       );
     },
-    site: async () => (await import('@kubelab/lab/saves/lab-site')).labSite(await openFolder(folder)),
+    site: async () => labSite(await openFolder(folder)),
     async operate(member, operation) {
       const lab = await openFolder(folder);
       await operate(lab, [requireMember(lab.plan, member)], operation);

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { isMemberPod, isMirrorPod, type Pod } from '@kubelab/api';
-import type { DriverName } from '@kubelab/lab/core/plan';
-import { type Allocator, planLab } from '@kubelab/lab/core/planning';
-import type { KeptProcess } from '@kubelab/lab/processes/keeper';
+import { type Allocator, type DriverName, planLab } from '@kubelab/lab/plan';
+import type { KeptProcess } from '@kubelab/lab/processes';
 import {
   hasStateChanged,
   isSamePod,

@@ -5,10 +5,8 @@
  * that is not a Node. As mirror pods they are passed over by `kubectl drain`, and they tolerate whatever befalls a node.
  */
 import { rfc3339 } from '@kubelab/component-base';
-import { memberCommand } from '@kubelab/lab/core/member-command';
-import type { LabPlan, MemberKind, MemberPlan } from '@kubelab/lab/core/plan';
-import { isUpstream } from '@kubelab/lab/core/upstream';
-import type { KeptProcess } from '@kubelab/lab/processes/keeper';
+import { isUpstream, type LabPlan, memberCommand, type MemberKind, type MemberPlan } from '@kubelab/lab/plan';
+import type { KeptProcess } from '@kubelab/lab/processes';
 
 /** The name of `@kubelab/api`, which the supervisor does not load. As it never changes, it also serves to select these pods. */
 export const MEMBERS_SCHEDULER = 'kubelab-members';

@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { type Clock, createLogger, type Logger, prepareMember, UsageError } from '@kubelab/component-base';
 import { tellCut } from '@kubelab/component-base/cut-off';
-import type { EndSignal, RunningProcess, SharedSpec } from '@kubelab/lab/processes/keeper';
+import type { EndSignal, RunningProcess, SharedSpec } from '@kubelab/lab/processes';
 import { Enclosure } from './enclosure.ts';
 import { loadProgram } from './programs.ts';
 

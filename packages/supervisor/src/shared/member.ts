@@ -1,6 +1,6 @@
 import { type ComponentOptions, must, UsageError } from '@kubelab/component-base';
-import { CONTROLLER_SIGNALS, type MemberCommands } from '@kubelab/lab/drivers/docker/shared-container';
-import { Keeper, type RunningProcess } from '@kubelab/lab/processes/keeper';
+import { CONTROLLER_SIGNALS, type MemberCommands } from '@kubelab/lab/docker';
+import { Keeper, type RunningProcess } from '@kubelab/lab/processes';
 import { MemberHost } from './member-host.ts';
 import type { Ended, Order } from './messages.ts';
 

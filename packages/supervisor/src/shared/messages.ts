@@ -1,4 +1,4 @@
-import type { EndSignal, SharedSpec } from '@kubelab/lab/processes/keeper';
+import type { EndSignal, SharedSpec } from '@kubelab/lab/processes';
 
 /** What a supervisor tells a shared process about one of its members. */
 export type Order =

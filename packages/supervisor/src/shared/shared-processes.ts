@@ -1,6 +1,5 @@
 import type { Clock } from '@kubelab/component-base';
-import type { ProcessSpec, RunningProcess, SharedSpec } from '@kubelab/lab/processes/keeper';
-import { spawnProcess } from '@kubelab/lab/processes/spawn';
+import { type ProcessSpec, type RunningProcess, type SharedSpec, spawnProcess } from '@kubelab/lab/processes';
 import type { Ended, Order } from './messages.ts';
 
 /** A process that has not carried out a kill after this time hangs, and is killed with all its members. */

@@ -1,7 +1,5 @@
-import type { Engine, Host } from '@kubelab/lab/core/engine';
-import type { DriverName } from '@kubelab/lab/core/plan';
-import type { ProxyFiles } from '@kubelab/lab/core/engine-registries';
-import type { Probe } from '@kubelab/lab/drivers/driver';
+import type { Probe } from '@kubelab/lab';
+import type { DriverName, Engine, Host, ProxyFiles } from '@kubelab/lab/plan';
 
 /** What is known of a machine. A fact that could not be learnt is absent. */
 export interface Facts {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { type EngineAnswers, hidePassword, type Host, readEngine, socketOf } from '@kubelab/lab/core/engine';
+import { type EngineAnswers, hidePassword, type Host, readEngine, socketOf } from '@kubelab/lab/plan';
 import { answers, ENGINES, FEDORA, failing, GIB, MAC, UBUNTU, WSL2 } from '../testing/machines.ts';
 import type { Facts, KernelFacts, Level } from './facts.ts';
 import { judge } from './judge.ts';

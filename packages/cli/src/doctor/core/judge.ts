@@ -1,5 +1,4 @@
-import { type Obstacle, refusalOf } from '@kubelab/lab/core/engine';
-import type { DriverName } from '@kubelab/lab/core/plan';
+import { type DriverName, type Obstacle, refusalOf } from '@kubelab/lab/plan';
 import { certificates } from './certificate-row.ts';
 import { type Facts, fine, type Row, type Verdict } from './facts.ts';
 import { cgroups, disk, inotify, memory, modules, selinux, wsl } from './kernel-rows.ts';

@@ -1,6 +1,5 @@
 /** The rows about the kernel on which nodes run, which may be that of the engine's virtual machine. Pure. */
-import { hasSecurityOption, isWsl } from '@kubelab/lab/core/engine';
-import type { DriverName } from '@kubelab/lab/core/plan';
+import { type DriverName, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
 import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;

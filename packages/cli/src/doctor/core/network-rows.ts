@@ -1,9 +1,16 @@
 /** The rows about ports, firewalls and internet access. Pure. */
-import { COMPOSE_PORTS } from '@kubelab/lab/compose/plan';
-import { hidePassword, USUAL_MTU } from '@kubelab/lab/core/engine';
-import { HIDDEN_LOGIN, nodeRegistries, OF_DESKTOP } from '@kubelab/lab/core/engine-registries';
-import type { DriverName } from '@kubelab/lab/core/plan';
-import { hasProxy, isLoopbackUrl, proxiesOf } from '@kubelab/lab/core/proxies';
+import {
+  COMPOSE_PORTS,
+  type DriverName,
+  hasProxy,
+  HIDDEN_LOGIN,
+  hidePassword,
+  isLoopbackUrl,
+  nodeRegistries,
+  OF_DESKTOP,
+  proxiesOf,
+  USUAL_MTU,
+} from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 import { vmOf } from './kernel-rows.ts';
 

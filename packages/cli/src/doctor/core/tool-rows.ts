@@ -1,7 +1,6 @@
 /** The rows about the engine and the programs around it. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import { type EngineMode, refusalOf } from '@kubelab/lab/core/engine';
-import type { DriverName } from '@kubelab/lab/core/plan';
+import { type DriverName, type EngineMode, refusalOf } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 
 const MODES: Readonly<Record<EngineMode, string>> = {

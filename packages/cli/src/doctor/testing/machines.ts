@@ -2,7 +2,7 @@
  * What `docker` says on machines that these tests do not run on. None of it was recorded here: it is written from the documents and
  * sources of Docker, podman, colima and WSL, and from outputs in their public bug reports.
  */
-import type { EngineAnswers, EngineInfo, Host } from '@kubelab/lab/core/engine';
+import type { EngineAnswers, EngineInfo, Host } from '@kubelab/lab/plan';
 
 export const GIB = 2 ** 30;
 export const UBUNTU: Host = { platform: 'linux', release: '6.8.0-50-generic' };

@@ -1,0 +1,33 @@
+/** The Docker engine, and the containers, network and image of a lab that runs on it. */
+export { cutContainer, reconnectContainer } from '../drivers/docker/cable.ts';
+export {
+  CONTAINER_PATHS,
+  containerName,
+  dataVolumeName,
+  HOSTED_PATHS,
+  networkName,
+  sharedVolumeName,
+  volumeMount,
+} from '../drivers/docker/containers.ts';
+export { CutMarks } from '../drivers/docker/cut-marks.ts';
+export { DockerDriver } from '../drivers/docker/driver.ts';
+export { docker, inspectContainers, tryDocker } from '../drivers/docker/engine.ts';
+export { hostedProcesses, moveManifest, signalHosted } from '../drivers/docker/hosted-processes.ts';
+export { ensureImage, removeImages } from '../drivers/docker/image.ts';
+export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
+export { COMPOSE_LABELS, imageInUse, LABELS, labLabels, removeObjects } from '../drivers/docker/objects.ts';
+export {
+  findEngine,
+  obstacleOf,
+  probeDocker,
+  refusal,
+  THIS_HOST,
+  WAKING_MS,
+} from '../drivers/docker/probe.ts';
+export {
+  commandsIn,
+  CONTROLLER_SIGNALS,
+  type MemberCommands,
+  refuseAlone,
+  requireOwnContainers,
+} from '../drivers/docker/shared-container.ts';

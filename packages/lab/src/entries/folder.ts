@@ -1,0 +1,22 @@
+/** The contents of a lab's folder, and the ports and networks that the lab claims on the machine. */
+export { canListen, claimPlan, freePort } from '../folder/allocate.ts';
+export { claimOf, otherClaims, withdrawClaim, withOwnName, writeClaim } from '../folder/claims.ts';
+export {
+  DAEMON_CONFIG,
+  daemonConfig,
+  engineEnvironment,
+  type EngineSettings,
+  proxiesOfDaemon,
+  readEngineSettings,
+  readMachineConfig,
+  withMachineSettings,
+  writeDaemonConfig,
+} from '../folder/engine-config.ts';
+export { EXACT, HARMLESS } from '../folder/exact-tar.ts';
+export { flushLab } from '../folder/flush.ts';
+export { readProxyFiles, writeNodeFiles } from '../folder/node-files.ts';
+export { giveToOwnerOf } from '../folder/owners.ts';
+export { ensurePki, pkiExpiry } from '../folder/pki.ts';
+export { labPkiPlan } from '../folder/pki-plan.ts';
+export { withRemovalLock } from '../folder/removal-lock.ts';
+export { gatewayAccess, storeAccess } from '../folder/store-access.ts';

@@ -1,0 +1,95 @@
+/** A lab's plan, and everything that is derived from it without I/O: addresses, command lines and timings. */
+export { COMPOSE_LAB, COMPOSE_PORTS, composePlan } from '../compose/plan.ts';
+export { controlPlaneNodes, hostedBy, workerCount } from '../core/control-plane-pods.ts';
+export { pageUrl } from '../core/dashboard-command.ts';
+export {
+  ANY_ENGINE,
+  type Engine,
+  type EngineAnswers,
+  type EngineInfo,
+  type EngineMode,
+  hasSecurityOption,
+  hidePassword,
+  type Host,
+  isWsl,
+  type Obstacle,
+  readEngine,
+  refusalOf,
+  type RunningEngine,
+  socketOf,
+  USUAL_MTU,
+} from '../core/engine.ts';
+export { HIDDEN_LOGIN, nodeRegistries, OF_DESKTOP, type ProxyFiles } from '../core/engine-registries.ts';
+export { IP_FAMILIES, labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
+export {
+  type BootstrapToken,
+  freeNodeAddress,
+  freeNodeName,
+  JOIN_CONFIG,
+  JOIN_GROUP,
+  JOIN_LINKS,
+  NODE_ACCOUNTS,
+  nodeEnvironmentOf,
+  type NodeLink,
+  parseLinks,
+  parseToken,
+  planJoined,
+  VNI_MAX,
+} from '../core/joining.ts';
+export { lastError, readableLine } from '../core/last-error.ts';
+export { leadsUnelected } from '../core/light.ts';
+export { memberCommand, registryForward } from '../core/member-command.ts';
+export { listNames } from '../core/member-ranges.ts';
+export { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '../core/node-marks.ts';
+export {
+  apiAddress,
+  type ApiListener,
+  CONTROL_PLANE_MAX,
+  type DriverName,
+  findMember,
+  fromHost,
+  HOLLOW_NODES_MAX,
+  inside,
+  type JoinedLab,
+  type JoinInfo,
+  type LabPlan,
+  LESSON_NODES,
+  machineName,
+  MEMBER_KINDS,
+  type MemberKind,
+  type MemberPlan,
+  membersOf,
+  type NodeRuntime,
+  NODES_MAX,
+  type Timings,
+} from '../core/plan.ts';
+export { type Allocator, extendPlan, type LabRequest, planLab, planMember } from '../core/planning.ts';
+export { hasProxy, isLoopbackUrl, proxiesOf, PROXY_VARIABLES } from '../core/proxies.ts';
+export { relocatePlan, requestOf } from '../core/relocate-plan.ts';
+export type {
+  KubeletArgs,
+  LabConfig,
+  LabIpFamily,
+  LabNetwork,
+  NodeMount,
+  NodePort,
+  NodeSettings,
+  RegistrySettings,
+} from '../core/settings.ts';
+export { sharedProcessOf, SUPERVISOR } from '../core/shared-processes.ts';
+export { firstToStart, withoutStandby } from '../core/standby.ts';
+export { clocksOfLab } from '../core/timings.ts';
+export {
+  isSetByLab,
+  isUpstream,
+  type OutsideStore,
+  type Part,
+  type PartArgs,
+  type PartChoices,
+  PARTS,
+  PROGRAM_NAMES,
+  readParts,
+  requireOwnPart,
+  upstreamProgram,
+  withArgs,
+} from '../core/upstream.ts';

@@ -1,0 +1,18 @@
+/** Finds and runs programs, and keeps processes running. */
+export { bundleMembers } from '../drivers/bundle-members.ts';
+export { processSpec } from '../drivers/process-spec.ts';
+export {
+  type EndSignal,
+  Keeper,
+  type KeptProcess,
+  type KeptState,
+  type ProcessSpec,
+  type RunningProcess,
+  type SharedSpec,
+  type Spawn,
+} from '../processes/keeper.ts';
+export { endLeftovers, recordPids } from '../processes/leftovers.ts';
+export { spawnProcess } from '../processes/spawn.ts';
+export { startProxy, stopProxy } from '../proxy/control.ts';
+export { run, runHere, tryRun } from '../run.ts';
+export { findProgram, isProgram, missingTools } from '../tools.ts';

@@ -1,0 +1,15 @@
+/** Saves and resets. */
+export { VolumeRestore } from '../saves/claim-files.ts';
+export { EVENTS, isReady, nodeOf, NODES, type Objects, PODS } from '../saves/core/objects.ts';
+export { goBack } from '../saves/go-back.ts';
+export { holdContainers, placesInContainers, viaContainer } from '../saves/in-containers.ts';
+export { labSite } from '../saves/lab-site.ts';
+export { isTurnTaken, takeTurn } from '../saves/lock.ts';
+export { Reset, type ResetOutcome } from '../saves/reset.ts';
+export { saveFirstReady, saveLab } from '../saves/save.ts';
+export { FIRST_READY, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';
+export type { Revived, Site } from '../saves/site.ts';
+export { StoreCopy } from '../saves/store-copy.ts';
+export { StoreGateway, StoreRefusal } from '../saves/store-gateway.ts';
+export { type UndoOptions, withUndo } from '../saves/undo.ts';
+export { pack, type Place, runAt, unpack } from '../saves/volume-archive.ts';

@@ -1,0 +1,13 @@
+/** Reads, runs and verifies lessons. `tutor/serve.ts` is a separate entry point, because only the background process needs it. */
+export { REPORTS } from './core/progress.ts';
+export { type Driver, oneLine } from './core/risks.ts';
+export { table, terminalText } from './core/terminal-text.ts';
+export { foldersNamed, type Lesson, lessonFolders, readLesson } from './lesson.ts';
+export { KIT } from './machine.ts';
+export { begin, check, currentOf, help, next, requireCurrent, requireIdle } from './player.ts';
+export { addTrusted, readPlace, readProgress, writePlace } from './records.ts';
+export { firstMachine, type Host } from './stage.ts';
+export { needsConsent, noticeFor } from './trust.ts';
+export { ensureTutor, WITHIN_LESSON } from './tutor/presence.ts';
+export { verifyLesson } from './verify.ts';
+export { courseRows, currentView, reportOf } from './view.ts';
