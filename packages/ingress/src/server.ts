@@ -4,7 +4,7 @@ import { createSecureServer, createServer as createHttp2Server, type Http2Secure
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
-import { http } from '@kubelab/component-base/http';
+import { http, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { Destinations, type RouteSource } from './destinations.ts';
 import type { IngressFlags } from './flags.ts';
 import { HTTP1_LIMITS, HTTP2_LIMITS } from './limits.ts';
@@ -107,6 +107,7 @@ export class IngressServer {
     events.on('request', (request: Request, response: Response) =>
       this.#requests.serve(request, response, listener),
     );
+    events.on('clientError', rejectMalformedRequest);
     events.on('upgrade', (request: IncomingMessage, client: Duplex, head: Buffer) => {
       this.#requests.upgrade({ request, client, head, listener }).catch(() => client.destroy());
     });

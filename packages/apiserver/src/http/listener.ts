@@ -12,7 +12,7 @@ import type { TLSSocket } from 'node:tls';
 import type { ApiError } from '@kubelab/api';
 import { errors } from '@kubelab/api';
 import type { Clock, Logger } from '@kubelab/component-base';
-import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { valuesIn } from '../core/header-values.ts';
 import type { ApiRequest, Peer } from '../core/messages.ts';
 import type { Pipeline } from '../pipeline.ts';
@@ -120,6 +120,7 @@ export class RestListener {
       socket.on('error', () => socket.destroy());
       socket.setNoDelay(true);
     });
+    this.#server.on('clientError', rejectMalformedRequest);
     this.#server.on('tlsClientError', (error: Error) =>
       options.log.debug('TLS handshake failed', { err: error.message }),
     );

@@ -2,7 +2,12 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
-import { HEADER_BYTES_MAX, http, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import {
+  HEADER_BYTES_MAX,
+  http,
+  IDLE_CONNECTION,
+  rejectMalformedRequest,
+} from '@kubelab/component-base/http';
 import { type DemoOffer, demoUrl } from '../core/demo.ts';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '../core/lesson.ts';
 import { refusal } from '../core/same-site.ts';
@@ -53,6 +58,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       });
     },
   );
+  server.on('clientError', rejectMalformedRequest);
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     upgrade(request, socket, head).catch(() => socket.destroy());
   });

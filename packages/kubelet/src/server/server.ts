@@ -12,7 +12,7 @@ import {
   metricsText,
   type Tally,
 } from '@kubelab/component-base';
-import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
@@ -61,6 +61,7 @@ export async function startServer(options: KubeletServerOptions): Promise<Server
     socket.on('error', () => socket.destroy());
     void upgrade(options, attacher, request, socket, head);
   });
+  server.on('clientError', rejectMalformedRequest);
   server.on('tlsClientError', (err) => options.log.debug('TLS handshake failed', { err }));
   reloadOnChange(server, options, first);
   await listen(server, { port: options.flags.port, host: options.flags.address });

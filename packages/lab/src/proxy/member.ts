@@ -5,7 +5,12 @@ import { request } from 'node:https';
 import { connect } from 'node:tls';
 import type { Duplex } from 'node:stream';
 import type { ComponentOptions } from '@kubelab/component-base';
-import { HEADER_BYTES_MAX, http, IDLE_CONNECTION } from '@kubelab/component-base/http';
+import {
+  HEADER_BYTES_MAX,
+  http,
+  IDLE_CONNECTION,
+  rejectMalformedRequest,
+} from '@kubelab/component-base/http';
 
 const proxyFlags = {
   port: { type: 'number', required: true, description: 'the port on 127.0.0.1 to listen on' },
@@ -48,6 +53,7 @@ export const proxy: ComponentOptions<typeof proxyFlags> = {
         else forward(incoming, response);
       },
     );
+    server.on('clientError', rejectMalformedRequest);
     server.on('upgrade', (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
       if (isForeign(incoming, flags.port)) socket.end('HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\n');
       else tunnel(incoming, socket, head);

@@ -1,6 +1,7 @@
 import type { Server as HttpServer, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import http2 from 'node:http2';
 import type { Socket } from 'node:net';
+import { http, rejectMalformedRequest } from '@kubelab/component-base/http';
 import type { ServiceHandlers } from '../handlers.ts';
 import type { ServiceDefinition } from '../proto.ts';
 import type { Upgrade } from '../message-stream/accept.ts';
@@ -10,12 +11,6 @@ import { Listener } from './listener.ts';
 import { Methods } from './methods.ts';
 import { Outbox } from './outbox.ts';
 import { serveStream } from './serve-stream.ts';
-
-/**
- * An `import` would load everything that `node:http` exports, the WebSocket client included, which takes time and
- * memory.
- */
-const { createServer: createHttpServer } = process.getBuiltinModule('node:http');
 
 export interface ServerOptions {
   /** Size limit of a request message; default 4 MiB. */
@@ -97,7 +92,8 @@ export class GrpcServer {
       onHttp: options.onHttp,
     };
     this.#handshakeTimeoutMs = options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
-    this.#http1 = createHttpServer(options.onHttp ?? upgradeRequired);
+    this.#http1 = http.createServer(options.onHttp ?? upgradeRequired);
+    this.#http1.on('clientError', rejectMalformedRequest);
     // This server never listens itself, and only looks for slow requests after it has emitted 'listening'.
     this.#http1.emit('listening');
     if (options.onUpgrade !== undefined) this.#upgradeBy(options.onUpgrade);
