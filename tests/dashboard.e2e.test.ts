@@ -148,11 +148,11 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await editReplicas(6);
     await lab.kubectlOk(['annotate', 'deployment', 'web', 'team=night']);
     await page.click('text=Dry run');
-    await page.waitForSelector('text=The server would take it.');
+    await page.waitForSelector('text=Dry run succeeded.');
     await lab.kubectlOk(['scale', 'deployment', 'web', '--replicas=4']);
     await page.click('text=Save');
     const clash = await page.locator('.editor-clash').innerText();
-    assert.match(clash, /spec\.replicas was changed to 4; you want 6/);
+    assert.match(clash, /spec\.replicas was changed to 4; your value is 6/);
     await page.click('text=Keep mine');
     await page.waitForSelector('text=Saved.');
     const { metadata, spec } = await lab.json<{
@@ -169,7 +169,7 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     const overrides = { spec: { initContainers: [{ ...container, name: 'first' }] } };
     await lab.kubectlOk(['run', name, `--image=${TEST_IMAGE}`, `--overrides=${JSON.stringify(overrides)}`]);
     await go(`#/objects/-/v1/pods/default/${name}?tab=terminal`);
-    await page.waitForSelector('text=The shell opens when the container runs');
+    await page.waitForSelector('text=The shell opens once the container is running');
     // Keys that are pressed before the shell's prompt are lost.
     await soon('the shell is there', async () => /[#$]/.test(await page.locator('.xterm-rows').innerText()));
     await page.keyboard.type('echo $((40+2)) $(hostname)\n');
@@ -197,7 +197,7 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await page.waitForSelector('[data-node]');
     const scaledMs = performance.now();
     await lab.kubectlOk(['scale', 'deployment/web', '--replicas=1']);
-    const bar = page.getByLabel('Moment to look at');
+    const bar = page.getByLabel('Point in time');
     const end = Number(await bar.getAttribute('max'));
     // Three seconds before the pods were deleted, because the time bar has steps of whole seconds.
     const secondsAgo = Math.ceil((performance.now() - scaledMs) / 1000) + 3;
@@ -233,8 +233,8 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
       ['<b>No', 'invalid save name "<b>No"'],
       ['by-page', 'Saved as by-page'],
     ] as const) {
-      await page.getByLabel('Keep all objects').fill(name);
-      await page.getByRole('button', { name: 'Keep' }).click();
+      await page.getByLabel('Save all objects').fill(name);
+      await page.getByRole('button', { name: 'Create', exact: true }).click();
       await page.getByText(answer).waitFor();
     }
     assert.match(await lab.ok(['saves']), /^by-page /m);
@@ -242,13 +242,13 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await delay(Math.max(0, savedMs + 4000 - Date.now()));
     await lab.kubectlOk(['delete', 'deployment/web']);
     await page.click('text=Live');
-    const bar = page.getByLabel('Moment to look at');
+    const bar = page.getByLabel('Point in time');
     const secondsAgo = Math.round((Date.now() - savedMs) / 1000) - 2;
     await bar.fill(String(Number(await bar.getAttribute('max')) - 1000 * secondsAgo));
     await page.getByRole('button', { name: 'Go back here' }).click();
     await page.getByText('Volume data can only be restored from a save').waitFor();
     await page.getByRole('button', { name: 'Go back', exact: true }).click();
-    await page.getByText('The objects are as they were at revision').waitFor();
+    await page.getByText('Restored the objects to revision').waitFor();
     assert.equal(await uids(), before);
   });
 
@@ -264,9 +264,9 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
 
   test('a dashboard that was away says so, and goes on by itself', async () => {
     await lab.ok(['kill', 'dashboard-1']);
-    await page.waitForSelector('text=does not answer');
+    await page.waitForSelector('text=is not responding');
     await lab.ok(['start', 'dashboard-1']);
-    await page.waitForSelector('text=does not answer', { state: 'detached' });
+    await page.waitForSelector('text=is not responding', { state: 'detached' });
     await soon('pods are shown again', async () => (await page.locator('.node .cell').count()) > 0);
     assert.deepEqual(problems, []);
   });
@@ -275,7 +275,7 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await lab.kubectlOk(['delete', 'deployments,services,pods', '--all', '--now', '--wait=false']);
     await go('#/');
     await page.click('button:has-text("Start the demo")');
-    const url = await page.getAttribute('a:has-text("Open its page")', 'href', { timeout: 2 * WAIT_MS });
+    const url = await page.getAttribute('a:has-text("Open the demo")', 'href', { timeout: 2 * WAIT_MS });
     const said = await lab.ok(['demo']);
     assert.ok(said.includes(`  ${url}\n`), said);
     const [, victim = ''] = /the frontend on node-1, node-2, node-3, the counter on (\S+)\./.exec(said) ?? [];

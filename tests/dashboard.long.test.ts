@@ -55,7 +55,7 @@ suite('the dashboard at length', {
 
   test('by keyboard alone a node is cordoned, drained and opened again', async () => {
     const choose = async (entry: string) => {
-      await page.getByLabel('More to do with node-1').focus();
+      await page.getByLabel('More actions for node-1').focus();
       await page.keyboard.press('Enter');
       const focused = () => page.evaluate<string>('document.activeElement.textContent');
       for (let steps = 0; steps < 12 && (await focused()) !== entry; steps++)
@@ -82,7 +82,7 @@ suite('the dashboard at length', {
 
   test('a Deployment is scaled, restarted, rolled back and deleted', async () => {
     await go('#/objects/apps/v1/deployments/default/web');
-    await page.getByLabel('One replica more').click();
+    await page.getByLabel('Scale up').click();
     await soon('five are wanted', async () => (await web()).spec.replicas === 5);
     await page.click('text=Restart');
     await soon(
@@ -97,7 +97,7 @@ suite('the dashboard at length', {
     // The page learns the new revision when it reads the Deployment again.
     await delay(3000);
     await page.click('text=Roll back');
-    await page.click('text=Back to');
+    await page.click('text=Roll back to');
     await page.locator('.menu-list button').first().click();
     await soon('the image is the first again', async () => {
       const { spec } = await web();
@@ -156,20 +156,20 @@ suite('the dashboard at length', {
     await lab.kubectlOk(role);
     const token = (await lab.kubectlOk(['create', 'token', 'reader'])).trim();
     page.once('dialog', (dialog) => void dialog.accept(token));
-    await page.getByLabel('Whose rights the page has').click();
+    await page.getByLabel('Current user').click();
     await page.click('text=Use a token');
     await see('text=Token user');
     await go('#/board');
     await see('text=/cannot list resource "nodes"/');
     await go('#/objects/apps/v1/deployments/default/web');
-    await page.getByLabel('One replica more').click();
+    await page.getByLabel('Scale up').click();
     await see('text=/cannot patch resource "deployments\\/scale"/');
     page.once('dialog', (dialog) => void dialog.accept('expired'));
-    await page.getByLabel('Whose rights the page has').click();
+    await page.getByLabel('Current user').click();
     await page.click('text=Use a token');
-    await see('text=The server does not accept this token');
-    await page.getByLabel('Whose rights the page has').click();
-    await page.click('text=Be the administrator again');
+    await see('text=The API server rejected this token');
+    await page.getByLabel('Current user').click();
+    await page.click('text=Switch back to administrator');
     await see('text=Administrator');
     await go('#/board');
     await see('[data-node=node-1]');
@@ -187,19 +187,19 @@ suite('the dashboard at length', {
   test('an API server that is away, a stopped lab and a lost key are told in sentences', async () => {
     await go('#/board');
     await lab.ok(['kill', 'apiserver-1']);
-    await see('text=/No API server answers/');
+    await see('text=/No API server is responding/');
     await lab.ok(['start', 'apiserver-1']);
-    await page.waitForSelector('text=/No API server answers/', { state: 'detached', timeout: WAIT_MS });
+    await page.waitForSelector('text=/No API server is responding/', { state: 'detached', timeout: WAIT_MS });
     await lab.ok(['stop']);
-    await see('text=does not answer');
+    await see('text=is not responding');
     await lab.ok(['start'], { timeoutMs: 240_000 });
-    await page.waitForSelector('text=does not answer', { state: 'detached', timeout: WAIT_MS });
+    await page.waitForSelector('text=is not responding', { state: 'detached', timeout: WAIT_MS });
     await soon(
       'pods are shown again',
       async () => (await page.locator('.node .cell.tone-ready').count()) > 0,
     );
     await page.context().clearCookies();
-    await see('text=This browser has no key for the lab.');
+    await see('text=This browser has no access key for the lab.');
     await page.goto((await lab.ok(['open'])).trim());
     await see('[data-node]');
     assert.deepEqual(problems, []);

@@ -345,7 +345,9 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.equal(refused.code, 1);
     assert.match(
       refused.stderr,
-      new RegExp(`the supervisor of lab "${lab.name}" does not run: "\\./kubelab start --name ${lab.name}"`),
+      new RegExp(
+        `the supervisor of lab "${lab.name}" is not running: run "\\./kubelab start --name ${lab.name}"`,
+      ),
     );
     await lab.ok(['start'], { timeoutMs: 120_000 });
     assert.ok((await lab.status()).members.every(({ state: each }) => each === 'running'));
@@ -374,7 +376,9 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.equal(refused.code, 1);
     assert.match(
       refused.stderr,
-      new RegExp(`lab\\.json is damaged or of another version: run "\\./kubelab down --name ${lab.name}"`),
+      new RegExp(
+        `lab\\.json is damaged or from another version of kubelab: run "\\./kubelab down --name ${lab.name}"`,
+      ),
     );
     await lab.ok(['down']);
     assert.ok(!existsSync(lab.folder));

@@ -65,7 +65,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
 
     test('a second terminal has a shell of its own, and the one that is shown gets the keys', async () => {
       await page.keyboard.type('clear; which=first\n');
-      await button('One more terminal').click();
+      await button('New terminal').click();
       await shows('controlplane:');
       await page.keyboard.type('echo "[${which-second}]"\n');
       await shows('[second]');
@@ -125,7 +125,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       assert.equal(await kill('controlplane').count(), 0);
       await lab.ok(['kill', 'controlplane']);
       await page.getByText('The terminal and the checks run on controlplane, which is down.').waitFor();
-      await button('Bring it back').click();
+      await button('Recover the node').click();
       await page.getByText('Not yet: The Pod duo does not exist.').waitFor();
       await eventually(
         "the learner's file is still there",
@@ -182,9 +182,9 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await page.getByRole('heading', { name: 'Waiting' }).waitFor();
       await button('Next').click();
       await page.getByText('back.sh exited with code 3: no such chart').waitFor();
-      await page.getByText('The lab is being prepared').waitFor();
+      await page.getByText('Preparing the lab').waitFor();
       await lab.ok(['learn', 'shell', '--', 'touch', '/tmp/finished']);
-      await page.getByText('The lab is being prepared').waitFor({ state: 'detached' });
+      await page.getByText('Preparing the lab').waitFor({ state: 'detached' });
     });
   });
 

@@ -99,7 +99,7 @@ suite('past each limit comes a refusal', () => {
   test('an image archive', async () => {
     const load = async (entries: readonly Entry[], reason: RegExp) =>
       refuses(['load', file, `--name=${lab.name}`], gzipSync(await tarOf(entries), { level: 1 }), reason);
-    await load([{ name: '../out' }], /leads out of its folder/);
+    await load([{ name: '../out' }], /points outside the archive/);
     await load([{ name: 'a'.repeat(4097) }], /longer than 4096 characters/);
     await load([{ name: 'a', type: 'symlink', linkname: 'a'.repeat(4097) }], /longer than 4096 characters/);
     await load([{ name: 'manifest.json', content: ' '.repeat(4 * MIB + 1) }], /larger than 4 MiB/);
@@ -123,7 +123,7 @@ suite('past each limit comes a refusal', () => {
       [{ ...header, content: content.padEnd(4 * MIB + 1) }],
       /configuration is larger than 4 MiB/,
     );
-    await restore([header, { name: 'store.db' }, { name: '../out' }], /leads out of its folder/);
+    await restore([header, { name: 'store.db' }, { name: '../out' }], /points outside the archive/);
     await restore([header, { name: 'a'.repeat(4097) }], /longer than 4096 characters/);
     const links = times(
       2 ** 14 + 1,
@@ -133,7 +133,7 @@ suite('past each limit comes a refusal', () => {
         linkname: 'a',
       }),
     );
-    await restore([header, ...links], /names of its links are longer than 64 MiB/);
+    await restore([header, ...links], /link names exceed 64 MiB/);
   });
 
   test('a body sent to the API server', async () => {

@@ -36,7 +36,7 @@ for (const [node = '', npm = ''] of VERSIONS)
     const flags = ['--name', lab.name, '--driver=hollow', '--nodes=1', '--etcd=1', '--apiservers=1'];
     const started = await inClone('npm', 'start', '--', ...flags);
     assert.match(must('npm start', started), new RegExp(`Lab "${lab.name}" is ready`));
-    assert.doesNotMatch(started.stderr, /EBADENGINE|error|from the sources/i);
+    assert.doesNotMatch(started.stderr, /EBADENGINE|error|from source/i);
     assert.ok(existsSync(join(clone, '.cache/members/current/kubelet.js')), 'the members were bundled');
     // npm's other scripts get the same Node as the lab.
     const version = await inClone('npm', 'exec', '--call', 'node --version');

@@ -218,7 +218,7 @@ suite('a recording', { timeout: 900_000 }, () => {
         /The logs of default\/web-.* are missing, because their nodes are down/,
       );
       await page.click('main >> text=node-2 killed');
-      await sees('[data-node=node-2]', 'just ended');
+      await sees('[data-node=node-2]', 'just went down');
       await page.click('button:text-is("End")');
     });
 

@@ -4,7 +4,7 @@ kind: Namespace
 metadata:
   name: kubelab-demo
 ---
-# The Deployment keeps three pods of the front running. When a node dies, it replaces the pods that were there.
+# The Deployment keeps three frontend pods running. When a node dies, it replaces the pods that were there.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -18,7 +18,7 @@ spec:
     metadata:
       labels: {app: front}
     spec:
-      # No node gets two pods more than another. Dead and cordoned nodes have taints, and do not count.
+      # Spread the pods evenly over the nodes. Dead and cordoned nodes are tainted, so they do not count.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -26,15 +26,15 @@ spec:
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: {app: front}
-          # In an update the new pods are spread without regard to the old ones.
+          # During a rolling update, the new pods are spread independently of the old ones.
           matchLabelKeys: [pod-template-hash]
       containers:
         - name: front
-          # The lab makes this image itself, without a registry. It has Node.js, and the ConfigMap at the end has the program.
+          # kubelab builds this Node.js image itself, so no registry is needed. The program is in the ConfigMap at the end.
           image: localhost/kubelab-toolbox:1
           command: [node, /app/front.mjs]
           env:
-            # This is how a pod learns where it runs.
+            # The downward API tells the pod where it runs.
             - name: NODE_NAME
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}
@@ -53,7 +53,7 @@ spec:
         - name: app
           configMap: {name: app}
 ---
-# The Service is one name and one address for all ready pods with this label.
+# The Service provides one name and one address for all ready pods with this label.
 apiVersion: v1
 kind: Service
 metadata:
@@ -64,7 +64,7 @@ spec:
   ports:
     - {name: http, port: 80, targetPort: http}
 ---
-# The Ingress leads requests for this host from outside the cluster to the Service.
+# The Ingress routes requests for this host from outside the cluster to the Service.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -83,7 +83,7 @@ spec:
                 name: front
                 port: {name: http}
 ---
-# The claim asks for storage that outlives pods. All nodes see a volume of the class "shared", so the counter can move to another node.
+# The claim requests storage that outlives pods. All nodes can mount a volume of the class "shared", so the counter can move to another node.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -103,7 +103,7 @@ metadata:
   namespace: kubelab-demo
 spec:
   replicas: 1
-  # In an update the old pod ends before the new one starts, so that two never write the file together.
+  # During an update, the old pod stops before the new one starts, so they never write the file at the same time.
   strategy: {type: Recreate}
   selector:
     matchLabels: {app: counter}
@@ -136,7 +136,7 @@ spec:
         - name: count
           persistentVolumeClaim: {claimName: count}
 ---
-# The front finds the counter by this Service's name, which the cluster's DNS resolves.
+# The frontend finds the counter by this Service's name, which the cluster's DNS resolves.
 apiVersion: v1
 kind: Service
 metadata:
@@ -147,7 +147,7 @@ spec:
   ports:
     - {name: http, port: 80, targetPort: http}
 ---
-# Each entry of the ConfigMap is a file below /app in the pods.
+# Each entry of the ConfigMap is a file under /app in the pods.
 apiVersion: v1
 kind: ConfigMap
 metadata:

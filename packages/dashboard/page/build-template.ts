@@ -72,7 +72,7 @@ export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): 
     '<meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">',
     `<title>kubelab</title><link rel="icon" href="data:image/svg+xml;base64,${icon}">`,
     `<style>${style}</style></head>`,
-    '<body><div id="page"></div><noscript>This recording of a lab needs JavaScript.</noscript>',
+    '<body><div id="page"></div><noscript>This recording requires JavaScript.</noscript>',
     links === undefined
       ? `<script type="text/plain">\n${(await Promise.all(licences)).join('\n').replaceAll('\r', '')}</script>`
       : `<script type="importmap">${links}</script>`,

@@ -12,8 +12,12 @@ import { createDashboardServer } from './server/serve.ts';
 import { Site } from './server/site.ts';
 
 const flags = {
-  listen: { type: 'string', default: '127.0.0.1:6480', description: 'host:port on which the page is served' },
-  lab: { type: 'string', default: 'lab', description: 'name of the lab, which the page shows' },
+  listen: {
+    type: 'string',
+    default: '127.0.0.1:6480',
+    description: 'host:port on which the dashboard is served',
+  },
+  lab: { type: 'string', default: 'lab', description: 'name of the lab, shown in the dashboard' },
   servers: { type: 'list', required: true, description: 'URLs of the API servers, as https://host:port' },
   'certificate-authority': {
     type: 'string',
@@ -28,11 +32,11 @@ const flags = {
   'client-key': { type: 'string', required: true, description: 'private key of --client-certificate' },
   control: {
     type: 'string',
-    description: "URL of the lab's control service; without it the page cannot kill or restart members",
+    description: "URL of the lab's control service; without it the dashboard cannot kill or restart members",
   },
   'print-url': {
     type: 'string',
-    description: 'base URL of the page; at the start it is logged together with an access key',
+    description: 'base URL of the dashboard, which is logged at startup together with an access key',
   },
   'published-web-ports': {
     type: 'string',
@@ -47,11 +51,11 @@ const BUILD_DELAY_MS = 5000;
 /** The dashboard, a member of the lab with an identity of its own. */
 export const dashboard: ComponentOptions<typeof flags> = {
   name: 'dashboard',
-  summary: 'Serves the page that shows the lab live: nodes, pods, members, objects.',
+  summary: "Serves the dashboard, a live view of the lab's nodes, pods, components and objects.",
   flags,
   async start({ flags, log, clock, onStop, hasOwnProcess }) {
     const [, host, port] = /^(.+):(\d+)$/.exec(flags.listen) ?? [];
-    if (host === undefined) throw new UsageError(`"${flags.listen}" is not host:port`);
+    if (host === undefined) throw new UsageError(`invalid address "${flags.listen}": expected host:port`);
     const [ca = '', cert = '', key = ''] = await Promise.all(
       [flags['certificate-authority'], flags['client-certificate'], flags['client-key']].map((path) =>
         readFile(path, 'utf8'),
@@ -88,7 +92,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
     await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
       log.error('metrics are not served', { err }),
     );
-    log.info('serving the page', { listen: flags.listen });
+    log.info('serving the dashboard', { listen: flags.listen });
     const start = flags['print-url'];
     if (start !== undefined) {
       const url = `${start}/?key=${makeKey(visitSecret(key), clock.now())}`;

@@ -15,7 +15,7 @@ const flagSpecs = {
 export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
   name: 'envtest-apiserver',
   summary:
-    'The API server of "kubelab envtest --controllers": its process also runs scheduler, controllers and hollow nodes.',
+    'The API server of "kubelab envtest --controllers": its process also runs the scheduler, the controllers and hollow nodes.',
   flags: flagSpecs,
   readArguments: async (argv) => withoutOtherReleasesGates(argv),
   async start(context) {

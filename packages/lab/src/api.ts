@@ -32,7 +32,7 @@ function messageOf(body: string): string | undefined {
 /** The API's address on this machine, and the administrator's certificate. */
 export async function adminAccess({ folder, plan }: DriverLab) {
   const [balancer] = membersOf(plan, 'lb');
-  if (balancer === undefined) throw new Error('the plan has no balancer');
+  if (balancer === undefined) throw new Error('the lab has no load balancer');
   const read = (file: string) => readFile(join(folder.path, 'pki', file));
   const [ca, cert, key] = await Promise.all([read('ca.crt'), read('admin.crt'), read('admin.key')]);
   return { url: `https://${fromHost(plan, balancer, 'rest')}`, identity: { ca, cert, key } };

@@ -29,7 +29,7 @@ export async function openCompose(name: string): Promise<OpenLab | undefined> {
 export function refuseCompose({ plan }: DriverLab, what: string, instead: (compose: string) => string): void {
   if (plan.compose !== undefined)
     throw new UsageError(
-      `the lab of this folder belongs to Compose, so kubelab cannot ${what}`,
+      `the lab in this folder is managed by Compose, so kubelab cannot ${what}`,
       instead(composeCommand(plan)),
     );
 }
@@ -44,7 +44,8 @@ export async function openForRemoval(name: string): Promise<OpenLab | undefined>
 async function withDriver(folder: LabFolder, state: LabState | undefined): Promise<OpenLab> {
   if (state === undefined) {
     const others = await labNames();
-    const hint = others.length === 0 ? '"kubelab up" makes one' : `there is: ${others.join(', ')}`;
+    const hint =
+      others.length === 0 ? 'run "kubelab up" to create one' : `existing labs: ${others.join(', ')}`;
     throw new UsageError(`no lab "${folder.name}"`, hint);
   }
   return { folder, state, plan: state.plan, driver: await driverOf(state.plan.driver) };

@@ -66,7 +66,7 @@ export function kubelabCommand(words: readonly string[], sizedAs = words[0] ?? '
 
 function mainOf(component: string): string {
   const main = MAINS[component];
-  if (main === undefined) throw new Error(`no component "${component}"`);
+  if (main === undefined) throw new Error(`unknown component "${component}"`);
   return main;
 }
 

@@ -192,7 +192,7 @@ function bridgeNetworks(podCidr: string): Record<string, string> {
 /** The first address of the CIDR with its prefix length: `10.244.3.0/24` → `10.244.3.1/24`. */
 export function bridgeAddress(podCidr: string): string {
   const network = parseNetwork(podCidr);
-  if (network === undefined) throw new Error(`"${podCidr}" is no network`);
+  if (network === undefined) throw new Error(`invalid CIDR "${podCidr}"`);
   return `${addressAt(network, 1)}/${network.prefixBits}`;
 }
 

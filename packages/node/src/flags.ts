@@ -12,7 +12,7 @@ export const nodeFlags = {
   name: {
     type: 'string',
     required: true,
-    description: 'the name of the Node object, which its certificates have too',
+    description: 'the name of the Node object, which must match its certificates',
   },
   runtime: {
     type: 'string',
@@ -65,7 +65,7 @@ export const nodeFlags = {
   'ipvs-scheduler': {
     type: 'string',
     default: 'rr',
-    description: "how kube-proxy's mode ipvs chooses an endpoint",
+    description: 'the scheduling algorithm of kube-proxy in ipvs mode',
   },
   'node-capacity': {
     type: 'string',
@@ -75,7 +75,7 @@ export const nodeFlags = {
   'node-lease-duration-seconds': {
     type: 'number',
     default: 40,
-    description: 'the duration of the Lease of the node, which the kubelet renews four times as often',
+    description: "the duration of the node's Lease; the kubelet renews it every quarter of this time",
   },
   'node-status-update-frequency': {
     type: 'duration',
@@ -85,7 +85,7 @@ export const nodeFlags = {
   'images-endpoint': { type: 'string', description: "the URL of the lab's image server" },
   'published-web-ports': {
     type: 'string',
-    description: 'the ports of the machine that lead to ports 80 and 443 of the node, such as 6080:6043',
+    description: 'the host ports that are forwarded to ports 80 and 443 of the node, such as 6080:6043',
   },
   'registry-forward': {
     type: 'string',
@@ -109,8 +109,7 @@ export const nodeFlags = {
     type: 'list',
     keepsCommas: true,
     default: [],
-    description:
-      'a flag for the kubelet as name=value, which overrides the value that it would get; may be repeated',
+    description: 'a flag for the kubelet as name=value, overriding the default; may be repeated',
   },
   ...featureGatesFlag,
 } as const satisfies FlagSpecs;

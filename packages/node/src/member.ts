@@ -81,7 +81,7 @@ async function forwardRegistry(forward: string, log: Logger): Promise<() => Prom
   const listen = names.split(',').flatMap((text) => parseAddress(text) ?? []);
   const backend = parseAddress(target);
   if (listen.length === 0 || backend === undefined)
-    throw new Error(`"${forward}" is not host:port=host:port`);
+    throw new Error(`invalid forward "${forward}": expected host:port=host:port`);
   const balancer = new Balancer({ listen, backends: [backend], connectTimeoutMs: 1000, log });
   await balancer.start();
   return () => balancer.stop();

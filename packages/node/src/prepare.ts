@@ -40,13 +40,13 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   // Each node has its own logs, which survive a restart.
   await mkdir(join(flags['data-dir'], 'log'), { recursive: true });
   await run('mount', ['--bind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
-    log.warn('the node has no log folder of its own', { err: errorMessage(error) });
+    log.warn('could not give the node its own log folder', { err: errorMessage(error) });
   });
   // Volume drivers expect the kubelet's folder at its usual path.
   const plugins = join(flags['data-dir'], 'plugins');
   await mkdir(plugins, { recursive: true });
   await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
-    log.error('volume drivers do not find the kubelet', { err: errorMessage(error) });
+    log.error('volume drivers will not find the kubelet', { err: errorMessage(error) });
   });
   // Makes mounts propagate to pods that ask for it. This is limited to the node.
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
@@ -58,11 +58,11 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   if (cgroup === undefined) await delegateUnified(log);
   else
     await enforceLimits(cgroup, flags['node-capacity']).catch((error: unknown) => {
-      log.warn('the node is not held to its CPU and memory', { err: errorMessage(error) });
+      log.warn("the node's CPU and memory limits are not enforced", { err: errorMessage(error) });
     });
   for (const [path, value] of SYSCTLS) {
     await writeFile(`/proc/sys/${path}`, value).catch((error: unknown) => {
-      log.debug('kernel setting left as it is', { path, err: errorMessage(error) });
+      log.debug('could not change a kernel setting', { path, err: errorMessage(error) });
     });
   }
 }
@@ -107,7 +107,7 @@ async function makeWritable(log: Logger): Promise<void> {
     : folders.filter((entry) => entry.isDirectory()).map(({ name }) => join(CGROUPS, name));
   for (const path of ['/proc/sys', '/sys', ...hierarchies]) {
     await run('mount', ['-o', 'remount,bind,rw', path]).catch((error: unknown) => {
-      log.debug('mount left as it is', { path, err: errorMessage(error) });
+      log.debug('could not change a mount', { path, err: errorMessage(error) });
     });
   }
 }

@@ -101,7 +101,7 @@ export class KeptMembers {
         return recordPids(this.folder.path, this.keeper.list());
       })
       // The usual reason is a full disk. Members keep running, and the next start of one writes the list again.
-      .catch((err: unknown) => this.log.warn('the list of processes was not written', { err }));
+      .catch((err: unknown) => this.log.warn('could not write the list of processes', { err }));
   }
 
   async #readState(): Promise<LabState> {

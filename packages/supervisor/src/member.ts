@@ -16,7 +16,7 @@ const LAST_ANSWER_MS = 50;
 /** The supervisor of a lab with the `netns` or `hollow` driver. The lab's members are its children. */
 export const supervisor: ComponentOptions<typeof supervisorFlags> = {
   name: 'supervisor',
-  summary: "Keeps a lab's members running and answers the kubelab command on a socket in the lab's folder.",
+  summary: "Keeps a lab's members running and serves the kubelab command on a socket in the lab's folder.",
   flags: supervisorFlags,
   async start({ flags, env, log, clock, onStop, stop, fatal }) {
     const folder = new LabFolder(flags.name, labHome(env));
@@ -32,11 +32,11 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     // 3. Begin the other duties a moment later. Their code is not loaded before.
     const duty = (name: keyof typeof duties, failure: string) =>
       new Duty({ clock, log }, failure, async () => (await import('./duties.ts'))[name](members));
-    const control = duty('serveDashboard', 'the dashboard cannot act on members');
+    const control = duty('serveDashboard', 'the dashboard cannot control members');
     const pods = duty('showMembers', 'the members are not shown as pods');
     const marks = duty('markNodes', 'nodes that register again get no labels and taints');
     const links = duty('connectMachines', 'nodes on other machines are not connected');
-    const routes = duty('keepRoutes', 'the machine has no routes to pods and Services');
+    const routes = duty('keepRoutes', 'could not add host routes to pods and Services');
     for (const each of [control, pods, marks, links, routes]) onStop(() => each.stop());
     for (const each of [control, pods, marks]) each.startLater();
     if (plan.listen !== undefined) links.startLater();

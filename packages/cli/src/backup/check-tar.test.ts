@@ -67,7 +67,7 @@ suite('archives of others', () => {
     ])
       await assert.rejects(
         restore(await tarOf([{ name: 'store.db' }, ...entries])),
-        /is refused: .* leads out of its folder/,
+        /was rejected: .* points outside the archive/,
       );
   });
 
@@ -105,13 +105,13 @@ suite('archives of others', () => {
     ]) {
       const tar = await tarOf([...good, entry]);
       for (const bytes of [tar, gzipSync(tar)])
-        await assert.rejects(load(bytes), /is refused: .* leads out of its folder/);
+        await assert.rejects(load(bytes), /was rejected: .* points outside the archive/);
     }
   });
 
   test('what is too large is refused at its header, and so is mere filling', async () => {
-    await assert.rejects(restore(await huge(2 ** 50)), /unpacked it is larger than/);
-    await assert.rejects(load(gzipSync(await huge(65 * 2 ** 30))), /unpacked it is larger than/);
-    await assert.rejects(load(gzipSync(Buffer.alloc(16 << 20))), /filled with bytes of no entry/);
+    await assert.rejects(restore(await huge(2 ** 50)), /unpacked size exceeds/);
+    await assert.rejects(load(gzipSync(await huge(65 * 2 ** 30))), /unpacked size exceeds/);
+    await assert.rejects(load(gzipSync(Buffer.alloc(16 << 20))), /data that belongs to no entry/);
   });
 });

@@ -83,14 +83,18 @@ suite('the board', () => {
     });
     const three = [node('node-1'), node('node-2'), node('node-3')];
     const calm = summarize(three, [pod('a')]);
-    assert.deepEqual(calm, { headline: 'Three nodes, all ready.', detail: '1 pod runs.', isCalm: true });
+    assert.deepEqual(calm, {
+      headline: 'Three nodes, all ready.',
+      detail: '1 pod is running.',
+      isCalm: true,
+    });
     const broken = summarize(
       [...three.slice(1), node('node-1', 'Unknown')],
       [pod('a'), pod('b', { conditions: [] })],
     );
     assert.deepEqual(broken, {
-      headline: 'node-1 is silent.',
-      detail: '1 pod runs, 1 is on the way.',
+      headline: 'node-1 is not ready.',
+      detail: '1 pod is running, 1 is starting.',
       isCalm: false,
     });
     assert.equal(summarize([], []).headline, 'No node has joined yet.');

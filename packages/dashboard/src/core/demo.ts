@@ -6,7 +6,7 @@ export const DEMO_MANAGER = 'kubelab-demo';
 
 export const HOLLOW_DEMO =
   "Hollow nodes run no containers, so the demo's page cannot be opened and nothing is counted. " +
-  'You can see its pods being placed, and coming back on other nodes when you kill one.';
+  'You can still watch its pods being scheduled, and recreated on other nodes when you kill one.';
 
 export interface DemoObject {
   readonly apiVersion: string;

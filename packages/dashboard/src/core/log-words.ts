@@ -20,11 +20,11 @@ export type LogOperation =
   | 'other';
 
 const OWN: Partial<Record<LogOperation, string>> = {
-  compact: 'the history before some revision is given up',
-  lease: 'a lease of the store is granted, renewed or ended',
-  members: 'the member set changes',
-  authentication: 'users or roles of the store change',
-  alarm: 'an alarm is raised or put out',
+  compact: 'old revisions are compacted',
+  lease: 'an etcd lease is granted, renewed or revoked',
+  members: 'the cluster membership changes',
+  authentication: 'etcd users or roles change',
+  alarm: 'an alarm is raised or cleared',
   'new-leader': 'a new leader begins its term',
 };
 

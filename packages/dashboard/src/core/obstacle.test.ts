@@ -16,7 +16,7 @@ suite('what stands in the way of healing', () => {
     assert.equal(obstacle([...stores('down', 'running', 'running'), ...others], 'etcd-1'), undefined);
     assert.match(
       obstacle([...stores('down', 'paused', 'running'), ...others], 'etcd-1') ?? '',
-      /No majority: 1 of 3/,
+      /No quorum: 1 of 3/,
     );
     assert.match(obstacle([member('etcd-1', 'running', true), ...others], 'etcd-1') ?? '', /0 of 1/);
   });

@@ -22,12 +22,12 @@ export function obstacle(members: readonly LabMember[], harmed: string): string 
   const stores = members.filter(({ kind }) => kind === 'etcd').length;
   const kind = members.find(({ name }) => name === harmed)?.kind ?? '';
   if (has('etcd') && able('etcd') * 2 <= stores)
-    return `No majority: ${able('etcd')} of ${stores} members of the store can be reached. Nothing is written until another one is back.`;
+    return `No quorum: ${able('etcd')} of ${stores} etcd members are reachable. Writes are blocked until a majority is available.`;
   if (has('apiserver') && able('apiserver') === 0)
-    return 'No API server can be reached: the cluster does nothing about it until one is back.';
+    return 'No API server is reachable, so the cluster cannot react until one is back.';
   const needed = kind === 'node' ? ['controller-manager', 'scheduler'] : [kind];
   const missing = needed.find((each) => TITLES[each] !== undefined && has(each) && able(each) === 0);
   return missing === undefined
     ? undefined
-    : `There is no other ${TITLES[missing]} that could act: this waits until one is back.`;
+    : `There is no other ${TITLES[missing]} to take over, so this is blocked until one is back.`;
 }

@@ -15,9 +15,9 @@ const LOOPBACK = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
  */
 export function refusal({ method = 'GET', host = '', origin, site }: RequestOrigin): string | undefined {
   if (!LOOPBACK.test(host)) return 'the dashboard is served on loopback only: open it as http://127.0.0.1';
-  if (origin !== undefined && origin !== `http://${host}`) return 'requests of other pages are refused';
+  if (origin !== undefined && origin !== `http://${host}`) return 'cross-origin requests are not allowed';
   // A link on another page may lead here, but other sites may make no other requests.
   if ((site === 'cross-site' || site === 'same-site') && method !== 'GET')
-    return 'requests of other pages are refused';
+    return 'cross-origin requests are not allowed';
   return undefined;
 }

@@ -39,9 +39,9 @@ export function summarize(nodes: readonly NodeLike[], pods: readonly PodLike[]):
   const count = (...wanted: string[]) => tones.filter((tone) => wanted.includes(tone)).length;
   const [ready, moving, failing] = [count('ready'), count('starting', 'waiting'), count('failing')];
   const parts = [
-    ready > 0 || tones.length === 0 ? `${plural(ready, 'pod')} ${ready === 1 ? 'runs' : 'run'}` : '',
-    moving > 0 ? `${moving} ${moving === 1 ? 'is' : 'are'} on the way` : '',
-    failing > 0 ? `${failing} ${failing === 1 ? 'fails' : 'fail'}` : '',
+    ready > 0 || tones.length === 0 ? `${plural(ready, 'pod')} ${ready === 1 ? 'is' : 'are'} running` : '',
+    moving > 0 ? `${moving} ${moving === 1 ? 'is' : 'are'} starting` : '',
+    failing > 0 ? `${failing} ${failing === 1 ? 'is' : 'are'} failing` : '',
   ].filter((part) => part !== '');
   return {
     headline: nodesSentence(nodes.length, silent),
@@ -54,7 +54,7 @@ function nodesSentence(total: number, silent: readonly string[]): string {
   if (total === 0) return 'No node has joined yet.';
   if (silent.length === 0)
     return total === 1 ? 'The node is ready.' : `${numberWord(total)} nodes, all ready.`;
-  if (silent.length === total) return total === 1 ? `${silent[0]} is silent.` : 'All nodes are silent.';
+  if (silent.length === total) return total === 1 ? `${silent[0]} is not ready.` : 'No node is ready.';
   const names = silent.length <= 2 ? silent.join(' and ') : `${numberWord(silent.length)} nodes`;
-  return `${names} ${silent.length === 1 ? 'is' : 'are'} silent.`;
+  return `${names} ${silent.length === 1 ? 'is' : 'are'} not ready.`;
 }

@@ -108,7 +108,7 @@ export class Api {
         resolve(answer);
       });
       const timer = setTimeout(
-        () => outgoing.destroy(new Error('the API server does not answer')),
+        () => outgoing.destroy(new Error('the API server is not responding')),
         ANSWER_MS,
       );
       outgoing.once('error', (error) => {

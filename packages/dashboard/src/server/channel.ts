@@ -42,7 +42,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
   });
   socket.on('message', (data: Buffer) => {
     const message = parsePageMessage(data.toString('utf8'));
-    if (message === undefined) socket.close(1008, 'not a message of the dashboard');
+    if (message === undefined) socket.close(1008, 'invalid dashboard message');
     else handle(message);
   });
 
@@ -64,7 +64,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
       case 'exec':
         if (stream !== undefined) return;
         if (streams.size >= STREAMS_MAX) {
-          tell(id, 'end', `a page may have ${STREAMS_MAX} streams at most`);
+          tell(id, 'end', `a browser tab can have at most ${STREAMS_MAX} streams`);
           return;
         }
         if (message.path.startsWith(LESSON_PATH)) {
@@ -81,7 +81,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
   /** DASH-5: only the administrator reaches a lesson, because its terminal is root on a node. */
   function lesson(id: number, path: string): void {
     if (visitor.token !== undefined) {
-      tell(id, 'end', 'Only the administrator of the lab can play a lesson.');
+      tell(id, 'end', 'Only the administrator of the lab can run a lesson.');
       return;
     }
     const isBehind = () => socket.bufferedAmount > BUFFERED_BYTES_MAX;
@@ -177,7 +177,7 @@ async function failure(answer: IncomingMessage): Promise<string> {
     text += part.toString('utf8');
     if (text.length > ERROR_CHARACTERS_MAX) break;
   }
-  return sentenceOf(text) || `the API server answers ${answer.statusCode}`;
+  return sentenceOf(text) || `the API server returned ${answer.statusCode}`;
 }
 
 /** The message of a failed `Status`; empty for a successful one. */

@@ -26,11 +26,11 @@ export async function controlAccess(
   const isRead = method === 'GET' && (isLog || path === '/v1/lab');
   const verdict = await review(api, token, isRead ? LIST_MEMBERS : { verb: '*', ...EVERYTHING });
   if (verdict === 'unknown-token')
-    return { type: 'refused', code: 401, message: 'the cluster does not accept this token' };
+    return { type: 'refused', code: 401, message: 'the cluster rejected this token' };
   if (verdict === 'denied') {
     const message = isRead
-      ? 'only a user who may list the pods of kube-system sees the members of the lab'
-      : 'only an administrator of the cluster may act on members of the lab';
+      ? "viewing the lab's members requires permission to list pods in kube-system"
+      : "only a cluster administrator can control the lab's members";
     return { type: 'refused', code: 403, message };
   }
   // The entries of the store's log name objects of every kind, Secrets among them.

@@ -32,7 +32,7 @@ export class Control {
     const timeout = method === 'GET' ? ANSWER_MS : ACTION_MS;
     return new Promise((resolve, reject) => {
       const outgoing = https().request({ host, port, method, path, agent, timeout }, resolve);
-      outgoing.once('timeout', () => outgoing.destroy(new Error('the control service does not answer')));
+      outgoing.once('timeout', () => outgoing.destroy(new Error('the control service is not responding')));
       outgoing.once('error', reject);
       outgoing.end();
     });

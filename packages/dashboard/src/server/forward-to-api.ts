@@ -32,7 +32,7 @@ export async function forwardToApi(
 ): Promise<void> {
   const body = await readBody(request, BODY_BYTES_MAX);
   if (body === undefined) {
-    answer(response, 413, `the request has more than ${BODY_BYTES_MAX} bytes`);
+    answer(response, 413, `the request is larger than ${BODY_BYTES_MAX} bytes`);
     return;
   }
   const gone = new AbortController();
@@ -51,7 +51,7 @@ export async function forwardToApi(
     found.once('error', () => response.destroy());
     found.pipe(response);
   } catch (error) {
-    if (!gone.signal.aborted) answer(response, 502, `No API server answers: ${errorMessage(error)}`);
+    if (!gone.signal.aborted) answer(response, 502, `No API server is responding: ${errorMessage(error)}`);
   }
 }
 

@@ -25,7 +25,7 @@ export const UNPACKED_CHARACTERS_MAX = 200_000_000;
 export async function recordingTemplate(): Promise<string> {
   const build = new PageBuild();
   const state = await build.finished();
-  if (typeof state === 'object') throw new Error(`the page could not be built: ${state.error}`);
+  if (typeof state === 'object') throw new Error(`the dashboard could not be built: ${state.error}`);
   return readFile(join(build.folder, TEMPLATE_FILE), 'utf8');
 }
 

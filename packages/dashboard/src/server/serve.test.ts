@@ -209,6 +209,6 @@ suite('the dashboard server', () => {
   test('the page is plain about being built', async () => {
     const response = await fetch(base);
     assert.equal(response.status, 503);
-    assert.match(await response.text(), /is being built/);
+    assert.match(await response.text(), /Building the dashboard/);
   });
 });

@@ -99,10 +99,14 @@ export function createDashboardServer(deps: ServeDeps): Server {
     }
     const why =
       verdict === 'expired'
-        ? 'The key in this address has expired.'
-        : 'The key in this address is not one of this lab.';
+        ? 'The access key in this address has expired.'
+        : 'The access key in this address is not valid for this lab.';
     const name = deps.lab === 'lab' ? '' : ` --name ${deps.lab}`;
-    site.plain(response, 403, `<p>${why}</p><p><code>./kubelab open${name}</code> prints a new address.</p>`);
+    site.plain(
+      response,
+      403,
+      `<p>${why}</p><p>Run <code>./kubelab open${name}</code> to get a new address.</p>`,
+    );
   }
 
   function giveCookie(
@@ -136,7 +140,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       const body = await readBody(request, LOGIN_BYTES_MAX);
       const given = body === undefined ? undefined : tokenIn(body.toString('utf8'));
       if (given === undefined || given.length > TOKEN_LENGTH_MAX) {
-        answer(response, 400, `a token of at most ${TOKEN_LENGTH_MAX} characters is expected`);
+        answer(response, 400, `expected a token of at most ${TOKEN_LENGTH_MAX} characters`);
         return;
       }
       token = given === '' ? undefined : given;
@@ -185,7 +189,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       if (reduced === undefined) found.pipe(response);
       else response.end(JSON.stringify(reduced));
     } catch (error) {
-      answer(response, 502, `The lab's control service does not answer: ${errorMessage(error)}`);
+      answer(response, 502, `The lab's control service is not responding: ${errorMessage(error)}`);
     }
   }
 
@@ -246,7 +250,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
 }
 
 function noVisitor(response: ServerResponse): void {
-  answer(response, 401, 'this browser has no key for the lab, or it has expired');
+  answer(response, 401, 'this browser has no access key for the lab, or the key has expired');
 }
 
 /** Cookies do not depend on the port, so the dashboard of each lab on this machine uses a name of its own. */

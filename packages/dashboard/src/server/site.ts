@@ -115,8 +115,8 @@ const PLAIN_STYLE =
 
 function waitingPage(error: string | undefined): string {
   return error === undefined
-    ? '<p>The page is being built: a few seconds, the first time.</p>'
-    : `<p>The page could not be built.</p><pre>${escapeHtml(error)}</pre>`;
+    ? '<p>Building the dashboard. This takes a few seconds the first time.</p>'
+    : `<p>The dashboard could not be built.</p><pre>${escapeHtml(error)}</pre>`;
 }
 
 export function escapeHtml(text: string): string {

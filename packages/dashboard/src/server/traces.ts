@@ -9,7 +9,7 @@ const ANSWER_MS = 5000;
 const CURSOR_SEPARATOR = '_';
 
 const REFUSALS: Readonly<Record<number, string>> = {
-  401: 'does not accept this token',
+  401: 'rejected this token',
   403: `does not let this user get ${TRACES_PATH}`,
   404: "keeps no traces: it is upstream's kube-apiserver, or was started with --tracing=false",
 };
@@ -67,7 +67,7 @@ async function readRing(
     if (statusCode !== 200) {
       found.resume();
       return without(
-        REFUSALS[statusCode] ?? `answers ${statusCode}, so the writes that it has served are missing`,
+        REFUSALS[statusCode] ?? `returned ${statusCode}, so the writes that it served are missing`,
       );
     }
     const part = (await json(found)) as TraceRingPart;
@@ -77,7 +77,7 @@ async function readRing(
         : [`${server} has left out the steps about objects that this user may not list.`];
     return { steps: part.steps.map((step) => ({ ...step, server })), cursor: part.cursor, missing };
   } catch {
-    return without('does not answer, so the writes that it has served are missing');
+    return without('is not responding, so the writes that it served are missing');
   }
 }
 

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { WebSocket } from 'ws';
 import type { PageMessage } from '../core/channel-words.ts';
 
-export const NO_TUTOR = 'No lesson is being played in this lab.';
+export const NO_TUTOR = 'No lesson is running in this lab.';
 
 export interface TutorHandlers {
   onData(text: string): void;

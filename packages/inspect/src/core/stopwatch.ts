@@ -74,7 +74,7 @@ export interface Fault {
 }
 
 const NODE_STAGES: readonly (readonly [StageId, string])[] = [
-  ['silent', 'Silence noticed'],
+  ['silent', 'Heartbeat missed'],
   ['not-ready', 'Node NotReady'],
   ['tainted', 'Node tainted'],
   ['evicted', 'Pods evicted'],

@@ -18,7 +18,7 @@ export class ComposeDriver extends DockerDriver {
     if (missing !== undefined)
       throw new UsageError(
         `${missing.name} has no container`,
-        `"${composeCommand(lab.plan)} up -d" makes it`,
+        `run "${composeCommand(lab.plan)} up -d" to create it`,
       );
     const verbs: Readonly<Record<string, string>> = { down: 'start', paused: 'unpause' };
     await Promise.all(

@@ -42,7 +42,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     const refusal = await refusalOfEngine(env);
     if (refusal !== undefined) {
       // A line of JSON alone would be lost in the output of Compose, which starts no other service after this failure.
-      process.stderr.write(`Error: ${refusal}. Other ways are in docs/machines.md.\n`);
+      process.stderr.write(`Error: ${refusal}. See docs/machines.md for alternatives.\n`);
       return fatal('the engine cannot run nodes');
     }
     const { ensureLabPki } = await import('@kubelab/pki');
@@ -63,7 +63,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     if (flags['owner-of'] !== undefined) {
       // The user who started the lab has to be able to read the kubeconfig and to remove the whole folder.
       const err = await giveToOwnerOf(flags['owner-of'], flags.folder);
-      if (err !== undefined) log.warn('files of the lab keep their owner', { err });
+      if (err !== undefined) log.warn("could not change the owner of the lab's files", { err });
     }
     await flushFolder(flags.folder);
     log.info('lab folder is ready', { folder: flags.folder });

@@ -15,7 +15,7 @@ export function refusalInside({ hasContainerEnv, uidMap }: Inside): string | und
   if (hasContainerEnv) return `${PODMAN_REFUSED}: ${USE_DOCKER}`;
   const isRootsOwn = uidMap.trim() === '' || /^\s*0\s+0\s/.test(uidMap);
   if (isRootsOwn) return undefined;
-  return `the engine is rootless or remaps users, and kubelab's nodes need the machine's own root: ${USE_ROOTFUL}`;
+  return `the Docker engine is rootless or remaps users, but kubelab's nodes need real root privileges: ${USE_ROOTFUL}`;
 }
 
 /** The same for the container in which this process runs, unless the user wants to try any engine. */

@@ -91,10 +91,10 @@ export const USUAL_SOCKET = '/var/run/docker.sock';
 export const ANY_ENGINE = 'KUBELAB_ANY_ENGINE';
 
 const INSTALL_DOCKER = 'install Docker (https://docs.docker.com/get-docker/)';
-export const USE_DOCKER = `${INSTALL_DOCKER} and let the command "docker" and DOCKER_HOST lead to it`;
+export const USE_DOCKER = `${INSTALL_DOCKER} and make sure that the "docker" command and DOCKER_HOST point to it`;
 export const USE_ROOTFUL =
-  'use the engine that runs as root: "docker context use default", with DOCKER_HOST unset';
-export const PODMAN_REFUSED = "the engine is podman, in which kubelab's nodes do not run";
+  'switch to the engine that runs as root: unset DOCKER_HOST and run "docker context use default"';
+export const PODMAN_REFUSED = "the engine is podman, which cannot run kubelab's nodes";
 export const ROOTLESS_REFUSED =
   "the Docker engine is rootless, and kubelab's nodes need one that runs as root";
 
@@ -157,7 +157,7 @@ function modeOf(info: EngineInfo, isHere: boolean): EngineMode {
 
 function absent({ hasPodman }: EngineAnswers, host: Host): Engine {
   const why = `docker is not installed${hasPodman === true ? ", and kubelab's nodes do not run in podman" : ''}`;
-  const integrate = 'start Docker Desktop and switch on its WSL integration for this distribution, or ';
+  const integrate = 'start Docker Desktop and enable its WSL integration for this distribution, or ';
   return { state: 'absent', why, mend: `${isWsl(host) ? integrate : ''}${INSTALL_DOCKER}` };
 }
 
@@ -165,20 +165,24 @@ function silent({ failure }: EngineAnswers, endpoint: string, host: Host): Engin
   const { stderr = '', isTimeout = false } = failure ?? {};
   if (stderr.includes('permission denied')) {
     const mend = 'run "sudo usermod -aG docker $USER" and log in again';
-    return { state: 'denied', why: 'this user may not use the Docker engine', mend };
+    return { state: 'denied', why: 'this user does not have permission to use the Docker engine', mend };
   }
   if (stderr.includes('manually paused'))
-    return { state: 'stopped', why: 'Docker Desktop is paused', mend: 'resume it in its menu' };
+    return {
+      state: 'stopped',
+      why: 'Docker Desktop is paused',
+      mend: 'resume it from the Docker Desktop menu',
+    };
   if (isTimeout || IS_STARTING.test(stderr))
     return {
       state: 'waking',
-      why: 'the Docker engine is starting or hangs',
+      why: 'the Docker engine is still starting or is not responding',
       mend: engineCommand('restart', endpoint, host),
     };
   const place = endpoint === `unix://${USUAL_SOCKET}` ? '' : ` at ${hidePassword(endpoint)}`;
   return {
     state: 'stopped',
-    why: `no Docker engine answers${place}`,
+    why: `cannot connect to the Docker engine${place}`,
     mend: engineCommand('start', endpoint, host),
   };
 }
@@ -187,7 +191,7 @@ function engineCommand(verb: 'start' | 'restart', endpoint: string, host: Host):
   if (endpoint.includes('colima')) return `run "colima ${verb}"`;
   if (/\/\.docker\/(desktop|run)\//.test(endpoint)) return `${verb} Docker Desktop`;
   if (endpoint !== `unix://${USUAL_SOCKET}`)
-    return `${verb} that engine, or choose another: "docker context use default", with DOCKER_HOST unset`;
+    return `${verb} that engine, or switch to another one: unset DOCKER_HOST and run "docker context use default"`;
   if (host.platform !== 'linux') return `${verb} Docker Desktop`;
   return `${isWsl(host) ? `${verb} Docker Desktop, or ` : ''}run "sudo systemctl ${verb} docker"`;
 }
@@ -200,13 +204,13 @@ export function refusalOf(engine: Engine): Obstacle | undefined {
       return { why: ROOTLESS_REFUSED, mend: USE_ROOTFUL };
     case 'remapped':
       return {
-        why: "the Docker engine remaps users, so its containers can neither read the lab's files nor be nodes",
-        mend: 'take "userns-remap" out of /etc/docker/daemon.json and run "sudo systemctl restart docker"',
+        why: "the Docker engine remaps users, so its containers cannot read the lab's files or run nodes",
+        mend: 'remove "userns-remap" from /etc/docker/daemon.json and run "sudo systemctl restart docker"',
       };
     case 'remote':
       return {
-        why: `the Docker engine is on another machine (${engine.endpoint}), which has neither the lab's folder nor this machine's loopback`,
-        mend: 'run kubelab on that machine, or use an engine here: "docker context use default", with DOCKER_HOST unset',
+        why: `the Docker engine is on another machine (${engine.endpoint}), so it cannot reach the lab's folder or this machine's loopback interface`,
+        mend: 'run kubelab on that machine, or switch to a local engine: unset DOCKER_HOST and run "docker context use default"',
       };
     case 'windows':
       return {

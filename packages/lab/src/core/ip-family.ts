@@ -27,7 +27,7 @@ export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined
   const services = subnets('serviceSubnet', network?.serviceSubnet, family, DEFAULT_SERVICE_CIDRS);
   const six = pods.find((cidr) => ipFamilyOf(cidr) === 'IPv6');
   if (six !== undefined && (parseNetwork(six)?.prefixBits ?? 0) > IPV6_POD_BITS_MAX)
-    throw new UsageError(`podSubnet ${six} has no room for nodes`, 'each node takes a /64 of it');
+    throw new UsageError(`podSubnet ${six} is too small`, 'each node needs a /64 of it');
   return { clusterCidr: pods.join(','), serviceCidr: services.join(',') };
 }
 
@@ -59,7 +59,7 @@ function subnets(
     list.every((cidr, i) => parseNetwork(cidr) !== undefined && ipFamilyOf(cidr) === wanted[i]);
   if (isRight) return list;
   const example = wanted.map((one) => defaults[one]).join(',');
-  throw new UsageError(`${name} "${given}" does not fit a lab with ipFamily ${family}`, `such as ${example}`);
+  throw new UsageError(`${name} "${given}" does not match ipFamily ${family}`, `for example ${example}`);
 }
 
 /** In the members' network: `10.89.3.101` → `fd00:10:89:3::65`. */

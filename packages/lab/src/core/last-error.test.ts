@@ -20,7 +20,7 @@ suite('why a member ended', () => {
       ['Error: unknown flag: --lisen', "See 'kubelab lb --help' for usage."],
       'Error: unknown flag: --lisen',
     ],
-    ['nothing at all', [], 'it said nothing'],
+    ['nothing at all', [], 'no output'],
     [
       'a module that is missing, as Node says it',
       [

@@ -14,7 +14,7 @@ export function lastError(lines: readonly string[]): string {
   }
   // Until it has a logger, a process prints errors as a command does.
   const plain = said.findLast((line) => /^(\w*Error|error)( \[\w+\])?: /.test(line)) ?? said.at(-1);
-  return plain?.trim() ?? 'it said nothing';
+  return plain?.trim() ?? 'no output';
 }
 
 /** A line of a member's log as its level and its sentence, without the other fields. */

@@ -74,6 +74,6 @@ suite('many nodes', () => {
       'node-9..11',
     ]);
     const odd = nodes(...Array.from({ length: 50 }, (_, i) => 2 * i + 1));
-    assert.equal(listNames(odd), 'node-1, node-3, node-5, … (50 in all)');
+    assert.equal(listNames(odd), 'node-1, node-3, node-5, … (50 in total)');
   });
 });

@@ -32,5 +32,5 @@ export function listNames(names: readonly string[]): string {
   const words = asRanges(names);
   return words.length <= WORDS_MAX
     ? words.join(', ')
-    : `${words.slice(0, 3).join(', ')}, … (${names.length} in all)`;
+    : `${words.slice(0, 3).join(', ')}, … (${names.length} in total)`;
 }

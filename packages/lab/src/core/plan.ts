@@ -172,7 +172,7 @@ export const CONTROL_PLANE_MAX = 9;
 /** The n-th address of a network: `10.96.0.0/16`, 10 → `10.96.0.10`. */
 export function nthAddress(cidrs: string, n: number): string {
   const network = parseNetwork(splitList(cidrs)[0] ?? '');
-  if (network === undefined) throw new Error(`"${cidrs}" is no network`);
+  if (network === undefined) throw new Error(`invalid CIDR "${cidrs}"`);
   return addressAt(network, n);
 }
 
@@ -202,7 +202,7 @@ export function inside(member: MemberPlan, port: string): string {
 /** `host:port` of the API for people and for nodes that join: on another address than loopback where the lab has one. */
 export function apiAddress(plan: LabPlan): string {
   const [balancer] = membersOf(plan, 'lb');
-  if (balancer === undefined) throw new Error('the plan has no balancer');
+  if (balancer === undefined) throw new Error('the lab has no load balancer');
   const own = fromHost(plan, balancer, 'rest');
   const [name] = plan.listen?.names ?? [];
   return name === undefined ? own : `${name}:${own.split(':').at(-1)}`;

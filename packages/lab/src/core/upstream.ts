@@ -53,7 +53,7 @@ export function readParts(words: readonly string[], where: string): Part[] {
     if (part !== undefined) return [part];
     throw new UsageError(
       `invalid argument "${word}" for ${where}`,
-      `some of ${PARTS.join(',')}, or all, or none`,
+      `use any of ${PARTS.join(',')}, or all, or none`,
     );
   });
   return PARTS.filter((part) => parts.includes(part));

@@ -51,7 +51,7 @@ async function runBundler(hash: string): Promise<void> {
     process.env['KUBELAB_SOURCES'] = '1';
     const { stderr = '' } = error as { readonly stderr?: string };
     process.stderr.write(
-      `members start from the sources, which takes longer: ${lastError(stderr.split('\n'))}\n`,
+      `bundling failed, so components start from source, which is slower: ${lastError(stderr.split('\n'))}\n`,
     );
   }
 }

@@ -24,7 +24,7 @@ test("a member's manifest follows the lab until the user edits it, and again onc
   await moveManifestAway(lab, member);
   assert.equal(told.mock.callCount(), 0);
   assert.equal(await start('newest lab'), 'user');
-  assert.match(String(told.mock.calls[0]?.arguments[0]), /etcd-1 keeps its manifest/);
+  assert.match(String(told.mock.calls[0]?.arguments[0]), /etcd-1 has a modified manifest/);
   await rm(path);
   assert.equal(await start('newest lab'), 'newest lab');
 });

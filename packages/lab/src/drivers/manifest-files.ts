@@ -30,8 +30,8 @@ export async function manifestToPlace(lab: DriverLab, member: MemberPlan, manife
   const isEdited = found !== own && found !== last;
   if (isEdited && own !== last)
     process.stderr.write(
-      `${member.name} keeps its manifest, which differs from the lab's: remove /etc/kubernetes/${MANIFESTS}/${name} on ${member.host} ` +
-        'and start it again to take the settings of the lab\n',
+      `${member.name} has a modified manifest, which was kept: delete /etc/kubernetes/${MANIFESTS}/${name} on ${member.host} ` +
+        "and start it again to apply the lab's settings\n",
     );
   await mkdir(dirname(record), { recursive: true });
   await writeFile(record, own);

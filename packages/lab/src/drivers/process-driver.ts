@@ -81,7 +81,7 @@ export abstract class ProcessDriver implements Driver {
         lab.plan,
         member.kind,
         'programs can be cut off',
-        `"kubelab pause ${member.name}" silences it`,
+        `use "kubelab pause ${member.name}" to make it unresponsive`,
       );
     await writeFile(lab.folder.cutFile(member.name), '');
     await this.#lookAtCutFile(lab, member);
@@ -155,7 +155,7 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
   const reply = await askSupervisor(lab.folder.socket, request);
   if (reply === undefined) {
     throw new Error(
-      `the supervisor of lab "${lab.plan.name}" does not run: "kubelab start --name ${lab.plan.name}" starts it again`,
+      `the supervisor of lab "${lab.plan.name}" is not running: run "kubelab start --name ${lab.plan.name}" to start it`,
     );
   }
   if (!reply.ok) throw new Error(reply.error);

@@ -56,7 +56,7 @@ export async function claimPlan(
     // A random delay lets one of two colliding labs come first.
     await delay(Math.random() * 100);
   }
-  throw new Error('no free ports were found on this machine: other labs take them at the same time');
+  throw new Error('could not reserve free ports, because other labs are starting at the same time');
 }
 
 /** Ports that were requested by number. */
@@ -72,7 +72,7 @@ async function requireFree(port: number, had: Claim | undefined, others: readonl
   if (owner === undefined && (await canListen(port))) return;
   throw new UsageError(
     `port ${port} on 127.0.0.1 is in use${owner === undefined ? '' : ` by the lab in ${owner.folder}`}`,
-    'choose another one',
+    'choose another port',
   );
 }
 
@@ -115,7 +115,9 @@ async function allocator(
       for (let octet = 1; octet < SUBNETS_MAX; octet++) {
         if (!subnets.has(octet)) return octet;
       }
-      throw new Error('every network 10.89.N.0/24 is in use: "kubelab down" labs that are no longer needed');
+      throw new Error(
+        'all 10.89.N.0/24 networks are in use: run "kubelab down" for labs that you no longer need',
+      );
     },
   };
 }

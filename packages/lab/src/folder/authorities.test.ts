@@ -22,7 +22,7 @@ suite("the machine's certificate authorities", () => {
     const windows = `\uFEFF${cert.replaceAll('\n', '\r\n')}`;
     const files = [cert, windows, Buffer.from(windows, 'utf16le'), new X509Certificate(cert).raw, key + cert];
     for (const content of files) assert.deepEqual(read(content), [cert]);
-    assert.throws(() => read(key), /ca\.crt holds no certificate/);
+    assert.throws(() => read(key), /ca\.crt contains no certificate/);
   });
 
   test('public ones are left out', () => {

@@ -34,7 +34,7 @@ export function readCertificates(path: string): string[] {
   try {
     return found.length > 0 ? found : [new X509Certificate(bytes).toString()];
   } catch (error) {
-    throw new Error(`${path} holds no certificate, neither in PEM nor in DER format`, { cause: error });
+    throw new Error(`${path} contains no certificate in PEM or DER format`, { cause: error });
   }
 }
 

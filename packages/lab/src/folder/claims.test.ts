@@ -88,7 +88,7 @@ suite('what labs take of a machine', () => {
     const plan = await claim(folder);
     await assert.rejects(
       folder.create({ version: 1, plan, down: [] }),
-      /is no lab's folder: it holds "thesis.txt"/,
+      /is not a lab's folder: it contains "thesis.txt"/,
     );
     assert.deepEqual(await folder.remove(), []);
     assert.equal(await readFile(join(folder.path, 'thesis.txt'), 'utf8'), 'years of work');

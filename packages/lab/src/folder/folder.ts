@@ -51,8 +51,8 @@ export class LabFolder {
   constructor(name: string, home = labHome()) {
     if (!LAB_NAME.test(name)) {
       throw new UsageError(
-        `"${name}" is not a lab name`,
-        'lower-case letters, digits and "-", at most 22, starting with a letter',
+        `invalid lab name "${name}"`,
+        'use up to 22 lowercase letters, digits and "-", starting with a letter',
       );
     }
     this.name = name;
@@ -102,7 +102,7 @@ export class LabFolder {
     const stranger = (await readdir(this.path)).find((entry) => !OWN_ENTRIES.includes(entry));
     if (stranger === undefined) return;
     throw new UsageError(
-      `${this.path} is no lab's folder: it holds "${stranger}"`,
+      `${this.path} is not a lab's folder: it contains "${stranger}"`,
       'choose another --name, or another KUBELAB_HOME',
     );
   }
@@ -132,7 +132,7 @@ export class LabFolder {
     if (state !== undefined) return state;
     const path = join(this.path, STATE_FILE);
     throw new Error(
-      `${path} is damaged or of another version: run "kubelab down --name ${this.name}" and start afresh`,
+      `${path} is damaged or from another version of kubelab: run "kubelab down --name ${this.name}" and create the lab again`,
     );
   }
 

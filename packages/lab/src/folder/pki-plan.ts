@@ -6,7 +6,7 @@ import { isUpstream } from '../core/upstream.ts';
 /** The part of a lab's plan that its certificates depend on. */
 export function labPkiPlan(plan: LabPlan): PkiPlan {
   const balancer = membersOf(plan, 'lb')[0];
-  if (balancer === undefined) throw new Error('the plan has no balancer');
+  if (balancer === undefined) throw new Error('the lab has no load balancer');
   return {
     lab: plan.name,
     areNodesHollow: plan.driver === 'hollow',

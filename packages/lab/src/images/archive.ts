@@ -58,7 +58,7 @@ const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.
  */
 export async function readArchive(path: string, scratch: string, name?: string): Promise<EngineArchive> {
   if ((await stat(path)).isDirectory())
-    throw new Error(`${path} is a folder: "docker save" writes an image into a file`);
+    throw new Error(`${path} is a folder: use "docker save" to write an image to a file`);
   const unpacked = await unpack(path, scratch);
   const found = await readEntries(
     unpacked,
@@ -74,7 +74,7 @@ export async function readArchive(path: string, scratch: string, name?: string):
     tags: RepoTags ?? [],
   }));
   if (images.every(({ tags }) => tags.length === 0))
-    throw new Error(`${path} has no image names: save it by name, not by id, or give it one with --as`);
+    throw new Error(`${path} has no image names: save it by name, not by ID, or name it with --as`);
   const isPlain = manifest !== undefined && name === undefined && manifest[0] !== 0xef;
   if (isPlain) return { path: unpacked, images };
   const rewritten = `${scratch}/engine.tar`;
@@ -85,10 +85,12 @@ export async function readArchive(path: string, scratch: string, name?: string):
 function requireInside(entries: readonly ManifestEntry[], path: string): void {
   const files = [entries].flat().flatMap((entry) => [entry?.Config, entry?.Layers ?? []].flat());
   if (!Array.isArray(entries) || files.some((file) => typeof file !== 'string'))
-    throw new Error(`${path} is damaged: its manifest is no list of images`);
+    throw new Error(`${path} is damaged: its manifest is not a list of images`);
   const outside = files.find(leadsOut);
   if (outside !== undefined)
-    throw new Error(`${path} is refused: ${JSON.stringify(outside)} in its manifest leads out of its folder`);
+    throw new Error(
+      `${path} was rejected: ${JSON.stringify(outside)} in its manifest points outside the archive`,
+    );
 }
 
 async function manifestOf(
@@ -101,11 +103,11 @@ async function manifestOf(
   const index = found.get('index.json');
   if (index === undefined)
     throw new Error(
-      `${path} is not an image archive: it has neither a manifest.json nor an index.json ("docker save" makes one)`,
+      `${path} is not an image archive: it has neither a manifest.json nor an index.json ("docker save" creates one)`,
     );
   const { manifests = [] } = parse(index, path) as ImageManifest;
   if (manifests.length > LAYOUT_IMAGES_MAX)
-    throw new Error(`${path} is refused: it has more than ${LAYOUT_IMAGES_MAX} images`);
+    throw new Error(`${path} was rejected: it has more than ${LAYOUT_IMAGES_MAX} images`);
   return Promise.all(manifests.map((descriptor) => fromLayout(descriptor, unpacked, path)));
 }
 
@@ -216,8 +218,8 @@ async function* unpackBy(program: 'xz' | 'bzip2', path: string): AsyncGenerator<
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   const problem = new Promise<string | undefined>((resolve) => {
-    child.once('error', () => resolve(`it was packed with ${program}, which is not installed here`));
-    child.once('exit', (code) => resolve(code === 0 ? undefined : `${program} says that it is damaged`));
+    child.once('error', () => resolve(`it was compressed with ${program}, which is not installed`));
+    child.once('exit', (code) => resolve(code === 0 ? undefined : `${program} reports that it is damaged`));
   });
   yield* child.stdout;
   const why = await problem;
@@ -228,7 +230,7 @@ function tarProblem(path: string, error: unknown): Error {
   const why = errorMessage(error);
   return new Error(
     /end of data/i.test(why)
-      ? `${path} is cut off: save or download it again`
+      ? `${path} is truncated: save or download it again`
       : `${path} is not an image archive: ${why}`,
     { cause: error },
   );

@@ -53,7 +53,9 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
     for await (const part of parts) {
       bytesLeft -= part.length;
       if (bytesLeft < 0)
-        throw new TarRefusal(`${rules.file} is refused: it is filled with bytes of no entry`);
+        throw new TarRefusal(
+          `${rules.file} was rejected: it contains too much data that belongs to no entry`,
+        );
       yield part;
     }
   }
@@ -82,9 +84,7 @@ class EntryCheck {
     if (++this.#count > entriesMax) this.#refuse(`it has more than ${entriesMax} entries`);
     this.#bytes += header.size ?? 0;
     if (!(this.#bytes <= bytesMax))
-      this.#refuse(
-        `unpacked it is larger than the ${(bytesMax / 2 ** 30).toFixed(1)} GiB that there is room for`,
-      );
+      this.#refuse(`its unpacked size exceeds the available ${(bytesMax / 2 ** 30).toFixed(1)} GiB`);
     // A file with holes has its true name in an extended header.
     const pax = header.pax as Readonly<Record<string, string>> | null | undefined;
     const name = this.#inside(pax?.['GNU.sparse.name'] ?? header.name);
@@ -98,13 +98,14 @@ class EntryCheck {
       const isOfLink = this.#links.has(shortest(target));
       const first = isOfLink ? shortest(target) : this.#inside(target);
       if (!isFree && (isOfLink || isOfPods?.(first) === true))
-        this.#refuse(`${link} leads out of its folder`);
+        this.#refuse(`${link} points outside the archive`);
       if (isOfLink) this.#addLink(name);
     } else if (type === 'symlink') {
       // Going up after going down could pass through another link.
       const isInside =
         !leadsOut(target.replace(/^(\.\.\/)*/, '')) && !leadsOut(posix.join(posix.dirname(name), target));
-      if (!isFree && !(mayLinkInside === true && isInside)) this.#refuse(`${link} leads out of its folder`);
+      if (!isFree && !(mayLinkInside === true && isInside))
+        this.#refuse(`${link} points outside the archive`);
       this.#addLink(name);
     } else if (!isFree || !type) this.#refuse(`${JSON.stringify(name)} is neither a file nor a folder`);
     return name;
@@ -112,28 +113,27 @@ class EntryCheck {
 
   #short(path: string): string {
     if (path.length > NAME_BYTES_MAX)
-      this.#refuse(`a name in it is longer than ${NAME_BYTES_MAX} characters`);
+      this.#refuse(`it contains a name longer than ${NAME_BYTES_MAX} characters`);
     return path;
   }
 
   #inside(path: string): string {
-    if (leadsOut(this.#short(path))) this.#refuse(`${JSON.stringify(path)} leads out of its folder`);
+    if (leadsOut(this.#short(path))) this.#refuse(`${JSON.stringify(path)} points outside the archive`);
     const name = shortest(path);
     for (let above = name; above !== '.'; above = posix.dirname(above))
       if (this.#links.has(above))
-        this.#refuse(`${JSON.stringify(path)} leads out of its folder through a link`);
+        this.#refuse(`${JSON.stringify(path)} points outside the archive through a link`);
     return name;
   }
 
   #addLink(name: string): void {
     this.#links.add(name);
     this.#linkNamesBytes += name.length;
-    if (this.#linkNamesBytes > LINK_NAMES_BYTES_MAX)
-      this.#refuse('the names of its links are longer than 64 MiB');
+    if (this.#linkNamesBytes > LINK_NAMES_BYTES_MAX) this.#refuse('its link names exceed 64 MiB in total');
   }
 
   #refuse(why: string): never {
-    throw new TarRefusal(`${this.#rules.file} is refused: ${why}`);
+    throw new TarRefusal(`${this.#rules.file} was rejected: ${why}`);
   }
 }
 

@@ -121,12 +121,12 @@ suite('images', () => {
   test('what is no image archive is refused with a sentence that says so', async () => {
     const path = join(folder, 'wrong.tar');
     await writeFile(path, 'not a tar at all, though it is longer than nothing'.repeat(20));
-    await assert.rejects(read(path), /wrong\.tar is (not an image archive|cut off)/);
+    await assert.rejects(read(path), /wrong\.tar is (not an image archive|truncated)/);
     await writeTar(path, { 'notes.txt': 'hello' });
     await assert.rejects(read(path), /neither a manifest\.json nor an index\.json/);
     await writeTar(path, { ...saved(['web:1']), 'big.bin': 'x'.repeat(10_000) });
     await writeFile(path, (await readFile(path)).subarray(0, 5000));
-    await assert.rejects(read(path), /is cut off/);
+    await assert.rejects(read(path), /is truncated/);
     await assert.rejects(read(folder), /is a folder/);
   });
 });

@@ -213,7 +213,7 @@ export class Keeper {
         kept.backoffMs = Math.min(BACKOFF_MAX_MS, delayMs * 2);
         kept.state = 'waiting';
         kept.restarts++;
-        this.#log.warn('ended by itself; starting again', { process: name, how, delayMs });
+        this.#log.warn('exited unexpectedly; restarting', { process: name, how, delayMs });
         kept.timer = this.#clock.setTimer(delayMs, () => this.#run(name, kept));
         return;
       }

@@ -43,7 +43,7 @@ export async function endLeftovers(
   const text = await readFile(join(folder, file), 'utf8').catch(() => '[]');
   for (const { name, pid, startTicks } of parseRecords(text)) {
     if ((await startOf(pid)) !== startTicks) continue;
-    log?.warn('ending a process of an earlier supervisor', { process: name, pid });
+    log?.warn('stopping a process left by an earlier supervisor', { process: name, pid });
     // The process may have exited since the check, or may not lead a process group.
     if (!attempt(() => process.kill(-pid, 'SIGKILL')) && !attempt(() => process.kill(pid, 'SIGKILL')))
       continue;

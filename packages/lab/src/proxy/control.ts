@@ -13,7 +13,7 @@ export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
   const { insecurePort: port } = plan;
   if (port === undefined || (await answers(port))) return;
   const balancer = membersOf(plan, 'lb')[0];
-  if (balancer === undefined) throw new Error('the plan has no balancer');
+  if (balancer === undefined) throw new Error('the lab has no load balancer');
   const words = [
     'proxy',
     `--port=${port}`,

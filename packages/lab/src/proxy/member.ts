@@ -77,7 +77,9 @@ export const proxy: ComponentOptions<typeof proxyFlags> = {
         },
       );
       outgoing.on('error', () =>
-        response.headersSent ? response.destroy() : response.writeHead(502).end('no API server answers\n'),
+        response.headersSent
+          ? response.destroy()
+          : response.writeHead(502).end('no API server is responding\n'),
       );
       response.on('close', () => outgoing.destroy());
       incoming.pipe(outgoing);
@@ -110,7 +112,7 @@ export function isForeign({ headers }: Pick<IncomingMessage, 'headers'>, port: n
 function refuse(response: ServerResponse): void {
   response
     .writeHead(403, { 'content-type': 'text/plain' })
-    .end('requests of web pages and for other hosts are refused\n');
+    .end('requests from web pages and for other hosts are rejected\n');
 }
 
 function rawHeaders({ rawHeaders }: IncomingMessage): string {

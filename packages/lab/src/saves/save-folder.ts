@@ -199,7 +199,7 @@ export class SaveFolder {
         : 'an earlier version of kubelab created the lab, or the save failed or was deleted';
       throw new UsageError(
         `this lab has no "${FIRST_READY}" save: ${why}`,
-        '"kubelab save NAME" saves the current state',
+        'run "kubelab save NAME" to save the current state',
       );
     }
     if (name === BEFORE_RESET)
@@ -208,7 +208,7 @@ export class SaveFolder {
         'a reset creates it when it changes something, unless --no-undo is given',
       );
     const near = nearest(name, names);
-    const hint = near === undefined ? '"kubelab saves" lists them' : `did you mean ${near}?`;
+    const hint = near === undefined ? 'run "kubelab saves" to list the saves' : `did you mean ${near}?`;
     throw new UsageError(`no save ${JSON.stringify(name)}`, hint);
   }
 

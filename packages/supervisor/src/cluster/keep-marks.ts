@@ -51,7 +51,7 @@ export function keepMarks({ api, server, clock, log, marks }: KeepMarksOptions):
         close: later,
       });
     } catch (error) {
-      log.debug('nodes are not marked yet', { err: errorMessage(error) });
+      log.debug('node labels and taints are not applied yet', { err: errorMessage(error) });
       later();
     }
   };

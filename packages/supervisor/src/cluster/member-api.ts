@@ -35,7 +35,7 @@ export class MemberApi {
           else reject(new Error(`${method} ${new URL(url).pathname}: ${statusCode} ${text.slice(0, 500)}`));
         });
       });
-      outgoing.once('timeout', () => outgoing.destroy(new Error('the API does not answer')));
+      outgoing.once('timeout', () => outgoing.destroy(new Error('the API is not responding')));
       outgoing.once('error', reject);
       outgoing.end(body === undefined ? undefined : JSON.stringify(body));
     });
@@ -59,7 +59,7 @@ export class MemberApi {
 async function openAgent(pki: string): Promise<Agent> {
   const path = (file: string) => join(pki, file);
   if (!existsSync(path('members.crt')))
-    throw new Error('the lab has no certificate for it: "kubelab up" makes one');
+    throw new Error('the lab has no certificate for it: run "kubelab up" to create one');
   const [ca, cert, key] = await Promise.all(
     ['ca.crt', 'members.crt', 'members.key'].map((file) => readFile(path(file), 'utf8')),
   );

@@ -92,7 +92,9 @@ export class MemberPods {
     } catch (error) {
       this.#isStale = true;
       if (!this.#isTold && !this.#isStopped)
-        this.#options.log.info('the pods of members are not written yet', { err: errorMessage(error) });
+        this.#options.log.info('the mirror pods of components are not created yet', {
+          err: errorMessage(error),
+        });
       this.#isTold = true;
       this.#lookAfter(RETRY_MS);
     }

@@ -110,7 +110,7 @@ async function storeOfContainers(containers: readonly Container[]): Promise<Stor
       })),
   );
   const source = stores.find(({ state }) => state === 'running');
-  if (source === undefined) throw new Error('no member of the store runs');
+  if (source === undefined) throw new Error('no etcd member is running');
   const read = (file: string) => docker('exec', source.id, 'cat', `${source.config}/pki/${file}`);
   const [ca, cert, key] = await Promise.all([read('ca.crt'), read('server.crt'), read('server.key')]);
   const urls = new Map(stores.map(({ name }) => [name, `https://${name}:${STORE_PORT}`]));
@@ -176,7 +176,7 @@ async function actOnHosted(node: Container, member: string, operation: Operation
       return signalHosted(node.id, member, 'CONT');
     case 'cut':
     case 'reconnect':
-      throw new Error(`${member} is a pod of ${node.member}, which can be cut off as a whole`);
+      throw new Error(`${member} is a pod on ${node.member}, so only the whole node can be cut off`);
   }
 }
 

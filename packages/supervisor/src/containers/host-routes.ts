@@ -37,11 +37,11 @@ export class HostRoutes {
         const options = ['--rm', '--network', 'host', '--cap-add', 'NET_ADMIN', '--entrypoint', 'sh'];
         await docker('run', ...options, image, '-ec', routeScript(this.#networks, node));
         this.#via = node.address;
-        this.#log.info('the machine reaches pods and Services', { through: node.member });
+        this.#log.info('added host routes to pods and Services', { through: node.member });
       }
     } catch (error) {
       // Everything else in the lab works without the routes, and the next list of the containers is another chance.
-      this.#log.warn('the machine has no routes to pods and Services', { err: errorMessage(error) });
+      this.#log.warn('could not add host routes to pods and Services', { err: errorMessage(error) });
     } finally {
       this.#isBusy = false;
     }

@@ -47,7 +47,7 @@ export function kindOf(member: string): MemberKind | undefined {
 export async function findOwnLab(): Promise<OwnContainer> {
   const mounts = await readFile('/proc/self/mountinfo', 'utf8');
   const id = /[/-]containers\/([0-9a-f]{64})\//.exec(mounts)?.[1];
-  if (id === undefined) throw new Error('this process does not run in a container of the lab');
+  if (id === undefined) throw new Error('this process is not running in a container of the lab');
   const format = '[{{json .Config.Labels}},{{json .Image}}]';
   const text = await docker('inspect', '--type', 'container', '--format', format, id);
   const [labels, image] = JSON.parse(text) as [Readonly<Record<string, string>>, string];
@@ -61,7 +61,7 @@ export async function findOwnLab(): Promise<OwnContainer> {
       memberLabel: LABELS.member,
     };
   const project = labels[COMPOSE_LABELS.project];
-  if (project === undefined) throw new Error('this container belongs to no lab');
+  if (project === undefined) throw new Error('this container does not belong to a lab');
   const filter = ['--filter', `label=${COMPOSE_LABELS.project}=${project}`];
   return { lab: project, image, filter, memberLabel: COMPOSE_LABELS.service };
 }

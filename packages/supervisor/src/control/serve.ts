@@ -89,7 +89,7 @@ export async function serveControl(
     return;
   }
   if (identity !== DASHBOARD_USER) {
-    reply(403, { message: 'only the dashboard is served' });
+    reply(403, { message: 'only the dashboard may call this service' });
     return;
   }
   const [, version, what, member = '', operation = '', since] = (request.url ?? '').split('/');
@@ -105,7 +105,7 @@ export async function serveControl(
         )[what](await control.site(), decodeURIComponent(member), operation)),
       );
     else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });
-    else if (method !== 'POST') reply(405, { message: 'POST is expected' });
+    else if (method !== 'POST') reply(405, { message: 'expected a POST request' });
     else if (!isOperation(operation)) reply(404, { message: `operations: ${OPERATIONS.join(', ')}` });
     else {
       await control.operate(decodeURIComponent(member), operation);
@@ -126,7 +126,8 @@ async function servePodLog(
   const [, what, , pod = ''] = url.pathname.split('/');
   try {
     const found = what === 'containerLogs' ? await control.podLog?.(decodeURIComponent(pod)) : undefined;
-    if (found === undefined) response.writeHead(404).end(`pod "${pod}" stands for no member of this lab`);
+    if (found === undefined)
+      response.writeHead(404).end(`pod "${pod}" does not represent a member of this lab`);
     else
       await sendMemberLog(found.log, found.component, logRequestOf(url.searchParams, Date.now()), response);
   } catch (error) {

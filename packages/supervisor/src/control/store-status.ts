@@ -80,7 +80,7 @@ export class StoreReader {
   async #ask(name: string, path: string, body: unknown, timeout = ANSWER_MS): Promise<unknown> {
     const { urls, agent } = await this.#connect();
     const base = urls.get(name);
-    if (base === undefined) throw new Error(`no store member "${name}"`);
+    if (base === undefined) throw new Error(`no etcd member "${name}"`);
     const url = `${base}${path}`;
     const headers = { 'content-type': 'application/json' };
     return new Promise((resolve, reject) => {
@@ -96,7 +96,7 @@ export class StoreReader {
           });
         },
       );
-      outgoing.once('timeout', () => outgoing.destroy(new Error(`${name} does not answer`)));
+      outgoing.once('timeout', () => outgoing.destroy(new Error(`${name} is not responding`)));
       outgoing.once('error', reject);
       outgoing.end(body === undefined ? undefined : JSON.stringify(body));
     });

@@ -51,7 +51,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
       };
     },
     async log(member, since) {
-      requireOwnPart((await openFolder(folder)).plan, 'etcd', 'store shows its log');
+      requireOwnPart((await openFolder(folder)).plan, 'etcd', 'etcd shows its log');
       store ??= new StoreReader(async () => storeOfFolder(await openFolder(folder)));
       return store.log(member, since);
     },

@@ -187,7 +187,7 @@ export function memberPodStatus(
     type,
     status,
     lastTransitionTime: now,
-    ...(isReady ? {} : { reason: 'ContainersNotReady', message: `${member.name} does not run` }),
+    ...(isReady ? {} : { reason: 'ContainersNotReady', message: `${member.name} is not running` }),
   });
   // Only set for members with an address of their own, as members on loopback would all share one.
   const { address } = member;
@@ -204,7 +204,7 @@ export function memberPodStatus(
           ? {}
           : {
               reason: 'RunsBesideNodes',
-              message: `${member.name} is a process of the lab and is on no Node`,
+              message: `${member.name} is a process of the lab and does not run on a Node`,
             }),
       },
       { type: 'Initialized', status: 'True', lastTransitionTime: before?.startTime ?? now },

@@ -115,10 +115,10 @@ class HostedMember implements RunningProcess {
     );
     const { clock, fatal } = this.#enclosure;
     const prepared = await prepareMember(member, argv, { log: this.#log, clock, fatal });
-    if (typeof prepared === 'string') throw new UsageError('these arguments only ask for a text');
+    if (typeof prepared === 'string') throw new UsageError('these arguments only print help or version text');
     if (this.#isEnding) return;
     this.#stop = () => void prepared.stop().then(() => this.#endAs('exit 0'));
-    this.#stopParts = () => prepared.stopParts(new Error('the member has ended'));
+    this.#stopParts = () => prepared.stopParts(new Error('the member has exited'));
     this.lookAtCutFile();
     await member.start({ ...prepared.context, stop: this.#stop }).catch((error: unknown) => {
       if (!prepared.context.signal.aborted) throw error;

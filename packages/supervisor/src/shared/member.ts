@@ -5,21 +5,22 @@ import { MemberHost } from './member-host.ts';
 import type { Ended, Order } from './messages.ts';
 
 const flags = {
-  name: { type: 'string', description: 'the name of the process in the plan, for those who read "ps"' },
+  name: { type: 'string', description: 'the name of the process, as shown by "ps"' },
   members: {
     type: 'string',
-    description: 'for a process without a supervisor: the command of each member, as JSON by their names',
+    description:
+      "for a process without a supervisor: a JSON object that maps each member's name to its command",
   },
 } as const;
 
 /** A process that holds several members. It outlives its supervisor, as members with a process of their own do. */
 export const sharedProcess: ComponentOptions<typeof flags> = {
   name: 'shared-process',
-  summary: "Runs several members of a lab in one process, as the lab's supervisor tells it.",
+  summary: "Runs several members of a lab in one process, controlled by the lab's supervisor.",
   flags,
   start({ flags, clock, log, fatal, onStop }) {
     if (process.send === undefined && flags.members === undefined)
-      throw new UsageError("only a lab's supervisor starts this process");
+      throw new UsageError("only a lab's supervisor can start this process");
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);
     if (flags.members !== undefined) {

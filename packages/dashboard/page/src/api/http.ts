@@ -5,7 +5,7 @@ export class ApiError extends Error {
   readonly code: number;
   readonly status: Status | undefined;
   constructor(code: number, status: Status | undefined, text: string) {
-    super(status?.message ?? (text.trim() || `the server answers ${code}`));
+    super(status?.message ?? (text.trim() || `the server returned ${code}`));
     this.name = 'ApiError';
     this.code = code;
     this.status = status;
@@ -27,7 +27,7 @@ export interface Status {
 
 const NO_KEY = 401;
 const TOKEN_ENDED =
-  'The server does not accept this token: it has expired or was withdrawn. The menu at the top right takes another one.';
+  'The API server rejected this token because it has expired or was revoked. Enter another one in the menu at the top right.';
 
 /** Called when the session has expired, so that the page asks for a new key. */
 let onNoKey = () => {};
@@ -37,7 +37,9 @@ export function whenVisitEnds(act: () => void): void {
 
 export async function askText(path: string, ask: Ask = {}): Promise<string> {
   const { code, text } = await source.ask(path, ask).catch((error: unknown) => {
-    throw ask.signal?.aborted === true ? error : new ApiError(0, undefined, 'The dashboard does not answer.');
+    throw ask.signal?.aborted === true
+      ? error
+      : new ApiError(0, undefined, 'The dashboard server is not responding.');
   });
   if (code < 300) return text;
   const status = statusOf(text);

@@ -24,6 +24,6 @@ export async function kubeAt<T>(url: string, at: Moment | undefined, ask?: Ask):
     `${path.slice(0, path.lastIndexOf('/'))}?${query.toString()}`,
     ask,
   );
-  if (items?.[0] === undefined) throw new ApiError(404, undefined, 'It was not there at that moment.');
+  if (items?.[0] === undefined) throw new ApiError(404, undefined, 'The object did not exist at that time.');
   return items[0];
 }

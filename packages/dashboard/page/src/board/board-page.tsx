@@ -100,14 +100,14 @@ export function BoardPage() {
     <>
       <header class="board-head">
         <h1 class="headline">
-          {nodes.isLoaded ? summary.headline : (REFUSALS[nodes.error?.code ?? 0] ?? 'Looking at the lab …')}
+          {nodes.isLoaded ? summary.headline : (REFUSALS[nodes.error?.code ?? 0] ?? 'Loading the lab …')}
           <small>{pods.isLoaded ? summary.detail : ' '}</small>
         </h1>
         <div class="zoom">
           <button
             type="button"
             class="button"
-            aria-label="Further away"
+            aria-label="Zoom out"
             disabled={layout.density === 'bars'}
             onClick={() => setZoom(zoom - 1)}
           >
@@ -116,7 +116,7 @@ export function BoardPage() {
           <button
             type="button"
             class="button"
-            aria-label="Closer"
+            aria-label="Zoom in"
             disabled={layout.density === 'names'}
             onClick={() => setZoom(zoom + 1)}
           >
@@ -195,8 +195,8 @@ export function BoardPage() {
 }
 
 const REFUSALS: Readonly<Record<number, string>> = {
-  401: 'The token is not accepted.',
-  403: 'This token may not see the nodes.',
+  401: 'The token was rejected.',
+  403: 'This token is not allowed to list nodes.',
 };
 const NO_PODS: readonly PodObject[] = [];
 

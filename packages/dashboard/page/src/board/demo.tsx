@@ -29,9 +29,9 @@ export function FirstSteps() {
   return (
     <section class="card demo">
       <p>
-        <b>Nothing runs here yet.</b>
-        The demo is a small web application to break: three pods behind an Ingress, and a counter with a
-        claim.
+        <b>Nothing is running yet.</b>
+        The demo is a small web application to experiment with: three pods behind an Ingress, and a counter
+        with a persistent volume.
       </p>
       <button type="button" class="button is-main" disabled={isStarting} onClick={start}>
         Start the demo
@@ -54,15 +54,15 @@ export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadC
   return (
     <section class="card demo">
       <p>
-        <b>{isServed ? 'The demo runs.' : 'The demo waits for its pods.'}</b>
+        <b>{isServed ? 'The demo is running.' : 'The demo is waiting for its pods.'}</b>
         {isHollow
           ? HOLLOW_DEMO
-          : 'Open its page beside this one and kill a node: requests fail, and recover.'}{' '}
-        <code>kubelab demo --remove</code> takes it away.
+          : 'Open the demo next to the dashboard and kill a node to see requests fail and recover.'}{' '}
+        <code>kubelab demo --remove</code> deletes it.
       </p>
       {isServed && !isHollow && url !== undefined && (
         <a class="button is-main" href={url} target="_blank" rel="noreferrer">
-          Open its page
+          Open the demo
         </a>
       )}
     </section>

@@ -23,8 +23,8 @@ export function memberActions(
     item('Start', 'start', member.state === 'down'),
     item('Pause', 'pause', mayHalt),
     item('Resume', 'resume', member.state === 'paused'),
-    item('Cut off from the others', 'cut', mayHalt && !member.isCut),
+    item('Disconnect from the network', 'cut', mayHalt && !member.isCut),
     item('Reconnect', 'reconnect', member.isCut),
-    item('Stop in good order', 'stop', mayHalt),
+    item('Stop gracefully', 'stop', mayHalt),
   ];
 }

@@ -4,11 +4,11 @@ import { type Leaders, roleOf } from './leaders.ts';
 import { memberActions } from './member-actions.ts';
 
 const GROUPS: readonly (readonly [title: string, kinds: readonly string[]])[] = [
-  ['Store', ['etcd']],
+  ['etcd', ['etcd']],
   ['API servers', ['apiserver']],
   ['Controller managers', ['controller-manager']],
   ['Schedulers', ['scheduler']],
-  ['Beside them', ['addons', 'lb', 'images', 'dashboard']],
+  ['Other components', ['addons', 'lb', 'images', 'dashboard']],
 ];
 
 interface Props {
@@ -50,7 +50,7 @@ function MemberRow({ member, leaders, onAct }: { member: Member } & Omit<Props, 
         {state ?? role ?? ''}
         {state === undefined && store !== undefined && ` · term ${store.term} · index ${store.index}`}
       </span>
-      <Menu label={`What to do with ${member.name}`} items={memberActions(member, onAct)}>
+      <Menu label={`Actions for ${member.name}`} items={memberActions(member, onAct)}>
         ⋯
       </Menu>
     </div>

@@ -25,7 +25,7 @@ export async function drain(node: NodeObject, pods: readonly PodObject[]): Promi
   });
   await Promise.all(leaving.map(evict));
   notify(
-    `${node.metadata.name} is drained: ${leaving.length} pods were asked to leave. Uncordon it to let pods come back.`,
+    `${node.metadata.name} is drained: ${leaving.length} pods were evicted. Uncordon it to make it schedulable again.`,
   );
 }
 

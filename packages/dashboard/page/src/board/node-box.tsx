@@ -70,7 +70,7 @@ export const NodeBox = memo((props: Props) => {
           )}
           {isLive && (
             <Menu
-              label={`More to do with ${name}`}
+              label={`More actions for ${name}`}
               items={[
                 ...memberActions(member, onAct),
                 { label: isCordoned ? 'Uncordon' : 'Cordon', act: () => onCordon(node, !isCordoned) },
@@ -102,7 +102,7 @@ function PodBar({ pods }: { pods: readonly PodObject[] }) {
 }
 
 function wordOf(ready: boolean, isCordoned: boolean, member: Member | undefined): string {
-  if (member?.state === 'down') return ready ? 'just ended' : 'down';
+  if (member?.state === 'down') return ready ? 'just went down' : 'down';
   if (member?.state === 'paused') return 'paused';
   if (member?.isCut === true) return 'cut off';
   if (!ready) return 'not ready';

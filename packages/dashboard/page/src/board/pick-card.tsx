@@ -36,7 +36,7 @@ export function PodCard({ pod, onClose }: PodProps) {
           </a>
         )}
         <a class="button" href={to('why')}>
-          Why here?
+          Scheduling
         </a>
       </div>
     </section>

@@ -25,20 +25,15 @@ export function StopwatchCard({ watch, nowMs, hindrance, onDismiss }: Props) {
           {watch.member} {watch.what}
         </h2>
         {onDismiss !== undefined && (
-          <button
-            type="button"
-            class="button is-quiet"
-            onClick={onDismiss}
-            aria-label="Put the stopwatch away"
-          >
+          <button type="button" class="button is-quiet" onClick={onDismiss} aria-label="Close the stopwatch">
             ✕
           </button>
         )}
       </header>
       {isAllSkipped ? (
-        <p class="label">It did not lead, so nothing had to happen.</p>
+        <p class="label">It was not the leader, so no failover was needed.</p>
       ) : watch.isOver && now !== undefined ? (
-        <p class="label">The stopwatch ended before all of this had happened.</p>
+        <p class="label">The stopwatch stopped before all stages had finished.</p>
       ) : (
         <p class="watch-time">
           {(totalMs / 1000).toFixed(1)}

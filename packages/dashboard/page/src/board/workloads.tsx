@@ -25,7 +25,7 @@ export function Workloads({ workloads, services, choice, onChoose }: Props) {
   const toggle = (lit: Lit) => () => onChoose(choice?.key === lit.key ? undefined : lit);
   return (
     <section class="workloads" aria-label="Workloads and Services">
-      <p class="label">Choose one to light its pods up</p>
+      <p class="label">Select a workload to highlight its pods</p>
       <ul>
         {workloads.slice(0, SHOWN_MAX).map((workload) => (
           <li key={workload.key}>

@@ -217,7 +217,7 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
         <p class={`lesson-check tone-${tone}`} role="status">
           <span class={`lamp tone-${tone}`} />
           {state === 'preparing'
-            ? 'The lab is being prepared …'
+            ? 'Preparing the lab …'
             : [check?.isDone === true ? 'Done' : 'Not yet', check?.found].filter(Boolean).join(': ')}
         </p>
       )}
@@ -243,7 +243,7 @@ function NodeAway({ node: { name, state } }: { node: Member }) {
     <p class="notice is-bad" role="status">
       The terminal and the checks run on {name}, which is {operation === 'reconnect' ? 'cut off' : state}.
       <button type="button" class="button" onClick={() => attempt(() => operate(name, operation))}>
-        Bring it back
+        Recover the node
       </button>
     </p>
   );

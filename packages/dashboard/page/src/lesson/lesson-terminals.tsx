@@ -24,7 +24,7 @@ export function LessonTerminals({ typist }: { typist: RefObject<Typist> }) {
             Terminal {index + 1}
           </button>
         ))}
-        <button type="button" aria-label="One more terminal" disabled={count >= TERMINALS_MAX} onClick={add}>
+        <button type="button" aria-label="New terminal" disabled={count >= TERMINALS_MAX} onClick={add}>
           +
         </button>
         <button
@@ -89,9 +89,9 @@ function LessonTerminal({
       <div ref={box} />
       {end !== undefined && (
         <p class="notice" role="status">
-          {/^\d*$/.test(end) ? 'The shell has ended.' : end}
+          {/^\d*$/.test(end) ? 'The shell has exited.' : end}
           <button type="button" class="button" onClick={() => setRound(round + 1)}>
-            Open it again
+            Open a new shell
           </button>
         </p>
       )}

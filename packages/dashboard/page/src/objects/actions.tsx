@@ -51,7 +51,7 @@ export function ObjectActions({ kind, object, onDone }: Props) {
           <button
             type="button"
             class="button"
-            aria-label="One replica less"
+            aria-label="Scale down"
             disabled={replicas === 0}
             onClick={() => patch({ spec: { replicas: replicas - 1 } }, '/scale')}
           >
@@ -61,7 +61,7 @@ export function ObjectActions({ kind, object, onDone }: Props) {
           <button
             type="button"
             class="button"
-            aria-label="One replica more"
+            aria-label="Scale up"
             onClick={() => patch({ spec: { replicas: replicas + 1 } }, '/scale')}
           >
             +
@@ -80,7 +80,7 @@ export function ObjectActions({ kind, object, onDone }: Props) {
             Delete {name}
           </button>
           <button type="button" class="button is-quiet" onClick={() => setAsking(false)}>
-            Keep it
+            Cancel
           </button>
         </>
       ) : (
@@ -111,7 +111,7 @@ function RollBack({ deployment, path, onDone }: { deployment: AnyObject; path: s
         )
         .filter((set) => revisionOf(set) !== revisionOf(deployment))
         .sort((a, b) => (revisionOf(b) > revisionOf(a) ? 1 : -1));
-      if (own.length === 0) notify('There is no earlier revision to go back to.');
+      if (own.length === 0) notify('There is no earlier revision to roll back to.');
       setEarlier(own);
     });
   const goBack = (set: ReplicaSet) =>
@@ -136,14 +136,14 @@ function RollBack({ deployment, path, onDone }: { deployment: AnyObject; path: s
   }
   return (
     <Menu
-      label="Revision to go back to"
+      label="Revision to roll back to"
       className="button"
       items={earlier.map((set) => ({
         label: `Revision ${revisionOf(set)}: ${(set.spec?.template?.spec?.containers ?? []).map(({ image }) => image).join(', ')}`,
         act: () => goBack(set),
       }))}
     >
-      Back to …
+      Roll back to …
     </Menu>
   );
 }

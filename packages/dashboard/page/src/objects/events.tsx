@@ -35,7 +35,7 @@ export function Events({ object }: { object: KubeObject }) {
   return (
     <section class="card block">
       <h2>Events</h2>
-      {isLoaded && newest.length === 0 && <p class="quiet">None in the last hour.</p>}
+      {isLoaded && newest.length === 0 && <p class="quiet">No events in the last hour.</p>}
       <ul class="events">
         {newest.map((event) => {
           const count = event.series?.count ?? event.count ?? 1;

@@ -77,7 +77,7 @@ export function Logs({ kind, object }: { kind: Kind; object: AnyObject }) {
             checked={isFollowing}
             onChange={(event) => setFollowing(event.currentTarget.checked)}
           />{' '}
-          Stay at the end
+          Follow
         </label>
         {pageSource.isReadOnly && <span class="quiet">The whole log, with known Secret values removed.</span>}
       </div>
@@ -93,8 +93,8 @@ export function Logs({ kind, object }: { kind: Kind; object: AnyObject }) {
         {lines.length === 0 && (
           <p class="quiet">
             {pageSource.isReadOnly
-              ? 'The recording has no lines of it. Those of the lab’s members are under Logs.'
-              : 'Nothing was logged yet.'}
+              ? 'The recording has no log lines for this object. The logs of the lab’s components are under Logs.'
+              : 'No log output yet.'}
           </p>
         )}
       </div>

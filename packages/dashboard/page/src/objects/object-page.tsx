@@ -70,7 +70,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
     ['trace', 'Trace'],
     ...(isPod || HAS_PODS.has(kind.resource) ? [['logs', 'Logs']] : []),
     ...(isPod && !isReadOnly ? [['terminal', 'Terminal']] : []),
-    ...(isPod ? [['why', 'Why here?']] : []),
+    ...(isPod ? [['why', 'Scheduling']] : []),
     ...((isPod || kind.resource === 'nodes') && !isReadOnly ? [['usage', 'Usage']] : []),
   ] as const;
   return (
@@ -88,7 +88,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
         <h1>{name}</h1>
         {object !== undefined && isLive && <ObjectActions kind={kind} object={object} onDone={refresh} />}
       </header>
-      <nav class="object-tabs" aria-label="Views of the object">
+      <nav class="object-tabs" aria-label="Object views">
         {tabs.map(([id = '', title]) => (
           <a
             key={id}
@@ -100,7 +100,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
         ))}
       </nav>
       {error !== undefined && <p class="notice is-bad">{error}</p>}
-      {object === undefined && error === undefined && <p class="quiet">Reading …</p>}
+      {object === undefined && error === undefined && <p class="quiet">Loading …</p>}
       {(tab === 'overview' || tab === 'why') && <Explained subject={{ ...kind, namespace, name }} />}
       {object !== undefined && tab === 'overview' && <Overview kind={kind} object={object} />}
       {object !== undefined &&
@@ -149,9 +149,9 @@ function Overview({ kind, object }: { kind: Kind; object: AnyObject }) {
       )}
       <Events object={object} />
       <section class="card block">
-        <h2>About it</h2>
+        <h2>Metadata</h2>
         <dl class="facts">
-          <dt>Made</dt>
+          <dt>Created</dt>
           <dd>{metadata.creationTimestamp ?? ''}</dd>
           {labels.length > 0 && <dt>Labels</dt>}
           {labels.length > 0 && (

@@ -39,7 +39,7 @@ export function ObjectsPage() {
       <div class="objects-main">
         {error !== undefined && <p class="notice is-bad">{error}</p>}
         {problem !== undefined && <p class="notice">{problem}</p>}
-        {list.length === 0 && error === undefined && <p class="quiet">Asking the server for its kinds …</p>}
+        {list.length === 0 && error === undefined && <p class="quiet">Loading resource types …</p>}
         {kind !== undefined && object !== undefined && (
           <ObjectPage key={parts.join('/')} kind={kind} namespace={object.namespace} name={object.name} />
         )}
@@ -57,7 +57,7 @@ function KindList({ list, chosen }: { list: readonly Kind[]; chosen: Kind | unde
     location.hash = (event.target as HTMLSelectElement).value;
   };
   return (
-    <nav class="kinds" aria-label="Kinds of objects">
+    <nav class="kinds" aria-label="Resource types">
       <select class="field kinds-select" aria-label="Kind" onChange={go}>
         {sections.map(({ title, kinds: found }) => (
           <optgroup key={title} label={title}>
@@ -175,14 +175,14 @@ function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
             ))}
           </tbody>
         </table>
-        {!table.isLoaded && <p class="table-empty">Reading …</p>}
+        {!table.isLoaded && <p class="table-empty">Loading …</p>}
         {table.isLoaded && found.length === 0 && table.error === undefined && (
           <p class="table-empty">
-            {table.rows.length === 0 ? 'There are none.' : 'None of them fits the filter.'}
+            {table.rows.length === 0 ? 'No resources found.' : 'No resources match the filter.'}
           </p>
         )}
         {found.length > ROWS_MAX && (
-          <p class="table-empty">The first {ROWS_MAX} are shown: filter for the others.</p>
+          <p class="table-empty">Showing the first {ROWS_MAX} resources. Use a filter to find the others.</p>
         )}
       </div>
     </section>

@@ -51,7 +51,7 @@ export function Owners({ kind, object }: { kind: Kind; object: KubeObject }) {
   if (columns.length < 2) return null;
   return (
     <section class="card block">
-      <h2>What belongs together</h2>
+      <h2>Owners and dependents</h2>
       <div class="chain">
         {columns.map((column) => (
           <ul key={column[0]?.object.metadata.uid}>

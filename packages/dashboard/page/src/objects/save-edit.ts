@@ -40,7 +40,7 @@ export async function saveEdit({ path, base, text, isTrial }: ObjectEdit): Promi
       const theirs = await readText(path);
       if (uidIn(theirs) !== uidIn(base))
         throw new Error(
-          'It was deleted and made anew while you were writing: copy your text and open it again.',
+          'The object was deleted and recreated while you were editing it. Copy your changes and open it again.',
           { cause: error },
         );
       const { mergeEdit } = await import('../../../src/core/merge-edit.ts');

@@ -61,9 +61,9 @@ export function Terminal({ pod }: { pod: AnyObject }) {
         {!isOpen && <span role="status">{wait}</span>}
         {isOpen && end !== undefined && (
           <>
-            <span role="status">{end === '' ? 'The shell has ended.' : end}</span>
+            <span role="status">{end === '' ? 'The shell has exited.' : end}</span>
             <button type="button" class="button" onClick={() => setRound(round + 1)}>
-              Open it again
+              Open a new shell
             </button>
           </>
         )}
@@ -78,9 +78,9 @@ function whyToWait({ status }: AnyObject, container: string): string | undefined
   const states = (status?.containerStatuses ?? []) as readonly ContainerStatus[];
   const state = states.find(({ name }) => name === container)?.state;
   if (state?.running !== undefined) return undefined;
-  if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return 'The pod has ended.';
+  if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return 'The pod has terminated.';
   const reason = state?.waiting?.reason;
-  return `The shell opens when the container runs${reason === undefined ? '' : ` (${plainText(reason, 100)})`}.`;
+  return `The shell opens once the container is running${reason === undefined ? '' : ` (${plainText(reason, 100)})`}.`;
 }
 
 function execPath(namespace: string, name: string, container: string): string {

@@ -99,7 +99,7 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
         });
       } catch (error) {
         const isMissing = error instanceof ApiError && error.code === 404;
-        setProblem(isMissing ? 'There are no figures for it (yet).' : sentenceOf(error));
+        setProblem(isMissing ? 'No metrics are available yet.' : sentenceOf(error));
       }
       if (!isOver) timer = setTimeout(() => void look(), POLL_MS);
     };

@@ -16,7 +16,7 @@ export function Why({ pod }: { pod: AnyObject }) {
   const { namespace = '', name } = pod.metadata;
   const nodeName = typeof pod.spec?.nodeName === 'string' ? pod.spec.nodeName : '';
   const [table, setTable] = useState<PlacementTable | undefined>();
-  const [note, setNote] = useState('Asking the scheduler …');
+  const [note, setNote] = useState("Loading the scheduler's scores …");
   useEffect(() => {
     const id = [...crypto.getRandomValues(new Uint8Array(6))]
       .map((byte) => byte.toString(16).padStart(2, '0'))
@@ -47,8 +47,8 @@ export function Why({ pod }: { pod: AnyObject }) {
     <div class="why">
       <p class="why-head">
         {table.node === undefined
-          ? 'It is waiting for a node.'
-          : `It is on ${table.node}, which had the highest score.`}
+          ? 'The pod is waiting for a node.'
+          : `The pod was scheduled to ${table.node}, which had the highest score.`}
       </p>
       {table.advice.map((sentence) => (
         <p key={sentence} class="notice">

@@ -57,7 +57,7 @@ export function YamlEditor({ path, object, onSaved }: Props) {
         setClash({ ...found, isTrial });
         return;
       }
-      setVerdict(isTrial ? 'The server would take it.' : 'Saved.');
+      setVerdict(isTrial ? 'Dry run succeeded.' : 'Saved.');
       if (isTrial) return;
       setChanged(false);
       onSaved();
@@ -105,7 +105,7 @@ export function YamlEditor({ path, object, onSaved }: Props) {
               clear();
             }}
           >
-            Undo all
+            Discard changes
           </button>
         )}
         <span role="status">{verdict}</span>
@@ -170,7 +170,7 @@ function ClashNotice({ clash, onSettle }: ClashProps) {
     <div class="notice is-bad editor-clash" role="alert">
       {clash.conflicts.map(({ field, mine, theirs }) => (
         <p key={field}>
-          While you were writing, <b>{field}</b> was changed to <code>{show(theirs)}</code>; you want{' '}
+          While you were editing, <b>{field}</b> was changed to <code>{show(theirs)}</code>; your value is{' '}
           <code>{show(mine)}</code>.
         </p>
       ))}

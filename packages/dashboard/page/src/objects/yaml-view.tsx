@@ -21,7 +21,7 @@ export function YamlView({ object }: { object: AnyObject }) {
           checked={hasManagers}
           onChange={(event) => setManagers(event.currentTarget.checked)}
         />{' '}
-        Show who manages which field
+        Show managed fields
       </label>
       <pre class="log-box card" role="region" aria-label="YAML" tabIndex={0}>
         {text}

@@ -23,7 +23,7 @@ export function About({ replay }: { replay: Replay }) {
           A recording of the lab “{lab}”.
           <small>
             Revisions {history.first} to {history.last}, from {clock(replay.startMs)} to {clock(replay.endMs)}
-            . It was made on {new Date(madeAtMs).toLocaleString()}, of a lab with the driver {driver}.
+            . Recorded on {new Date(madeAtMs).toLocaleString()}, with the driver {driver}.
           </small>
         </h1>
       </header>
@@ -35,7 +35,7 @@ export function About({ replay }: { replay: Replay }) {
               {plainText(sentence)}
             </p>
           ))}
-          {missing.length === 0 && <p>Everything could be read.</p>}
+          {missing.length === 0 && <p>Nothing is missing.</p>}
           <p class="quiet">
             The data of Secrets is left out. Known copies of it were removed from objects and logs, as were
             compressed data and, on a best-effort basis, other credentials.

@@ -16,7 +16,7 @@ fileSource(document.getElementById('recording')?.textContent ?? '').then(
     render(
       <div class="gate">
         <h1>This recording cannot be read.</h1>
-        <p>The file may be cut off or changed. The browser says: {sentenceOf(error)}</p>
+        <p>The file may be truncated or modified. The browser reported: {sentenceOf(error)}</p>
       </div>,
       root,
     ),

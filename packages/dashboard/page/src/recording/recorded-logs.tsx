@@ -57,7 +57,7 @@ export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
           <p key={index}>{plainText(withoutColours(line))}</p>
         ))}
         {lines.length === 0 && (
-          <p class="quiet">{log === undefined ? 'The recording has no logs.' : 'There are no such lines.'}</p>
+          <p class="quiet">{log === undefined ? 'The recording has no logs.' : 'No log lines match.'}</p>
         )}
       </div>
     </section>

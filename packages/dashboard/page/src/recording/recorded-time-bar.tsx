@@ -74,7 +74,7 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
           </div>
           <input
             type="range"
-            aria-label="Moment to look at"
+            aria-label="Point in time"
             aria-valuetext={clock(timeMs)}
             min={0}
             max={Math.ceil(spanMs / TICK_MS)}
@@ -85,7 +85,7 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
         <output class="time-shown">{clock(timeMs)}</output>
         <span class="time-steps">
           {step(
-            'The write before',
+            'Previous write',
             '‹',
             writes.findLast((write) => write.revision < revision),
           )}
@@ -101,7 +101,7 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
             onChange={(event) => goToRevision(replay, Math.round(Number(event.currentTarget.value)))}
           />
           {step(
-            'The next write',
+            'Next write',
             '›',
             writes.find((write) => write.revision > revision),
           )}
@@ -113,7 +113,7 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
           aria-expanded={isComparing}
           onClick={() => setComparing(!isComparing)}
         >
-          What changed since
+          Show changes since
         </button>
         <button
           type="button"

@@ -58,7 +58,7 @@ export function Writes({ replay, only }: Props) {
               isShown={write.revision === revision}
             />
           ))}
-        {shown.length === 0 && <li class="quiet">The recording has no such writes.</li>}
+        {shown.length === 0 && <li class="quiet">No writes match.</li>}
       </ol>
       {shown.length > count && (
         <button type="button" class="button" onClick={() => setCount(count + WRITES_AT_ONCE)}>
@@ -128,7 +128,7 @@ function Write({ replay, write, isShown }: { replay: Replay; write: Version; isS
         {changed !== undefined && changed.length > DIFFERENCES_MAX && (
           <p class="quiet">and {changed.length - DIFFERENCES_MAX} more fields</p>
         )}
-        {changed?.length === 0 && <p class="quiet">Only its managed fields, or values that are left out.</p>}
+        {changed?.length === 0 && <p class="quiet">Only managed fields or omitted values changed.</p>}
       </div>
     </li>
   );

@@ -26,7 +26,7 @@ export interface Session {
 const TABS = [
   ['board', 'Board'],
   ['objects', 'Objects'],
-  ['store', 'Store'],
+  ['store', 'etcd'],
 ] as const;
 
 /** The page follows the lab once, however often it is drawn. */
@@ -71,7 +71,7 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
             kubelab <span class="lab">{session.lab}</span>
           </span>
         </a>
-        <nav class="tabs" aria-label="Parts of the page">
+        <nav class="tabs" aria-label="Main navigation">
           {[...TABS, ...(replay === undefined ? [] : RECORDING_TABS)].map(([id, title]) => (
             <a key={id} href={link([id])} aria-current={here === id ? 'page' : undefined}>
               {title}
@@ -79,7 +79,12 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
           ))}
         </nav>
         <div class="rest">
-          <button type="button" class="button is-quiet" onClick={turnTheme} aria-label="Dark or light">
+          <button
+            type="button"
+            class="button is-quiet"
+            onClick={turnTheme}
+            aria-label="Switch between dark and light theme"
+          >
             ◐
           </button>
           {replay === undefined ? (
@@ -113,7 +118,7 @@ function ServerNotice() {
   return error === undefined ? null : (
     <div class="notices">
       <p class="notice" role="status">
-        {error} The page goes on by itself when it is back.
+        {error} The dashboard reconnects automatically.
       </p>
     </div>
   );
@@ -126,15 +131,15 @@ function Identity({ session, onSession }: { session: Session; onSession: (next: 
     location.reload();
   };
   const paste = () => {
-    const token = prompt('The token of a user or a service account:');
+    const token = prompt('Enter the token of a user or ServiceAccount:');
     if (token !== null && token.trim() !== '') void change(token);
   };
   return (
     <Menu
-      label="Whose rights the page has"
+      label="Current user"
       items={[
         { label: 'Use a token …', act: paste },
-        { label: 'Be the administrator again', isHidden: !session.hasToken, act: () => void change('') },
+        { label: 'Switch back to administrator', isHidden: !session.hasToken, act: () => void change('') },
       ]}
     >
       {session.hasToken ? 'Token user' : 'Administrator'}

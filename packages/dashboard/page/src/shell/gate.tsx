@@ -5,14 +5,14 @@ export function Gate({ problem }: { problem: ApiError }) {
   const needsKey = problem.code === 401;
   return (
     <div class="gate">
-      <h1>{needsKey ? 'This browser has no key for the lab.' : 'The lab does not answer.'}</h1>
+      <h1>{needsKey ? 'This browser has no access key for the lab.' : 'The lab is not responding.'}</h1>
       {needsKey ? (
         <>
-          <p>A new address, with a key in it, is printed by</p>
+          <p>To get a new address with an access key, run:</p>
           <pre>./kubelab open</pre>
         </>
       ) : (
-        <p>It may be stopped, or starting. The page goes on by itself when it is back.</p>
+        <p>It may be stopped or still starting. The dashboard reconnects automatically.</p>
       )}
     </div>
   );

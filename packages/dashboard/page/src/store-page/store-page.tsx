@@ -40,9 +40,10 @@ export function StorePage() {
       <section class="store-page">
         <header class="board-head">
           <h1 class="headline">
-            The store of this lab is etcd.
+            This lab uses upstream etcd.
             <small>
-              Only kubelab’s own store shows its log. “etcdctl endpoint status” tells where etcd stands.
+              The Raft log is only available with kubelab’s own etcd. Run “etcdctl endpoint status” to see the
+              state of the members.
             </small>
           </h1>
         </header>
@@ -52,11 +53,11 @@ export function StorePage() {
     <section class="store-page">
       <header class="board-head">
         <h1 class="headline">
-          {leader === undefined ? 'The store has no leader.' : `${leader} leads the store.`}
+          {leader === undefined ? 'etcd has no leader.' : `${leader} is the leader.`}
           <small>
             {leader === undefined
-              ? 'Nothing can be written until a majority has elected one.'
-              : `Term ${shown?.term}. An entry counts once a majority has written it down.`}
+              ? 'Writes are blocked until a majority of members elects a leader.'
+              : `Term ${shown?.term}. An entry is committed once a majority of members has stored it.`}
           </small>
         </h1>
       </header>
@@ -73,7 +74,7 @@ export function StorePage() {
       </div>
       {shown !== undefined && (
         <section class="card block log-entries">
-          <h2>The last entries of the log</h2>
+          <h2>Latest Raft log entries</h2>
           <ol>
             {shown.entries.toReversed().map((entry) => (
               <li key={entry.index} class={entry.index > shown.commit ? 'is-open' : ''}>
@@ -107,7 +108,7 @@ function StoreMember({ member, view, end, names }: MemberProps) {
       ? 'nobody'
       : view.vote === view.id
         ? 'itself'
-        : (names.get(view.vote) ?? 'a member that is away');
+        : (names.get(view.vote) ?? 'an unreachable member');
   return (
     <section
       class={`card block store-member${view?.role === 'leader' ? ' leads' : ''}`}
@@ -128,13 +129,15 @@ function StoreMember({ member, view, end, names }: MemberProps) {
               Start
             </button>
           )}
-          <Menu label={`What to do with ${member.name}`} items={memberActions(member, act)}>
+          <Menu label={`Actions for ${member.name}`} items={memberActions(member, act)}>
             ⋯
           </Menu>
         </span>
       </header>
       {view === undefined ? (
-        <p class="quiet">{member.state === 'running' ? 'It does not answer.' : `It is ${member.state}.`}</p>
+        <p class="quiet">
+          {member.state === 'running' ? 'This member is not responding.' : `This member is ${member.state}.`}
+        </p>
       ) : (
         <dl class="raft">
           <dt>Role</dt>
@@ -143,7 +146,7 @@ function StoreMember({ member, view, end, names }: MemberProps) {
           <dd>{view.term}</dd>
           <dt>Voted for</dt>
           <dd>{voted}</dd>
-          <dt>Log end</dt>
+          <dt>Last index</dt>
           <dd>{view.lastIndex}</dd>
           <dt>Committed</dt>
           <dd>{view.commit}</dd>

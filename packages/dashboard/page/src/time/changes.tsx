@@ -31,14 +31,14 @@ export function Changes({ at, onClose }: { at: Moment; onClose: () => void }) {
   return (
     <section class="changes card">
       <header class="watch-head">
-        <h2>Since then</h2>
+        <h2>Changes since then</h2>
         <button type="button" class="button is-quiet" onClick={onClose} aria-label="Close">
           ✕
         </button>
       </header>
       {problem !== '' && <p class="notice is-bad">{problem}</p>}
       {found === undefined && problem === '' && <p class="quiet">Comparing …</p>}
-      {found?.length === 0 && <p class="quiet">Nothing has changed but Leases and events.</p>}
+      {found?.length === 0 && <p class="quiet">Only Leases and events have changed.</p>}
       <ul>
         {found?.slice(0, SHOWN_MAX).map(({ what, kind, metadata, fields }) => (
           <li key={`${kind}${metadata.uid}${what}`} class={`is-${what}`}>

@@ -45,7 +45,7 @@ export async function findMoment(timeMs: number): Promise<Moment & { readonly is
   }
   const best = marks.findLast((mark) => mark.timeMs <= timeMs) ?? marks[0];
   if (best === undefined)
-    throw new Error('No node has written its Lease yet, so there is no past to look at.');
+    throw new Error('No history is available yet, because no node has renewed its Lease.');
   return { ...best, isOldest: best.timeMs > timeMs };
 }
 

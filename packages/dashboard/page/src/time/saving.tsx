@@ -31,7 +31,7 @@ export function Saving({ at, onClose }: Props) {
     onClose(
       at === undefined
         ? `Saved as ${name}. To restore it, including volume data, run "kubelab reset ${name}".`
-        : `The objects are as they were at revision ${at.revision}: ${objectCount} differed. Volume data was not restored.${howToUndo}`,
+        : `Restored the objects to revision ${at.revision}: ${objectCount} differed. Volume data was not restored.${howToUndo}`,
     );
   };
   const onSubmit = (event: Event) => {
@@ -45,13 +45,13 @@ export function Saving({ at, onClose }: Props) {
       setBusy(false);
     });
   };
-  const keep = isWarned ? 'Replace' : 'Keep';
+  const keep = isWarned ? 'Replace' : 'Create';
   const goBack = isWarned ? 'Go back without undo' : 'Go back';
   return (
     <form class="time-question" onSubmit={onSubmit}>
       {at === undefined ? (
         <label>
-          Keep all objects, volume data and the list of nodes as{' '}
+          Save all objects, volume data and the list of nodes as{' '}
           <input
             class="field"
             value={name}

@@ -50,7 +50,7 @@ export function TimeBar() {
         ({ isOldest, ...found }) => {
           moment.set(found);
           setWanted(undefined);
-          if (isOldest) setNote('The store keeps nothing older than this.');
+          if (isOldest) setNote('etcd has no older history.');
         },
         (error: unknown) => {
           setNote(sentenceOf(error));
@@ -92,7 +92,7 @@ export function TimeBar() {
           <Marks startMs={startMs} spanMs={spanMs} />
           <input
             type="range"
-            aria-label="Moment to look at"
+            aria-label="Point in time"
             aria-valuetext={isPast ? clock(shownMs) : 'now'}
             min={0}
             max={spanMs}
@@ -112,7 +112,7 @@ export function TimeBar() {
             aria-expanded={isComparing}
             onClick={() => setComparing(!isComparing)}
           >
-            What changed since
+            Show changes since
           </button>
         )}
         <button
@@ -126,7 +126,7 @@ export function TimeBar() {
         </button>
         <select
           class="field"
-          aria-label="How far the bar goes back"
+          aria-label="Time range"
           value={minutes}
           onChange={(event) => {
             const value = Number(event.currentTarget.value);

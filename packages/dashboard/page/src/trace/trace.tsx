@@ -36,7 +36,7 @@ export function TraceTab({ subject }: { readonly subject: TraceSubject }) {
   return (
     <section class="card block trace">
       {error !== undefined && <p class="notice is-bad">{error}</p>}
-      {data === undefined && error === undefined && <p class="quiet">Reading …</p>}
+      {data === undefined && error === undefined && <p class="quiet">Loading …</p>}
       {data !== undefined && trace === undefined && (
         <p class="quiet">No API server has this write in its trace buffer.</p>
       )}
@@ -64,8 +64,8 @@ function Waterfall({ trace, isChosen }: { readonly trace: Trace; readonly isChos
         <h2>{summaryOf(trace)}</h2>
         {isChosen && <a href={follow()}>Back to the last change</a>}
         <label>
-          <input type="checkbox" checked={hasPhases} onChange={() => setHasPhases(!hasPhases)} /> Phases of
-          every write
+          <input type="checkbox" checked={hasPhases} onChange={() => setHasPhases(!hasPhases)} /> Show the
+          phases of each write
         </label>
       </header>
       {trace.cause !== undefined && (
@@ -88,7 +88,7 @@ function Waterfall({ trace, isChosen }: { readonly trace: Trace; readonly isChos
         ))}
       </ol>
       {rows.length > ROWS_MAX && (
-        <p class="quiet trace-note">“kubelab trace” also prints the other {rows.length - ROWS_MAX} steps.</p>
+        <p class="quiet trace-note">Run “kubelab trace” to see the other {rows.length - ROWS_MAX} steps.</p>
       )}
     </>
   );

@@ -129,7 +129,7 @@ suite('what the engine says', () => {
       /network prune/,
       false,
     ],
-    ['error while removing network: network x id 61d4 has active endpoints', /restart the engine/, false],
+    ['error while removing network: network x id 61d4 has active endpoints', /restart Docker/, false],
     ['Error response from daemon: No such container: x', /^docker rm: No such container: x$/, false],
   ] as const;
   for (const [stderr, sentence, hasNoAnswer] of cases) {
@@ -142,6 +142,6 @@ suite('what the engine says', () => {
 
   test('an engine that hangs is named as such', () => {
     const error = explain(['ps'], new CommandError(['docker', 'ps'], null, '', true));
-    assert.match(error.message, /has not answered "docker ps" for 60 s: restart it/);
+    assert.match(error.message, /did not respond to "docker ps" within 60 s: restart it/);
   });
 });

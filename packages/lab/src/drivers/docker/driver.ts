@@ -142,20 +142,20 @@ export class DockerDriver implements Driver {
     if (isHosted(member)) return signalHosted(hostContainer(plan, member), member.name, 'STOP');
     const state = (await containersOf(plan)).get(member.name)?.state ?? 'down';
     if (state === 'paused') return;
-    if (state !== 'running') throw new Error(`${member.name} does not run`);
+    if (state !== 'running') throw new Error(`${member.name} is not running`);
     await docker('pause', containerName(plan, member));
   }
 
   async resume({ plan }: DriverLab, member: MemberPlan): Promise<void> {
     if (isHosted(member)) return signalHosted(hostContainer(plan, member), member.name, 'CONT');
     const state = (await containersOf(plan)).get(member.name)?.state ?? 'down';
-    if (state === 'down') throw new Error(`${member.name} does not run`);
+    if (state === 'down') throw new Error(`${member.name} is not running`);
     if (state === 'paused') await docker('unpause', containerName(plan, member));
   }
 
   async cut({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
     if (isHosted(member))
-      throw new Error(`${member.name} is a pod of ${member.host}, which can be cut off as a whole`);
+      throw new Error(`${member.name} is a pod on ${member.host}, so only the whole node can be cut off`);
     await cutContainer(containerName(plan, member), member, networkName(plan));
     await new CutMarks(folder.images).set(member.name, true);
   }

@@ -57,39 +57,36 @@ const AGAIN = 'then run the command again';
 const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?: boolean])[] = [
   [
     /permission denied.*(docker\.sock|daemon socket|docker API)/s,
-    `this user may not use the Docker engine: join the group "docker" or become root, ${AGAIN}`,
+    `this user does not have permission to use the Docker engine: join the group "docker" or become root, ${AGAIN}`,
     true,
   ],
   [
     /cannot connect to the docker daemon|failed to connect to the docker api|error during connect|connection refused/i,
-    `no Docker engine answers: start it ("systemctl start docker", or Docker Desktop), ${AGAIN}`,
+    `cannot connect to the Docker engine: start it ("systemctl start docker", or Docker Desktop), ${AGAIN}`,
     true,
   ],
   [
     /non-overlapping IPv4 address pool|pool overlaps/,
-    `the engine has no network addresses left: "docker network prune" removes unused networks, ${AGAIN}`,
+    `the Docker engine has no network addresses left: run "docker network prune" to remove unused networks, ${AGAIN}`,
   ],
   [
     /error while removing network.*has active endpoints/,
-    `the lab's network counts as used: disconnect your own containers, or restart the engine, which can miscount; ${AGAIN}`,
+    `the lab's network is still in use: disconnect your own containers from it, or restart Docker if there are none, ${AGAIN}`,
   ],
-  [
-    /no space left on device/,
-    `the engine's disk is full: "docker system df" shows by what; make room, ${AGAIN}`,
-  ],
+  [/no space left on device/, `Docker's disk is full: check "docker system df" and free up space, ${AGAIN}`],
 ];
 
 /** The error for a command that failed. */
 export function explain(words: readonly string[], error: CommandError): EngineError {
   if (error.isTimeout) {
-    const sentence = `the Docker engine has not answered "docker ${words[0]}" for ${ANSWER_MS / 1000} s: restart it, ${AGAIN}`;
+    const sentence = `the Docker engine did not respond to "docker ${words[0]}" within ${ANSWER_MS / 1000} s: restart it, ${AGAIN}`;
     return new EngineError(sentence, true, error);
   }
   const known = KNOWN.find(([pattern]) => pattern.test(error.stderr));
   if (known !== undefined) return new EngineError(known[1], known[2] === true, error);
   const port = /Bind for \S+?:(\d+) failed|listen tcp4? \S+?:(\d+): bind/.exec(error.stderr);
   if (port !== null) {
-    const sentence = `port ${port[1] ?? port[2]} on 127.0.0.1 is in use: end what uses it, ${AGAIN}`;
+    const sentence = `port ${port[1] ?? port[2]} on 127.0.0.1 is in use: free the port, ${AGAIN}`;
     return new EngineError(sentence, false, error);
   }
   const said = error.stderr.replace(/^(docker: )?Error response from daemon: /gm, '').trim();

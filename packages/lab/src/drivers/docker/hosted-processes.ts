@@ -28,7 +28,7 @@ export async function hostedProcesses(
 
 export async function signalHosted(node: string, member: string, signal: string): Promise<void> {
   const found = (await hostedProcesses(node, [member])).get(member);
-  if (found === undefined) throw new Error(`${member} does not run`);
+  if (found === undefined) throw new Error(`${member} is not running`);
   await docker('exec', node, 'kill', `-${signal}`, String(found.pid));
 }
 

@@ -67,7 +67,7 @@ async function buildImage(image: string, tell: (line: string) => void): Promise<
   if (build.exitCode === 0) return;
   // A build prints a lot, and the reason for its failure is at the end.
   const end = said.trim().split('\n').slice(-LINES_SHOWN).join('\n');
-  throw new Error(`the image was not built; "npm run images" shows all of it. Its last lines:\n${end}`);
+  throw new Error(`the image build failed; run "npm run images" for the full output. Last lines:\n${end}`);
 }
 
 /** Removes the images that `images/build.ts` made, except those that containers of another lab use. */

@@ -86,8 +86,8 @@ export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void
   if (foreign === undefined) return;
   throw new Error(
     isOurs(foreign, folder)
-      ? `the engine still has parts of an earlier lab "${folder.name}": "kubelab down --name ${folder.name}" removes them`
-      : `the engine has a lab "${name}" already, kept in ${foreign.folder}: choose another --name`,
+      ? `Docker still has resources of an earlier lab "${folder.name}": run "kubelab down --name ${folder.name}" to remove them`
+      : `Docker already has a lab "${name}", stored in ${foreign.folder}: choose another --name`,
   );
 }
 

@@ -30,8 +30,8 @@ export function sharingWith(plan: LabPlan, member: MemberPlan): MemberPlan[] {
 /** The engine only knows the container, and no supervisor is there to act on one member in it. */
 export function refuseAlone(member: string): never {
   throw new UsageError(
-    `${member} shares its container with the whole control plane of this light lab, and can only start and end with it`,
-    'a lab without "--light", or with "--driver netns" or "--driver hollow", can act on it alone',
+    `${member} shares its container with the whole control plane of this light lab, so it cannot be started or stopped separately`,
+    'to control it separately, create a lab without "--light", or with "--driver netns" or "--driver hollow"',
   );
 }
 

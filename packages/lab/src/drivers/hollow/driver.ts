@@ -10,7 +10,7 @@ export class HollowDriver extends ProcessDriver {
   }
   dockerCommand(): Promise<readonly string[]> {
     return Promise.reject(
-      new Error('a hollow node has no engine: "kubectl get pods -o wide" shows its pods'),
+      new Error('a hollow node has no container engine: run "kubectl get pods -o wide" to see its pods'),
     );
   }
   /** Hollow labs have no DNS, because nothing in them resolves names. */

@@ -143,7 +143,7 @@ export class NetnsDriver extends ProcessDriver {
   /** Removes the node's port from the lab's bridge, like pulling its cable. */
   override async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.host !== undefined)
-      throw new Error(`${member.name} is a pod of ${member.host}, which can be cut off as a whole`);
+      throw new Error(`${member.name} is a pod on ${member.host}, so only the whole node can be cut off`);
     if (member.kind !== 'node') return super.cut(lab, member);
     if (lab.plan.joined?.link === undefined) await run(portCommand(lab.plan, member, false));
     else await run(['ip', '-n', nodeNamespace(lab.plan, member), 'link', 'set', 'eth0', 'down']);
@@ -167,7 +167,7 @@ export class NetnsDriver extends ProcessDriver {
   ): Promise<readonly string[]> {
     const reply = await askSupervisor(lab.folder.socket, { op: 'status' });
     const pid = reply?.ok === true ? reply.processes.find(({ name }) => name === node.name)?.pid : undefined;
-    if (pid === undefined) throw new Error(`${node.name} does not run`);
+    if (pid === undefined) throw new Error(`${node.name} is not running`);
     // The path is /run and not /var/run, because that link would lead to the host's own engine.
     return ['docker', '-H', `unix:///proc/${await firstProcess(pid)}/root${socket}`, ...args];
   }
@@ -179,7 +179,7 @@ export class NetnsDriver extends ProcessDriver {
   ): Promise<readonly string[]> {
     if (node.kind !== 'node') return super.shellCommand(lab, node, args);
     const pid = (await this.status(lab)).get(node.name)?.pid;
-    if (pid === undefined) throw new Error(`${node.name} does not run`);
+    if (pid === undefined) throw new Error(`${node.name} is not running`);
     const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid'];
     return ['nsenter', '--target', await firstProcess(pid), ...namespaces, '--', ...args];
   }
@@ -230,7 +230,7 @@ async function requireOwnUplink(plan: LabPlan): Promise<void> {
   if ((await tryRun(['ip', 'link', 'show', names.uplink])) === undefined) return;
   if ((await tryRun(['ip', '-n', names.switch, 'link', 'show', 'host'])) !== undefined) return;
   throw new Error(
-    `another lab has just taken ${plan.memberCidr}: "kubelab down --name ${plan.name}" and "kubelab up" choose another`,
+    `another lab has just taken ${plan.memberCidr}: run "kubelab down --name ${plan.name}" and "kubelab up" to get another network`,
   );
 }
 
@@ -270,7 +270,7 @@ async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> 
     const owner = (await otherClaims(folder.path)).find((claim) => nameOf(claim) === name)?.folder;
     const home = owner === undefined ? 'its KUBELAB_HOME' : `KUBELAB_HOME=${dirname(owner)}`;
     throw new Error(
-      `another lab "${name}" runs here, and both have the same namespaces: "kubelab stop --name ${plan.name}" with ${home} first`,
+      `another lab "${name}" is running and uses the same network namespaces: first run "kubelab stop --name ${plan.name}" with ${home}`,
     );
   }
   for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
@@ -351,7 +351,7 @@ async function endLeftProcesses(namespace: string): Promise<void> {
 async function firstProcess(unsharePid: number): Promise<string> {
   const children = await readFile(`/proc/${unsharePid}/task/${unsharePid}/children`, 'utf8').catch(() => '');
   const pid = children.trim().split(' ')[0];
-  if (pid === undefined || pid === '') throw new Error('the node has just ended');
+  if (pid === undefined || pid === '') throw new Error('the node has just exited');
   return pid;
 }
 
@@ -361,8 +361,7 @@ const TOOLS = ['ip', 'nft', 'unshare', 'nsenter', 'dockerd', 'containerd', 'runc
 export async function probeNetns(): Promise<Probe & { readonly missing?: readonly string[] }> {
   if (process.platform !== 'linux') return { ok: false, why: 'network namespaces need Linux' };
   if (process.getuid?.() !== 0) return { ok: false, why: 'network namespaces need root' };
-  if (!(await hasAdminCapability()))
-    return { ok: false, why: 'the capability CAP_SYS_ADMIN is missing here' };
+  if (!(await hasAdminCapability())) return { ok: false, why: 'the CAP_SYS_ADMIN capability is missing' };
   const missing = (await Promise.all(TOOLS.map(async (tool) => ((await onPath(tool)) ? [] : [tool])))).flat();
   if (missing.length > 0) return { ok: false, why: `not installed: ${missing.join(', ')}`, missing };
   if (!existsSync('/sys/fs/cgroup')) return { ok: false, why: 'no cgroups are mounted at /sys/fs/cgroup' };

@@ -40,10 +40,10 @@ export class HostRoutes {
       if (plan !== undefined && node !== undefined && node.name !== this.#via) {
         for (const words of routeCommands(plan, node, 'replace')) await run(words);
         this.#via = node.name;
-        log.info('the machine reaches pods and Services', { through: node.name });
+        log.info('added host routes to pods and Services', { through: node.name });
       }
     } catch (error) {
-      log.warn('the machine has no routes to pods and Services', { err: errorMessage(error) });
+      log.warn('could not add host routes to pods and Services', { err: errorMessage(error) });
     }
     if (!this.#isStopped) this.#timer = clock.setTimer(LOOK_MS, () => void this.#look());
   }

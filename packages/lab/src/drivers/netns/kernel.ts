@@ -20,7 +20,7 @@ export async function checkKernel(): Promise<Probe> {
     const said = error.stderr.split('\n')[0]?.replace(/^.*Error: /, '') ?? '';
     return {
       ok: false,
-      why: `this kernel lacks parts of nftables that Services need (numgen, fib; Linux 5.13 and nft 1.0.1 have them): ${said}`,
+      why: `this kernel lacks nftables features that Services need (numgen and fib, available in Linux 5.13 with nft 1.0.1): ${said}`,
     };
   }
 }

@@ -30,9 +30,12 @@ export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, na
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     if (/Unknown device type|not supported/i.test(error.stderr))
-      throw new Error('this kernel has no VXLAN, by which nodes of other machines are connected', {
-        cause: error,
-      });
+      throw new Error(
+        'this kernel has no VXLAN support, which is needed to connect nodes on other machines',
+        {
+          cause: error,
+        },
+      );
     if (!/File exists|already exists/.test(error.stderr)) throw error;
   }
   await run(['ip', 'link', 'set', device, 'netns', namespace]);

@@ -5,7 +5,7 @@
 # $KUBELAB_BUNDLES is a folder that the machine changes while the node runs, which an overlay would not show.
 # If $KUBELAB_ALLOWED is set, the node sees only the machine's programs: see allowlist.sh.
 
-must() { "$@" || { echo "error: the node gets no files of its own: $* failed" >&2; exit 1; }; }
+must() { "$@" || { echo "error: cannot set up the node's own file system: $* failed" >&2; exit 1; }; }
 
 must mkdir -p "$data/stage" "$data/files" "$data/etc/kubernetes"
 lab=$(readlink -f "$data/../..")

@@ -130,7 +130,7 @@ test('an encrypted value goes back byte for byte, but encrypted pods cannot be s
   ]);
   assert.throws(
     () => toSave(objects({ [POD]: 'k8s:enc:one' })),
-    /has \/registry\/pods\/a\/web encrypted or in protobuf/,
+    /stores \/registry\/pods\/a\/web encrypted or as protobuf/,
   );
 });
 

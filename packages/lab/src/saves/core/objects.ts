@@ -91,5 +91,5 @@ export function toSave(all: Objects): Objects {
   const objects = new Map([...all].filter(([key, stored]) => !isLeftAlone(key, stored)));
   const [key] = [...under(NODES, objects), ...under(PODS, objects)].find(([, one]) => !objectOf(one)) ?? [];
   if (key === undefined) return objects;
-  throw new Error(`a reset has to read pods and nodes, and the store has ${key} encrypted or in protobuf`);
+  throw new Error(`a reset has to read pods and nodes, and etcd stores ${key} encrypted or as protobuf`);
 }
