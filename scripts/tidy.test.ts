@@ -28,6 +28,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   'etcd-lite': 4,
   client: 3,
   inspect: 3,
+  'ui-common': 3,
   apiserver: 4,
   scheduler: 4,
   'controller-manager': 4,
@@ -74,6 +75,27 @@ suite('tidy', () => {
         return (LAYERS[target] ?? 99) < (LAYERS[file.pkg] ?? 0) ? [] : [`${file.path} imports ${specifier}`];
       }),
     );
+    assert.deepEqual(wrong, []);
+  });
+
+  test('the dashboard is not used as a library', () => {
+    // The supervisor runs it, and a recording embeds its built page.
+    const allowed = new Set(['@kubelab/dashboard/member', '@kubelab/dashboard/recording-template']);
+    const wrong = everything.flatMap((file) =>
+      importsOf(file)
+        .filter((specifier) => packageOf(specifier) === 'dashboard' && !allowed.has(specifier))
+        .map((specifier) => `${file.path} imports ${specifier}`),
+    );
+    assert.deepEqual(wrong, []);
+  });
+
+  test('packages name each of their entry points', () => {
+    const wrong = readdirSync(PACKAGES).filter((pkg) => {
+      const { exports } = JSON.parse(readFileSync(join(PACKAGES, pkg, 'package.json'), 'utf8')) as {
+        exports: object;
+      };
+      return Object.keys(exports).some((entry) => entry.includes('*'));
+    });
     assert.deepEqual(wrong, []);
   });
 

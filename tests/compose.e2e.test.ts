@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
 import { eventually, freePort } from '@kubelab/component-base/testing';
-import { DEMO_NAMESPACE } from '@kubelab/dashboard';
+import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { failedVisit } from '../packages/cli/src/demo/visit.ts';
 import { canListen } from '../packages/lab/src/folder/allocate.ts';

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { DEMO_NAMESPACE } from '@kubelab/dashboard';
+import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { checkControl } from './support/control.ts';

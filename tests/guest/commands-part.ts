@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { unpackedText, unpackRecording } from '@kubelab/dashboard/recording';
+import { unpackedText, unpackRecording } from '@kubelab/inspect/recording-file';
 import { namesIn } from '../support/recording.ts';
 import { labOf } from './driver-part.ts';
 import type { Guest } from './guest.ts';

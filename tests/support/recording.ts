@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { unpackRecording } from '@kubelab/dashboard/recording';
 import { answerFrom, type Recording, Replay } from '@kubelab/inspect/recording';
+import { unpackRecording } from '@kubelab/inspect/recording-file';
 import type { TestLab } from './lab.ts';
 
 export async function readRecording(file: string): Promise<Recording> {

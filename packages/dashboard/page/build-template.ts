@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { DATA_START, RECORDING_HEAD } from '@kubelab/inspect/recording-file';
 import { build, type InlineConfig, type Rolldown } from 'vite';
-import { DATA_START, RECORDING_HEAD } from '../src/server/recording-file.ts';
 import { importMap, LIBRARIES_ORIGIN, LINKED_MODULES } from './linked-libraries.ts';
 
 /** What the live page and the page of a recording are both built with. */

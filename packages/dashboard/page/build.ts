@@ -3,7 +3,7 @@ import { constants, setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
 import { build } from 'vite';
 import { sourcesHash, STAMP_FILE } from '../src/server/page-build.ts';
-import { TEMPLATE_FILE } from '../src/server/recording-file.ts';
+import { TEMPLATE_FILE } from '../src/server/recording-template.ts';
 import { buildTemplate, PAGE_CONFIG } from './build-template.ts';
 
 /**

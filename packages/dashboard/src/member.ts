@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { type ComponentOptions, UsageError } from '@kubelab/component-base';
 import { metricsPortFlags, serveMetricsPort } from '@kubelab/component-base/metrics-port';
-import { makeKey, visitSecret } from './core/visitor.ts';
+import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 import { Api } from './server/api.ts';
 import { Control } from './server/control.ts';
 import { PageBuild } from './server/page-build.ts';

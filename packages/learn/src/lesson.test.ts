@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { after, test } from 'node:test';
-import { textOf } from '@kubelab/dashboard/lesson';
+import { textOf } from '@kubelab/ui-common/lesson';
 import fc from 'fast-check';
 import { elementsOf } from './core/markdown.ts';
 import { NO_PROGRESS, REPORTS, withStep } from './core/progress.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, extname, join, relative, resolve } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
-import { type TextElement, type TextNode, textOf } from '@kubelab/dashboard/lesson';
+import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { mapElements, parseMarkdown } from './core/markdown.ts';
 import type { Page } from './core/scenario.ts';
 import { type Help, helpIn, isHelp } from './core/step-text.ts';

@@ -1,7 +1,7 @@
 /** Leads a learner through a lesson, and records the progress. The command line and the tutor both use it, and keep nothing in memory. */
 import { realClock, UsageError } from '@kubelab/component-base';
-import type { TextNode } from '@kubelab/dashboard/lesson';
 import type { OpenLab } from '@kubelab/lab';
+import type { TextNode } from '@kubelab/ui-common/lesson';
 import { type StepProgress, withStep } from './core/progress.ts';
 import type { Page } from './core/scenario.ts';
 import type { Help } from './core/step-text.ts';

@@ -1,6 +1,6 @@
 /** What the page and the command line show of the course and of the present lesson. */
-import type { CourseRow, CurrentLesson, LessonView } from '@kubelab/dashboard/lesson';
 import type { OpenLab } from '@kubelab/lab';
+import type { CourseRow, CurrentLesson, LessonView } from '@kubelab/ui-common/lesson';
 import { type LessonReport, type Progress, stepReport } from './core/progress.ts';
 import { stepsOf } from './core/scenario.ts';
 import type { Help } from './core/step-text.ts';

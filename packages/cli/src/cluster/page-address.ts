@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { makeKey, visitSecret } from '@kubelab/dashboard';
 import type { DriverLab } from '@kubelab/lab';
 import { membersOf, pageUrl } from '@kubelab/lab/plan';
+import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 
 /** The page's address with a new access key. Undefined if the lab has no dashboard. */
 export async function pageAddress({ folder, plan }: DriverLab): Promise<string | undefined> {

@@ -1,4 +1,5 @@
-import { packRecording, recordingTemplate } from '@kubelab/dashboard/recording';
+import { recordingTemplate } from '@kubelab/dashboard/recording-template';
+import { packRecording } from '@kubelab/inspect/recording-file';
 import { openLab } from '@kubelab/lab';
 import { adminKubeconfig } from '../cluster/clients.ts';
 import { gatherRecording } from '../record/gather.ts';

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EndpointSlice, Lease, Node, Pod } from '@kubelab/api';
 import { createInformerFactory } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
-import { obstacle } from '@kubelab/dashboard';
+import { obstacle } from '@kubelab/inspect/obstacle';
 import {
   advance,
   type ClusterState,

@@ -12,7 +12,8 @@ import {
   Service,
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { DEMO_MANAGER, DEMO_NAMESPACE, demoObjects } from '@kubelab/dashboard';
+import { DEMO_MANAGER, DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
+import { demoObjects } from '@kubelab/ui-common/demo-manifests';
 
 const TYPES: readonly ResourceType[] = [
   Namespace,

@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { http } from '@kubelab/component-base/http';
-import { DEMO_HOST } from '@kubelab/dashboard';
+import { DEMO_HOST } from '@kubelab/ui-common/demo';
 
 const ANSWER_MS = 5000;
 

@@ -1,7 +1,7 @@
 /** What `kubelab learn` prints. */
-import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/dashboard/lesson';
 import { KUBELAB } from '@kubelab/lab/self';
 import { oneLine, table, terminalText, WITHIN_LESSON } from '@kubelab/learn';
+import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/ui-common/lesson';
 import { commandLines } from '../core/command-lines.ts';
 
 export const DEFAULT_LAB = 'learn';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateSync, gunzipSync, gzipSync, inflateSync } from 'node:zlib';
-import { DATA_START, packRecording, unpackedText } from '@kubelab/dashboard/recording';
 import type { Recording } from '@kubelab/inspect/recording';
+import { DATA_START, packRecording, unpackedText } from '@kubelab/inspect/recording-file';
 import fc from 'fast-check';
 import { cleanRecording } from './clean-recording.ts';
 import { describeKind } from './kinds.ts';

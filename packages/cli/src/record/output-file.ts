@@ -3,7 +3,7 @@ import { access, constants, mkdir, open, rename, rm, stat, writeFile } from 'nod
 import { dirname, join } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import { RECORDING_HEAD } from '@kubelab/dashboard/recording';
+import { RECORDING_HEAD } from '@kubelab/inspect/recording-file';
 
 const BYTES_MIN = 500_000;
 const BYTES_MAX = 200_000_000;

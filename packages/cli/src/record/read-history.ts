@@ -2,7 +2,6 @@
 import type { CustomResourceDefinition, KubeObject, Lease } from '@kubelab/api';
 import { inOwnForm } from '@kubelab/apiserver/upstream-values';
 import { errorMessage } from '@kubelab/component-base';
-import { UNPACKED_CHARACTERS_MAX } from '@kubelab/dashboard/recording';
 import {
   type Cleaner,
   deltaOf,
@@ -11,6 +10,7 @@ import {
   type Version,
   withDelta,
 } from '@kubelab/inspect/recording';
+import { UNPACKED_CHARACTERS_MAX } from '@kubelab/inspect/recording-file';
 import { type KeyValue, textOf } from '@kubelab/rpc/etcd';
 import { cellsOf, describeKind, placeOf } from './kinds.ts';
 import type { StoreSource } from './store-source.ts';

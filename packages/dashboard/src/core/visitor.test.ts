@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { checkKey, KEY_VALID_MS, makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 import { refusal } from './same-site.ts';
-import { checkKey, KEY_VALID_MS, makeKey, openVisitor, sealVisitor, visitSecret } from './visitor.ts';
+import { openVisitor, sealVisitor } from './visitor.ts';
 
 const secret = visitSecret('a private key');
 const other = visitSecret('the private key of another lab');

@@ -1,11 +1,10 @@
-import { createCipheriv, createDecipheriv, createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
+import { createCipheriv, createDecipheriv } from 'node:crypto';
 
 /**
  * Decides who may open the page. The address that `kubelab open` prints contains a key, which the page exchanges for a cookie. Both are
  * derived from one secret, so the dashboard need not store its visitors.
  * DASH-1: without a valid key or cookie no data of the lab is served.
  */
-export const KEY_VALID_MS = 24 * 3_600_000;
 export const VISIT_VALID_MS = 7 * 24 * 3_600_000;
 
 /** The longest token that fits into a cookie. */
@@ -15,31 +14,6 @@ export interface Visitor {
   readonly untilMs: number;
   /** The token that the user entered. Without one, the dashboard's own identity is used. */
   readonly token?: string | undefined;
-}
-
-/** Derived from the private key of the dashboard's identity, which is in the lab's folder, so that the CLI can derive it too. */
-export function visitSecret(identityKey: string): Buffer {
-  return Buffer.from(hkdfSync('sha256', identityKey.trim(), '', 'kubelab dashboard', 32));
-}
-
-/** `<expiry time>.<signature>`, the value of `?key=`. */
-export function makeKey(secret: Uint8Array, nowMs: number): string {
-  const until = Math.round(nowMs + KEY_VALID_MS).toString(36);
-  return `${until}.${seal(secret, until)}`;
-}
-
-export type KeyVerdict = 'valid' | 'expired' | 'wrong';
-
-export function checkKey(secret: Uint8Array, key: string, nowMs: number): KeyVerdict {
-  const [until = '', given = ''] = key.split('.');
-  const expected = Buffer.from(seal(secret, until));
-  const actual = Buffer.from(given);
-  if (actual.length !== expected.length || !timingSafeEqual(actual, expected)) return 'wrong';
-  return Number.parseInt(until, 36) > nowMs ? 'valid' : 'expired';
-}
-
-function seal(secret: Uint8Array, text: string): string {
-  return createHmac('sha256', secret).update(`key ${text}`).digest('base64url');
 }
 
 const IV_BYTES = 12;

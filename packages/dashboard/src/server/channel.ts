@@ -2,15 +2,15 @@ import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
 import { errorMessage } from '@kubelab/component-base';
 import type { ChannelClient } from '@kubelab/streams';
-import type { WebSocket } from 'ws';
 import {
   encodeEvent,
   type PageMessage,
   parsePageMessage,
   type StreamEvent,
   STREAMS_MAX,
-} from '../core/channel-words.ts';
-import { LESSON_PATH } from '../core/lesson.ts';
+} from '@kubelab/ui-common/channel';
+import { LESSON_PATH } from '@kubelab/ui-common/lesson';
+import type { WebSocket } from 'ws';
 import type { Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 import type { TutorLink } from './tutor-link.ts';

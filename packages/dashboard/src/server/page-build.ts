@@ -89,7 +89,7 @@ function hasBuilder(): boolean {
 /** A hash of everything that the page is built from. */
 export function sourcesHash(): string {
   const hash = createHash('sha256');
-  for (const folder of ['page', 'src/core', '../inspect/src/core']) {
+  for (const folder of ['page', 'src/core', '../inspect/src/core', '../ui-common/src/core']) {
     const files = readdirSync(join(PACKAGE, folder), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile() && !entry.name.endsWith('.test.ts'))
       .map((entry) => join(entry.parentPath, entry.name))

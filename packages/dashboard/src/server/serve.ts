@@ -8,21 +8,15 @@ import {
   IDLE_CONNECTION,
   rejectMalformedRequest,
 } from '@kubelab/component-base/http';
-import { type DemoOffer, demoUrl } from '../core/demo.ts';
-import { TUTOR_KEY_HEADER, TUTOR_PATH } from '../core/lesson.ts';
+import { checkKey } from '@kubelab/ui-common/access-key';
+import { type DemoOffer, demoUrl } from '@kubelab/ui-common/demo';
+import { demoObjects } from '@kubelab/ui-common/demo-manifests';
+import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
 import { refusal } from '../core/same-site.ts';
-import {
-  checkKey,
-  openVisitor,
-  sealVisitor,
-  TOKEN_LENGTH_MAX,
-  VISIT_VALID_MS,
-  type Visitor,
-} from '../core/visitor.ts';
+import { openVisitor, sealVisitor, TOKEN_LENGTH_MAX, VISIT_VALID_MS, type Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
 import { controlAccess } from './control-access.ts';
-import { demoObjects } from './demo-manifests.ts';
 import { answer, API_PREFIX, forwardToApi, readBody } from './forward-to-api.ts';
 import type { Site } from './site.ts';
 import { TutorLink } from './tutor-link.ts';

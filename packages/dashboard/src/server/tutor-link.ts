@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { PageMessage } from '@kubelab/ui-common/channel';
 import type { WebSocket } from 'ws';
-import type { PageMessage } from '../core/channel-words.ts';
 
 export const NO_TUTOR = 'No lesson is running in this lab.';
 

@@ -2,7 +2,7 @@
  * Turns a lesson's Markdown into a tree of a few known elements. Pure.
  * LEARN-1: nothing else of the text reaches the page: no script, no style, no handler and no other attribute.
  */
-import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '@kubelab/dashboard/lesson';
+import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { marked } from 'marked';
 import { type DefaultTreeAdapterTypes, parseFragment } from 'parse5';
 

@@ -1,5 +1,5 @@
 /** Finds the hint, the solution and the commands in the text of a step that names no files for them. Pure. */
-import { type TextElement, type TextNode, textOf } from '@kubelab/dashboard/lesson';
+import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { elementsOf } from './markdown.ts';
 import type { Page } from './scenario.ts';
 

@@ -1,5 +1,5 @@
 /** Writes a lesson's text for a terminal. Commands stand on lines of their own and are never wrapped, so that they can be copied. Pure. */
-import { type TextElement, type TextNode, textOf } from '@kubelab/dashboard/lesson';
+import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { elementsOf } from './markdown.ts';
 
 const BLOCKS = /^(blockquote|dd|details|dl|dt|h\d|hr|li|ol|p|pre|summary|table|ul)$/;

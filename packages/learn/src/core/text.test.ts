@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TEXT_TAGS, textOf } from '@kubelab/dashboard/lesson';
+import { TEXT_TAGS, textOf } from '@kubelab/ui-common/lesson';
 import fc from 'fast-check';
 import { elementsOf, mapElements, parseMarkdown } from './markdown.ts';
 import { needsOf } from './needs.ts';

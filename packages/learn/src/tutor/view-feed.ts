@@ -1,8 +1,8 @@
 /** Tells pages of every change in the lesson, and asks the step's check while one of them is open. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
-import type { LessonView } from '@kubelab/dashboard/lesson';
 import type { OpenLab } from '@kubelab/lab';
+import type { LessonView } from '@kubelab/ui-common/lesson';
 import { check, currentOf } from '../player.ts';
 import { lessonView } from '../view.ts';
 

@@ -1,4 +1,4 @@
-import { decodeEvent, type PageMessage } from '../../../src/core/channel-words.ts';
+import { decodeEvent, type PageMessage } from '@kubelab/ui-common/channel';
 import { CONNECTION_LOST } from './channel.ts';
 import type { Source, Stream, StreamHandlers } from './source.ts';
 

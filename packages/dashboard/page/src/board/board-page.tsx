@@ -1,7 +1,7 @@
+import { obstacle } from '@kubelab/inspect/obstacle';
 import { useCallback, useMemo, useRef, useState } from 'preact/hooks';
 import { isMemberPod } from '@kubelab/inspect/objects';
 import { layoutBoard } from '../../../src/core/board-layout.ts';
-import { obstacle } from '../../../src/core/obstacle.ts';
 import { summarize } from '../../../src/core/summary.ts';
 import { countWorkloads, selects, workloadOf } from '../../../src/core/workloads.ts';
 import { labAt, lab as labStore } from '../api/lab.ts';

@@ -1,11 +1,5 @@
+import { DEMO_MANAGER, DEMO_NAMESPACE, type DemoOffer, demoPath, HOLLOW_DEMO } from '@kubelab/ui-common/demo';
 import { useEffect, useState } from 'preact/hooks';
-import {
-  DEMO_MANAGER,
-  DEMO_NAMESPACE,
-  type DemoOffer,
-  demoPath,
-  HOLLOW_DEMO,
-} from '../../../src/core/demo.ts';
 import type { WorkloadCount } from '../../../src/core/workloads.ts';
 import { askJson, kube } from '../api/http.ts';
 import { lab } from '../api/lab.ts';

@@ -1,5 +1,5 @@
+import type { CourseRow, CurrentLesson } from '@kubelab/ui-common/lesson';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { CourseRow, CurrentLesson } from '../../../src/core/lesson.ts';
 import { lab, type Member, operate } from '../api/lab.ts';
 import { useStore } from '../api/store.ts';
 import { dismissStopwatch } from '../board/faults.ts';

@@ -1,6 +1,6 @@
+import { LESSON_PATH } from '@kubelab/ui-common/lesson';
 import type { RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { LESSON_PATH } from '../../../src/core/lesson.ts';
 import { type OpenTerminal, openTerminal } from '../objects/terminal.tsx';
 import type { Typist } from './lesson-text.tsx';
 

@@ -1,6 +1,6 @@
+import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { type ComponentChild, h } from 'preact';
 import { useState } from 'preact/hooks';
-import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '../../../src/core/lesson.ts';
 
 /** Types into the lesson's terminal. Undefined where the lab has none. */
 export type Typist = ((text: string) => void) | undefined;

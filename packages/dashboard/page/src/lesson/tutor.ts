@@ -1,5 +1,5 @@
+import { LESSON_PATH, type LessonView } from '@kubelab/ui-common/lesson';
 import { useEffect, useState } from 'preact/hooks';
-import { LESSON_PATH, type LessonView } from '../../../src/core/lesson.ts';
 import { channel, type Stream } from '../api/channel.ts';
 
 const RETRY_MS = 1500;

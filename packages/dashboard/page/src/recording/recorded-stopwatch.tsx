@@ -1,6 +1,6 @@
+import { obstacle } from '@kubelab/inspect/obstacle';
 import { useMemo } from 'preact/hooks';
 import { lastNodeFault, type Replay, stopwatchAfter } from '@kubelab/inspect/recording';
-import { obstacle } from '../../../src/core/obstacle.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { StopwatchCard } from '../board/stopwatch-card.tsx';

@@ -2,11 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { suite, test } from 'node:test';
 import fc from 'fast-check';
-import {
-  DATA_START,
-  packRecording,
-  unpackRecording,
-} from '../../../../dashboard/src/server/recording-file.ts';
+import { DATA_START, packRecording, unpackRecording } from './file.ts';
 import { parseApiPath } from '../api-path.ts';
 import { answerFrom } from './answer.ts';
 import { deltaOf, withDelta } from './delta.ts';

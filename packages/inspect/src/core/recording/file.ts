@@ -1,18 +1,7 @@
 /** The file of a recording: the page with its script and styles, and the recording as compressed text in it. */
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import {
-  decodeRecording,
-  encodeRecording,
-  newestHistory,
-  newestLogs,
-  type Recording,
-} from '@kubelab/inspect/recording';
-import { PageBuild } from './page-build.ts';
+import { decodeRecording, encodeRecording, newestHistory, newestLogs, type Recording } from './index.ts';
 
-/** The page without a recording, beside the built page. */
-export const TEMPLATE_FILE = 'recording.html';
 /** Every recording begins so. */
 export const RECORDING_HEAD = '<!doctype html><!-- kubelab recording -->';
 /** The recording is base64, so nothing that users have written can end this element. */
@@ -20,14 +9,6 @@ export const DATA_START = '<script type="application/octet-stream" id="recording
 
 /** A browser has to hold the unpacked text as one string, and the objects beside it. */
 export const UNPACKED_CHARACTERS_MAX = 200_000_000;
-
-/** In a checkout this builds the page if its sources have changed. */
-export async function recordingTemplate(): Promise<string> {
-  const build = new PageBuild();
-  const state = await build.finished();
-  if (typeof state === 'object') throw new Error(`the dashboard could not be built: ${state.error}`);
-  return readFile(join(build.folder, TEMPLATE_FILE), 'utf8');
-}
 
 /** The text of the file, and what it holds. The oldest writes and log lines go until it has at most `bytesMax`. */
 export function packRecording(

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import type { DemoObject } from '../core/demo.ts';
+import type { DemoObject } from './core/demo.ts';
 
-const FOLDER = resolve(import.meta.dirname, '../../demo');
+const FOLDER = resolve(import.meta.dirname, '../demo');
 /** These files become the entries of the ConfigMap with which `demo.yaml` ends. */
 const PROGRAM = ['front.mjs', 'counter.mjs', 'index.html'];
 

@@ -1,0 +1,2 @@
+/** @deprecated Import these from `@kubelab/ui-common/channel`. */
+export * from '@kubelab/ui-common/channel';

@@ -1,0 +1,2 @@
+/** @deprecated Import these from `@kubelab/ui-common/lesson`. */
+export * from '@kubelab/ui-common/lesson';

@@ -1,0 +1,29 @@
+import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
+
+/** How long the key in the URL that `kubelab open` prints is valid. */
+export const KEY_VALID_MS = 24 * 3_600_000;
+
+/** Derived from the private key of the dashboard's identity, which is in the lab's folder, so that the CLI can derive it too. */
+export function visitSecret(identityKey: string): Buffer {
+  return Buffer.from(hkdfSync('sha256', identityKey.trim(), '', 'kubelab dashboard', 32));
+}
+
+/** `<expiry time>.<signature>`, the value of `?key=`. */
+export function makeKey(secret: Uint8Array, nowMs: number): string {
+  const until = Math.round(nowMs + KEY_VALID_MS).toString(36);
+  return `${until}.${seal(secret, until)}`;
+}
+
+export type KeyVerdict = 'valid' | 'expired' | 'wrong';
+
+export function checkKey(secret: Uint8Array, key: string, nowMs: number): KeyVerdict {
+  const [until = '', given = ''] = key.split('.');
+  const expected = Buffer.from(seal(secret, until));
+  const actual = Buffer.from(given);
+  if (actual.length !== expected.length || !timingSafeEqual(actual, expected)) return 'wrong';
+  return Number.parseInt(until, 36) > nowMs ? 'valid' : 'expired';
+}
+
+function seal(secret: Uint8Array, text: string): string {
+  return createHmac('sha256', secret).update(`key ${text}`).digest('base64url');
+}
