@@ -25,7 +25,7 @@ for tool in dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 etcd:et
 done
 # Client programs, and what only the thorough tests drive.
 packages="ansible python3-kubernetes ruby-kubeclient"
-[ "${1:-}" != long ] || packages="$packages prometheus qemu-user-static"
+[ "${1:-}" != long ] || packages="$packages prometheus qemu-user-static zsh fish"
 for package in $packages; do
   dpkg -s "$package" >/dev/null 2>&1 || need="$need $package"
 done

@@ -44,6 +44,7 @@ const written = (file: string) => readFileSync(join(user.checkout, file), 'utf8'
 /** By command, in the order in which they run. */
 const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   version: () => typed('./kubelab version; ./kubelab help 2>&1 | head -n 1', /^kubelab/),
+  completion: () => typed('./kubelab completion bash | tail -n 1', /^complete /),
   async up() {
     const shown = await typed(
       'lab up --driver docker --nodes 1 --etcd 1 --apiservers 1 --timings kubernetes',

@@ -1,18 +1,41 @@
-import { type FlagSpecs, type Flags, helpText, parseFlags, UsageError } from '@kubelab/component-base';
+import {
+  type FlagSpec,
+  type FlagSpecs,
+  type Flags,
+  helpText,
+  parseFlags,
+  UsageError,
+} from '@kubelab/component-base';
+import { FILES, labs, type Suggestions } from '../completion/suggestions.ts';
 
 /** A command of the command line for people. */
 export interface Command {
   /** The exit code. */
   run(argv: readonly string[]): Promise<number>;
+  /** For shell completion. Without it, the shell completes file names. */
+  readonly syntax?: Syntax;
 }
 
-export interface CommandSpec<S extends FlagSpecs> {
+export interface Syntax {
+  readonly flags: CommandFlags;
+  readonly wordsMax: number;
+  readonly suggest: Suggestions;
+}
+
+export type CommandTable = Readonly<Record<string, { readonly summary: string; load(): Promise<Command> }>>;
+
+/** `suggest` is what the shell offers as the flag's value. The default for a string is file names. */
+export type CommandFlags = Readonly<Record<string, FlagSpec & { readonly suggest?: Suggestions }>>;
+
+export interface CommandSpec<S extends CommandFlags> {
   /** `kill <member>` */
   readonly usage: string;
   readonly summary: string;
   readonly flags: S;
   /** The least and the greatest number of words beside the flags. */
   readonly words?: readonly [number, number];
+  /** What the shell offers for those words. The default is file names. */
+  readonly suggest?: Suggestions;
   run(input: CommandInput<S>): Promise<number>;
 }
 
@@ -24,11 +47,11 @@ export interface CommandInput<S extends FlagSpecs> {
 }
 
 export const COMMON = {
-  name: { type: 'string', default: 'lab', description: 'the name of the lab' },
-} as const satisfies FlagSpecs;
+  name: { type: 'string', default: 'lab', description: 'the name of the lab', suggest: [labs] },
+} as const satisfies CommandFlags;
 
 /** One-letter forms of flags that people expect. */
-const SHORT: Readonly<Record<string, string>> = {
+export const SHORT: Readonly<Record<string, string>> = {
   '-f': '--follow',
   '-w': '--watch',
   '-y': '--yes',
@@ -37,9 +60,11 @@ const SHORT: Readonly<Record<string, string>> = {
   '-o': '--output',
 };
 
-export function defineCommand<const S extends FlagSpecs>(spec: CommandSpec<S>): Command {
+export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>): Command {
   const specs = { ...COMMON, ...spec.flags };
+  const [least, most] = spec.words ?? [0, 0];
   return {
+    syntax: { flags: specs, wordsMax: most, suggest: spec.suggest ?? [FILES] },
     async run(argv) {
       const separator = argv.indexOf('--');
       const own = separator < 0 ? argv : argv.slice(0, separator);
@@ -50,7 +75,6 @@ export function defineCommand<const S extends FlagSpecs>(spec: CommandSpec<S>): 
       const { flagWords, words } = splitWords(specs, own);
       // Flags are parsed first, because a misspelt flag explains a surplus word better than the number of words does.
       const flags = parseFlags(specs, { argv: flagWords });
-      const [least, most] = spec.words ?? [0, 0];
       if (words.length < least || words.length > most)
         throw new UsageError(wrongCount(words, most), `kubelab ${spec.usage}`);
       return spec.run({ flags, words, rest: separator < 0 ? [] : argv.slice(separator + 1) });

@@ -4,6 +4,7 @@ import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import type { MemberPlan } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
+import { nodeNames } from '../completion/suggestions.ts';
 import { defineCommand } from './command.ts';
 
 export const docker = defineCommand({
@@ -11,6 +12,7 @@ export const docker = defineCommand({
   summary: "Runs docker against a node's own engine: kubelab docker node-1 -- ps",
   flags: {},
   words: [1, 1],
+  suggest: [nodeNames],
   async run({ flags, words, rest }) {
     const lab = await openLab(flags.name);
     const node = requireMember(lab.plan, words[0] ?? '');

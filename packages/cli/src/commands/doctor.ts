@@ -1,6 +1,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { LabFolder, openCompose } from '@kubelab/lab';
 import { asCalled } from '../as-called.ts';
+import { DRIVERS } from '../completion/suggestions.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';
@@ -14,11 +15,13 @@ export const doctor = defineCommand({
   flags: {
     driver: {
       type: 'string',
+      suggest: DRIVERS,
       description:
         "the driver to check: docker, netns or hollow; default: the lab's, or the first that works here",
     },
     output: {
       type: 'string',
+      suggest: ['text', 'json'],
       default: 'text',
       description: 'the output format: text, or json with {ok, rows: [{name, level, found, problem, mend}]}',
     },

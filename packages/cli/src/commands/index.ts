@@ -1,13 +1,8 @@
 import { COMPONENTS } from '@kubelab/lab/self';
-import type { Command } from './command.ts';
-
-interface Entry {
-  readonly summary: string;
-  load(): Promise<Command>;
-}
+import type { CommandTable } from './command.ts';
 
 /** Every command, in the order of `kubelab help`. A command's module is loaded when it is called. */
-export const COMMANDS: Readonly<Record<string, Entry>> = {
+export const COMMANDS: CommandTable = {
   up: {
     summary: 'start a lab, or add nodes and components to it',
     load: async () => (await import('./up.ts')).up,
@@ -147,6 +142,10 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
   doctor: {
     summary: 'check whether this machine can run a lab, and how to fix it',
     load: async () => (await import('./doctor.ts')).doctor,
+  },
+  completion: {
+    summary: 'print the completion script for bash, zsh or fish',
+    load: async () => (await import('./completion.ts')).completion(COMMANDS),
   },
   version: {
     summary: 'print the versions of kubelab and of its Kubernetes',

@@ -40,10 +40,15 @@ export const join = defineCommand({
       type: 'string',
       description: 'the name of the node; default: joined-1, joined-2 and so on',
     },
-    driver: { type: 'string', description: "the driver of the node: netns or hollow; default: the lab's" },
+    driver: {
+      type: 'string',
+      suggest: ['netns', 'hollow'],
+      description: "the driver of the node: netns or hollow; default: the lab's",
+    },
     timeout: { type: 'duration', default: 120_000, description: 'how long to wait for the node to be Ready' },
   },
   words: [1, 1],
+  suggest: [],
   async run({ flags, words: [address = ''] }) {
     const server = address.replace(/^https:\/\//, '').replace(/\/$/, '');
     if (!/^[\w.-]+:\d+$/.test(server))

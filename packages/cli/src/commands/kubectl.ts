@@ -22,6 +22,8 @@ const command = defineCommand({
       description: 'download the matching kubectl without asking if none is installed',
     },
   },
+  // `divideWords` passes them all on to kubectl.
+  words: [0, Infinity],
   async run({ flags, rest }) {
     const lab = await openLab(flags.name);
     const kubeconfig = adminKubeconfig(lab);
@@ -33,6 +35,7 @@ const command = defineCommand({
 });
 
 export const kubectl: Command = {
+  ...command,
   run(argv) {
     const { own, theirs } = divideWords(argv);
     return command.run([...own, '--', ...theirs]);

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { runHere } from '@kubelab/lab/processes';
@@ -28,6 +29,7 @@ import {
   writePlace,
 } from '@kubelab/learn';
 import { pageAddress } from '../cluster/page-address.ts';
+import { DRIVERS, FILES, labs, TIMINGS } from '../completion/suggestions.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { hasTerminal } from '../learn/consent.ts';
 import { findLessonLab, hostOf, type LabWish, runningLab, THIS_COMMAND } from '../learn/lesson-lab.ts';
@@ -57,15 +59,18 @@ export const learn = defineCommand({
   flags: {
     name: {
       type: 'string',
+      suggest: [labs],
       default: DEFAULT_LAB,
       description: 'the name of the lab that runs the lessons',
     },
     driver: {
       type: 'string',
+      suggest: DRIVERS,
       description: 'the driver for a new lab; default: the first one that works on this machine',
     },
     timings: {
       type: 'string',
+      suggest: TIMINGS,
       description: 'the timings of a new lab, as for "up"; on a slow machine, use light or kubernetes',
     },
     skip: {
@@ -78,7 +83,12 @@ export const learn = defineCommand({
       default: false,
       description: 'print the passed steps, hints used and time spent, for the course or the named lessons',
     },
-    format: { type: 'string', default: 'table', description: 'with --report: table, json or junit' },
+    format: {
+      type: 'string',
+      suggest: Object.keys(REPORTS),
+      default: 'table',
+      description: 'with --report: table, json or junit',
+    },
     verify: {
       type: 'boolean',
       default: false,
@@ -102,6 +112,7 @@ export const learn = defineCommand({
     },
   },
   words: [0, Infinity],
+  suggest: [() => [...VERBS.keys(), ...lessonFolders().map((folder) => basename(folder))], FILES],
   async run({ flags, words, rest }) {
     if (flags.report && flags.verify) throw new UsageError('--report and --verify cannot be used together');
     if (flags.report) return report(words, flags.format);

@@ -1,6 +1,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { openLab, requireMember } from '@kubelab/lab';
 import { runHere } from '@kubelab/lab/processes';
+import { memberNames } from '../completion/suggestions.ts';
 import { endWithReader } from '../output.ts';
 import { defineCommand } from './command.ts';
 
@@ -20,6 +21,7 @@ export const logs = defineCommand({
     since: { type: 'duration', description: 'with --all: only lines newer than this, such as 10m' },
   },
   words: [0, 1],
+  suggest: [memberNames],
   async run({ flags, words: [name] }) {
     const lab = await openLab(flags.name);
     if (flags.all) {

@@ -1,6 +1,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { openLab, operate, type Operation, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
+import { memberNames } from '../completion/suggestions.ts';
 import { type Command, defineCommand } from './command.ts';
 
 const MANY = 'A range such as node-1..100 selects several members.';
@@ -33,6 +34,7 @@ function memberCommand(verb: Operation, summary: string, done: string): Command 
     summary: `${summary} ${MANY}`,
     flags: {},
     words: [1, Infinity],
+    suggest: [memberNames],
     run: ({ flags, words }) => carryOut(flags.name, words, verb, done),
   });
 }
@@ -50,6 +52,7 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
       },
     },
     words: [1, Infinity],
+    suggest: [memberNames],
     async run({ flags, words }) {
       if (!flags.watch) return carryOut(flags.name, words, verb, done);
       const lab = await openLab(flags.name);

@@ -23,6 +23,7 @@ export const open = defineCommand({
     },
   },
   words: [0, 1],
+  suggest: [],
   async run({ flags, words: [service] }) {
     const isForPeople = !flags['no-browser'] && process.stdout.isTTY;
     const lab = await openLab(flags.name);

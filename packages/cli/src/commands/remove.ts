@@ -8,6 +8,7 @@ import { findMember, hostedBy, membersOf } from '@kubelab/lab/plan';
 import { asCalled } from '../as-called.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
+import { nodeNames } from '../completion/suggestions.ts';
 import { releaseLink } from '../join/reserve-link.ts';
 import { recordMarks } from '../up/label-nodes.ts';
 import { defineCommand } from './command.ts';
@@ -32,6 +33,7 @@ export const remove = defineCommand({
     force: { type: 'boolean', default: false, description: 'remove the node without draining it' },
   },
   words: [1, 1],
+  suggest: [nodeNames],
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (

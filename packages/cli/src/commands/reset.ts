@@ -2,6 +2,7 @@ import { UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
 import { FIRST_READY, labSite, takeTurn } from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
+import { saveNames } from '../completion/suggestions.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { confirmLoss } from '../saves/confirm.ts';
 import { resetLab } from '../saves/reset-lab.ts';
@@ -31,6 +32,7 @@ export const reset = defineCommand({
     },
   },
   words: [0, 1],
+  suggest: [saveNames],
   async run({ flags, words, rest }) {
     const name = saveNameOf([...words, ...rest]) ?? FIRST_READY;
     if (name === '')

@@ -10,6 +10,7 @@ import {
   takeTurn,
 } from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
+import { saveNames } from '../completion/suggestions.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { table } from '../core/table.ts';
 import { confirmLoss } from '../saves/confirm.ts';
@@ -22,6 +23,7 @@ export const save = defineCommand({
     yes: { type: 'boolean', default: false, description: 'replace a save of the same name without asking' },
   },
   words: [0, 1],
+  suggest: [saveNames],
   async run({ flags, words, rest }) {
     const name = saveNameOf([...words, ...rest]);
     if (name === undefined) throw new UsageError('an argument is missing', 'kubelab save <name>');
@@ -48,7 +50,7 @@ export const saves = defineCommand({
       default: false,
       description: 'print JSON: [{name, madeAt, revision, objects, volumes, nodes, bytes}]',
     },
-    delete: { type: 'string', description: 'delete the save with this name' },
+    delete: { type: 'string', suggest: [saveNames], description: 'delete the save with this name' },
   },
   async run({ flags }) {
     const folder = new SaveFolder((await openLab(flags.name)).folder.images);

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { runHere } from '@kubelab/lab/processes';
+import { memberNames } from '../completion/suggestions.ts';
 import { defineCommand } from './command.ts';
 
 export const shell = defineCommand({
@@ -9,6 +10,7 @@ export const shell = defineCommand({
   summary: 'Opens a shell where a member runs, or runs a command there: kubelab shell node-1 -- ip route',
   flags: {},
   words: [1, 1],
+  suggest: [memberNames],
   async run({ flags, words, rest }) {
     const lab = await openLab(flags.name);
     const member = requireMember(lab.plan, words[0] ?? '');

@@ -3,6 +3,7 @@ import { requireOwnContainers } from '@kubelab/lab/docker';
 import { listNames, type MemberPlan } from '@kubelab/lab/plan';
 import { asCalled } from '../as-called.ts';
 import { endPodsOf, setStopping } from '../cluster/end-pods.ts';
+import { memberNames } from '../completion/suggestions.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { bringUp } from '../up/bring-up.ts';
 import { renewCertificates } from '../up/renew-certificates.ts';
@@ -13,6 +14,7 @@ export const start = defineCommand({
   summary: 'Starts a member that is down, or the whole lab if no member is named.',
   flags: {},
   words: [0, Infinity],
+  suggest: [memberNames],
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (words.length === 0) {
@@ -41,6 +43,7 @@ export const stop = defineCommand({
     'Stops a member gracefully, or the whole lab if no member is named. "kubelab start" starts it again with its data.',
   flags: {},
   words: [0, Infinity],
+  suggest: [memberNames],
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (words.length === 0) {

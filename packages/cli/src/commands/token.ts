@@ -27,6 +27,7 @@ export const token = defineCommand({
     description: { type: 'string', description: 'a description of the new token' },
   },
   words: [1, 2],
+  suggest: [(_, [verb]) => (verb === undefined ? ['create', 'list', 'delete'] : [])],
   async run({ flags, words: [verb = '', id] }) {
     const lab = await openLab(flags.name);
     switch (verb) {

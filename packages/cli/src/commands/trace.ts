@@ -37,6 +37,7 @@ export const trace = defineCommand({
     },
     output: {
       type: 'string',
+      suggest: Object.keys(OUTPUTS),
       default: 'tree',
       description:
         'the output format (-o): tree, wide (adds write phases and source files), json, or otlp (OpenTelemetry JSON)',
@@ -47,6 +48,7 @@ export const trace = defineCommand({
     },
   },
   words: [1, 2],
+  suggest: [],
   async run({ flags, words }) {
     const object = parseObject(words);
     const render = chooseOutput(flags, OUTPUTS);

@@ -1,13 +1,14 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
-import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { featureGatesFlag, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { driverOf, LabFolder, logFault, openCompose, type OpenLab } from '@kubelab/lab';
 import { claimPlan } from '@kubelab/lab/folder';
 import {
   apiAddress,
   type DriverName,
   extendPlan,
+  IP_FAMILIES,
   isUpstream,
   type LabPlan,
   type LabRequest,
@@ -16,6 +17,7 @@ import {
 } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
+import { DRIVERS, TIMINGS } from '../completion/suggestions.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { bringUp } from '../up/bring-up.ts';
 import { usableDriver } from '../up/choose-driver.ts';
@@ -46,20 +48,24 @@ const flags = {
   apiservers: { type: 'number', description: 'the number of API servers (default 2)' },
   driver: {
     type: 'string',
+    suggest: DRIVERS,
     description: 'how the lab runs: docker, netns or hollow; default: the first that works on this machine',
   },
   timings: {
     type: 'string',
+    suggest: TIMINGS,
     description:
       "how quickly the cluster reacts to failures: lab (within seconds, the default), light (five times slower) or kubernetes (upstream's timeouts)",
   },
   runtime: {
     type: 'string',
+    suggest: ['containerd', 'docker'],
     description:
       'the container runtime of a new lab: containerd (default with the netns driver) or docker (default with the docker driver)',
   },
   'ip-family': {
     type: 'string',
+    suggest: IP_FAMILIES,
     description: 'the IP family of the pods, Services and nodes of a new lab: ipv4 (default), ipv6 or dual',
   },
   ...proxyFlags,
@@ -95,11 +101,17 @@ const flags = {
   },
   'control-plane': {
     type: 'string',
+    suggest: ['processes', 'pods'],
     description:
       'how the control plane runs: processes (default), or pods for static pods on dedicated nodes, as with kubeadm',
   },
   ...partFlags,
-  ...featureGatesFlag,
+  'feature-gates': {
+    ...featureGatesFlag['feature-gates'],
+    suggest: Object.entries(KNOWN_FEATURES).flatMap(([name, { isDefault, isLocked }]) =>
+      isLocked ? [] : `${name}=${!isDefault}`,
+    ),
+  },
   'runtime-config': {
     type: 'list',
     default: [],

@@ -45,9 +45,15 @@ export const why = defineCommand({
     'For a pod it also shows how the scheduler rated each node.',
   flags: {
     ...OBJECT_FLAGS,
-    output: { type: 'string', default: 'text', description: 'the output format (-o): text or json' },
+    output: {
+      type: 'string',
+      suggest: Object.keys(OUTPUTS),
+      default: 'text',
+      description: 'the output format (-o): text or json',
+    },
   },
   words: [1, 2],
+  suggest: [],
   async run({ flags, words }) {
     const isBareName = words.length === 1 && words[0]?.includes('/') === false;
     const object = parseObject(isBareName ? ['pod', ...words] : words);

@@ -4,8 +4,8 @@ import { UsageError } from '@kubelab/component-base';
 const VALUE_FOLLOWS = /^(-[no]|--(name|namespace|output))$/;
 const VALUE_ATTACHED = /^(-[no].|--(name|namespace|output)=)/;
 
-/** Moves the flags for the lab, the namespace and the output behind the command. Other flags are only known to their command. */
-export function commandFirst(argv: readonly string[]): readonly string[] {
+/** The position of the command, after any flags for the lab, the namespace and the output. Other flags are only known to their command. */
+export function commandIndex(argv: readonly string[]): number {
   let at = 0;
   for (let word = argv[0]; word?.startsWith('-') === true; word = argv[at]) {
     if (VALUE_FOLLOWS.test(word)) at += 2;
@@ -13,6 +13,12 @@ export function commandFirst(argv: readonly string[]): readonly string[] {
     else if (word === '--version') break;
     else throw new UsageError(`flags must come after the command`, `kubelab <command> ${word}`);
   }
+  return at;
+}
+
+/** Moves the leading flags behind the command. */
+export function commandFirst(argv: readonly string[]): readonly string[] {
+  const at = commandIndex(argv);
   const command = argv[at];
   if (command === undefined) throw new UsageError('a command is missing', 'see "kubelab help"');
   return [command, ...argv.slice(0, at), ...argv.slice(at + 1)];

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type FlagSpecs, type Flags, parseFlags, UsageError } from '@kubelab/component-base';
+import type { CommandFlags } from '../commands/command.ts';
 import { splitKubeletArg } from '../core/kubelet-args.ts';
 import {
   isSetByLab,
@@ -35,6 +36,7 @@ const argFlag = (whose: string, example: string) =>
 export const partFlags = {
   upstream: {
     type: 'list',
+    suggest: [...PARTS, 'all', 'none'],
     default: [],
     description:
       "the components to run from upstream's binaries: any of etcd,apiserver,scheduler,controller-manager, or all or none (docs/upstream.md)",
@@ -55,7 +57,7 @@ export const partFlags = {
   'apiserver-arg': argFlag('API servers', 'event-ttl=10m'),
   'scheduler-arg': argFlag('schedulers', 'config=/path/to/profiles.yaml'),
   'controller-manager-arg': argFlag('controller managers', 'terminated-pod-gc-threshold=100'),
-} as const satisfies FlagSpecs;
+} as const satisfies CommandFlags;
 
 export type PartFlags = Flags<typeof partFlags> & { readonly etcd?: number | undefined };
 type Wanted = Pick<LabRequest, 'driver' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network'>;

@@ -12,11 +12,13 @@ import { type Choice, maySetUp } from './choose-driver.ts';
 export const proxyFlags = {
   'proxy-mode': {
     type: 'string',
+    suggest: PROXY_MODES,
     description:
       "kube-proxy's mode: nftables (default), iptables, ipvs or userspace; changing it restarts the nodes",
   },
   'ipvs-scheduler': {
     type: 'string',
+    suggest: IPVS_SCHEDULERS,
     description: 'the IPVS scheduling algorithm: rr (round robin, the default), lc, sh and others',
   },
 } as const;

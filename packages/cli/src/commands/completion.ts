@@ -1,0 +1,48 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { UsageError } from '@kubelab/component-base';
+import { suggest } from '../completion/suggest.ts';
+import { type Command, type CommandTable, defineCommand } from './command.ts';
+
+const SHELLS = ['bash', 'zsh', 'fish'];
+
+export function completion(commands: CommandTable): Command {
+  return defineCommand({
+    usage: 'completion <bash|zsh|fish>',
+    summary: [
+      'Prints the script that completes commands, flags, labs, members, saves and lessons. To load it:',
+      '  bash:  eval "$(kubelab completion bash)"',
+      '  zsh:   eval "$(kubelab completion zsh)"',
+      '  fish:  kubelab completion fish | source',
+      'To load it in every new shell, add that line to ~/.bashrc, ~/.zshrc or ~/.config/fish/config.fish.',
+      'If kubelab is not on your PATH, use its full path there.',
+    ].join('\n'),
+    flags: {
+      suggest: {
+        type: 'boolean',
+        default: false,
+        isHidden: true,
+        description: 'print the completions of the last word after "--"; the scripts call this',
+      },
+    },
+    words: [0, 1],
+    suggest: SHELLS,
+    async run({ flags, words: [shell], rest }) {
+      if (flags.suggest) {
+        // A mistyped flag or a damaged lab has no completions. The command itself reports the problem when it is run.
+        const lines = await suggest(commands, rest).catch(() => []);
+        process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+        return 0;
+      }
+      if (shell === undefined || !SHELLS.includes(shell))
+        throw new UsageError(
+          shell === undefined ? 'the name of a shell is missing' : `unsupported shell "${shell}"`,
+          'kubelab completion <bash|zsh|fish>',
+        );
+      process.stdout.write(
+        await readFile(join(import.meta.dirname, `../completion/shells/kubelab.${shell}`)),
+      );
+      return 0;
+    },
+  });
+}

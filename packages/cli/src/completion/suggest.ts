@@ -1,0 +1,113 @@
+/** Works out what the shell offers for a partly typed command line, from the declarations of the commands. */
+import { COMPONENTS } from '@kubelab/lab/self';
+import { COMMON, type CommandFlags, type CommandTable, SHORT, type Syntax } from '../commands/command.ts';
+import { commandIndex } from '../core/leading-flags.ts';
+import { FILES, type Suggestions } from './suggestions.ts';
+
+/** The line that tells the scripts in `shells/` to complete a file name. */
+const FILES_LINE = ':files';
+
+interface Typed {
+  readonly lab: string;
+  readonly words: readonly string[];
+  /** The flag whose value comes next. */
+  readonly openFlag: string | undefined;
+}
+
+/**
+ * One line for each match: the whole word, optionally followed by a tab and a description. `argv` holds the words after `kubelab`, and its
+ * last one ends at the cursor.
+ */
+export async function suggest(commands: CommandTable, argv: readonly string[]): Promise<string[]> {
+  const current = argv.at(-1) ?? '';
+  const earlier = argv.slice(0, -1);
+  const at = commandIndex(earlier);
+  // kubelab also accepts a few flags before the command, such as `--name`.
+  if (at > earlier.length)
+    return flagValues(COMMON, earlier.at(-1)?.slice(2) ?? '', read(COMMON, []), current);
+  const name = earlier[at];
+  if (name === undefined)
+    return described(current, [
+      ...Object.entries(commands).map(([each, { summary }]) => [each, summary] as const),
+      ['help', 'list the commands'],
+      // Components are rarely run by hand, so they would only clutter the full list.
+      ...(current === '' ? [] : COMPONENTS.map((each) => [each, 'run this component directly'] as const)),
+    ]);
+  const before = earlier.toSpliced(at, 1);
+  if (COMPONENTS.includes(name) || before.includes('--')) return [FILES_LINE];
+  if (!Object.hasOwn(commands, name)) return [];
+  const syntax = (await commands[name]?.load())?.syntax;
+  return syntax === undefined ? [FILES_LINE] : suggestFor(syntax, read(syntax.flags, before), current);
+}
+
+async function suggestFor(syntax: Syntax, typed: Typed, current: string): Promise<string[]> {
+  if (typed.openFlag !== undefined) return flagValues(syntax.flags, typed.openFlag, typed, current);
+  const [, flag, value = ''] = /^--([^=]+)=(.*)$/s.exec(current) ?? [];
+  if (flag !== undefined) return flagValues(syntax.flags, flag, typed, value, `--${flag}=`);
+  if (!current.startsWith('-') && typed.words.length < syntax.wordsMax) {
+    const found = await matches(syntax.suggest, typed, current, '');
+    return found.filter((word) => !typed.words.includes(word));
+  }
+  return described(current, [
+    ...Object.entries(syntax.flags)
+      .filter(([, { isHidden }]) => isHidden !== true)
+      .map(([name, { description }]) => [`--${name}`, description] as const),
+    ['--help', 'show how to use this command'],
+  ]);
+}
+
+function read(flags: CommandFlags, before: readonly string[]): Typed {
+  let lab = String(flags['name']?.default);
+  let openFlag: string | undefined;
+  const words: string[] = [];
+  for (const word of before) {
+    const long =
+      openFlag === undefined
+        ? word.startsWith('-')
+          ? (SHORT[word] ?? word)
+          : word
+        : `--${openFlag}=${word}`;
+    const [, flag, value] = /^--([^=]+)(?:=(.*))?$/s.exec(long) ?? [];
+    if (!long.startsWith('-')) words.push(word);
+    else if (flag === 'name' && value !== undefined) lab = value;
+    const takesValue = flag !== undefined && (flags[flag]?.type ?? 'boolean') !== 'boolean';
+    openFlag = takesValue && value === undefined ? flag : undefined;
+  }
+  return { lab, words, openFlag };
+}
+
+async function flagValues(
+  flags: CommandFlags,
+  flag: string,
+  typed: Typed,
+  value: string,
+  prefix = '',
+): Promise<string[]> {
+  const spec = flags[flag];
+  if (spec === undefined) return [];
+  const usual: Suggestions =
+    spec.type === 'boolean' ? ['true', 'false'] : spec.type === 'string' ? [FILES] : [];
+  // In a comma-separated list, only the last item is completed.
+  const start = spec.type === 'list' ? value.lastIndexOf(',') + 1 : 0;
+  return matches(spec.suggest ?? usual, typed, value.slice(start), prefix + value.slice(0, start));
+}
+
+async function matches(
+  suggestions: Suggestions,
+  { lab, words }: Typed,
+  start: string,
+  prefix: string,
+): Promise<string[]> {
+  const all: string[] = [];
+  for (const each of suggestions)
+    if (each !== FILES) all.push(...(typeof each === 'string' ? [each] : await each(lab, words)));
+  // A name from a user's file must not add a line to the answer, or send an escape sequence to the terminal.
+  const found = [...new Set(all)].filter((word) => word.startsWith(start) && !/\p{Cc}/u.test(word));
+  return found.length === 0 && suggestions.includes(FILES)
+    ? [FILES_LINE]
+    : found.map((word) => prefix + word);
+}
+
+function described(start: string, rows: readonly (readonly [word: string, description: string])[]): string[] {
+  return rows.filter(([word]) => word.startsWith(start)).map((row) => row.join('\t'));
+}
