@@ -62,6 +62,11 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   kubeconfig: () => typed('test -r "$(lab kubeconfig)" && lab kubeconfig', /kubeconfig\n$/),
   env: () => typed('eval "$(lab env)" && test -r "$KUBECONFIG" && lab env', /ETCDCTL_KEY/),
   envtest: () => typed('"$(./kubelab envtest)/etcd" --version', /^etcd Version/),
+  kind: () =>
+    typed(
+      './kubelab kind --install "my bin" && "my bin/kind" get clusters',
+      /my bin\/kind\nNo kind clusters found/,
+    ),
   prometheus: () => typed('lab prometheus', /scrape_configs/),
   async load() {
     await writeTestImage(join(user.checkout, 'web image.tar'), busybox ?? '');

@@ -1,13 +1,14 @@
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
-import type { LabFolder, LabState } from '@kubelab/lab';
 import {
   findMember,
   firstToStart,
+  isNodeName,
   type LabPlan,
   type MemberPlan,
   SUPERVISOR,
   withoutStandby,
 } from '@kubelab/lab/plan';
+import type { LabFolder, LabState } from '@kubelab/lab';
 import { Keeper, processSpec, recordPids, type Spawn, spawnProcess } from '@kubelab/lab/processes';
 import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
@@ -78,7 +79,7 @@ export class KeptMembers {
   /** Stops the members kind by kind, in reverse order of their start. */
   async stopAll(): Promise<void> {
     this.#standbyTimer?.cancel();
-    await this.keeper.stopAll((name) => name.replace(/-\d+$/, ''));
+    await this.keeper.stopAll((name) => (isNodeName(name) ? 'node' : name.replace(/-\d+$/, '')));
     await this.#recorded;
   }
 

@@ -5,9 +5,15 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
+import {
+  CONTROL_PLANE_MAX,
+  HOLLOW_NODES_MAX,
+  isNodeName,
+  type LabPlan,
+  MEMBER_KINDS,
+} from '@kubelab/lab/plan';
 import { EXACT, HARMLESS } from '@kubelab/lab/folder';
 import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
-import { CONTROL_PLANE_MAX, HOLLOW_NODES_MAX, type LabPlan, MEMBER_KINDS } from '@kubelab/lab/plan';
 import { extract } from 'tar-stream';
 
 /**
@@ -121,7 +127,7 @@ function parseHeader(text: string): { format?: unknown; version?: unknown; plan?
   }
 }
 
-/** The names of folders are derived from kinds, numbers, hosts and processes, so all have to be valid. */
+/** The names of folders are derived from kinds, numbers, node names, hosts and processes, so all have to be valid. */
 function isPlan(plan: unknown): plan is LabPlan {
   const { name, driver, members } = (plan ?? {}) as Partial<LabPlan>;
   return (
@@ -130,11 +136,13 @@ function isPlan(plan: unknown): plan is LabPlan {
     Array.isArray(members) &&
     members.length <= HOLLOW_NODES_MAX + MEMBER_KINDS.length * CONTROL_PLANE_MAX &&
     members.every(
-      ({ kind, index, host = 'node-1', process = 'own' }) =>
+      ({ kind, index, host = 'node-1', process = 'own', node }) =>
         MEMBER_KINDS.includes(kind) &&
         Number.isSafeInteger(index) &&
         index > 0 &&
         /^node-\d+$/.test(host) &&
+        (node?.name === undefined ||
+          (kind === 'node' && typeof node.name === 'string' && isNodeName(node.name))) &&
         /^[a-z][a-z\d-]*$/.test(process),
     )
   );

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { errorMessage } from '@kubelab/component-base';
-import { LabFolder, openCompose, openForRemoval, refuseCompose } from '@kubelab/lab';
+import { LabFolder, openCompose, openForRemoval, type OpenLab, refuseCompose } from '@kubelab/lab';
 import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
 import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { stopProxy } from '@kubelab/lab/processes';
@@ -49,7 +49,7 @@ async function remove(flags: { readonly name: string; readonly images: boolean }
   await lab.driver.destroy(lab, { images: flags.images });
   const others = await lab.folder.remove();
   await withdrawClaim(lab.folder.path);
-  await removeFromKubeconfig(lab.plan).catch((error: unknown) => {
+  await removeContexts(lab).catch((error: unknown) => {
     process.stderr.write(`Could not remove the lab's context from your kubeconfig: ${errorMessage(error)}\n`);
   });
   process.stdout.write(`lab "${flags.name}" removed\n`);
@@ -59,6 +59,12 @@ async function remove(flags: { readonly name: string; readonly images: boolean }
       `${lab.folder.path} was kept, because it also contains ${others.slice(0, 5).join(', ')}\n`,
     );
   return 0;
+}
+
+async function removeContexts({ folder, plan }: OpenLab): Promise<void> {
+  await removeFromKubeconfig(plan);
+  if (plan.kindCluster !== undefined)
+    await (await import('../kind/kubeconfig.ts')).removeKindContext(plan.kindCluster, folder);
 }
 
 const NAMES_MAX = 10;

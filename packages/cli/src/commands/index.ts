@@ -139,6 +139,10 @@ export const COMMANDS: CommandTable = {
     summary: 'print a folder of envtest binaries for testing Go operators',
     load: async () => (await import('./envtest.ts')).envtest,
   },
+  kind: {
+    summary: "run kind's commands, for tools and scripts that call kind",
+    load: async () => (await import('./kind.ts')).kind,
+  },
   doctor: {
     summary: 'check whether this machine can run a lab, and how to fix it',
     load: async () => (await import('./doctor.ts')).doctor,

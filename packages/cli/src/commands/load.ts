@@ -8,7 +8,7 @@ import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { flushLab } from '@kubelab/lab/folder';
 import { ImageStore, readArchive } from '@kubelab/lab/images';
-import { membersOf } from '@kubelab/lab/plan';
+import { type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { registersItself } from '../core/kubelet-args.ts';
 import { defineCommand } from './command.ts';
@@ -42,15 +42,36 @@ export const load = defineCommand({
 });
 
 /** Makes one image, or all images of an archive, available to every node and returns their names. */
-export async function loadImage(lab: OpenLab, what: string, name?: string): Promise<string[]> {
+export function loadImage(lab: OpenLab, what: string, name?: string): Promise<string[]> {
+  return loadFrom(lab, existsSync(what) ? { file: what } : { image: what }, { name });
+}
+
+/** An archive, or an image of the host's engine. */
+export type ImageSource = { readonly file: string } | { readonly image: string };
+
+export interface LoadOptions {
+  /** The name to give the image of an archive. */
+  readonly name?: string | undefined;
+  /** Loads the images into these nodes only. They have to be running. */
+  readonly nodes?: readonly MemberPlan[] | undefined;
+}
+
+/** Loads the images and returns their names. */
+export async function loadFrom(
+  lab: OpenLab,
+  source: ImageSource,
+  { name, nodes }: LoadOptions,
+): Promise<string[]> {
   const scratch = await mkdtemp(join(tmpdir(), 'kubelab-load-'));
   try {
-    const path = existsSync(what) ? what : await saveFromHost(what, join(scratch, 'image.tar'));
+    const path =
+      'file' in source ? source.file : await saveFromHost(source.image, join(scratch, 'image.tar'));
     const archive = await readArchive(path, scratch, name);
-    const names = await new ImageStore(lab.folder.images).add(archive);
-    await loadIntoNodes(lab, archive.path);
+    // Every node can fetch what is in the store.
+    if (nodes === undefined) await new ImageStore(lab.folder.images).add(archive);
+    await loadIntoNodes(lab, archive.path, nodes);
     await flushLab(lab);
-    return names;
+    return archive.images.flatMap(({ tags }) => tags);
   } finally {
     await rm(scratch, { recursive: true });
   }
@@ -65,9 +86,13 @@ async function saveFromHost(image: string, path: string): Promise<string> {
 }
 
 /** Loads the archive into every running engine, so that `imagePullPolicy: Never` works too. Nodes that start later ask the image server. */
-async function loadIntoNodes(lab: OpenLab, archive: string): Promise<void> {
+async function loadIntoNodes(lab: OpenLab, archive: string, only?: readonly MemberPlan[]): Promise<void> {
   const states = await lab.driver.status(lab);
-  const running = membersOf(lab.plan, 'node').filter(({ name }) => states.get(name)?.state === 'running');
+  const running = (only ?? membersOf(lab.plan, 'node')).filter(
+    ({ name }) => states.get(name)?.state === 'running',
+  );
+  const stopped = only?.find((node) => !running.includes(node));
+  if (stopped !== undefined) throw new Error(`${stopped.name} is not running`);
   if (lab.plan.driver === 'hollow') return;
   // The archive is deleted afterwards, so that every node has to be done with it, also if another one fails.
   const taken = await Promise.allSettled(

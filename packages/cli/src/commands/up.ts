@@ -10,6 +10,7 @@ import {
   extendPlan,
   IP_FAMILIES,
   isUpstream,
+  type LabConfig,
   type LabPlan,
   type LabRequest,
   membersOf,
@@ -26,7 +27,7 @@ import { chooseRuntime } from '../up/choose-runtime.ts';
 import { proxyChoice, proxyFlags, requireProxyMode } from '../up/proxy-mode.ts';
 import { stopChangedParts } from '../up/renew-parts.ts';
 import { readConfigFile, requestOf, requireRoom } from '../up/request.ts';
-import { COMMON, defineCommand } from './command.ts';
+import { COMMON, type Command, type CommandInput, defineCommand } from './command.ts';
 
 const flags = {
   config: {
@@ -124,23 +125,39 @@ const flags = {
   yes: { type: 'boolean', default: false, description: 'install missing programs without asking (-y)' },
 } as const;
 
-export const up = defineCommand({
+type UpInput = CommandInput<typeof flags>;
+
+/** What `kubelab kind` passes instead of a configuration file. */
+export interface KindCluster {
+  readonly cluster: string;
+  readonly config: LabConfig;
+  /** The hint to give if only hollow nodes are available. */
+  readonly insteadOfHollow: string;
+}
+
+const spec = {
   usage: 'up [flags]',
   summary:
     'Starts a lab and waits until it is ready. If the lab already exists, adds any missing nodes and components.',
   flags,
-  async run({ flags }) {
-    const config = await readConfigFile(flags.config);
+  async run({ flags }: UpInput, kind?: KindCluster) {
+    const config = kind?.config ?? (await readConfigFile(flags.config));
     const name = flags.name === COMMON.name.default ? (config.name ?? flags.name) : flags.name;
     const folder = new LabFolder(name);
     const state = await folder.read();
-    const wanted = requestOf(name, flags, config, state?.plan);
+    const wanted = { ...requestOf(name, flags, config, state?.plan), kindCluster: kind?.cluster };
     requireRoom(wanted);
     const proxy = proxyChoice(flags, state?.plan);
     if (state?.plan.joined !== undefined)
       throw new UsageError(`${name} is a node of lab "${state.plan.joined.lab}"`, 'another --name');
     for (const notice of config.notices) tell(`${flags.config}: ${notice}`);
-    const driver = state?.plan.driver ?? (await usableDriver(wanted.driver, { mayInstall: flags.yes, tell }));
+    const driver =
+      state?.plan.driver ??
+      (await usableDriver(wanted.driver, {
+        mayInstall: flags.yes,
+        tell,
+        insteadOfHollow: kind?.insteadOfHollow,
+      }));
     requireHosts(driver, wanted, state?.plan);
     await requireProxyMode({ ...proxy, driver }, { mayInstall: flags.yes, tell });
     const parts = await chooseParts(flags, config, { ...wanted, driver }, state?.plan);
@@ -168,7 +185,7 @@ export const up = defineCommand({
       await renewBalancer(lab, state.plan);
       await renewListener(lab, state.plan);
     }
-    const code = await bringUp(lab, { quiet: false, waitMs: flags.wait });
+    const code = await bringUp(lab, { quiet: false, waitMs: flags.wait, isPart: kind !== undefined });
     if (plan.listen !== undefined && plan.listen.address !== '127.0.0.1') {
       const places = plan.listen.names.map((name) => `${name}:${portOf(plan)}`).join(', ');
       tell(`The API is listening on ${places}: anyone who can reach it can try to log in.`);
@@ -179,7 +196,13 @@ export const up = defineCommand({
     if (flags['merge-kubeconfig']) tell(`Switched to context "${await mergeIntoKubeconfig(lab)}"`);
     return code;
   },
-});
+};
+
+export const up = defineCommand(spec);
+
+export function upForKind(kind: KindCluster): Command {
+  return defineCommand({ ...spec, run: (input) => spec.run(input, kind) });
+}
 
 /** Whether this driver has nodes that can run the control plane, if it is to be pods. */
 function requireHosts(

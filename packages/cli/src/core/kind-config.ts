@@ -10,7 +10,7 @@ import { usableKubeletArgs } from './kubelet-args.ts';
 import { readMount, readPort } from './node-settings.ts';
 import { readSwitches } from './switches.ts';
 
-const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
 /**
  * Converts a configuration of kind (`kind: Cluster`, `kind.x-k8s.io/v1alpha4`) as far as a lab supports it. Each of its nodes becomes a
@@ -28,9 +28,10 @@ export function readKindConfig(
   const fields = new Fields(value, file);
   fields.text('kind');
   fields.text('apiVersion');
-  const nodes = fields.list('nodes', (node, path) =>
+  const listed = fields.list('nodes', (node, path) =>
     readKindNode(node, path, { ignore, parseYaml, tell: (notice) => notices.push(notice) }),
-  ) ?? [{ role: 'control-plane', node: {} }];
+  );
+  const nodes: KindNode[] = listed?.length ? listed : [{ role: 'control-plane', node: {} }];
   const controlPlanes = nodes.filter(({ role }) => role === 'control-plane').length;
   const hasWorkers = controlPlanes < nodes.length;
   const networking = fields.fields('networking');

@@ -12,7 +12,7 @@ const PREVIOUS = 'kubelab.dev/previous-context';
 
 interface Entry {
   readonly name?: string;
-  readonly cluster?: Readonly<Record<string, string>>;
+  readonly cluster?: Readonly<Record<string, unknown>>;
   readonly user?: Readonly<Record<string, string>>;
   readonly context?: {
     readonly extensions?: readonly {
@@ -24,10 +24,16 @@ interface Entry {
 export type Kubeconfig = { readonly [CURRENT]?: string } & { readonly [list in ListName]?: readonly Entry[] };
 
 /** Adds the only cluster and user of `own` under this name, with a context that becomes the current one. */
-export function addContext(text: string, file: string, own: Kubeconfig, name: string): string {
+export function addContext(
+  text: string,
+  file: string,
+  own: Kubeconfig,
+  name: string,
+  { restoresPrevious = true } = {},
+): string {
   const config = new KubeconfigText(text, file);
   config.remove(name);
-  const previous = config.value()[CURRENT] ?? '';
+  const previous = restoresPrevious ? (config.value()[CURRENT] ?? '') : '';
   const note = previous === '' ? {} : { extensions: [{ name: PREVIOUS, extension: { name: previous } }] };
   config.add('clusters', { ...own.clusters?.[0], name });
   config.add('users', { ...own.users?.[0], name });
@@ -54,7 +60,7 @@ export function updateCredentials(
       const { subject } = new X509Certificate(
         Buffer.from(user?.user?.['client-certificate-data'] ?? '', 'base64'),
       );
-      return `${subject} ${cluster?.cluster?.['certificate-authority-data']}`;
+      return `${subject} ${String(cluster?.cluster?.['certificate-authority-data'])}`;
     });
   const found = identity(
     users[place],
@@ -71,6 +77,12 @@ export function removeContext(text: string, file: string, name: string): string 
   if (!text.includes(name)) return undefined;
   const config = new KubeconfigText(text, file);
   return config.remove(name) ? config.toString() : undefined;
+}
+
+/** The cluster entry of this name. */
+export function clusterIn(text: string, file: string, name: string): Entry['cluster'] {
+  const { clusters } = new KubeconfigText(text, file).value();
+  return [clusters ?? []].flat().find((entry) => entry?.name === name)?.cluster;
 }
 
 class KubeconfigText {

@@ -64,12 +64,19 @@ function contextName(plan: LabPlan): string {
  */
 function userKubeconfig(): string {
   const given = process.env.KUBECONFIG?.split(delimiter).find(Boolean);
-  const isOfLab = (path: string) =>
-    resolve(path).startsWith(resolve(labHome()) + sep) && existsSync(join(dirname(path), 'lab.json'));
   return given === undefined || isOfLab(given) ? join(homedir(), '.kube/config') : given;
 }
 
-async function changeKubeconfig(path: string, change: (text: string) => string | undefined): Promise<void> {
+/** Whether the file is in a lab's folder, where kubelab rewrites it. */
+export function isOfLab(path: string): boolean {
+  return resolve(path).startsWith(resolve(labHome()) + sep) && existsSync(join(dirname(path), 'lab.json'));
+}
+
+/** Changes the file while holding kubectl's lock. Nothing is written if `change` returns undefined. */
+export async function changeKubeconfig(
+  path: string,
+  change: (text: string) => string | undefined,
+): Promise<void> {
   const unlock = await lock(path);
   try {
     await rewrite(path, change);

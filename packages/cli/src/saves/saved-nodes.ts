@@ -1,15 +1,15 @@
 /** Makes a lab's nodes those of a save. Each function returns the lab with its new plan. */
-import { inTurns, type OpenLab } from '@kubelab/lab';
-import { claimOf, claimPlan, writeClaim } from '@kubelab/lab/folder';
 import {
   type LabPlan,
-  LESSON_NODES,
   type MemberPlan,
   membersOf,
+  nodeNumber,
   planMember,
   requestOf,
   sharedProcessOf,
 } from '@kubelab/lab/plan';
+import { inTurns, type OpenLab } from '@kubelab/lab';
+import { claimOf, claimPlan, writeClaim } from '@kubelab/lab/folder';
 import type { Save } from '@kubelab/lab/saves';
 import { recordMarks } from '../up/label-nodes.ts';
 
@@ -43,8 +43,12 @@ export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLa
     nodeSettings: Object.values(save.nodes),
   };
   const next = await claimPlan(folder, plan, request, (allocate) => {
+    const taken = new Set([
+      ...membersOf(plan, 'node').map(({ index }) => index),
+      ...Object.keys(save.nodes).map(nodeNumber),
+    ]);
     const added = removedNodes(lab, save).map((name): MemberPlan => {
-      const index = LESSON_NODES.findIndex((each) => each === name) + 1 || Number(name.slice('node-'.length));
+      const index = nodeNumber(name) ?? takeNumber(taken);
       const member = planMember(plan, 'node', index, allocate);
       return { ...member, name, process: sharedProcessOf(request, 'node', index), node: save.nodes[name] };
     });
@@ -55,6 +59,13 @@ export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLa
   if (plan.driver === 'netns' && hasPorts)
     await inTurns(membersOf(plan, 'lb'), (lb) => lab.driver.stop(lab, lb));
   return withPlan(lab, next);
+}
+
+function takeNumber(taken: Set<number | undefined>): number {
+  let number = 1;
+  while (taken.has(number)) number++;
+  taken.add(number);
+  return number;
 }
 
 async function withPlan(lab: OpenLab, plan: LabPlan): Promise<OpenLab> {

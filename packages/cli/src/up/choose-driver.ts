@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline/promises';
+import { UsageError } from '@kubelab/component-base';
 import type { Probe } from '@kubelab/lab';
 import { findEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/docker';
 import { checkKernel, probeNetns } from '@kubelab/lab/netns';
@@ -15,6 +16,8 @@ const HELPFUL: Readonly<Record<string, string>> = {
 
 export interface Choice {
   readonly mayInstall: boolean;
+  /** If set, the choice fails with this hint instead of falling back to hollow nodes. */
+  readonly insteadOfHollow?: string | undefined;
   readonly tell: (line: string) => void;
 }
 
@@ -36,6 +39,11 @@ export async function chooseDriver(choice: Choice): Promise<DriverName> {
     tell(`Driver: netns (${docker.why}; nodes run in Linux namespaces with their own container runtime)`);
     return 'netns';
   }
+  if (choice.insteadOfHollow !== undefined)
+    throw new UsageError(
+      `this machine cannot run nodes with containers (${docker.why}; ${netns.why})`,
+      `${docker.mend}, or ${choice.insteadOfHollow}`,
+    );
   tell(`Driver: hollow, nodes without containers (${docker.why}; ${netns.why})`);
   tell(hollowAlarm([`For real nodes, ${docker.mend}.`]));
   return 'hollow';

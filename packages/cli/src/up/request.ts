@@ -46,7 +46,7 @@ export interface UpFlags {
   readonly 'runtime-config'?: readonly string[] | undefined;
 }
 
-const FILE_BYTES_MAX = 1 << 20;
+export const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
 /** What a new lab has if nothing else is asked for. */
 const USUAL = { driver: undefined, timings: 'lab', nodes: 3, etcd: 3, apiservers: 2 } as const;
@@ -59,6 +59,10 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
     if (error.code === 'ENOENT') throw new UsageError(`file not found: ${path}`);
     throw error.code === 'EISDIR' ? new UsageError(`${path} is a folder`) : error;
   });
+  return configOfText(text, path);
+}
+
+export async function configOfText(text: string, path: string): Promise<LabConfig> {
   const { yamlValue } = await import('../yaml-file.ts');
   const expanded = expandK3dVariables(text, process.env);
   const config = readLabConfig(yamlValue(expanded.text, path), path, (patch) =>

@@ -42,6 +42,8 @@ export interface LabPlan extends PartChoices {
   readonly name: string;
   /** The lab's name in everything that labs of all homes share, if another lab of this machine has its own name there. */
   readonly nameOnMachine?: string | undefined;
+  /** The cluster's name, if the lab was created by `kubelab kind`. That command only sees such labs. */
+  readonly kindCluster?: string | undefined;
   readonly driver: DriverName;
   /** True if the nodes are hollow only because no other driver worked when the lab was made. */
   readonly isFallback?: boolean | undefined;

@@ -29,6 +29,7 @@ import { isUpstream, type PartChoices } from './upstream.ts';
 
 export interface LabRequest {
   readonly name: string;
+  readonly kindCluster?: string | undefined;
   readonly driver: DriverName;
   readonly light?: boolean | undefined;
   readonly timings: Timings;
@@ -106,6 +107,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
   const { clusterCidr, serviceCidr } = labNetworks(request.ipFamily ?? 'ipv4', request.network);
   const empty: LabPlan = {
     name: request.name,
+    ...(request.kindCluster === undefined ? {} : { kindCluster: request.kindCluster }),
     driver: request.driver,
     ...(request.light === true ? { light: true } : {}),
     timings: request.timings,

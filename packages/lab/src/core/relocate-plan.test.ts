@@ -30,3 +30,13 @@ test('nodes of a restored lab know its registry under every port that it had', (
   assert.equal(namesOf(moved), '127.0.0.1:6000,127.0.0.1:5000');
   assert.equal(namesOf(relocatePlan(moved, 'again', withRegistryAt(5000))), '127.0.0.1:5000,127.0.0.1:6000');
 });
+
+test('nodes of a restored lab keep their names, and it is no longer a cluster of kind', () => {
+  const named = { ...request, nodes: 2, kindCluster: 'dev', nodeSettings: [{ name: 'dev-control-plane' }] };
+  const moved = relocatePlan(planLab(named, withRegistryAt(5000)), 'copy', withRegistryAt(6000));
+  assert.deepEqual(
+    membersOf(moved, 'node').map(({ name }) => name),
+    ['dev-control-plane', 'node-2'],
+  );
+  assert.equal(moved.kindCluster, undefined);
+});

@@ -5,8 +5,10 @@ import { type Allocator, type LabRequest, planMember } from './planning.ts';
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
   // A plan from a file does not choose programs of this machine, or a store outside the lab.
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
+  // `kubelab kind` must not delete a lab that it did not create.
+  const { kindCluster: _cluster, ...own } = kept;
   const subnet = plan.driver === 'hollow' ? 0 : allocate.subnet();
-  const moved: LabPlan = { ...kept, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
+  const moved: LabPlan = { ...own, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
   const move = (before: MemberPlan): MemberPlan => {
     const { kind, index, host, process, node, published, formerRegistryPorts = [] } = before;
     const member = planMember(moved, kind, index, allocate);
@@ -17,7 +19,7 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
       ...member,
       ...(host === undefined ? {} : { host }),
       ...(process === undefined ? {} : { process }),
-      ...(node === undefined ? {} : { node }),
+      ...(node === undefined ? {} : { name: node.name ?? member.name, node }),
       ...(former.length === 0 ? {} : { formerRegistryPorts: former }),
     };
   };

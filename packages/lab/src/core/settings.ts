@@ -10,7 +10,7 @@ export type LabIpFamily = 'ipv4' | 'ipv6' | 'dual';
 
 /** Settings of single nodes, of the lab's networks and of its access to registries. They are kept in the plan. */
 export interface NodeSettings {
-  /** Replaces `node-N`. Only a lab for lessons has it, and no file can set it. */
+  /** Replaces `node-N`. Lessons and `kubelab kind` set it, and no file can. See `node-names.ts`. */
   readonly name?: string | undefined;
   /** Overrides the lab's `--node-cpu` and `--node-memory`. */
   readonly cpu?: string | undefined;

@@ -41,6 +41,7 @@ export { leadsUnelected } from '../core/light.ts';
 export { memberCommand, registryForward } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
 export { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '../core/node-marks.ts';
+export { isNodeName, NODE_NAME_MAX, nodeNumber } from '../core/node-names.ts';
 export {
   apiAddress,
   type ApiListener,

@@ -39,7 +39,7 @@ export async function claimPlan(
   const had = current === undefined ? undefined : claimOf(folder.path, current);
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const others = [...(await otherClaims(folder.path)), ...(await neighbours(folder))];
-    for (const port of fixedPorts(request)) await requireFree(port, had, others);
+    for (const port of fixedPorts(request)) await requireFree(port, had, others, request);
     const made = make(await allocator(others, had, request));
     const plan = current === undefined ? withOwnName(made, others) : made;
     const claim = claimOf(folder.path, plan);
@@ -66,10 +66,17 @@ function fixedPorts({ insecurePort, apiPort, nodeSettings = [] }: LabRequest): n
 }
 
 /** A port that was requested by number cannot be replaced by another one. */
-async function requireFree(port: number, had: Claim | undefined, others: readonly Claim[]): Promise<void> {
+async function requireFree(
+  port: number,
+  had: Claim | undefined,
+  others: readonly Claim[],
+  { driver }: LabRequest,
+): Promise<void> {
   if (had?.ports.includes(port) === true) return;
   const owner = others.find((other) => other.ports.includes(port));
-  if (owner === undefined && (await canListen(port))) return;
+  const code = await listenError(port);
+  // The engine can publish ports such as 80, on which the user may not listen.
+  if (owner === undefined && (code === undefined || (code === 'EACCES' && driver === 'docker'))) return;
   throw new UsageError(
     `port ${port} on 127.0.0.1 is in use${owner === undefined ? '' : ` by the lab in ${owner.folder}`}`,
     'choose another port',
@@ -94,7 +101,9 @@ async function allocator(
       published.length,
     taken,
   );
-  const isFree = async (port: number) => !taken.has(port) && (await canListen(port));
+  // kind takes no well-known ports, and scripts around it often start a registry on port 5000.
+  const isFree = async (port: number) =>
+    request.kindCluster === undefined && !taken.has(port) && (await canListen(port));
   const [isApiPortFree, isPagePortFree, isRegistryPortFree] = await Promise.all(
     [API_PORT, PAGE_PORT, REGISTRY_PORT].map(isFree),
   );
@@ -142,11 +151,15 @@ async function freePorts(count: number, taken: ReadonlySet<number>): Promise<num
 }
 
 /** Whether a program could listen on this port of loopback now. */
-export function canListen(port: number): Promise<boolean> {
+export async function canListen(port: number): Promise<boolean> {
+  return (await listenError(port)) === undefined;
+}
+
+function listenError(port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+    server.listen(port, '127.0.0.1', () => server.close(() => resolve(undefined)));
   });
 }
 

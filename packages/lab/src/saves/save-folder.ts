@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
+import { isNodeName } from '../core/node-names.ts';
 import type { NodeSettings } from '../core/settings.ts';
 import { checksumOf, readThrough } from './check-data.ts';
 import { archiveOf, type DigestsByPlace } from './claim-files.ts';
@@ -268,6 +269,6 @@ function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is
     (save.checksums === undefined || save.checksums instanceof Object) &&
     isTable(save.nodes) &&
     Object.keys(save.nodes).length > 0 &&
-    Object.keys(save.nodes).every((name) => /^(node-[1-9]\d{0,3}|controlplane|node01)$/.test(name))
+    Object.keys(save.nodes).every(isNodeName)
   );
 }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { isNodeName, MEMBER_KINDS, type MemberKind } from '@kubelab/lab/plan';
 import { commandsIn, COMPOSE_LABELS, docker, inspectContainers, LABELS } from '@kubelab/lab/docker';
-import { LESSON_NODES, MEMBER_KINDS, type MemberKind } from '@kubelab/lab/plan';
 import type { ShownMember } from '../core/member-pods.ts';
 
 /** A member's container as the engine describes it. */
@@ -39,7 +39,7 @@ export function shownMember({ member }: Container): ShownMember {
 }
 
 export function kindOf(member: string): MemberKind | undefined {
-  if (LESSON_NODES.some((name) => name === member)) return 'node';
+  if (isNodeName(member)) return 'node';
   return MEMBER_KINDS.find((kind) => member.startsWith(`${kind}-`));
 }
 

@@ -1,0 +1,82 @@
+/** Turns kind's configuration, flags and environment into the configuration of a lab. Pure. */
+import { KUBERNETES_VERSION } from '@kubelab/component-base';
+import type { DriverName, LabConfig } from '@kubelab/lab/plan';
+import { Fields } from '../../core/fields.ts';
+import { CONTROL_PLANE } from '../../core/kind-config.ts';
+import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
+
+export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';
+const DRIVERS: readonly DriverName[] = ['docker', 'netns', 'hollow'];
+const API_VERSION = 'kind.x-k8s.io/v1alpha4';
+/** The configuration that kind uses without `--config`. */
+export const DEFAULT_CONFIG = `{kind: Cluster, apiVersion: ${API_VERSION}}`;
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface ClusterConfig {
+  readonly cluster: string;
+  /** Its notices are the warnings to print. */
+  readonly config: LabConfig;
+}
+
+/** `up` also accepts other formats, which kind rejects. */
+export function requireKindFormat(value: unknown, file: string): void {
+  const fields = new Fields(value, file);
+  const [apiVersion = '', kind = ''] = [fields.text('apiVersion'), fields.text('kind')];
+  if (apiVersion !== API_VERSION) throw new Error(`unknown apiVersion: ${apiVersion}`);
+  if (kind !== 'Cluster') throw new Error(`unknown kind ${kind} for apiVersion: ${apiVersion}`);
+}
+
+/** The flag takes precedence over the variable, even if it is empty. */
+export function clusterNameOf(flag: string | undefined, env: Environment, configured?: string): string {
+  return (flag ?? env.KIND_CLUSTER_NAME) || configured || DEFAULT_CLUSTER;
+}
+
+export function clusterConfig(
+  file: LabConfig,
+  flags: { readonly name?: string | undefined; readonly image?: string | undefined },
+  env: Environment,
+): ClusterConfig {
+  const cluster = clusterNameOf(flags.name, env, file.name);
+  requireClusterName(cluster);
+  const nodes = file.nodes ?? [];
+  const roles = nodes.map(({ labels = {} }) => (CONTROL_PLANE in labels ? 'control-plane' : 'worker'));
+  if (!roles.includes('control-plane')) throw new Error('must have at least one control-plane node');
+  const names = nodeNamesOf(cluster, roles);
+  const notices = [...new Set(file.notices)];
+  if (names[0] !== `${cluster}-${roles[0]}`)
+    notices.push(
+      `the cluster name is too long or not valid for host names, so the first node is named "${names[0]}"`,
+    );
+  if (flags.image)
+    notices.push(
+      `--image ${flags.image} is ignored: the cluster runs kubelab's Kubernetes ${KUBERNETES_VERSION}`,
+    );
+  const driver = driverOf(env, notices);
+  const config: LabConfig = {
+    ...file,
+    name: labNameOf(cluster),
+    driver,
+    light: driver === 'hollow',
+    // Tests that were written for kind do not expect a busy node to lose its pods within seconds.
+    timings: 'kubernetes',
+    nodes: nodes.map((node, index) => ({ ...node, name: names[index] })),
+    notices,
+  };
+  return { cluster, config };
+}
+
+function driverOf(env: Environment, notices: string[]): DriverName | undefined {
+  const { [DRIVER_VARIABLE]: wanted, KIND_EXPERIMENTAL_PROVIDER: provider } = env;
+  if (provider && provider !== 'docker')
+    notices.push(
+      `KIND_EXPERIMENTAL_PROVIDER=${provider} is ignored: kubelab uses the engine that the docker command connects to`,
+    );
+  if (!wanted) return provider === 'docker' ? 'docker' : undefined;
+  const driver = DRIVERS.find((each) => each === wanted);
+  if (driver === undefined)
+    throw new Error(`invalid ${DRIVER_VARIABLE} "${wanted}": use docker, netns or hollow`);
+  if (driver === 'hollow')
+    notices.push(`${DRIVER_VARIABLE}=hollow: the nodes only simulate pods and run no containers`);
+  return driver;
+}

@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict';
+import { suite, test } from 'node:test';
+import { LabFolder } from '@kubelab/lab';
+import { isNodeName } from '@kubelab/lab/plan';
+import { parse } from 'yaml';
+import { readKindConfig } from '../../core/kind-config.ts';
+import { clusterConfig, clusterNameOf, DEFAULT_CONFIG, requireKindFormat } from './cluster-config.ts';
+import { helpOf, isQuiet, readCall } from './command-line.ts';
+import { labNameOf, nodeNamesOf } from './names.ts';
+
+const call = (line: string) => readCall(line.split(' '));
+
+suite("kind's command line", () => {
+  test('flags are accepted in every form and position that kind accepts', () => {
+    for (const line of [
+      'get nodes --name dev -q -A',
+      'get nodes -ndev -qA',
+      'get nodes -qAn=dev',
+      'get nodes -n other -qAn dev',
+      '-n dev get -q nodes --all-clusters=1',
+      '--quiet --name=dev get nodes -A=True',
+    ])
+      assert.deepEqual(
+        call(line),
+        { path: 'get nodes', flags: { quiet: true, name: 'dev', 'all-clusters': true }, words: [] },
+        line,
+      );
+  });
+
+  test('a value is never mistaken for a command or a flag', () => {
+    assert.deepEqual(call('-v 3 --name cluster create cluster --config - --wait 1m30s --image -q').flags, {
+      verbosity: 3,
+      name: 'cluster',
+      config: '-',
+      wait: 90_000,
+      image: '-q',
+    });
+    const { flags, words } = call('load docker-image a --nodes x,y b --nodes z -- -c');
+    assert.deepEqual(
+      [flags.nodes, words],
+      [
+        ['x', 'y', 'z'],
+        ['a', 'b', '-c'],
+      ],
+    );
+    assert.deepEqual(call('delete clusters cluster').words, ['cluster']);
+  });
+
+  test("errors have kind's wording", () => {
+    for (const [line, message] of Object.entries({
+      foo: 'unknown command "foo" for "kind"',
+      constructor: 'unknown command "constructor" for "kind"',
+      'get clusters x': 'unknown command "x" for "kind get clusters"',
+      'get clusters --name a': 'unknown flag: --name',
+      'get nodes --install a': 'unknown flag: --install',
+      'get nodes -qx': "unknown shorthand flag: 'x' in -x",
+      'get nodes --name': 'flag needs an argument: --name',
+      'get nodes -n': "flag needs an argument: 'n' in -n",
+      'create cluster --wait 5': /^invalid argument "5" for "--wait" flag/,
+      'build node-image': /^"kind build" is not supported/,
+    }))
+      assert.throws(() => call(line), { message }, line);
+  });
+
+  test('--quiet counts even if the rest is wrong, and help works for commands and groups', () => {
+    assert.deepEqual([['foo', '-q'], ['version'], ['-q=false']].map(isQuiet), [true, false, false]);
+    assert.deepEqual(call('help get nodes'), call('get nodes -h'));
+    assert.match(helpOf('get'), /get clusters.*\n.*get nodes.*\n.*get kubeconfig/);
+    assert.match(helpOf('get nodes'), /--all-clusters .*\(-A\)/);
+  });
+});
+
+suite("kind's names", () => {
+  test('nodes are numbered by role, in the order of the file', () => {
+    assert.deepEqual(nodeNamesOf('v1.31', ['worker', 'control-plane', 'worker', 'control-plane']), [
+      'v1.31-worker',
+      'v1.31-control-plane',
+      'v1.31-worker2',
+      'v1.31-control-plane2',
+    ]);
+    const longest = 'a'.repeat(49);
+    assert.deepEqual(nodeNamesOf(longest, ['control-plane']), [`${longest}-control-plane`]);
+  });
+
+  test('every name that kind accepts gives a lab and nodes of its own', () => {
+    const long = [17, 18, 49, 50, 51, 300].map((length) => 'a'.repeat(length));
+    const names = [
+      'kind',
+      '1',
+      '-',
+      '.',
+      '..',
+      'a.b',
+      'a-b',
+      'a..b',
+      'a-',
+      '-a',
+      'a.',
+      'etcd',
+      'a-a-worker',
+      ...long,
+    ];
+    const labs = names.map((name) => new LabFolder(labNameOf(name)).name);
+    const nodes = names.flatMap((name) => nodeNamesOf(name, ['control-plane', 'control-plane', 'worker']));
+    assert.equal(new Set(labs).size, labs.length);
+    assert.equal(new Set(nodes).size, nodes.length);
+    assert.deepEqual(
+      nodes.filter((name) => !isNodeName(name)),
+      [],
+    );
+    assert.deepEqual(labs.slice(0, 2), ['kind-kind', 'kind-1']);
+  });
+
+  test('the flag takes precedence over the variable, and that over the file', () => {
+    const env = { KIND_CLUSTER_NAME: 'env' };
+    assert.equal(clusterNameOf('flag', env, 'file'), 'flag');
+    assert.equal(clusterNameOf(undefined, env, 'file'), 'env');
+    assert.equal(clusterNameOf('', env, 'file'), 'file');
+    assert.equal(clusterNameOf(undefined, { KIND_CLUSTER_NAME: '' }), 'kind');
+  });
+});
+
+suite('the lab of a cluster', () => {
+  const labOf = (text: string, flags = {}, env = {}) =>
+    clusterConfig(readKindConfig(parse(text), 'kind.yaml', parse), flags, env).config;
+
+  test('by default it has one schedulable node and the timings of Kubernetes', () => {
+    for (const text of [DEFAULT_CONFIG, 'nodes: []']) {
+      const { name, nodes, driver, timings, notices } = labOf(text);
+      assert.deepEqual([name, driver, timings, notices], ['kind-kind', undefined, 'kubernetes', []]);
+      assert.deepEqual(
+        nodes?.map((node) => [node.name, node.taints]),
+        [['kind-control-plane', undefined]],
+      );
+    }
+  });
+
+  test('what cannot be honoured gets one warning', () => {
+    const { notices } = labOf(
+      'nodes: [{image: a}, {role: worker, image: a}]',
+      { name: 'a'.repeat(50), image: 'kindest/node:v1.29.0' },
+      { KIND_EXPERIMENTAL_PROVIDER: 'nerdctl' },
+    );
+    assert.match(
+      notices.join('\n'),
+      /^image is ignored.*\n.*too long.*\n--image kindest\/node:v1.29.0 is ignored.*\nKIND_EXPERIMENTAL_PROVIDER=nerdctl is ignored.*$/,
+    );
+  });
+
+  test('variables choose the driver', () => {
+    const provider = { KIND_EXPERIMENTAL_PROVIDER: 'docker' };
+    assert.equal(labOf('{}', {}, provider).driver, 'docker');
+    assert.equal(labOf('{}', {}, { ...provider, KUBELAB_KIND_DRIVER: 'hollow' }).driver, 'hollow');
+    assert.throws(() => labOf('{}', {}, { KUBELAB_KIND_DRIVER: 'holow' }), /invalid KUBELAB_KIND_DRIVER/);
+  });
+
+  test('what kind rejects is rejected', () => {
+    assert.throws(() => labOf('name: A_b'), /'A_b' is not a valid cluster name/);
+    assert.throws(() => labOf('nodes: [{role: worker}]'), /at least one control-plane node/);
+    assert.throws(() => requireKindFormat({ kind: 'Cluster' }, 'file'), /unknown apiVersion/);
+    assert.throws(
+      () => requireKindFormat({ ...parse(DEFAULT_CONFIG), kind: 'Lab' }, 'file'),
+      /unknown kind Lab/,
+    );
+  });
+});

@@ -1,0 +1,77 @@
+import { errorMessage, UsageError } from '@kubelab/component-base';
+import { decodeText, readText } from '@kubelab/component-base/text';
+import { LabFolder, openLab } from '@kubelab/lab';
+import { upForKind } from '../commands/up.ts';
+import { shellQuote } from '../core/shell-quote.ts';
+import { configOfText, FILE_BYTES_MAX } from '../up/request.ts';
+import { READY_MS } from '../up/wait-ready.ts';
+import { yamlValue } from '../yaml-file.ts';
+import { deleteCluster, findCluster } from './clusters.ts';
+import { clusterConfig, DEFAULT_CONFIG, DRIVER_VARIABLE, requireKindFormat } from './core/cluster-config.ts';
+import type { KindFlags } from './core/command-line.ts';
+import { contextOf, labNameOf } from './core/names.ts';
+import { addKindContext, kubeconfigTarget } from './kubeconfig.ts';
+import { tell } from './output.ts';
+
+/** `kind create cluster`, as a call of `kubelab up`. */
+export async function createCluster(flags: KindFlags): Promise<void> {
+  const source = flags.config === '-' ? 'stdin' : flags.config || 'the default configuration';
+  const text = await configText(flags.config);
+  requireKindFormat(yamlValue(text, source), source);
+  const { cluster, config } = clusterConfig(await configOfText(text, source), flags, process.env);
+  const folder = new LabFolder(labNameOf(cluster));
+  await requireNew(cluster, folder);
+  const kubeconfig = kubeconfigTarget(flags.kubeconfig);
+  for (const notice of config.notices) tell(`WARNING: ${notice}`);
+  tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
+  const up = upForKind({
+    cluster,
+    config: { ...config, notices: [] },
+    insteadOfHollow: `set ${DRIVER_VARIABLE}=hollow for nodes that only simulate pods`,
+  });
+  try {
+    // kind only warns when --wait expires, so a short one must not make the creation fail.
+    await up.run([`--wait=${Math.ceil(Math.max(flags.wait ?? 0, READY_MS))}ms`]);
+  } catch (error) {
+    if (flags.retain !== true)
+      await deleteCluster(cluster, flags.kubeconfig).catch((cause: unknown) =>
+        tell(`WARNING: failed to delete cluster "${cluster}": ${errorMessage(cause)}`),
+      );
+    throw error;
+  }
+  await addKindContext(await openLab(folder.name), kubeconfig, false);
+  const context = contextOf(cluster);
+  const file = flags.kubeconfig ? ` --kubeconfig ${shellQuote(flags.kubeconfig)}` : '';
+  tell(`Set kubectl context to "${context}"`);
+  tell(`You can now use your cluster with:\n\nkubectl cluster-info --context ${context}${file}\n`);
+  tell(`To see it in the dashboard, run "kubelab open --name ${folder.name}".`);
+}
+
+async function requireNew(cluster: string, folder: LabFolder): Promise<void> {
+  if ((await findCluster(cluster)) !== undefined)
+    throw new Error(`node(s) already exist for a cluster with the name "${cluster}"`);
+  if (await folder.isLab())
+    throw new UsageError(
+      `lab "${folder.name}" already exists, and was not created by "kind create cluster"`,
+      'choose another --name',
+    );
+}
+
+async function configText(path: string | undefined): Promise<string> {
+  if (!path) return DEFAULT_CONFIG;
+  if (path !== '-')
+    return readText(path, FILE_BYTES_MAX).catch((cause: NodeJS.ErrnoException) => {
+      const reason = cause.code === 'ENOENT' ? `open ${path}: no such file or directory` : cause.message;
+      throw new Error(`error reading file: ${reason}`, { cause });
+    });
+  // /dev/stdin cannot be opened if the caller passes a socket.
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > FILE_BYTES_MAX)
+      throw new Error(`the configuration on stdin is larger than ${FILE_BYTES_MAX / 2 ** 20} MiB`);
+    chunks.push(chunk);
+  }
+  return decodeText(Buffer.concat(chunks), 'stdin');
+}

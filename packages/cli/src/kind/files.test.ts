@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, mock, suite, test } from 'node:test';
+import { type DriverLab, LabFolder } from '@kubelab/lab';
+import type { LabPlan } from '@kubelab/lab/plan';
+import { parse } from 'yaml';
+import type { Kubeconfig } from '../kubeconfig/kubeconfig-text.ts';
+import { clusterNames, deleteCluster, nodeNames } from './clusters.ts';
+import { install } from './install.ts';
+import { addKindContext, kindKubeconfig, kubeconfigTarget, removeKindContext } from './kubeconfig.ts';
+
+const THEIRS = 'current-context: work\ncontexts:\n- name: work\n  context: {cluster: work}\n';
+let home = '';
+const at = (name: string) => join(home, name);
+const read = async (name: string) => parse(await readFile(at(name), 'utf8')) as Kubeconfig;
+
+/** The files of a lab that is not running. */
+async function writeLab(name: string, kindCluster?: string): Promise<DriverLab> {
+  const folder = new LabFolder(name);
+  const balancer = { name: 'lb-1', kind: 'lb', index: 1, ports: { rest: 6443 }, published: {} };
+  const node = { ...balancer, name: 'node-1', kind: 'node' };
+  const plan = {
+    name,
+    kindCluster,
+    driver: 'hollow',
+    members: [balancer, node] as LabPlan['members'],
+  } as LabPlan;
+  await folder.create({ version: 1, plan, down: [] });
+  const own = {
+    clusters: [{ cluster: { server: 'https://127.0.0.1:1' } }],
+    users: [{ user: { token: 'x' } }],
+  };
+  await writeFile(folder.kubeconfig, JSON.stringify(own));
+  return { folder, plan };
+}
+
+beforeEach(async () => {
+  home = await mkdtemp(join(tmpdir(), 'kubelab-kind-'));
+  Object.assign(process.env, { HOME: home, KUBELAB_HOME: at('labs'), KUBECONFIG: '' });
+});
+afterEach(() => rm(home, { recursive: true }));
+
+test('KIND-1: a lab that kind did not create is neither listed nor deleted', async () => {
+  await writeLab('kind-ours', 'ours');
+  const { folder } = await writeLab('kind-theirs');
+  await writeLab('copy', 'other');
+  assert.deepEqual(await clusterNames(), ['ours']);
+  assert.deepEqual([await nodeNames('ours'), await nodeNames('theirs')], [['node-1'], []]);
+  await deleteCluster('theirs', undefined);
+  assert.ok(await folder.isLab());
+});
+
+suite("a cluster in the user's kubeconfig", () => {
+  test('it goes to --kubeconfig, or the first file of $KUBECONFIG that exists, or the last', async () => {
+    assert.equal(kubeconfigTarget(undefined), at('.kube/config'));
+    process.env.KUBECONFIG = `${at('a')}::${at('b')}:${at('c')}`;
+    assert.equal(kubeconfigTarget(undefined), at('c'));
+    await writeFile(at('b'), '');
+    assert.deepEqual([kubeconfigTarget(''), kubeconfigTarget(at('d'))], [at('b'), at('d')]);
+    process.env.KUBECONFIG = (await writeLab('lab')).folder.kubeconfig;
+    assert.throws(() => kubeconfigTarget(undefined), /is the kubeconfig of a lab/);
+  });
+
+  test('it is removed from every file, and then no context is current', async () => {
+    const lab = await writeLab('kind-dev', 'dev');
+    await writeFile(at('a'), THEIRS);
+    await addKindContext(lab, at('a'), false);
+    await writeFile(at('b'), await kindKubeconfig(lab, true));
+    assert.equal((await read('a'))['current-context'], 'kind-dev');
+    assert.equal((await read('b')).clusters?.[0]?.cluster?.server, 'https://lb-1:6443');
+    process.env.KUBECONFIG = ['a', 'missing', 'b'].map(at).join(':');
+    await removeKindContext('dev', lab.folder);
+    assert.deepEqual(await read('a'), { ...parse(THEIRS), 'current-context': '', clusters: [], users: [] });
+    assert.deepEqual((await read('b')).contexts, []);
+  });
+
+  test('the entries of a real kind cluster with the same name are kept', async () => {
+    const real = 'clusters:\n- name: kind-dev\n  cluster: {server: "https://127.0.0.1:2"}\n';
+    await writeFile(at('a'), real);
+    await deleteCluster('dev', at('a'));
+    assert.equal(await readFile(at('a'), 'utf8'), real);
+  });
+});
+
+suite('--install', () => {
+  test('the program can be written twice, and answers as kind', async () => {
+    const stderr = mock.method(process.stderr, 'write', () => true);
+    await install(at("it's bin"));
+    const path = await install(at("it's bin"));
+    stderr.mock.restore();
+    assert.match(String(stderr.mock.calls[0]?.arguments[0]), /export PATH=/);
+    assert.match(
+      execFileSync(path, ['version'], { encoding: 'utf8' }),
+      /^kind v0\.\d+\.\d+ kubelab\S+ \w+\/\w+\n$/,
+    );
+  });
+
+  test('another program or a link is never replaced', async () => {
+    for (const directory of ['real', 'link']) await mkdir(at(directory));
+    await writeFile(at('real/kind'), '#!/bin/sh\n');
+    await symlink(at('nowhere'), at('link/kind'));
+    for (const directory of ['real', 'link'])
+      await assert.rejects(install(at(directory)), /was not written by kubelab/);
+    assert.equal(await readFile(at('real/kind'), 'utf8'), '#!/bin/sh\n');
+  });
+});

@@ -1,0 +1,38 @@
+import { lstat, mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { UsageError } from '@kubelab/component-base';
+import { findProgram } from '@kubelab/lab/processes';
+import { shellQuote } from '../core/shell-quote.ts';
+import { tell } from './output.ts';
+
+const LAUNCHER = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
+/** Identifies a program from an earlier installation, which is the only file that may be replaced. */
+const HEADER = '#!/bin/sh\n# Written by "kubelab kind --install". Delete this file to uninstall.\n';
+const SCRIPT_BYTES_MAX = 1 << 16;
+
+/** Writes a program named `kind` that runs `kubelab kind`, and returns its path. */
+export async function install(directory: string): Promise<string> {
+  if (directory === '') throw new UsageError('--install needs a directory');
+  const path = resolve(directory, 'kind');
+  const found = await lstat(path).catch(() => undefined);
+  const isOurs =
+    found?.isFile() === true &&
+    found.size < SCRIPT_BYTES_MAX &&
+    (await readFile(path, 'utf8')).startsWith(HEADER);
+  if (found !== undefined && !isOurs)
+    throw new UsageError(
+      `${path} already exists and was not written by kubelab`,
+      'choose another directory, and put it first in PATH',
+    );
+  await mkdir(directory, { recursive: true });
+  // A shell may be reading the old script, so that one is replaced in one step.
+  const fresh = isOurs ? join(directory, `.kind.${process.pid}`) : path;
+  await writeFile(fresh, `${HEADER}exec ${shellQuote(LAUNCHER)} kind "$@"\n`, { flag: 'wx', mode: 0o755 });
+  await rename(fresh, path);
+  const first = await findProgram('kind');
+  const problem = first === undefined ? `${directory} is not in PATH` : `${first} comes first in PATH`;
+  if (first === undefined || resolve(first) !== path)
+    tell(`${problem}. To use this program, run: export PATH=${shellQuote(resolve(directory))}:"$PATH"`);
+  return path;
+}

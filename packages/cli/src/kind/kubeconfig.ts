@@ -1,0 +1,80 @@
+/** A cluster's entries in the user's kubeconfig, with kind's names and in the files that kind would change. */
+import { statSync } from 'node:fs';
+import { mkdir, readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { UsageError } from '@kubelab/component-base';
+import { readText } from '@kubelab/component-base/text';
+import type { DriverLab, LabFolder } from '@kubelab/lab';
+import { inside, membersOf } from '@kubelab/lab/plan';
+import { addContext, clusterIn, type Kubeconfig, removeContext } from '../kubeconfig/kubeconfig-text.ts';
+import { changeKubeconfig, isOfLab } from '../kubeconfig/merge-kubeconfig.ts';
+import { contextOf } from './core/names.ts';
+
+/** The file to add a context to: the first in `$KUBECONFIG` that exists, or else the last. */
+export function kubeconfigTarget(explicit: string | undefined): string {
+  const paths = kubeconfigPaths(explicit);
+  const path =
+    paths.find((each) => statSync(each, { throwIfNoEntry: false })?.isFile()) ?? paths.at(-1) ?? '';
+  // Writing to another file instead would leave the caller's kubectl pointing at the wrong cluster.
+  if (isOfLab(path))
+    throw new UsageError(
+      `${path} is the kubeconfig of a lab, so no context can be added to it`,
+      'unset KUBECONFIG, or choose another file with --kubeconfig',
+    );
+  return path;
+}
+
+/** A kubeconfig with only this cluster. */
+export async function kindKubeconfig(lab: DriverLab, isInternal: boolean): Promise<string> {
+  return (await adding(lab, isInternal, 'kubeconfig'))('');
+}
+
+export async function addKindContext(lab: DriverLab, path: string, isInternal: boolean): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await changeKubeconfig(path, await adding(lab, isInternal, path));
+}
+
+/** Removes the cluster's entries from all files. Entries that the real kind wrote under the same name are kept. */
+export async function removeKindContext(
+  cluster: string,
+  folder: LabFolder,
+  explicit?: string,
+): Promise<void> {
+  const name = contextOf(cluster);
+  const isOurs = (text: string, path: string) =>
+    [clusterIn(text, path, name)?.extensions].flat().some((each) => isDeepStrictEqual(each, markOf(folder)));
+  for (const path of kubeconfigPaths(explicit)) {
+    // A file that cannot be read was never added to.
+    if (isOfLab(path) || !(await readText(path).catch(() => '')).includes(name)) continue;
+    await changeKubeconfig(path, (text) =>
+      isOurs(text, path) ? removeContext(text, path, name) : undefined,
+    );
+  }
+}
+
+/** Returns the change that adds the cluster to the text of a kubeconfig. */
+async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: string) {
+  const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
+  const [balancer] = membersOf(plan, 'lb');
+  const cluster = {
+    ...own.clusters?.[0]?.cluster,
+    ...(isInternal && balancer !== undefined ? { server: `https://${inside(balancer, 'rest')}` } : {}),
+    extensions: [markOf(folder)],
+  };
+  const name = contextOf(plan.kindCluster ?? '');
+  // After "kind delete cluster" no context is current, so that a script's next kubectl cannot reach some other cluster.
+  return (text: string) =>
+    addContext(text, file, { ...own, clusters: [{ cluster }] }, name, { restoresPrevious: false });
+}
+
+function markOf(folder: LabFolder) {
+  return { name: 'kubelab.dev/lab', extension: { folder: folder.path } };
+}
+
+function kubeconfigPaths(explicit: string | undefined): string[] {
+  if (explicit) return [explicit];
+  const listed = process.env.KUBECONFIG?.split(delimiter).filter(Boolean) ?? [];
+  return listed.length > 0 ? [...new Set(listed)] : [join(homedir(), '.kube/config')];
+}

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { isNodeName } from './node-names.ts';
+
+test('names of other members, paths and invalid host names are not node names', () => {
+  const valid = ['node-12', 'controlplane', 'node01', 'etcd-worker2', '1.36-control-plane', 'a--worker'];
+  const invalid = [
+    'etcd-1',
+    'control-plane',
+    'node-0',
+    '../a-worker',
+    'a/b-worker',
+    'a.-worker',
+    'a-worker\n',
+    `${'a'.repeat(57)}-worker`,
+  ];
+  assert.deepEqual([...valid, ...invalid].filter(isNodeName), valid);
+});

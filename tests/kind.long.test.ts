@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before, suite, test } from 'node:test';
+import { reserveEngine, startEngine } from './support/engine.ts';
+import { KIND_HEADER, KindCaller } from './support/kind.ts';
+import { ownName } from './support/lab.ts';
+import { findBusybox, writeTestImage } from './support/test-image.ts';
+import { labTraces } from './support/traces.ts';
+
+const busybox = findBusybox();
+const skip = (busybox === undefined && 'no static busybox is installed') || (await reserveEngine());
+const TWO_NODES = `${KIND_HEADER}nodes: [{role: control-plane}, {role: worker}]`;
+
+function runPod(name: string, image: string, node: string): string {
+  const spec = JSON.stringify({ spec: { nodeName: node } });
+  return `kubectl run ${name} --image ${image} --image-pull-policy Never --overrides '${spec}'`;
+}
+
+suite('clusters of kind with real containers', { skip, timeout: 900_000 }, () => {
+  let stopEngine = () => Promise.resolve();
+  before(async () => void (stopEngine = await startEngine()));
+  after(() => stopEngine());
+
+  for (const driver of ['docker', 'netns'])
+    test(`${driver}: loaded images run on nodes with the longest names`, {
+      skip: driver === 'netns' && process.getuid?.() !== 0 && 'needs root for network namespaces',
+    }, async () => {
+      await using caller = new KindCaller(driver);
+      const name = ownName(`etcd-${driver}.`.padEnd(49 - ownName('').length, 'x'));
+      const [control, worker] = [`${name}-control-plane`, `${name}-worker`];
+      const [image, archived] = [`${ownName('kind-host')}:1`, 'kind-archive:1'];
+      await writeTestImage(join(caller.home, 'host.tar'), busybox ?? '', { name: image });
+      await writeTestImage(join(caller.home, 'archive.tar'), busybox ?? '', { name: archived });
+      await caller.output('kubelab kind --install bin');
+      await caller.output(`kind create cluster --name ${name} --config - --wait 5m`, { input: TWO_NODES });
+      const lab = (await caller.output('ls labs')).trim();
+
+      // A directory with the image's name must not be mistaken for an archive.
+      await caller.output(`docker load -i host.tar; trap 'docker rmi ${image}' EXIT
+        mkdir ${image}; kind load docker-image ${image} --name ${name}`);
+      await caller.output(`kind load image-archive archive.tar -n ${name} --nodes ${worker}
+        ${runPod('all', image, control)}; ${runPod('here', archived, worker)}; ${runPod('absent', archived, control)}
+        kubectl wait --timeout 2m --for condition=Ready pod/all pod/here
+        kubectl wait --timeout 2m pod/absent \\
+          --for 'jsonpath={.status.containerStatuses[0].state.waiting.reason}=ErrImageNeverPull'
+        kubectl expose pod all --port 8080`);
+      const ask = 'for i in $(seq 30); do wget -T 2 -qO- http://all:8080/cgi-bin/who && exit; sleep 1; done';
+      assert.match(await caller.output(`kubectl exec here -- sh -c '${ask}'`), /^all /);
+
+      // The lab's own commands know the nodes by these names.
+      assert.equal(await caller.output(`kubelab shell ${control} --name ${lab} -- hostname`), `${control}\n`);
+      await caller.output(`kubectl wait --timeout 1m -n kube-system --for create pod/kube-proxy-${control}`);
+      assert.equal(
+        await caller.output(`kind export logs -n ${name} logs; test -s logs/members/${worker}.log`),
+        'logs\n',
+      );
+
+      await caller.output(`kind delete cluster --name ${name}`);
+      assert.equal(
+        await caller.output('kind get clusters; ls labs; kubectl config get-contexts -o name'),
+        '',
+      );
+      assert.deepEqual(await labTraces(lab), []);
+    });
+});
+
+test('reset and restore keep the names of nodes, and a restored lab is not a cluster of kind', async () => {
+  await using caller = new KindCaller('hollow');
+  const name = ownName('saved');
+  const nodes = `node/${name}-control-plane\nnode/${name}-worker\n`;
+  await caller.output(`kubelab kind create cluster -n ${name} --config -`, { input: TWO_NODES });
+  await caller.output(
+    `kubelab remove ${name}-control-plane --name kind-${name}; kubelab reset --name kind-${name}`,
+  );
+  assert.equal(await caller.output('kubectl get nodes -o name'), nodes);
+
+  await caller.output(`kubelab backup lab.tgz --name kind-${name}; kubelab down --name kind-${name}`);
+  assert.equal(await caller.output('kubectl config get-contexts -o name'), '');
+  await caller.output('kubelab restore lab.tgz; kubelab kind delete clusters --all');
+  assert.equal(
+    await caller.output(`kubelab kind get clusters; kubelab kubectl --name kind-${name} get nodes -o name`),
+    nodes,
+  );
+  assert.match((await caller.run(`kubelab kind create cluster -n ${name}`)).stderr, /was not created by/);
+});
+
+test('a cluster that fails to start is deleted, unless --retain is given', async () => {
+  await using caller = new KindCaller('hollow');
+  const create = `kubelab kind create cluster -n ${ownName('fails')} --config -`;
+  const input = `${KIND_HEADER}runtimeConfig: {no.such.group/v1: "true"}`;
+  assert.equal((await caller.run(create, { input })).code, 1);
+  assert.equal(await caller.output('kubelab kind get clusters'), '');
+  assert.equal((await caller.run(`${create} --retain`, { input })).code, 1);
+  assert.equal(await caller.output('kubelab kind get clusters'), `${ownName('fails')}\n`);
+});

@@ -1,0 +1,39 @@
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
+
+export const KIND_HEADER = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n';
+
+/** A caller of `kind`, with its own labs and kubeconfig. */
+export class KindCaller {
+  readonly home = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
+  readonly #env: Readonly<Record<string, string>>;
+
+  constructor(driver: string) {
+    this.#env = {
+      KUBELAB_HOME: join(this.home, 'labs'),
+      KUBECONFIG: join(this.home, 'config'),
+      KUBELAB_KIND_DRIVER: driver,
+      KIND_CLUSTER_NAME: '',
+      PATH: `${join(this.home, 'bin')}:${ROOT}:${process.env.PATH}`,
+    };
+  }
+
+  /** Runs a line of shell in the caller's directory. */
+  run(line: string, options: RunOptions = {}): Promise<Outcome> {
+    const env = { ...this.#env, ...options.env };
+    return execute('sh', ['-ec', `cd "$0"; ${line}`, this.home], { timeoutMs: 600_000, ...options, env });
+  }
+
+  /** The stdout of a line that has to succeed. */
+  async output(line: string, options?: RunOptions): Promise<string> {
+    return must(line, await this.run(line, options));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.run('for lab in $(ls labs); do kubelab down --name "$lab"; done');
+    await rm(this.home, { recursive: true, force: true });
+  }
+}
