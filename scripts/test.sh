@@ -30,7 +30,7 @@ for package in $packages; do
   dpkg -s "$package" >/dev/null 2>&1 || need="$need $package"
 done
 # The store's bench compiles its load client.
-[ -e /usr/include/nghttp2/nghttp2.h ] && command -v gcc >/dev/null 2>&1 || need="$need gcc libc6-dev libnghttp2-dev libssl-dev"
+[ "${1:-}" != long ] || { [ -e /usr/include/nghttp2/nghttp2.h ] && command -v gcc >/dev/null 2>&1; } || need="$need gcc libc6-dev libnghttp2-dev libssl-dev"
 if [ -n "$need" ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
   echo "Installing for the tests:$need"
   # From Debian 13 on, the engine's client is a package of its own.

@@ -33,7 +33,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/^helm /, 'tests/charts.long.test.ts'],
   [/^\.\/kubelab up --listen/, 'tests/other-machine.long.test.ts'],
   [/^\.\/kubelab up .*--store /, 'tests/upstream.long.test.ts'],
-  [/^\.\/kubelab etcd-lite replace-member/, 'packages/etcd-lite/src/e2e/replaced-members.e2e.test.ts'],
+  [/^\.\/kubelab etcd-lite replace-member/, 'packages/etcd-lite/src/e2e/replaced-members.long.test.ts'],
 ];
 
 const READY = 'kubectl wait --for=condition=Ready --timeout=2m';

@@ -6,7 +6,7 @@ import { SourceCopy } from './testing/planted.ts';
 const SEEDS_MAX = 200;
 const TIMEOUT_MS = 180_000;
 
-/** Like `planted-bugs.e2e.test.ts`, with membership changes and requests of any shape. */
+/** Like `planted-bugs.long.test.ts`, with membership changes and requests of any shape. */
 describe('planted bugs of membership and requests are found', () => {
   const nursery = new SourceCopy();
   after(() => nursery[Symbol.dispose]());

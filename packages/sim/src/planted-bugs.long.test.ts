@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
-import { isThorough } from '@kubelab/component-base/testing';
 import { BUGS } from './testing/bugs.ts';
 import { SourceCopy } from './testing/planted.ts';
 
@@ -17,7 +16,7 @@ describe('planted bugs are found', () => {
     assert.equal(nursery.find(undefined, 3, TIMEOUT_MS), undefined);
   });
 
-  for (const bug of isThorough ? BUGS : BUGS.slice(0, 3)) {
+  for (const bug of BUGS) {
     test(bug.name, (t) => {
       const finding = nursery.find(bug, SEEDS_MAX, TIMEOUT_MS);
       assert.ok(finding !== undefined, `no seed up to ${SEEDS_MAX} notices`);

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { must, seededRandom } from '@kubelab/component-base';
-import { isThorough } from '@kubelab/component-base/testing';
 import { EtcdError } from '@kubelab/etcd-lite';
 import { call, storeOf } from './clients/call.ts';
 import { describeRequest, type Request } from './clients/operation.ts';
@@ -12,7 +11,7 @@ import { simulate } from './simulation.ts';
 import { Lab } from './testing/lab.ts';
 import type { NodeSettings, Running, SimNode } from './world/sim-node.ts';
 
-const STREAMS = isThorough ? 20 : 4;
+const STREAMS = 20;
 const REQUESTS = 60;
 /** Longer than any stream of requests takes. */
 const LEASE_SECONDS = 100_000;

@@ -7,7 +7,7 @@ import { bytesOf, type RangeRequest, SortOrder, SortTarget } from '@kubelab/rpc/
 import { BothStores } from '../testing/both.ts';
 
 /**
- * Covers what `differential.e2e.test.ts` leaves out because its data has no unique order: sorting by every field, with limits and filters.
+ * Covers what `differential.long.test.ts` leaves out because its data has no unique order: sorting by every field, with limits and filters.
  * Also leases, whose remaining time is compared to within a second.
  */
 const b = bytesOf;

@@ -1,0 +1,1 @@
+await import('./kills.e2e.test.ts');
