@@ -4,7 +4,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, suite, test, type TestContext } from 'node:test';
+import { after, before, suite, type TestContext } from 'node:test';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
@@ -16,6 +16,7 @@ import { folderForLogs } from './support/kept-logs.ts';
 import { execute, installedKubectls, type LabStatusJson, must, ownName, ROOT } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { checkReset } from './support/reset-steps.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Runs `docker compose up` once, in a fresh clone with the line ends of Windows. Compose builds the image there, with BuildKit. */
@@ -137,7 +138,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('up brings three nodes that the kubeconfig in ./lab reaches', async (t) => {
+  prerequisite('up brings three nodes that the kubeconfig in ./lab reaches', async (t) => {
     const startMs = performance.now();
     await composed('up', '-d');
     await nodesReady(3);
@@ -153,7 +154,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     );
   });
 
-  test("a deployment runs on an image of the host's engine", async (t) => {
+  prerequisite("a deployment runs on an image of the host's engine", async (t) => {
     const startMs = performance.now();
     await kubectl('create', 'deployment', 'web', `--image=${TEST_IMAGE}`, '--replicas=3');
     await readyPods(3, 60_000);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, suite, test, type TestContext } from 'node:test';
+import { after, before, suite, type TestContext } from 'node:test';
 import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { checkControl } from './support/control.ts';
 import { engineMiscounted, reserveEngine, startEngine } from './support/engine.ts';
@@ -10,6 +10,7 @@ import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { namesIn, recordLab } from './support/recording.ts';
 import { checkReset } from './support/reset-steps.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** A small lab of the `docker` driver: members are containers, and nodes have engines of their own inside. */
@@ -70,7 +71,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
     await stopEngine();
   });
 
-  test('kubelab up builds the image and starts a container for each member', async (t) => {
+  prerequisite('kubelab up builds the image and starts a container for each member', async (t) => {
     const words = ['up', '--driver', 'docker', '--nodes', '2', '--apiservers', '1'];
     const buildMs = performance.now();
     t.diagnostic(await lab.ok(words, { timeoutMs: 300_000 }));
@@ -86,26 +87,32 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
     for (const name of ['node-1', 'node-2']) assert.ok(await nodeReady(name), name);
   });
 
-  test('a deployment runs in the engines of the nodes and is reached by address and by name', async (t) => {
-    const archive = join(lab.home, 'web.tar');
-    await writeTestImage(archive, busybox ?? '');
-    assert.match(await lab.ok(['load', archive]), /kubelab-test\/web:1 loaded/);
-    const startMs = performance.now();
-    await lab.kubectlOk(['create', 'deployment', 'web', `--image=${TEST_IMAGE}`, '--replicas=4']);
-    await lab.kubectlOk(['expose', 'deployment', 'web', '--port=80', '--target-port=8080']);
-    const pods = await readyPods(4);
-    seconds(t, 'four pods Ready', startMs);
-    assert.equal(new Set(pods.map(({ spec }) => spec.nodeName)).size, 2);
-    assert.match(await lab.ok(['docker', 'node-2', '--', 'ps', '--format', '{{.Names}}']), /^k8s_web_web-/m);
-    const [from] = pods;
-    const to = pods.find(({ spec }) => spec.nodeName !== from?.spec.nodeName);
-    const answer = await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`);
-    assert.equal(answer, `${to?.metadata.name} ${from?.status.podIP}`);
-    await eventually(
-      'the Service answers by name',
-      async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
-    );
-  });
+  prerequisite(
+    'a deployment runs in the engines of the nodes and is reached by address and by name',
+    async (t) => {
+      const archive = join(lab.home, 'web.tar');
+      await writeTestImage(archive, busybox ?? '');
+      assert.match(await lab.ok(['load', archive]), /kubelab-test\/web:1 loaded/);
+      const startMs = performance.now();
+      await lab.kubectlOk(['create', 'deployment', 'web', `--image=${TEST_IMAGE}`, '--replicas=4']);
+      await lab.kubectlOk(['expose', 'deployment', 'web', '--port=80', '--target-port=8080']);
+      const pods = await readyPods(4);
+      seconds(t, 'four pods Ready', startMs);
+      assert.equal(new Set(pods.map(({ spec }) => spec.nodeName)).size, 2);
+      assert.match(
+        await lab.ok(['docker', 'node-2', '--', 'ps', '--format', '{{.Names}}']),
+        /^k8s_web_web-/m,
+      );
+      const [from] = pods;
+      const to = pods.find(({ spec }) => spec.nodeName !== from?.spec.nodeName);
+      const answer = await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`);
+      assert.equal(answer, `${to?.metadata.name} ${from?.status.podIP}`);
+      await eventually(
+        'the Service answers by name',
+        async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
+      );
+    },
+  );
 
   test('the demo answers without a registry, and kubelab kubectl works without an installed kubectl', async () => {
     assert.match(

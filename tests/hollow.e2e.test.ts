@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { after, suite, test } from 'node:test';
+import { after, suite } from 'node:test';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import { findProgram } from '../packages/lab/src/tools.ts';
@@ -11,6 +11,7 @@ import { Operator, testClientPrograms } from './support/clients.ts';
 import { checkFetchedKubectl, checkInstalledKubectl } from './support/kubectl-command.ts';
 import { installedKubectls, ownName, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
+import { prerequisite, test } from './support/story.ts';
 import { labTraces } from './support/traces.ts';
 import { repeatSession, sessionsOf } from './support/transcript.ts';
 import { checkWhy } from './why/command.ts';
@@ -68,7 +69,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     }
   });
 
-  test('up brings it up, with the API also on a port without credentials', async (t) => {
+  prerequisite('up brings it up, with the API also on a port without credentials', async (t) => {
     const startMs = performance.now();
     await lab.ok(['up', '--driver', 'hollow', '--insecure-port', String(port), ...shape]);
     t.diagnostic(`lab ready: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
@@ -127,12 +128,16 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.match(await lab.ok(['demo', '--remove']), /has no demo/);
   });
 
-  test('pods run, hollow', { skip: kubectl === undefined ? 'no kubectl is installed' : false }, async () => {
-    await lab.kubectlOk(['create', 'deployment', 'web', '--image=nothing:1', '--replicas=6']);
-    await lab.kubectlOk(['rollout', 'status', 'deployment/web', '--timeout=30s']);
-    const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods']);
-    assert.equal(new Set(items.map(({ spec }) => spec.nodeName)).size, 3);
-  });
+  prerequisite(
+    'pods run, hollow',
+    { skip: kubectl === undefined ? 'no kubectl is installed' : false },
+    async () => {
+      await lab.kubectlOk(['create', 'deployment', 'web', '--image=nothing:1', '--replicas=6']);
+      await lab.kubectlOk(['rollout', 'status', 'deployment/web', '--timeout=30s']);
+      const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods']);
+      assert.equal(new Set(items.map(({ spec }) => spec.nodeName)).size, 3);
+    },
+  );
 
   test(
     'why explains a problem, and its next step fixes it',

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, suite, test, type TestContext } from 'node:test';
+import { after, suite, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually, isThorough } from '@kubelab/component-base/testing';
 import type { Endpoints, EventList, Node, Pod } from './support/objects.ts';
 import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { commandOf, labTraces } from './support/traces.ts';
 
@@ -59,7 +60,7 @@ suite('a lab in namespaces', { skip: unavailable(), timeout: 900_000 }, () => {
     await lab.remove();
   });
 
-  test('kubelab up brings up a lab whose nodes are Ready and whose DNS answers', async (t) => {
+  prerequisite('kubelab up brings up a lab whose nodes are Ready and whose DNS answers', async (t) => {
     const startMs = performance.now();
     t.diagnostic(await lab.ok(['up', '--driver', 'netns', '--yes'], { timeoutMs: 240_000 }));
     seconds(t, 'lab ready', startMs);
@@ -79,13 +80,13 @@ suite('a lab in namespaces', { skip: unavailable(), timeout: 900_000 }, () => {
     assert.equal(weight, (isInRoot ? 3 * 4 : 1) * ofOneProcess);
   });
 
-  test('an image from a tar is known to all nodes', async () => {
+  prerequisite('an image from a tar is known to all nodes', async () => {
     const archive = join(lab.home, 'web.tar');
     await writeTestImage(archive, busybox ?? '');
     assert.match(await lab.ok(['load', archive]), /kubelab-test\/web:1 loaded/);
   });
 
-  test('a deployment runs real containers on every node', async (t) => {
+  prerequisite('a deployment runs real containers on every node', async (t) => {
     const startMs = performance.now();
     await lab.kubectlOk(['create', 'deployment', 'web', `--image=${TEST_IMAGE}`, '--replicas=6']);
     const list = await allReady(6);
@@ -202,46 +203,49 @@ spec:
     assert.equal(answer, `${to.metadata.name} ${from.status.podIP}`);
   });
 
-  test('a Service spreads over its ready pods by ClusterIP, by name and by node port, from pods, nodes and the host', async () => {
-    await lab.kubectlOk([
-      'expose',
-      'deployment',
-      'web',
-      '--port=80',
-      '--target-port=8080',
-      '--type=NodePort',
-    ]);
-    const service = await lab.json<{ spec: { clusterIP: string; ports: { nodePort: number }[] } }>([
-      'get',
-      'service',
-      'web',
-    ]);
-    const names = new Set((await alive()).map(({ metadata }) => metadata.name));
-    const [pod] = names;
-    await eventually('the Service has endpoints', async () => {
-      const endpoints = await lab.json<Endpoints>(['get', 'endpoints', 'web']);
-      return (endpoints.subsets?.[0]?.addresses?.length ?? 0) === 6;
-    });
-    const loop = (url: string) =>
-      `for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do timeout 3 wget -qO- ${url} | cut -d' ' -f1; done`;
-    const fromPod = await eventually('the Service answers by name', async () => {
-      const lines = (await inPod(pod ?? '', 'sh', '-c', loop('http://web/cgi-bin/who'))).split('\n');
-      return lines.length === 20 ? lines : undefined;
-    });
-    assert.ok(new Set(fromPod).size > 1 && fromPod.every((name) => names.has(name)), fromPod.join());
-    const node = await lab.json<Node>(['get', 'node', 'node-2']);
-    const address = node.status.addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
-    const fromHost = await fetch(`http://${address}:${service.spec.ports[0]?.nodePort}/cgi-bin/who`);
-    assert.ok(names.has((await fromHost.text()).split(' ')[0] ?? ''));
-    const fromNode = await execute('nsenter', [
-      `--net=/run/netns/kubelab-${lab.name}-node-3`,
-      'busybox',
-      'wget',
-      '-qO-',
-      `http://${service.spec.clusterIP}/cgi-bin/who`,
-    ]);
-    assert.ok(names.has(fromNode.stdout.split(' ')[0] ?? ''), fromNode.stderr);
-  });
+  prerequisite(
+    'a Service spreads over its ready pods by ClusterIP, by name and by node port, from pods, nodes and the host',
+    async () => {
+      await lab.kubectlOk([
+        'expose',
+        'deployment',
+        'web',
+        '--port=80',
+        '--target-port=8080',
+        '--type=NodePort',
+      ]);
+      const service = await lab.json<{ spec: { clusterIP: string; ports: { nodePort: number }[] } }>([
+        'get',
+        'service',
+        'web',
+      ]);
+      const names = new Set((await alive()).map(({ metadata }) => metadata.name));
+      const [pod] = names;
+      await eventually('the Service has endpoints', async () => {
+        const endpoints = await lab.json<Endpoints>(['get', 'endpoints', 'web']);
+        return (endpoints.subsets?.[0]?.addresses?.length ?? 0) === 6;
+      });
+      const loop = (url: string) =>
+        `for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do timeout 3 wget -qO- ${url} | cut -d' ' -f1; done`;
+      const fromPod = await eventually('the Service answers by name', async () => {
+        const lines = (await inPod(pod ?? '', 'sh', '-c', loop('http://web/cgi-bin/who'))).split('\n');
+        return lines.length === 20 ? lines : undefined;
+      });
+      assert.ok(new Set(fromPod).size > 1 && fromPod.every((name) => names.has(name)), fromPod.join());
+      const node = await lab.json<Node>(['get', 'node', 'node-2']);
+      const address = node.status.addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
+      const fromHost = await fetch(`http://${address}:${service.spec.ports[0]?.nodePort}/cgi-bin/who`);
+      assert.ok(names.has((await fromHost.text()).split(' ')[0] ?? ''));
+      const fromNode = await execute('nsenter', [
+        `--net=/run/netns/kubelab-${lab.name}-node-3`,
+        'busybox',
+        'wget',
+        '-qO-',
+        `http://${service.spec.clusterIP}/cgi-bin/who`,
+      ]);
+      assert.ok(names.has(fromNode.stdout.split(' ')[0] ?? ''), fromNode.stderr);
+    },
+  );
 
   test('session affinity keeps a client with one pod; a Service without pods refuses at once', async () => {
     const [pod] = (await alive()).map(({ metadata }) => metadata.name);
@@ -345,7 +349,7 @@ spec:
     assert.match(terminal.stdout, /\/dev\/(pts\/\d+|console)/);
   });
 
-  test('a killed node becomes NotReady and its pods run elsewhere', async (t) => {
+  prerequisite('a killed node becomes NotReady and its pods run elsewhere', async (t) => {
     const before = await allReady(6);
     const lost = before.filter(({ spec }) => spec.nodeName === 'node-2').map(({ metadata }) => metadata.name);
     assert.ok(lost.length > 0);
@@ -371,7 +375,7 @@ spec:
     assert.ok(!targets.some((name) => lost.includes(name ?? '')), 'endpoints name no dead pod');
   });
 
-  test('a started node comes back clean and Ready', async (t) => {
+  prerequisite('a started node comes back clean and Ready', async (t) => {
     const startMs = performance.now();
     await lab.ok(['start', 'node-2']);
     await eventually('node-2 is Ready', () => nodeReady('node-2'), 30_000, 100);

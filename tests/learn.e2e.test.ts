@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, suite, test } from 'node:test';
+import { after, suite } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { isRunning } from '../packages/learn/src/records.ts';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { must, ROOT, TestLab } from './support/lab.ts';
 import { lessonsUnavailable } from './support/lessons.ts';
+import { prerequisite, test } from './support/story.ts';
 
 const WAIT_MS = 120_000;
 const browserPath = findBrowser();
@@ -90,7 +91,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.equal(code, 1);
   });
 
-  test('a learner is told what the lab lacks, is checked and helped, and goes on', async () => {
+  prerequisite('a learner is told what the lab lacks, is checked and helped, and goes on', async () => {
     const begun = await learn(
       writeScenario(lab, 'needy', {
         'background.sh': 'touch /tmp/finished\nexit\nsystemctl restart kubelet',

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import { join } from 'node:path';
-import { after, suite, test } from 'node:test';
+import { after, suite } from 'node:test';
 import { eventually, ownNumber } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /**
@@ -46,7 +47,7 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
     });
   const quietly = (ask: Promise<string>) => ask.catch(() => undefined);
 
-  test('a Service of type LoadBalancer has an address that answers on this machine', async () => {
+  prerequisite('a Service of type LoadBalancer has an address that answers on this machine', async () => {
     // Of several labs with the same network for Services, the machine reaches only the first.
     const config = join(lab.home, 'lab.yaml');
     await writeFile(config, `network: {serviceSubnet: 10.97.${await ownNumber()}.0/24}`);

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, suite, test } from 'node:test';
+import { after, suite } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 const busybox = findBusybox();
@@ -58,35 +59,38 @@ suite('claims of the default class', { skip: !isPossible, timeout: 300_000 }, ()
   const scale = (replicas: number) =>
     lab.kubectlOk(['scale', 'statefulset', 'web', `--replicas=${replicas}`]);
 
-  test('keep a StatefulSet’s data when it is scaled down and up, and when its node restarts', async () => {
-    const members = ['--etcd', '1', '--apiservers', '1', '--nodes', '2'];
-    await lab.ok(['up', '--driver', 'netns', '--yes', ...members], { timeoutMs: 240_000 });
-    const archive = join(lab.home, 'web.tar');
-    await writeTestImage(archive, busybox ?? '');
-    await lab.ok(['load', archive]);
-    await lab.kubectlOk(['apply', '-f', '-'], { input: MANIFEST });
-    await ready(2);
-    for (const pod of ['web-0', 'web-1'])
-      await lab.kubectlOk(['exec', pod, '--', 'sh', '-c', `hostname > ${FILE}`]);
+  prerequisite(
+    'keep a StatefulSet’s data when it is scaled down and up, and when its node restarts',
+    async () => {
+      const members = ['--etcd', '1', '--apiservers', '1', '--nodes', '2'];
+      await lab.ok(['up', '--driver', 'netns', '--yes', ...members], { timeoutMs: 240_000 });
+      const archive = join(lab.home, 'web.tar');
+      await writeTestImage(archive, busybox ?? '');
+      await lab.ok(['load', archive]);
+      await lab.kubectlOk(['apply', '-f', '-'], { input: MANIFEST });
+      await ready(2);
+      for (const pod of ['web-0', 'web-1'])
+        await lab.kubectlOk(['exec', pod, '--', 'sh', '-c', `hostname > ${FILE}`]);
 
-    await scale(0);
-    await ready(0);
-    await scale(2);
-    const [first] = await ready(2);
-    assert.deepEqual([await read('web-0'), await read('web-1')], ['web-0\n', 'web-1\n']);
+      await scale(0);
+      await ready(0);
+      await scale(2);
+      const [first] = await ready(2);
+      assert.deepEqual([await read('web-0'), await read('web-1')], ['web-0\n', 'web-1\n']);
 
-    const node = first?.spec.nodeName ?? '';
-    await lab.ok(['kill', node]);
-    await lab.ok(['start', node], { timeoutMs: 120_000 });
-    // The API shows the pods' old state until the node reports again.
-    const text = await eventually(
-      'the restarted node answers',
-      () => read('web-0').catch(() => undefined),
-      60_000,
-    );
-    assert.equal(text, 'web-0\n');
-    await ready(2);
-  });
+      const node = first?.spec.nodeName ?? '';
+      await lab.ok(['kill', node]);
+      await lab.ok(['start', node], { timeoutMs: 120_000 });
+      // The API shows the pods' old state until the node reports again.
+      const text = await eventually(
+        'the restarted node answers',
+        () => read('web-0').catch(() => undefined),
+        60_000,
+      );
+      assert.equal(text, 'web-0\n');
+      await ready(2);
+    },
+  );
 
   test('keep their node in the lab, until their data is given up with it', async () => {
     const [first] = await ready(2);

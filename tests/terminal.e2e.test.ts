@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, suite, test } from 'node:test';
+import { after, before, suite } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
@@ -9,6 +9,7 @@ import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { checkControl } from './support/control.ts';
 import { reserveEngine, startEngine } from './support/engine.ts';
 import { execute, must, ownName } from './support/lab.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
@@ -172,6 +173,9 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   },
 };
 
+/** Later steps use what these leave behind. */
+const PREREQUISITES = new Set(['up', 'load', 'demo', 'open', 'token', 'join', 'save', 'backup', 'down']);
+
 test('every command has a step at a terminal', () => {
   assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
 });
@@ -194,5 +198,6 @@ suite('commands at the terminal of a user who is not root', { skip, timeout: 900
     await stopEngine();
   });
 
-  for (const [command, step] of Object.entries(STEPS)) test(command, async () => void (await step()));
+  for (const [command, step] of Object.entries(STEPS))
+    (PREREQUISITES.has(command) ? prerequisite : test)(command, step);
 });
