@@ -1,102 +1,107 @@
-import { run } from 'node:test';
-import { spec } from 'node:test/reporters';
-import { globSync, mkdtempSync, rmSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
-import { join, relative, resolve } from 'node:path';
-
 /**
- * Runs the tests: `unit` (fast, nothing installed), `e2e` (real processes, kernels, containers), `all` (both of these), `long` (the
- * thorough ones in `*.long.test.ts`, which take too long for every change), `beside` (a lab compared with Kubernetes), or `guest` (in a
- * virtual machine). Another argument selects files by name. At the end it prints the slowest files, the reason for each skipped
- * test, and the totals.
+ * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N]`. The lanes are `unit` (fast, nothing installed), `e2e` (real
+ * processes, kernels, containers), `all` (both of these), `long` (the thorough tests), `beside` (a lab compared with Kubernetes) and
+ * `guest` (in a virtual machine). Words select files by their paths, and `--case` selects tests by their titles.
  */
-const ROOT = resolve(import.meta.dirname, '..');
-const [lane = 'all', filter = ''] = process.argv.slice(2);
-
-const all = globSync(
-  [
-    'packages/*/src/**/*.test.ts',
-    'tests/**/*.test.ts',
-    '{scripts,images}/**/*.test.ts',
-    'bench/**/*.test.ts',
-  ],
-  {
-    cwd: ROOT,
-  },
-).toSorted((a, b) => a.localeCompare(b));
-const isLong = (file: string) => file.endsWith('.long.test.ts');
-const isBeside = (file: string) => file.startsWith('tests/beside/');
-const isGuest = (file: string) => file.startsWith('tests/guest/');
-const isE2e = (file: string) => file.endsWith('.e2e.test.ts') || file.startsWith('tests/');
-const picked = all.filter((file) => file.includes(filter));
-const quick = picked.filter((file) => !isLong(file) && !isBeside(file) && !isGuest(file));
-const lanes = {
-  unit: quick.filter((file) => !isE2e(file)),
-  e2e: quick.filter(isE2e),
-  long: picked.filter(isLong),
-  beside: picked.filter(isBeside),
-  guest: picked.filter(isGuest),
-};
+import { mkdtempSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { run } from 'node:test';
+import { spec, type TestEvent } from 'node:test/reporters';
+import { parseArgs } from 'node:util';
+import { filesOf, type Lane, ROOT, runsAlone, usesEngine } from './test-runner/lanes.ts';
+import { Summary } from './test-runner/summary.ts';
 
 /** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
-const FILE_TIMEOUT_MS = ({ long: 60, beside: 60, guest: 300 }[lane] ?? 15) * 60_000;
-const SLOWEST_FILES_SHOWN = 10;
+const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
+  unit: 15,
+  e2e: 15,
+  long: 60,
+  beside: 60,
+  guest: 300,
+};
+/** Node's totals, which `Summary` replaces. */
+const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 
-interface Counts {
-  passed: number;
-  failed: number;
-  skipped: number;
+const { values: flags, positionals } = parseArgs({
+  options: { case: { type: 'string' }, jobs: { type: 'string', default: '2' } },
+  allowPositionals: true,
+});
+const [wanted = 'all', ...words] = positionals;
+const summary = new Summary(process.env);
+
+async function* count(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
+  for await (const event of events) {
+    const { type, data } = event;
+    const file = data !== undefined && 'file' in data ? relative(ROOT, data.file ?? ROOT) : '';
+    if (type === 'test:diagnostic' && TOTAL.test(data.message)) continue;
+    if (type === 'test:summary' && file !== '') summary.time(file, data.duration_ms);
+    // A suite whose hook fails has no failed test of its own.
+    if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
+      summary.fail(file, data.name);
+    if (type === 'test:pass' && data.skip !== undefined)
+      summary.skip(file, data.name, data.skip === true ? 'no reason given' : String(data.skip));
+    // Node reports a file in which no test was selected as a test that has passed.
+    else if (type === 'test:pass' && data.details.type !== 'suite' && !data.name.endsWith('.test.ts'))
+      summary.pass();
+    yield event;
+  }
 }
 
-const counts: Counts = { passed: 0, failed: 0, skipped: 0 };
-const skips = new Set<string>();
-const failures: string[] = [];
-const secondsByFile = new Map<string, number>();
-
-async function runLane(files: readonly string[], concurrency: number): Promise<void> {
-  if (files.length === 0) return;
-  const stream = run({
-    files: files.map((file) => resolve(ROOT, file)),
+function report(lane: Lane, files: readonly string[], concurrency = 1) {
+  const events = run({
+    files: files.map((file) => join(ROOT, file)),
     concurrency,
     cwd: ROOT,
-    timeout: FILE_TIMEOUT_MS,
+    timeout: FILE_MINUTES_MAX[lane] * 60_000,
+    ...(flags.case === undefined ? {} : { testNamePatterns: [new RegExp(flags.case)] }),
   });
-  stream.on('test:fail', ({ name, file, details }) => {
-    if (details.type === 'suite') return;
-    counts.failed++;
-    failures.push(`${file?.replace(`${ROOT}/`, '')}: ${name}`);
-  });
-  stream.on('test:pass', ({ name, skip, details }) => {
-    if (skip !== undefined) {
-      counts.skipped++;
-      skips.add(`${name}: ${skip === true ? 'no reason given' : String(skip)}`);
-    } else if (details.type !== 'suite') counts.passed++;
-  });
-  stream.on('test:summary', ({ file, duration_ms }) => {
-    if (file !== undefined) secondsByFile.set(relative(ROOT, file), Math.round(duration_ms / 1000));
-  });
-  await new Promise<void>((done) => {
-    const printed = stream.compose(new spec());
-    printed.pipe(process.stdout, { end: false });
-    printed.once('end', done);
-  });
+  return Readable.from(count(events)).pipe(new spec());
 }
 
+/** Prints the results while the tests run. */
+async function runInOrder(lane: Lane, files: readonly string[], concurrency = 1): Promise<void> {
+  if (files.length > 0) await pipeline(report(lane, files, concurrency), process.stdout, { end: false });
+}
+
+/** Prints each file's results when it ends. One job takes the files that need the Docker engine, so that no other job waits for it. */
+async function runInParallel(lane: Lane, files: readonly string[], jobs: number): Promise<void> {
+  if (files.length < 2 || jobs < 2) return runInOrder(lane, files);
+  const shared = files.filter((file) => !runsAlone(file));
+  const others = shared.filter((file) => !usesEngine(file)).values();
+  const work = async (...queues: Iterable<string>[]) => {
+    for (const queue of queues)
+      for (const file of queue) process.stdout.write(await text(report(lane, [file])));
+  };
+  await Promise.all([
+    work(shared.filter(usesEngine), others),
+    ...Array.from({ length: jobs - 1 }, () => work(others)),
+  ]);
+  await runInOrder(lane, files.filter(runsAlone));
+}
+
+async function runLane(lane: Lane): Promise<void> {
+  const files = filesOf(lane, words);
+  if (lane === 'e2e' || lane === 'long') return runInParallel(lane, files, Number(flags.jobs));
+  return runInOrder(lane, files, lane === 'unit' ? availableParallelism() : 1);
+}
+
+const isLane = (name: string): name is Lane => name in FILE_MINUTES_MAX;
+const lanes = wanted === 'all' ? ['unit', 'e2e'] : [wanted];
+if (!lanes.every(isLane)) throw new Error(`unknown lane "${wanted}"`);
+
+// Each test file is a process of its own, which would otherwise strip the types of all its imports again.
+process.env.NODE_COMPILE_CACHE ??= join(ROOT, 'node_modules/.cache/kubelab');
 // The members' image is built once for all files that start an engine (tests/support/engine.ts).
 const images = mkdtempSync(join(tmpdir(), 'kubelab-images-'));
 process.env.KUBELAB_TEST_IMAGES = images;
 process.once('exit', () => rmSync(images, { recursive: true, force: true }));
+// Each call of `run` adds its own listeners to the process and its output.
+for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
 
-if (lane === 'unit' || lane === 'all') await runLane(lanes.unit, availableParallelism());
-// One after the other, because they measure times and share the machine's engine and network.
-if (lane === 'e2e' || lane === 'all') await runLane(lanes.e2e, 1);
-if (lane === 'long') await runLane(lanes.long, 1);
-if (lane === 'beside') await runLane(lanes.beside, 1);
-if (lane === 'guest') await runLane(lanes.guest, 1);
+for (const lane of lanes) await runLane(lane);
 
-const slowest = [...secondsByFile].toSorted(([, a], [, b]) => b - a).slice(0, SLOWEST_FILES_SHOWN);
-for (const [file, seconds] of slowest) process.stdout.write(`${`${seconds} s`.padEnd(9)}${file}\n`);
-for (const skip of skips) process.stdout.write(`skipped  ${skip}\n`);
-for (const failure of failures) process.stdout.write(`failed   ${failure}\n`);
-process.stdout.write(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped\n`);
-process.exit(counts.failed > 0 || counts.passed === 0 ? 1 : 0);
+process.stdout.write(`${summary.lines().join('\n')}\n`, () => process.exit(summary.hasPassed ? 0 : 1));

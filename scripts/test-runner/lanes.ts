@@ -1,0 +1,37 @@
+/** Which test files belong to which lane, and which of them may run at the same time. */
+import { globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+export const ROOT = join(import.meta.dirname, '../..');
+export type Lane = 'unit' | 'e2e' | 'long' | 'beside' | 'guest';
+
+function laneOf(file: string): Lane {
+  if (file.startsWith('tests/beside/')) return 'beside';
+  if (file.startsWith('tests/guest/')) return 'guest';
+  if (file.endsWith('.long.test.ts')) return 'long';
+  return file.endsWith('.e2e.test.ts') || file.startsWith('tests/') ? 'e2e' : 'unit';
+}
+
+/** The files of a lane whose paths contain one of the words. Those in `tests/` take longest, so they come first. */
+export function filesOf(lane: Lane, words: readonly string[]): string[] {
+  return ['tests', 'packages/*/src', 'scripts', 'images', 'bench']
+    .flatMap((folder) => globSync(`${folder}/**/*.test.ts`, { cwd: ROOT }).toSorted())
+    .filter((file) => laneOf(file) === lane)
+    .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
+}
+
+/** These compare times, or load the machine on purpose. */
+const RUN_ALONE = /\/(calm\.e2e|flood\.e2e|many-nodes\.long)\.test\.ts$/;
+
+export function runsAlone(file: string): boolean {
+  return RUN_ALONE.test(file);
+}
+
+/** Whether a file, or a test file that it imports, waits for the machine's only Docker engine. */
+export function usesEngine(file: string): boolean {
+  const text = readFileSync(join(ROOT, file), 'utf8');
+  const imported = [...text.matchAll(/import\('(\.[^']+\.test\.ts)'\)/g)];
+  return (
+    text.includes('reserveEngine(') || imported.some(([, path = '']) => usesEngine(join(dirname(file), path)))
+  );
+}

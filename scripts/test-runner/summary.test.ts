@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Summary } from './summary.ts';
+
+function afterSkip(env: NodeJS.ProcessEnv, reason: string) {
+  const summary = new Summary(env);
+  summary.pass();
+  summary.skip('tests/docker.e2e.test.ts', 'a lab of containers', reason);
+  return summary;
+}
+
+test('a skipped test is listed with its reason', () => {
+  const summary = afterSkip({}, 'docker is not installed');
+  assert.deepEqual(summary.lines(), [
+    'skipped  tests/docker.e2e.test.ts: a lab of containers: docker is not installed',
+    '1 passed, 0 failed, 1 skipped',
+  ]);
+  assert.ok(summary.hasPassed);
+});
+
+test('with CI=true, only expected skips pass', () => {
+  assert.ok(!afterSkip({ CI: 'true' }, 'docker is not installed').hasPassed);
+  assert.ok(afterSkip({ CI: 'true' }, 'etcd 3.4 misses it').hasPassed);
+  assert.ok(afterSkip({ CI: 'true', KUBELAB_TEST_MAY_SKIP: '1' }, 'docker is not installed').hasPassed);
+});
+
+test('a run in which no test passed has failed', () => {
+  assert.ok(!new Summary({}).hasPassed);
+});

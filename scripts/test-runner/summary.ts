@@ -1,0 +1,50 @@
+const SLOWEST_FILES_SHOWN = 10;
+
+/** Reasons for which a test is skipped even on a machine that has every tool. */
+const EXPECTED_SKIP =
+  /^(newer than etcd 3\.5|etcd 3\.4 |the engine refuses to remove|this version of Kubernetes does not serve)/;
+
+/** Collects the results of a run, and prints what a reader needs at its end. */
+export class Summary {
+  readonly #failsOnSkips: boolean;
+  readonly #failures: string[] = [];
+  readonly #skips: string[] = [];
+  readonly #secondsByFile = new Map<string, number>();
+  #passed = 0;
+
+  constructor(env: NodeJS.ProcessEnv) {
+    this.#failsOnSkips = env.CI === 'true' && env.KUBELAB_TEST_MAY_SKIP !== '1';
+  }
+
+  pass(): void {
+    this.#passed++;
+  }
+
+  fail(file: string, name: string): void {
+    this.#failures.push(`${file}: ${name}`);
+  }
+
+  skip(file: string, name: string, reason: string): void {
+    if (this.#failsOnSkips && !EXPECTED_SKIP.test(reason))
+      return this.fail(file, `${name}: with CI=true, it may not be skipped (${reason})`);
+    this.#skips.push(`${file}: ${name}: ${reason}`);
+  }
+
+  time(file: string, ms: number): void {
+    this.#secondsByFile.set(file, Math.round(ms / 1000));
+  }
+
+  get hasPassed(): boolean {
+    return this.#failures.length === 0 && this.#passed > 0;
+  }
+
+  lines(): string[] {
+    const slowest = [...this.#secondsByFile].toSorted(([, a], [, b]) => b - a).slice(0, SLOWEST_FILES_SHOWN);
+    return [
+      ...slowest.map(([file, seconds]) => `${`${seconds} s`.padEnd(9)}${file}`),
+      ...this.#skips.map((skip) => `skipped  ${skip}`),
+      ...this.#failures.map((failure) => `failed   ${failure}`),
+      `${this.#passed} passed, ${this.#failures.length} failed, ${this.#skips.length} skipped`,
+    ];
+  }
+}
