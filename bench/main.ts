@@ -10,9 +10,9 @@ import { machine } from './support/machine.ts';
 const USAGE = `usage: npm run bench [-- name …] [-- --json FILE] [-- --pods N]
 ${measures.map(({ name, summary }) => `  ${name.padEnd(10)} ${summary}`).join('\n')}
 flags of beside:
-  --rows A,B  only some of ${BESIDE_ROWS.join(', ')}
+  --rows A,B  run only these rows: ${BESIDE_ROWS.join(', ')}
   --rounds N  the number of rounds (default 3)
-  --alone     only kubelab's programs, with their values instead of ratios
+  --alone     run only kubelab's components, and print values instead of ratios
 `;
 
 type Cleanup = () => Promise<void> | void;
@@ -104,14 +104,14 @@ function readArguments(argv: readonly string[]): Wanted | undefined {
       options: OPTIONS,
     });
     const unknown = positionals.find((name) => measures.every((measure) => measure.name !== name));
-    if (unknown !== undefined) throw new TypeError(`there is no measure "${unknown}"`);
+    if (unknown !== undefined) throw new TypeError(`unknown measure "${unknown}"`);
     if (values.help === true) throw new TypeError('measures:');
     const picked = measures.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
     const rows = values.rows?.split(',') ?? [];
     const unknownRow = rows.find((row) => !BESIDE_ROWS.includes(row));
-    if (unknownRow !== undefined) throw new TypeError(`there is no row "${unknownRow}"`);
+    if (unknownRow !== undefined) throw new TypeError(`unknown row "${unknownRow}"`);
     for (const name of ['rounds', 'pods'] as const)
-      if (!/^[1-9]\d*$/.test(values[name] ?? '1')) throw new TypeError(`--${name} takes a number above zero`);
+      if (!/^[1-9]\d*$/.test(values[name] ?? '1')) throw new TypeError(`--${name} must be a positive number`);
     const pods = values.pods === undefined ? undefined : Number(values.pods);
     const choices = { rows, rounds: Number(values.rounds), isAlone: values.alone };
     return { measures: picked, choices, pods, json: values.json };

@@ -3,9 +3,9 @@ import { composeFile, composeMtuOverlay, composeOverlay } from '../packages/lab/
 
 const HEADER = `# A lab as containers: docker-compose up, then docker-compose run --rm kubectl get nodes
 # Written by scripts/generate-compose.ts from the same plan and the same commands as the docker driver.
-# KUBELAB_PORT=16443 docker-compose up: where another program has the port 6443.
-# docker push localhost:5001/web:1 puts an image where all nodes find it; KUBELAB_REGISTRY_PORT is for another port.
-# After an update of the sources: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
+# If port 6443 is in use: KUBELAB_PORT=16443 docker-compose up
+# docker push localhost:5001/web:1 makes an image available to all nodes; KUBELAB_REGISTRY_PORT changes the port.
+# After updating the source: docker compose up --build. Behind a proxy, or without a registry: docs/image.md.
 `;
 
 const overlayHeader = (family: string, what: string) => `# The same lab with ${what}:

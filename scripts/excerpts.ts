@@ -28,7 +28,7 @@ export function excerptsOfSources(): Map<string, Excerpt> {
   const excerpts = new Map<string, Excerpt>();
   for (const path of globSync('packages/*/src/**/*.ts', { cwd: ROOT })) {
     for (const [, indent = '', name = '', code = ''] of read(path).matchAll(REGION)) {
-      if (excerpts.has(name)) throw new Error(`${path}: another file has a region "${name}" already`);
+      if (excerpts.has(name)) throw new Error(`${path}: another file already has a region "${name}"`);
       excerpts.set(name, { path, code: code.replaceAll(new RegExp(`^${indent}`, 'gm'), '') });
     }
   }

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 folder=$PWD/.cache/upstream
 need() {
   command -v "$1" >/dev/null 2>&1 && return
-  echo "$2 cannot be installed: this machine has no $1" >&2
+  echo "Cannot install $2: $1 was not found" >&2
   exit 1
 }
 mkdir -p "$folder/bin"

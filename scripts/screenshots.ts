@@ -23,7 +23,8 @@ const SIZE = { width: 1280, height: 760 };
 const AFTER_KILL_MS = 10_000;
 
 const browserPath = findBrowser();
-if (browserPath === undefined) throw new Error('no Chromium on PATH; KUBELAB_BROWSER names another browser');
+if (browserPath === undefined)
+  throw new Error('Chromium not found on PATH; set KUBELAB_BROWSER to use another browser');
 await mkdir(TARGET, { recursive: true });
 const browser = await launchBrowser(browserPath);
 try {

@@ -3,7 +3,7 @@
 set -e
 cd "$(dirname "$0")/.."
 if [ "$(uname -sm)" != "Linux x86_64" ] || [ "$(id -u)" != 0 ]; then
-  echo "The guest's disk is made with Debian's tools, which need root on an x86-64 Linux." >&2
+  echo "Building the guest's disk requires root on x86-64 Linux with Debian's tools." >&2
   exit 1
 fi
 ./kubelab help >/dev/null   # installs the dependencies and finds the right Node

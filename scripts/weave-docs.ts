@@ -9,5 +9,5 @@ for (const path of documentPaths()) {
   const after = woven(path, before, excerpts);
   if (after === before) continue;
   writeFileSync(join(ROOT, path), after);
-  process.stdout.write(`${path} is up to date again\n`);
+  process.stdout.write(`updated ${path}\n`);
 }

@@ -127,7 +127,7 @@ export class Plane {
     const ended = findEnded();
     if (ended === undefined) return;
     const log = await readFile(this.#file(`${ended}.log`), 'utf8');
-    throw new Error(`${ended} (${this.#side}) has ended: ${log.trim().slice(-LOG_CHARACTERS_MAX)}`);
+    throw new Error(`${ended} (${this.#side}) has exited: ${log.trim().slice(-LOG_CHARACTERS_MAX)}`);
   }
 
   /** Kubelab's programs may end by themselves, so that they can write the profile that `NODE_OPTIONS=--cpu-prof` asks for. */

@@ -71,7 +71,7 @@ export class Wire {
         if (seen.add(object.metadata.uid).size === count) return stream.close(constants.NGHTTP2_CANCEL);
       }
       if (!stream.readableEnded)
-        throw new Error(`watch ${path} broke off after ${seen.size} of ${count} objects`);
+        throw new Error(`watch ${path} failed after ${seen.size} of ${count} objects`);
     }
   }
 

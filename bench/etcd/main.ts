@@ -10,11 +10,11 @@ import type { Cleanup } from './scenario.ts';
 
 const USAGE = `usage: npm run bench:etcd [-- G1 G9 …] [--quick] [--gigabyte] [--json FILE]
 
-Measures etcd-lite beside Debian's etcd: same machine, same run, taking turns.
+Measures etcd-lite against Debian's etcd on the same machine, alternating between them.
 
-  --quick      one round, shorter and smaller: to try it out
+  --quick      one shorter, smaller round, as a trial run
   --gigabyte   compaction and defragmentation (G14) of 1 GB instead of 256 MB
-  --json FILE  everything as JSON, with every round's values
+  --json FILE  write all results as JSON, including the values of every round
 `;
 
 interface Wanted {
@@ -77,7 +77,7 @@ function readArguments(argv: readonly string[]): Wanted | undefined {
     });
     if (values.help === true) throw new TypeError('figures: G1 to G18');
     const figures = figuresOf(positionals);
-    if ('unknown' in figures) throw new TypeError(`there is no goal "${figures.unknown}"`);
+    if ('unknown' in figures) throw new TypeError(`unknown goal "${figures.unknown}"`);
     const scale = { ...(values.quick ? QUICK : FULL), ...(values.gigabyte ? { defragMegabytes: 1024 } : {}) };
     return { ids: figures.ids, scale, ...(values.json === undefined ? {} : { json: values.json }) };
   } catch (error) {

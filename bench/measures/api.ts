@@ -36,7 +36,7 @@ export const api: Measure = {
     const pid = (await lab.status()).members.find(({ kind }) => kind === 'apiserver')?.pid;
     if (pid === undefined) throw new Error('the lab has no API server');
     const rows = await requestRows(client, pid);
-    context.tell(`making ${DEFINITIONS} custom resource definitions and ${CUSTOM_OBJECTS} objects`);
+    context.tell(`creating ${DEFINITIONS} custom resource definitions and ${CUSTOM_OBJECTS} objects`);
     return [...rows, ...(await memoryRows(client, pid))];
   },
 };

@@ -18,7 +18,7 @@ export const BESIDE_ROWS = TRIALS.flatMap(({ figures }) => Object.keys(figures))
 /** Kubelab's control plane and upstream's do the same work in turn. A row is the median of the rounds' ratios. */
 export const beside: Measure = {
   name: 'beside',
-  summary: "requests, watches, scheduling and a Deployment, ÷ those of Kubernetes' own programs",
+  summary: 'requests, watches, scheduling and a Deployment, relative to upstream Kubernetes',
   async run(context) {
     const { rows: names, isAlone } = context.choices;
     if (withoutUpstream !== false && !isAlone)

@@ -28,7 +28,7 @@ type Heaps = ReadonlyMap<string, number>;
 /** What the processes of a hollow lab hold before and after many pods were made and deleted, and after a time of rest. */
 export const growth: Measure = {
   name: 'growth',
-  summary: `growth of each process over ${PODS} pods (BENCH_PODS) and ${REST_S} s of rest (BENCH_REST_SECONDS)`,
+  summary: `memory growth of each process over ${PODS} pods (BENCH_PODS) and ${REST_S} s idle (BENCH_REST_SECONDS)`,
   async run(context) {
     const folder = await mkdtemp(join(tmpdir(), 'kubelab-heaps-'));
     context.defer(() => rm(folder, { recursive: true }));
@@ -40,7 +40,7 @@ export const growth: Measure = {
     const flags = [...kept, `--etcd-arg=snapshot-count=${KEPT_ENTRIES}`];
     const bench = await startLab(context, 'hollow', flags, env);
     const churn = async (pods: number): Promise<Heaps> => {
-      context.tell(`${pods} pods are made and deleted`);
+      context.tell(`${pods} pods created and deleted`);
       for (let made = 0; made < pods; made += PODS_AT_ONCE) await makeAndDelete(bench);
       await forgotten(bench.client);
       return heapsOf(bench, folder);
@@ -50,7 +50,7 @@ export const growth: Measure = {
     const after = await churn(PODS);
     await delay(REST_S * 1000);
     const rested = await heapsOf(bench, folder);
-    return [rowOf(`over ${PODS} pods`, before, after), rowOf(`over ${REST_S} s of rest`, after, rested)];
+    return [rowOf(`over ${PODS} pods`, before, after), rowOf(`over ${REST_S} s idle`, after, rested)];
   },
 };
 

@@ -11,7 +11,7 @@ const FIGURE_S = 10;
 /** The time from the command `kubelab kill` for a node until as many pods as before are Ready on the other nodes. */
 export const heal: Measure = {
   name: 'heal',
-  summary: 'node killed until all its pods are replaced and Ready',
+  summary: 'time from killing a node until all its pods are replaced and Ready',
   async run(context) {
     const bench = await startLab(context, bestDriver(context.drivers));
     const { lab, client } = bench;

@@ -19,7 +19,7 @@ interface Sample extends LabProcess {
 /** Memory and CPU of each process of an idle lab. Engines and their containers are counted separately. */
 export const idle: Measure = {
   name: 'idle',
-  summary: `memory and CPU of each process of a lab at rest, over ${WINDOW_S} s`,
+  summary: `memory and CPU of each process of an idle lab, over ${WINDOW_S} s`,
   async run(context) {
     const { lab, driver } = await startLab(context, bestDriver(context.drivers));
     context.tell(`settling for ${SETTLE_S} s, then measuring for ${WINDOW_S} s`);

@@ -21,7 +21,7 @@ const OBJECT = { name: 'leader-bench', namespace: 'default' };
 /** The store's leader is killed while a client writes through the API. Measures the longest time between two acknowledged writes. */
 export const leader: Measure = {
   name: 'leader',
-  summary: "store's leader killed until the next acknowledged write through the API",
+  summary: 'time from killing the etcd leader until the next acknowledged API write',
   async run(context) {
     const { lab, client, driver } = await startLab(context, bestDriver(context.drivers));
     await client.create(ConfigMap, { metadata: OBJECT, data: { count: '0' } });

@@ -9,7 +9,7 @@ const FIGURE_S = 5;
 /** The time from the command that begins a lesson until its introduction is shown, in a lab that has the pods of the one before. */
 export const lesson: Measure = {
   name: 'lesson',
-  summary: 'from one lesson to the next, with the reset and the set-up',
+  summary: 'time to switch from one lesson to the next, including reset and setup',
   async run(context) {
     const driver = realDriver(context.drivers);
     if (driver === undefined)

@@ -15,7 +15,7 @@ const UP_MS = 300_000;
 /** `kubelab up --light` from the command to its end, in turns with a start of etcd and kube-apiserver. Then many light labs at rest. */
 export const light: Measure = {
   name: 'light',
-  summary: `a light lab: its start beside etcd and kube-apiserver, and ${SIDE_BY_SIDE} of them at rest`,
+  summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle ones`,
   async run(context) {
     // The first start bundles the sources and fills the compile cache. Its lab comes to rest during the others.
     const first = await up(context, 'first');

@@ -24,11 +24,12 @@ const QUIET = { ms: 1_000, cpuMs: 40, tries: 10 };
  */
 export const podCpu: Measure = {
   name: 'pod-cpu',
-  summary: `a node's CPU for ${PODS} pods at once (or --pods), against containerd asked directly`,
+  summary: `a node's CPU for ${PODS} pods at once (or --pods), compared with calling containerd directly`,
   async run(context) {
     const ratio = { what: 'node ÷ containerd alone', unit: '×', atMost: FIGURE } as const;
     const driver = realDriver(context.drivers);
-    if (driver === undefined) return [{ ...ratio, skipped: 'no driver with real containers works here' }];
+    if (driver === undefined)
+      return [{ ...ratio, skipped: 'no driver with real containers works on this machine' }];
     const count = context.pods ?? PODS;
     const names = (prefix: string) => Array.from({ length: count }, (_, index) => `${prefix}-${index}`);
     const bench = await startLab(context, driver, ['--runtime', 'containerd', ...SMALL_LAB]);
@@ -67,15 +68,19 @@ export const podCpu: Measure = {
         what: `CPU for each of ${count} pods: containerd alone`,
         unit: 'ms',
         value: alone,
-        note: `of it the daemon ${ms(direct('daemon'))}, our network plugin and the launch of shims ${ms(direct('plugins'))}`,
+        note: `of which the daemon ${ms(direct('daemon'))}, our network plugin and the launch of shims ${ms(direct('plugins'))}`,
       },
       {
         what: `CPU for each of ${count} pods: the whole node`,
         unit: 'ms',
         value: ours('node'),
-        note: `of it the daemon ${ms(ours('daemon'))}, the kubelet ${ms(ours('kubelet'))}, other members ${ms(ours('helpers'))}`,
+        note: `of which the daemon ${ms(ours('daemon'))}, the kubelet ${ms(ours('kubelet'))}, other members ${ms(ours('helpers'))}`,
       },
-      { ...ratio, value: ours('node') / alone, note: `not in it: control plane ${ms(ours('controlPlane'))}` },
+      {
+        ...ratio,
+        value: ours('node') / alone,
+        note: `not included: control plane ${ms(ours('controlPlane'))}`,
+      },
     ];
   },
 };

@@ -19,11 +19,11 @@ const NODE = 'node-1';
  */
 export const podStart: Measure = {
   name: 'pod-start',
-  summary: "pod bound until Running, against the engine's own create and start",
+  summary: "time from binding a pod until Running, compared with the engine's own create and start",
   async run(context) {
     const driver = realDriver(context.drivers);
     if (driver === undefined) {
-      const skipped = 'no driver with real containers works here (or there is no static busybox)';
+      const skipped = 'no driver with real containers works on this machine (or a static busybox is missing)';
       return [{ what: 'pod start ÷ engine', unit: '×', atMost: FIGURE, skipped }];
     }
     const bench = await startLab(context, driver, [...SMALL_LAB, '--runtime', 'docker']);

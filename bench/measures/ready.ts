@@ -13,7 +13,7 @@ const FIGURES: Readonly<Record<DriverName, number>> = { netns: 12, docker: 20, h
 /** `kubelab up` of a new lab, from the command to its end: nodes Ready, DNS answering. The first run also builds what is missing. */
 export const ready: Measure = {
   name: 'ready',
-  summary: 'time and CPU from "kubelab up" to a lab that can be used, for each driver',
+  summary: 'time and CPU from "kubelab up" until the lab is ready, for each driver',
   async run(context) {
     const rows: Row[] = [];
     for (const driver of ['hollow', 'netns', 'docker'] as const) {

@@ -17,7 +17,7 @@ export const reset: Measure = {
   summary: `kubelab reset of a lab with ${PODS} pods, of which ${2 * REPLACED} differ`,
   async run(context) {
     const driver = realDriver(context.drivers);
-    const skipped = 'no driver with real containers works here (or there is no static busybox)';
+    const skipped = 'no driver with real containers works on this machine (or a static busybox is missing)';
     return [
       await resets(context, 'hollow', 1),
       driver === undefined
@@ -55,7 +55,7 @@ async function resets(context: BenchContext, driver: DriverName, atMost: number)
     const said = await lab.ok(['reset', 'bench']);
     samples.push((performance.now() - startMs) / 1000);
     if (!said.includes(`${REPLACED} pods recreated`))
-      throw new Error(`the reset did other work than expected: ${said}`);
+      throw new Error(`the reset made unexpected changes: ${said}`);
     context.tell(`${driver}, round ${round + 1}: ${samples.at(-1)?.toFixed(2)} s`);
   }
   await lab.remove();

@@ -66,14 +66,12 @@ export const services: Measure = {
   async run(context) {
     const driver = bestDriver(context.drivers);
     if (driver !== 'netns')
-      return [
-        { what: 'change of a Service', unit: 's', skipped: 'needs nodes in namespaces of this machine' },
-      ];
+      return [{ what: 'change of a Service', unit: 's', skipped: 'needs the netns driver' }];
     const bench = await startLab(context, driver);
     const nodes = (await bench.lab.status()).members
       .filter(({ kind }) => kind === 'node')
       .map(({ name }) => name);
-    context.tell(`making ${SERVICES} Services`);
+    context.tell(`creating ${SERVICES} Services`);
     await inBatches(SERVICES, (i) => createService(bench, i));
     const watch = await RuleWatch.start(context, bench, nodes);
     const change = async (i: number) => {
@@ -89,7 +87,7 @@ export const services: Measure = {
     };
     const ofServices = await measure(bench, watch, nodes, `a change among ${SERVICES} Services`, change);
 
-    context.tell(`making ${POLICIES} policies`);
+    context.tell(`creating ${POLICIES} policies`);
     await createDeployment(bench.client, await loadImage(bench), 2 * nodes.length);
     await bench.lab.kubectlOk(['rollout', 'status', 'deployment/bench', '--timeout=100s']);
     await inBatches(POLICIES, (i) => bench.client.create(NetworkPolicy, policy(i, `203.0.113.${i}`)));

@@ -16,7 +16,8 @@ const IDS: readonly FigureId[] = [
 /** A short form of `npm run bench:etcd`: the most important figures, compared with the real etcd. */
 export const store: Measure = {
   name: 'store',
-  summary: 'puts, transactions, gets and lists of etcd-lite against the real etcd; more: npm run bench:etcd',
+  summary:
+    'puts, transactions, gets and lists of etcd-lite compared with upstream etcd; for more, run npm run bench:etcd',
   async run(context) {
     const results = await runFigures({
       ids: IDS,

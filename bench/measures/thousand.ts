@@ -31,7 +31,7 @@ export const thousand: Measure = {
     const runningMs = await pods.untilCount('all pods run', isServing, podCount, WAIT_MS);
     const full = await usage(lab);
     const perSecond = podCount / ((runningMs - createdMs) / 1000);
-    context.tell(`${podCount} pods run, ${perSecond.toFixed(0)} a second`);
+    context.tell(`${podCount} pods running, ${perSecond.toFixed(0)} per second`);
 
     const killed = Math.ceil(nodeCount / 10);
     const survives = (pod: WatchedPod) =>
@@ -55,7 +55,7 @@ export const thousand: Measure = {
         unit: 's',
         value: podCount / perSecond,
         atMost: Number((podCount / PODS_PER_SECOND).toFixed(1)),
-        note: `${perSecond.toFixed(0)} a second, ${cpuMs.toFixed(1)} ms of CPU each`,
+        note: `${perSecond.toFixed(0)} per second, ${cpuMs.toFixed(1)} ms of CPU each`,
       },
       { what: 'all processes with the pods, PSS', unit: 'MB', value: full.megabytes },
       {
@@ -71,7 +71,7 @@ export const thousand: Measure = {
 /** The memory and the CPU time so far of the supervisor and all members. */
 async function usage(lab: TestLab): Promise<{ readonly megabytes: number; readonly cpu: number }> {
   const reply = await askSupervisor(new LabFolder(lab.name, lab.home).socket, { op: 'status' });
-  if (reply?.ok !== true) throw new Error("the lab's supervisor does not answer");
+  if (reply?.ok !== true) throw new Error("the lab's supervisor is not responding");
   const pids = (await descendants([reply.pid])).map(({ pid }) => pid);
   const total = async (read: (pid: number) => Promise<number | undefined>) =>
     sum(await Promise.all(pids.map(async (pid) => (await read(pid)) ?? 0)));

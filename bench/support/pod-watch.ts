@@ -55,7 +55,11 @@ export class PodWatch {
       onDelete: (pod) => see(pod, false),
     });
     const late = () =>
-      reached.reject(new Error(`not within ${timeoutMs / 1000} s: ${what} (${matching.size} of ${count})`));
+      reached.reject(
+        new Error(
+          `timed out after ${timeoutMs / 1000} s waiting until ${what} (${matching.size} of ${count})`,
+        ),
+      );
     const timer = setTimeout(late, timeoutMs);
     return reached.promise.finally(() => clearTimeout(timer));
   }
@@ -71,7 +75,7 @@ export class PodWatch {
       };
       const timer = setTimeout(() => {
         this.#listeners.delete(check);
-        reject(new Error(`not within ${timeoutMs / 1000} s: ${what}`));
+        reject(new Error(`timed out after ${timeoutMs / 1000} s waiting until ${what}`));
       }, timeoutMs);
       this.#listeners.add(check);
       check();

@@ -155,7 +155,8 @@ export class StoreCluster {
     }, STOP_MS);
     await endProcess(child, signal);
     clearTimeout(timer);
-    if (isLate) throw new Error(`${this.program} ${member.name} went on ${STOP_MS / 1000} s after ${signal}`);
+    if (isLate)
+      throw new Error(`${this.program} ${member.name} was still running ${STOP_MS / 1000} s after ${signal}`);
   }
 
   /** The member that leads. Waits until there is one. */
@@ -185,7 +186,7 @@ export class StoreCluster {
 
   #processOf({ name }: StoreMember): MemberProcess {
     const member = this.#members.find((each) => each.name === name);
-    if (member === undefined) throw new Error(`the store has no member ${name}`);
+    if (member === undefined) throw new Error(`etcd has no member ${name}`);
     return member;
   }
 }
@@ -195,5 +196,5 @@ async function assertAlive({ child, name, folder }: MemberProcess, program: Stor
   if (child === undefined || (child.exitCode === null && child.signalCode === null)) return;
   const lines = (await readFile(`${folder}.log`, 'utf8')).trim().split('\n');
   const telling = lines.findLast((line) => /error|fatal|panic/i.test(line)) ?? lines.at(-1);
-  throw new Error(`${program} ${name} has ended: ${telling?.slice(0, LOG_CHARACTERS_MAX)}`);
+  throw new Error(`${program} ${name} has exited: ${telling?.slice(0, LOG_CHARACTERS_MAX)}`);
 }

@@ -67,12 +67,12 @@ function latencyOf(value: unknown): Latency {
 }
 
 function recordOf(value: unknown, what: string): Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null) throw new TypeError(`${what} is no object`);
+  if (typeof value !== 'object' || value === null) throw new TypeError(`${what} is not an object`);
   return value as Readonly<Record<string, unknown>>;
 }
 
 function numberOf(fields: Readonly<Record<string, unknown>>, name: string, absent?: number): number {
   const value = fields[name] ?? absent;
-  if (typeof value !== 'number' || !Number.isFinite(value)) throw new TypeError(`${name} is no number`);
+  if (typeof value !== 'number' || !Number.isFinite(value)) throw new TypeError(`${name} is not a number`);
   return value;
 }

@@ -111,7 +111,7 @@ export class LoadClient {
     const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
     clearTimeout(timer);
     this.#running.delete(child);
-    if (code !== 0) throw new Error(stderr.trim() || `etcd-load ${mode}: ended by ${signal ?? code}`);
+    if (code !== 0) throw new Error(stderr.trim() || `etcd-load ${mode}: exited with ${signal ?? code}`);
     return parseReport(stdout);
   }
 

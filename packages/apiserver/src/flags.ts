@@ -16,13 +16,13 @@ const OWN_FLAGS = {
   'grpc-port': { type: 'number', default: 6444, description: "the gRPC port for kubelab's own components" },
   'advertise-address': {
     type: 'string',
-    description: 'the address at which others reach this server; by default the one it listens on',
+    description: 'the address to advertise to clients; by default the listen address',
   },
   'endpoint-reconciler-type': {
     type: 'string',
     default: 'lease',
     description:
-      'lease lists this server in the endpoints of the Service kubernetes, and none leaves them alone',
+      'lease adds this server to the endpoints of the kubernetes Service; none leaves them unchanged',
     check: ([type]) => (type === 'lease' || type === 'none' ? undefined : 'must be lease or none'),
   },
   'tls-cert-file': { type: 'string', description: 'the serving certificate' },
@@ -39,7 +39,7 @@ const OWN_FLAGS = {
   'max-mutating-requests-inflight': {
     type: 'number',
     default: 200,
-    description: 'further seats, added to --max-requests-inflight',
+    description: 'additional seats, added to --max-requests-inflight',
   },
   'runtime-config': {
     type: 'list',
@@ -68,7 +68,8 @@ const OWN_FLAGS = {
   'service-cluster-ip-range': {
     type: 'string',
     default: DEFAULT_SERVICE_CIDRS.IPv4,
-    description: 'the CIDR of cluster IPs; for dual stack two with a comma, the default family first',
+    description:
+      'the CIDR of cluster IPs; for dual stack, two separated by a comma, with the default family first',
   },
   'service-node-port-range': {
     type: 'string',
@@ -89,7 +90,7 @@ const OWN_FLAGS = {
   'service-account-issuer': {
     type: 'string',
     default: 'https://kubernetes.default.svc.cluster.local',
-    description: 'the issuer that service account tokens name',
+    description: 'the issuer of service account tokens',
   },
   'service-account-key-file': {
     type: 'list',
@@ -108,7 +109,7 @@ const OWN_FLAGS = {
   'service-account-max-token-expiration': {
     type: 'duration',
     default: 0,
-    description: 'the longest time for which a service account token is issued; 0 means no limit',
+    description: 'the maximum lifetime of a service account token; 0 means no limit',
   },
   'service-account-extend-token-expiration': {
     type: 'boolean',
@@ -133,17 +134,17 @@ const OWN_FLAGS = {
   },
   'authorization-webhook-config-file': {
     type: 'string',
-    description: 'a kubeconfig that names the server of the Webhook authorizer',
+    description: 'a kubeconfig for the server of the Webhook authorizer',
   },
   'authorization-webhook-cache-authorized-ttl': {
     type: 'duration',
     default: 300_000,
-    description: 'how long to cache that the authorization webhook has allowed a request',
+    description: 'how long to cache "allowed" responses from the authorization webhook',
   },
   'authorization-webhook-cache-unauthorized-ttl': {
     type: 'duration',
     default: 30_000,
-    description: 'how long to cache that the authorization webhook has not allowed a request',
+    description: 'how long to cache "not allowed" responses from the authorization webhook',
   },
   'authorization-webhook-version': {
     ...reviewVersionFlag,
@@ -185,7 +186,7 @@ const OWN_FLAGS = {
   // Audit
   'audit-policy-file': {
     type: 'string',
-    description: 'the audit policy, which says what is recorded; without it nothing is',
+    description: 'the audit policy file; without it, nothing is recorded',
   },
   'audit-log-path': { type: 'string', description: "the file of the audit log, or '-' for standard output" },
   'audit-log-maxage': {
@@ -205,17 +206,17 @@ const OWN_FLAGS = {
   },
   'audit-webhook-config-file': {
     type: 'string',
-    description: 'a kubeconfig that names a server to send audit events to',
+    description: 'a kubeconfig for the server that receives audit events',
   },
   'audit-webhook-batch-max-size': {
     type: 'number',
     default: 400,
-    description: 'the largest number of audit events in one request to the audit webhook',
+    description: 'the maximum number of audit events in one request to the audit webhook',
   },
   'audit-webhook-batch-max-wait': {
     type: 'duration',
     default: 30_000,
-    description: 'how long to wait before a batch of audit events is sent that is not full',
+    description: 'how long to wait before sending a batch of audit events that is not full',
   },
 
   // Connections to kubelets and aggregated API servers
@@ -227,11 +228,11 @@ const OWN_FLAGS = {
   'kubelet-client-key': { type: 'string', description: 'the key of the client certificate for kubelets' },
   'member-logs-endpoint': {
     type: 'string',
-    description: "the URL of the service with the logs of a lab's members, which are shown as pods",
+    description: "the URL of the service that serves the logs of a lab's members, which are shown as pods",
   },
   'proxy-client-cert-file': {
     type: 'string',
-    description: 'the client certificate with which requests are passed on to aggregated API servers',
+    description: 'the client certificate for requests that are proxied to aggregated API servers',
   },
   'proxy-client-key-file': {
     type: 'string',

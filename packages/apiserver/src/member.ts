@@ -17,7 +17,7 @@ import { keepHeapSmall } from './tuning/small-heap.ts';
 
 export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',
-  summary: 'The API server serves the Kubernetes API by REST and gRPC, and keeps all objects in etcd.',
+  summary: 'Serves the Kubernetes API over REST and gRPC, and stores all objects in etcd.',
   flags: { ...OTHER_FLAGS, ...FLAGS },
   readArguments: async (argv) => (argv.includes('--envtest') ? withoutOtherReleasesGates(argv) : undefined),
   async start(context) {
@@ -72,9 +72,7 @@ export function servingFiles(flags: ApiServerFlags): { readonly cert: string; re
   if (cert !== undefined && key !== undefined) return { cert, key };
   if (cert === undefined && key === undefined && folder !== undefined)
     return { cert: join(folder, 'apiserver.crt'), key: join(folder, 'apiserver.key') };
-  throw new UsageError(
-    'either both of --tls-cert-file and --tls-private-key-file are needed, or only --cert-dir',
-  );
+  throw new UsageError('specify both --tls-cert-file and --tls-private-key-file, or only --cert-dir');
 }
 
 function etcdTls(flags: ApiServerFlags): ClientTls | undefined {

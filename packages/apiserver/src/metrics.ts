@@ -75,7 +75,10 @@ export class RequestMetrics {
     ];
     for (const [labels, count] of this.#totals) lines.push(`apiserver_request_total{${labels}} ${count}`);
     const duration = 'apiserver_request_duration_seconds';
-    lines.push(`# HELP ${duration} Time to answer, watches left out.`, `# TYPE ${duration} histogram`);
+    lines.push(
+      `# HELP ${duration} Request latency in seconds, excluding watches.`,
+      `# TYPE ${duration} histogram`,
+    );
     for (const [labels, series] of this.#durations) {
       series.text ??= histogramText(duration, labels, series);
       lines.push(series.text);

@@ -149,7 +149,7 @@ const GROUPS: readonly Group[] = [
   },
   { why: '/livez has no grace period', flags: { 'livez-grace-period': '0|0s' } },
   {
-    why: 'the server stops within 30 seconds: it refuses new connections, ends watches, and answers what is under way',
+    why: 'the server stops within 30 seconds: it refuses new connections, ends watches, and finishes requests in flight',
     flags: {
       'shutdown-delay-duration': '0|0s',
       'shutdown-send-retry-after': 'false',
@@ -196,7 +196,7 @@ const GROUPS: readonly Group[] = [
     },
   },
   {
-    why: 'logs are lines of JSON on the standard error; --v=4 has more of them',
+    why: 'logs are JSON lines on standard error; use --v=4 for more detail',
     flags: {
       'logging-format': 'json',
       'log-flush-frequency': '5s',

@@ -75,7 +75,7 @@ export interface ConfigFile {
 
 const COMMON_FLAGS = {
   v: { type: 'number', default: 2, description: 'the verbosity of the log; 4 and above include debug lines' },
-  config: { type: 'string', description: 'a JSON file with the names of flags as keys' },
+  config: { type: 'string', description: 'a JSON file that maps flag names to values' },
 } as const satisfies FlagSpecs;
 
 /**
@@ -88,7 +88,8 @@ export async function startMember<const S extends FlagSpecs>(
   surroundings: Partial<Surroundings> = {},
 ): Promise<RunningMember> {
   const prepared = await prepareMember(member, argv, surroundings);
-  if (typeof prepared === 'string') throw new UsageError('these arguments only ask for a text', prepared);
+  if (typeof prepared === 'string')
+    throw new UsageError('these arguments only print help or version text', prepared);
   const { context, stop, stopParts } = prepared;
   try {
     await member.start(context);
@@ -199,6 +200,6 @@ function readConfigFile(path: string, read: (text: string) => ConfigFile): Confi
 
 function readJson(text: string): ConfigFile {
   if (!text.trimStart().startsWith('{'))
-    throw new Error('it must be a JSON object with the names of flags as keys');
+    throw new Error('it must be a JSON object that maps flag names to values');
   return { values: JSON.parse(text) as ConfigFile['values'], ignored: [] };
 }

@@ -113,7 +113,7 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
           });
         },
       );
-      asked.once('timeout', () => asked.destroy(new Error(`${url.host} does not answer`)));
+      asked.once('timeout', () => asked.destroy(new Error(`${url.host} is not responding`)));
       asked.once('error', reject);
       asked.end(
         JSON.stringify({ apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec }),

@@ -37,7 +37,7 @@ export const flagSpecs = {
     type: 'boolean',
     default: true,
     description:
-      "bind claims to volumes; with false, only the lab's own volumes are made and deleted, for another binder",
+      "bind claims to volumes; with false, only provision and delete the lab's own volumes, for use with another binder",
   },
   'use-service-account-credentials': {
     type: 'boolean',
@@ -50,12 +50,12 @@ export const flagSpecs = {
   'allocate-node-cidrs': {
     type: 'boolean',
     default: true,
-    description: 'give every node a pod CIDR out of --cluster-cidr',
+    description: 'assign each node a pod CIDR from --cluster-cidr',
   },
   'cluster-cidr': {
     type: 'string',
     default: DEFAULT_POD_CIDRS.IPv4,
-    description: 'the CIDR of all pods; for dual stack, one of each family with a comma between them',
+    description: 'the CIDR of all pods; for dual stack, one of each family separated by a comma',
   },
   'node-cidr-mask-size': {
     type: 'number',
@@ -74,7 +74,7 @@ export const flagSpecs = {
   'service-cluster-ip-range': {
     type: 'string',
     default: DEFAULT_SERVICE_CIDRS.IPv4,
-    description: 'the CIDR of Services, which no node gets as its pod CIDR',
+    description: 'the Service CIDR, which is never assigned to a node as its pod CIDR',
   },
 
   'node-monitor-period': {
@@ -85,7 +85,7 @@ export const flagSpecs = {
   'node-monitor-grace-period': {
     type: 'duration',
     default: 50_000,
-    description: 'how long a node may send no heartbeat before its Ready condition becomes Unknown',
+    description: 'how long a node may go without a heartbeat before its Ready condition becomes Unknown',
   },
   'node-startup-grace-period': {
     type: 'duration',
@@ -106,7 +106,7 @@ export const flagSpecs = {
     type: 'number',
     default: 0.55,
     description:
-      'the share of nodes that are not ready (at least three) at which a zone is unhealthy; above 1 it never is',
+      'the fraction of NotReady nodes (at least three) at which a zone is considered unhealthy; a value above 1 disables this',
   },
   'large-cluster-size-threshold': {
     type: 'number',
@@ -128,7 +128,7 @@ export const flagSpecs = {
     type: 'number',
     default: 0.1,
     description:
-      'how far a metric may be from its target, as a share of the target, before the replicas change',
+      'how far a metric may be from its target, as a fraction of the target, before the replicas change',
   },
   'horizontal-pod-autoscaler-downscale-stabilization': {
     type: 'duration',
@@ -165,7 +165,7 @@ export const flagSpecs = {
   'cluster-signing-duration': {
     type: 'duration',
     default: 31_536_000_000,
-    description: 'the longest time for which a signed certificate is valid',
+    description: 'the maximum lifetime of a signed certificate',
   },
   'approve-kubelet-serving-certificates': {
     type: 'boolean',

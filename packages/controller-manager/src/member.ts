@@ -48,7 +48,9 @@ async function start(context: Context): Promise<void> {
   if (unknown.length > 0)
     throw new UsageError(`--controllers: ${unknown.join(', ')} is not a known controller`);
   if (leftOut.length > 0)
-    log.warn('kubelab does not have these controllers of --controllers', { controllers: leftOut });
+    log.warn('ignoring controllers in --controllers that kubelab does not implement', {
+      controllers: leftOut,
+    });
 
   // 2. The client of the process, which fills the caches.
   const servers = flags.master.length > 0 ? { servers: flags.master } : {};

@@ -31,7 +31,8 @@ export const etcdFlags = {
   'quota-backend-bytes': {
     type: 'number',
     default: 0,
-    description: 'size of keys and values at which writes are refused; 0 means 2 GiB, negative no limit',
+    description:
+      'storage quota in bytes, above which writes are rejected; 0 means 2 GiB, and a negative value means no limit',
   },
   'max-txn-ops': {
     type: 'number',
@@ -136,7 +137,7 @@ export const etcdFlags = {
     default: ['*'],
     description: 'accepted values of the Host header in unencrypted HTTP requests',
   },
-  'enable-grpc-gateway': { type: 'boolean', default: true, description: 'serve the JSON gateway below /v3/' },
+  'enable-grpc-gateway': { type: 'boolean', default: true, description: 'serve the JSON gateway under /v3/' },
   metrics: {
     type: 'string',
     default: 'basic',
@@ -152,7 +153,7 @@ export const etcdFlags = {
   'initial-cluster-state': {
     type: 'string',
     default: 'new',
-    description: 'new to found a cluster, existing to join one',
+    description: 'new to bootstrap a cluster, or existing to join one',
   },
   'initial-cluster-token': {
     type: 'string',
@@ -162,13 +163,13 @@ export const etcdFlags = {
   'strict-reconfig-check': {
     type: 'boolean',
     default: true,
-    description: 'refuse changes of members that would lose the quorum',
+    description: 'reject membership changes that would cause a loss of quorum',
   },
   'max-learners': { type: 'number', default: 1, description: 'maximum number of learners in the cluster' },
   'auto-promote': {
     type: 'boolean',
     default: false,
-    description: 'promote every learner that has caught up, also those added with etcdctl',
+    description: 'promote every learner that has caught up, including those added with etcdctl',
   },
   'force-new-cluster': {
     type: 'boolean',
@@ -178,7 +179,7 @@ export const etcdFlags = {
   'pre-vote': {
     type: 'boolean',
     default: true,
-    description: 'start an election only after a majority has said that it would vote',
+    description: 'start an election only after a majority has agreed to vote (Raft pre-vote)',
   },
 
   // ---- certificates ----

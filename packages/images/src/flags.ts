@@ -5,7 +5,7 @@ export const imagesFlags = {
   listen: {
     type: 'string',
     default: '0.0.0.0:5443',
-    description: 'the host:port on which nodes ask for images',
+    description: 'the host:port on which images are served to nodes',
   },
   'client-ca-file': {
     type: 'string',
@@ -22,7 +22,7 @@ export const imagesFlags = {
     type: 'list',
     default: [],
     description:
-      "each host:port on which a registry is served, without TLS or logins; use the lab's own network only",
+      "the host:port addresses on which to serve the registry, without TLS or authentication; use only the lab's own network",
   },
   'member-pods-server': {
     type: 'string',
@@ -31,7 +31,7 @@ export const imagesFlags = {
   'host-routes': {
     type: 'list',
     default: [],
-    description: "the networks of pods and Services to which the engine's machine gets routes through a node",
+    description: 'the pod and Service networks that the Docker host routes through a node',
   },
   'images-dir': {
     type: 'string',

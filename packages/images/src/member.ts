@@ -33,7 +33,7 @@ const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
  */
 export const images: ComponentOptions<typeof imagesFlags> = {
   name: 'images',
-  summary: "Gives nodes the images they ask for, from the lab's archives or from the host's engine.",
+  summary: "Serves images to nodes, from the lab's archives or from the host's container engine.",
   flags: imagesFlags,
   async start(context) {
     await giveFilesToUser(context);
@@ -42,7 +42,7 @@ export const images: ComponentOptions<typeof imagesFlags> = {
     await showMembers(context);
     listenAsRegistry(context);
     saveWhenReady(context).catch((err: unknown) =>
-      context.log.warn('the lab has no save of how it was when first ready', { err }),
+      context.log.warn("could not save the lab's initial state", { err }),
     );
   },
 };
@@ -132,13 +132,13 @@ function listener(
 /** A push and a cut write into the user's folder, and this process is root. */
 function giveFilesToUser({ flags, log }: Context): Promise<unknown> {
   return giveToOwnerOf(flags['images-dir'], flags['images-dir']).then(
-    (err) => err !== undefined && log.debug('files of the lab keep their owner', { err }),
+    (err) => err !== undefined && log.debug("could not change the owner of the lab's files", { err }),
     (err: unknown) => log.warn('the folder of images is not readable', { err }),
   );
 }
 
 function addressOf(text: string): { readonly host: string; readonly port: number } {
   const address = parseAddress(text);
-  if (address === undefined) throw new UsageError(`"${text}" is not host:port`);
+  if (address === undefined) throw new UsageError(`invalid address "${text}": expected host:port`);
   return address;
 }

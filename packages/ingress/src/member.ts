@@ -19,7 +19,7 @@ import { IngressServer, type IngressServerOptions } from './server.ts';
 
 export const ingress: ComponentOptions<typeof flags> = {
   name: 'ingress',
-  summary: 'Serves HTTP to clients outside the cluster, by the rules of its Ingresses and Gateways.',
+  summary: 'Routes HTTP requests from outside the cluster according to Ingresses and Gateways.',
   flags,
   async start({ flags, log, clock, random, signal, onStop }) {
     // 1. Connect to the API server, and create the default IngressClass.
@@ -52,10 +52,7 @@ export const ingress: ComponentOptions<typeof flags> = {
     const routes = new RoutesWatcher(deps);
 
     // 3. Serve requests.
-    const requests = new Tally(
-      'ingress_requests_total',
-      'Requests from outside, by the status of the answer.',
-    );
+    const requests = new Tally('ingress_requests_total', 'External requests, by response status.');
     const server = new IngressServer({
       flags,
       table: () => routes.table,
@@ -86,7 +83,7 @@ function parsePorts(text: string | undefined): IngressServerOptions['publishedPo
   if (text === undefined) return undefined;
   const [, plain, tls] = /^(\d{1,5}):(\d{1,5})$/.exec(text) ?? [];
   if (plain === undefined || tls === undefined)
-    throw new UsageError(`--published-ports=${text} is not two ports`, 'such as 6080:6043');
+    throw new UsageError(`invalid --published-ports=${text}: expected two ports`, 'for example 6080:6043');
   return { plain: Number(plain), tls: Number(tls) };
 }
 

@@ -17,7 +17,7 @@ export const flags = {
     type: 'string',
     default: 'rr',
     description:
-      'how the mode ipvs chooses an endpoint, such as rr (round robin), lc (least connections) or sh (source hashing)',
+      'the scheduling algorithm in ipvs mode, such as rr (round robin), lc (least connections) or sh (source hashing)',
   },
   'cluster-cidr': {
     type: 'string',

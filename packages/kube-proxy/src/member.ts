@@ -23,7 +23,7 @@ import { watchSctp } from './sctp.ts';
 
 export const kubeProxy: ComponentOptions<typeof flags> = {
   name: 'kube-proxy',
-  summary: 'Turns Services and EndpointSlices into packet rules of this node.',
+  summary: "Programs this node's packet rules from Services and EndpointSlices.",
   flags,
   readConfig: configReader({
     kind: 'KubeProxyConfiguration',
@@ -113,7 +113,7 @@ function proxyMetrics(proxies: readonly Proxy[]): string {
   return metricsText([
     {
       name: 'kubeproxy_rules_in_place',
-      help: "1 while the kernel's rules are as the Services want them, else 0.",
+      help: "1 if the kernel's rules are in sync with the Services, otherwise 0.",
       type: 'gauge',
       samples: proxies.map(({ family, modeName, isHealthy }) => ({
         labels: { mode: modeName, ip_family: family },

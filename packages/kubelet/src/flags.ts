@@ -18,7 +18,7 @@ export const kubeletFlags = {
   'node-ip': {
     type: 'string',
     required: true,
-    description: 'the InternalIP of the Node; with a comma, one address of each family',
+    description: 'the InternalIP of the Node, or one address of each family, separated by a comma',
   },
   'register-node': {
     type: 'boolean',
@@ -40,7 +40,7 @@ export const kubeletFlags = {
   },
   'max-pods': {
     type: 'number',
-    description: 'the largest number of pods on the node; it overrides pods in --node-capacity',
+    description: 'the maximum number of pods on the node; it overrides pods in --node-capacity',
   },
   'kube-reserved': {
     type: 'list',
@@ -288,7 +288,7 @@ export const kubeletFlags = {
     type: 'number',
     default: 0,
     field: 'evictionMaxPodGracePeriod',
-    description: 'the longest grace period, in seconds, of a pod that a soft threshold evicts',
+    description: 'the maximum grace period, in seconds, for a pod evicted by a soft threshold',
   },
   'eviction-pressure-transition-period': {
     type: 'duration',
@@ -327,7 +327,7 @@ export const kubeletFlags = {
     type: 'duration',
     default: 120_000,
     field: 'imageMinimumGCAge',
-    description: 'how long an unused image is kept at least',
+    description: 'the minimum age of an unused image before it can be removed',
   },
   'image-maximum-gc-age': {
     type: 'duration',
@@ -338,7 +338,7 @@ export const kubeletFlags = {
   'maximum-dead-containers': {
     type: 'number',
     default: -1,
-    description: 'the largest number of terminated containers that the node keeps; -1 for no limit',
+    description: 'the maximum number of terminated containers that the node keeps; -1 for no limit',
   },
 
   // The optional CPU, memory and topology managers
@@ -406,6 +406,6 @@ export function choiceOf<T extends string>(
 ): T {
   const value = known.find((each) => each === flags[name]);
   if (value === undefined)
-    throw new Error(`--${name}: "${String(flags[name])}" is none of ${known.join(', ')}`);
+    throw new Error(`--${name}: "${String(flags[name])}" must be one of ${known.join(', ')}`);
   return value;
 }

@@ -17,7 +17,7 @@ type Member = ComponentOptions<typeof kubeletFlags>;
 
 export const kubelet: Member = {
   name: 'kubelet',
-  summary: 'The node agent: turns pods into containers.',
+  summary: 'The node agent, which runs the containers of the pods assigned to its node.',
   flags: kubeletFlags,
   readConfig: readKubeletConfig,
   start,

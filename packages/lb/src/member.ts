@@ -13,7 +13,7 @@ const flags = {
     type: 'list',
     default: [],
     description:
-      'further addresses to listen on, each with backends of its own, as host:port=host:port|host:port',
+      'additional addresses to listen on, each with its own backends, as host:port=host:port|host:port',
   },
   'connect-timeout': {
     type: 'duration',
@@ -31,7 +31,7 @@ const flags = {
 export const lb: ComponentOptions<typeof flags> = {
   name: 'lb',
   summary:
-    'Balances TCP connections over the API servers, and over the nodes for Ingresses. It skips those that do not answer.',
+    'Balances TCP connections across the API servers, and across the nodes for Ingresses. Unresponsive backends are skipped.',
   flags,
   async start({ flags, log, onStop }) {
     const balance = async (listen: readonly string[], backends: readonly string[]) => {
@@ -64,6 +64,6 @@ export const lb: ComponentOptions<typeof flags> = {
 
 function address(text: string): Address {
   const parsed = parseAddress(text);
-  if (parsed === undefined) throw new UsageError(`"${text}" is not host:port`);
+  if (parsed === undefined) throw new UsageError(`invalid address "${text}": expected host:port`);
   return parsed;
 }

@@ -52,11 +52,11 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
     ...needs.impossible,
     ...(programs.length === 0 ? [] : [`${programs.join(', ')}: not installed ${where}`]),
     ...unreachable.map(
-      (image) => `the image ${image}: its registry does not answer, and "kubelab load" has not loaded it`,
+      (image) => `the image ${image}: its registry is unreachable, and "kubelab load" has not loaded it`,
     ),
     ...hosts
       .filter((_, index) => answers[index] === false)
-      .map((host) => `the internet: it downloads from ${host}, which does not answer`),
+      .map((host) => `the internet: it downloads from ${host}, which is unreachable`),
     ...missing.map((pattern) => `the asset ${pattern}: the lesson has no such file`),
     ...needs.assets
       .filter((name) => isFile(join(lesson.folder, name)) && !files.some(({ path }) => path.endsWith(name)))

@@ -60,7 +60,7 @@ test('a course has the order of its structure.json, and a folder without one tha
   });
   assert.deepEqual(names(course), ['b', 'a']);
   assert.equal(followingFolder(readLesson(join(course, 'b'))), join(course, 'a'));
-  assert.throws(() => foldersNamed(join(course, 'c/e')), /no lesson and no folder/);
+  assert.throws(() => foldersNamed(join(course, 'c/e')), /no lesson or folder named/);
 });
 
 test('files with a byte-order mark, in UTF-16 or with CRLF are read as the clean ones', () => {

@@ -76,8 +76,8 @@ export function foldersNamed(word: string): string[] {
     throw new UsageError(`${word} contains no lesson`, 'a lesson is a folder with an index.json file');
   const near = nearest(word, names);
   throw new UsageError(
-    `no lesson and no folder "${word}"`,
-    near === undefined ? '"kubelab learn" lists the lessons' : `did you mean ${near}?`,
+    `no lesson or folder named "${word}"`,
+    near === undefined ? 'run "kubelab learn" to list the lessons' : `did you mean ${near}?`,
   );
 }
 

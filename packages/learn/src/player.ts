@@ -35,12 +35,12 @@ export function currentOf({ folder }: OpenLab): Current | undefined {
 export function requireCurrent(lab: OpenLab): Current {
   const current = currentOf(lab);
   if (current === undefined)
-    throw new UsageError('no lesson has been started', '"kubelab learn" lists the lessons');
+    throw new UsageError('no lesson has been started', 'run "kubelab learn" to list the lessons');
   requireIdle(lab);
   if (current.state === 'interrupted')
     throw new UsageError(
       'the preparation of this lesson was interrupted',
-      '"kubelab learn again" restarts it',
+      'run "kubelab learn again" to restart it',
     );
   return current;
 }

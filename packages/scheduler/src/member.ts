@@ -22,7 +22,7 @@ type Context = ComponentContext<typeof flagSpecs>;
 
 export const scheduler: ComponentOptions<typeof flagSpecs> = {
   name: 'scheduler',
-  summary: 'Finds a node for every pod that has none.',
+  summary: 'Assigns unscheduled pods to nodes.',
   flags: flagSpecs,
   start,
 };

@@ -46,7 +46,7 @@ async function search(seeds: string, eventCount: number): Promise<void> {
 
 function summary(result: SimulationResult): string {
   const { seed, eventCount, simulatedMs, revision, operationCount, answeredCount, watchEventCount } = result;
-  const end = result.isLost ? ', the cluster was given up' : '';
+  const end = result.isLost ? ', the cluster could not be recovered' : '';
   return (
     `seed ${seed}: ${eventCount} events, ${simulatedMs} ms, ${answeredCount} of ${operationCount} requests answered, ` +
     `revision ${revision}, ${watchEventCount} watch events, ${result.leaderCount} leaders, ` +

@@ -36,7 +36,7 @@ export async function main(argv: readonly string[]): Promise<void> {
           `${sums.revisionCount} revisions, ${sums.watchEventCount} watch events\n`,
       );
     }
-    process.stdout.write(`${killed} kills: every promise was kept\n`);
+    process.stdout.write(`${killed} kills: all checks passed\n`);
   } finally {
     await trial.stop();
   }

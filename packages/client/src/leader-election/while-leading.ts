@@ -8,7 +8,7 @@ export const leaderElectionFlags = {
   'leader-elect': {
     type: 'boolean',
     default: true,
-    description: 'work only while this instance holds the Lease, so that several can run',
+    description: 'run only while this instance holds the Lease, so that several replicas can be started',
   },
   'leader-elect-lease-duration': {
     type: 'duration',

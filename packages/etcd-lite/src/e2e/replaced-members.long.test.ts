@@ -54,7 +54,7 @@ describe('members that are replaced, or left alone, or not let in', {
     const flags = [`--endpoints=${cluster.endpoints('m1')}`, '--name=m3', '--new-name=m4'];
     await assert.rejects(
       run(process.execPath, [MAIN, 'replace-member', ...flags, `--peer-urls=${cluster.member('m4').peer}`]),
-      /m3 answers at http.*: stop it first/,
+      /m3 is still running at http.*: stop it first/,
     );
   });
 

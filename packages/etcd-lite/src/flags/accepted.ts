@@ -14,9 +14,9 @@ const REASONS = {
   v2: 'there is no v2 API, and no proxy for it',
   always: 'this is always on',
   election: 'a member without a leader finds one within some tens of milliseconds',
-  discovery: 'it needs discovery, which is not offered',
+  discovery: 'it needs discovery, which is not supported',
   rafthttp: 'members talk over gRPC, which has its own time limits',
-  go: 'it is about the Go runtime',
+  go: 'it only applies to the Go runtime',
   tracing: 'there is no tracing',
   sockets: 'a port that is taken is an error',
   slow: 'long work is split into short steps automatically',
@@ -106,16 +106,20 @@ export const REFUSED: Readonly<
   Record<string, { readonly type: FlagType; readonly harmless: string; readonly why: string }>
 > = {
   proxy: { type: 'string', harmless: 'off', why: 'there is no v2 proxy; give clients all endpoints' },
-  discovery: { type: 'string', harmless: '', why: 'there is no discovery; name all in --initial-cluster' },
+  discovery: {
+    type: 'string',
+    harmless: '',
+    why: 'there is no discovery; list all members in --initial-cluster',
+  },
   'discovery-srv': {
     type: 'string',
     harmless: '',
-    why: 'there is no discovery; name all in --initial-cluster',
+    why: 'there is no discovery; list all members in --initial-cluster',
   },
   'discovery-endpoints': {
     type: 'string',
     harmless: '',
-    why: 'there is no discovery; name all in --initial-cluster',
+    why: 'there is no discovery; list all members in --initial-cluster',
   },
 };
 

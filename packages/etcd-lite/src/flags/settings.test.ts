@@ -125,7 +125,7 @@ suite('flags as etcd has them', () => {
     [
       'discovery',
       ['--discovery=https://discovery.etcd.io/x'],
-      '--discovery=https://discovery.etcd.io/x is not possible here: there is no discovery; name all in --initial-cluster',
+      '--discovery=https://discovery.etcd.io/x is not supported: there is no discovery; list all members in --initial-cluster',
     ],
     [
       'members at no URL',

@@ -26,7 +26,8 @@ export type Settings =
 const OWN: FlagSpecs = {
   'config-file': {
     type: 'string',
-    description: 'YAML file with etcd’s keys; all other flags and variables are then ignored',
+    description:
+      'a YAML configuration file in etcd’s format; if set, all other flags and environment variables are ignored',
   },
   version: { type: 'boolean', description: 'print the version and exit' },
 };
@@ -59,7 +60,7 @@ export async function readSettings({ argv, env, readFile }: Sources): Promise<Se
   for (const [name, text] of given) {
     const refused = REFUSED[name];
     if (refused !== undefined && text !== refused.harmless)
-      throw new ConfigError(`--${name}=${text} is not possible here: ${refused.why}`);
+      throw new ConfigError(`--${name}=${text} is not supported: ${refused.why}`);
     const accepted = acceptedFlags[name];
     if (accepted !== undefined)
       all.push({
@@ -117,9 +118,9 @@ export function settingsHelp(summary: string): string {
   const accepted = Object.keys(acceptedFlags).toSorted();
   return [
     helpText(usage, summary, { ...etcdFlags, ...OWN }),
-    'Each flag may also be a variable: --data-dir is ETCD_DATA_DIR.',
+    'Each flag can also be set with an environment variable: --data-dir is ETCD_DATA_DIR.',
     '',
-    "Flags of etcd's that are accepted and have no effect:",
+    'etcd flags that are accepted but have no effect:',
     ...fold(accepted.map((name) => `--${name}`)),
     '',
   ].join('\n');

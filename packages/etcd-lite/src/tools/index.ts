@@ -20,11 +20,11 @@ export const TOOLS: Tools = {
     run: async (argv) => (await import('./replace-member.ts')).replaceMember(argv),
   },
   restore: {
-    summary: "make a data directory out of a snapshot, a real etcd's or one of ours",
+    summary: 'create a data directory from a snapshot of etcd or etcd-lite',
     run: async (argv) => (await import('./restore.ts')).restore(argv),
   },
   'snapshot-status': {
-    summary: 'show what a snapshot holds',
+    summary: 'show the status of a snapshot',
     run: async (argv) => (await import('./snapshot-status.ts')).snapshotStatusTool(argv),
   },
 };
@@ -54,7 +54,7 @@ export function toolsHelp(tools: Tools = TOOLS): string {
   if (names.length === 0) return '';
   const width = Math.max(...names.map((name) => name.length)) + 3;
   const lines = names.map((name) => `  ${name.padEnd(width)}${tools[name]?.summary}`);
-  return ['', '', 'Tools (kubelab etcd-lite <tool> --help says more):', ...lines].join('\n');
+  return ['', '', 'Tools (run "kubelab etcd-lite <tool> --help" for details):', ...lines].join('\n');
 }
 
 function unknownTool(name: string, tools: Tools): UsageError {

@@ -8,8 +8,8 @@ import { toolArguments } from './arguments.ts';
 
 const USAGE = {
   usage: 'replace-member --endpoints … --name OLD --new-name NEW --peer-urls … [options]',
-  summary: `Replaces a member that is dead. In one step of the cluster it is removed, and the new one is added as a learner:
-that costs the cluster no vote that it still has. The leader makes it a voter as soon as it keeps up.`,
+  summary: `Replaces a dead member. A single membership change removes it and adds the new member as a learner,
+so the cluster loses no working voter. The leader promotes the learner once it has caught up.`,
   flags: {
     endpoints: {
       type: 'list',
@@ -19,7 +19,7 @@ that costs the cluster no vote that it still has. The leader makes it a voter as
     name: { type: 'string', description: 'name of the dead member' },
     id: {
       type: 'string',
-      description: 'id of the dead member as etcdctl member list shows it, instead of --name',
+      description: 'ID of the dead member, as shown by etcdctl member list; use instead of --name',
     },
     'new-name': { type: 'string', description: 'name of the new member; default: the name of the dead one' },
     'peer-urls': {
@@ -53,7 +53,7 @@ export async function replaceMember(argv: readonly string[]): Promise<void> {
   const { flags, words } = given;
   if (words.length > 0) throw new UsageError(`unexpected argument "${words[0]}"`);
   if ((flags.name === undefined) === (flags.id === undefined))
-    throw new UsageError('one of --name and --id says which member');
+    throw new UsageError('specify the member with either --name or --id');
   const tls = await tlsFrom(flags.cacert, flags.cert, flags.key);
   // Passwords may contain colons, names may not.
   const [name = '', password = ''] = /^([^:]*):?(.*)$/s.exec(flags.user ?? '')?.slice(1) ?? [];
@@ -92,8 +92,8 @@ function oldMember(members: readonly Member[], name: string | undefined, id: str
     id === undefined ? member.name === name : raftIdOf(member.ID) === id,
   );
   const [old] = found;
-  if (old === undefined) throw new Error(`there is no member ${name ?? id}`);
-  if (found.length > 1) throw new Error(`several members are named ${name}: say which by --id`);
+  if (old === undefined) throw new Error(`member ${name ?? id} not found`);
+  if (found.length > 1) throw new Error(`several members are named ${name}: select one with --id`);
   return old;
 }
 
@@ -109,7 +109,7 @@ async function requireDead(
       () => false,
     );
     client.close();
-    if (isAlive) throw new Error(`${name} answers at ${url}: stop it first`);
+    if (isAlive) throw new Error(`${name} is still running at ${url}: stop it first`);
   }
 }
 
@@ -156,17 +156,17 @@ function startCommand(
 }
 
 async function untilVoter(client: EtcdClient, id: Member['ID'], waitMs: number): Promise<void> {
-  say('\nwaiting until it votes …');
+  say('\nwaiting for it to be promoted …');
   const untilMs = realClock.monotonic() + waitMs;
   while (realClock.monotonic() < untilMs) {
     const { members } = await client.memberList();
     const added = members.find(({ ID }) => ID === id);
-    if (added === undefined) throw new Error(`member ${raftIdOf(id)} was removed meanwhile`);
-    if (!added.isLearner) return say(`${added.name} votes: the cluster is whole again`);
+    if (added === undefined) throw new Error(`member ${raftIdOf(id)} was removed in the meantime`);
+    if (!added.isLearner) return say(`${added.name} is now a voting member`);
     await realClock.sleep(RETRY_MS);
   }
   throw new Error(
-    'the new member is no voter yet; it becomes one by itself when it has started and keeps up',
+    'the new member is still a learner; it is promoted automatically once it has started and caught up',
   );
 }
 

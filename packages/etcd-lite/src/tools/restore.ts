@@ -7,8 +7,7 @@ import { restoreSnapshot } from './restore-snapshot.ts';
 /** The flags and texts of `etcdutl snapshot restore`. */
 const USAGE = {
   usage: 'restore <filename> --data-dir {output dir} [options]',
-  summary:
-    "Restores a snapshot, a real etcd's or this one's, as the data directory of a new cluster's member",
+  summary: 'Restores a snapshot of etcd or etcd-lite as the data directory of a member of a new cluster',
   flags: {
     'data-dir': { type: 'string', description: 'the data directory to create; default <name>.etcd' },
     'initial-cluster': {
@@ -40,7 +39,7 @@ const USAGE = {
     'mark-compacted': {
       type: 'boolean',
       default: false,
-      description: 'treat all earlier revisions as compacted; goes together with --bump-revision',
+      description: 'treat all earlier revisions as compacted; use with --bump-revision',
     },
     'wal-dir': {
       type: 'string',
@@ -64,7 +63,7 @@ export async function restore(argv: readonly string[]): Promise<void> {
   if (flags['mark-compacted'] !== bumpRevision > 0)
     throw new UsageError('--mark-compacted required if --revision-bump > 0');
   if (flags['wal-dir'] !== undefined)
-    throw new UsageError('--wal-dir is not offered', 'the log is in the data directory');
+    throw new UsageError('--wal-dir is not supported', 'the log is in the data directory');
   const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
   const problem = advertisingProblem(flags.name, cluster.self.peerUrls, flags['initial-advertise-peer-urls']);
   if (problem !== undefined) throw new UsageError(problem);

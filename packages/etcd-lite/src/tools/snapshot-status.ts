@@ -5,7 +5,7 @@ import { toolArguments } from './arguments.ts';
 
 const USAGE = {
   usage: 'snapshot-status <filename> [options]',
-  summary: 'Shows what a snapshot holds: hash, revision, total keys, total size, version of the schema',
+  summary: "Shows a snapshot's hash, revision, total keys, total size and schema version",
   flags: {
     'write-out': { type: 'string', default: 'simple', description: 'output format: simple, json or table' },
     'skip-hash-check': {

@@ -19,16 +19,16 @@ test('a command of a lesson gets the name of its lab', () => {
 
 test('LEARN-2 other labs, files, URLs, the whole lab and the node of the terminal are refused', () => {
   const cases = [
-    ['down', /has these commands/],
-    ['shell etcd-1', /has these commands/],
+    ['down', /only these kubelab commands/],
+    ['shell etcd-1', /only these kubelab commands/],
     ['reset --name lab', /"--name" cannot be used/],
     ['reset --name=lab', /cannot be used/],
     ['trace pod/a --otlp http://localhost', /cannot be used/],
     ['learn some/folder', /cannot be used/],
     ['learn ..', /cannot be used/],
     ['learn shell -- id', /cannot be used/],
-    ['stop', /name a member/],
-    ['stop -n node01', /name a member/],
+    ['stop', /specify a member/],
+    ['stop -n node01', /specify a member/],
     ['kill node01 controlplane', /run on controlplane/],
   ] as const;
   for (const [line, refusal] of cases) assert.throws(() => allowed(line), refusal, line);

@@ -24,7 +24,7 @@ const WORD = /^\w[\w.:-]*(\/\w[\w.:-]*)?$/;
 /** The words to run `kubelab` with. Throws an error that says why not. */
 export function allowedCommand([verb = '', ...rest]: readonly string[], lab: string): string[] {
   if (!VERBS.includes(verb))
-    throw new Error(`within a lesson kubelab has these commands: ${VERBS.join(', ')}`);
+    throw new Error(`only these kubelab commands are available in a lesson: ${VERBS.join(', ')}`);
   const flags: string[] = [];
   const words: string[] = [];
   for (let at = 0; at < rest.length; at++) {
@@ -40,7 +40,7 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
     else throw new Error(`"${word}" cannot be used within a lesson`);
   }
   if (ON_MEMBERS.includes(verb) && words.length === 0 && !flags.includes('--help'))
-    throw new Error(`name a member: kubelab ${verb} ${LESSON_NODES[1]}`);
+    throw new Error(`specify a member: kubelab ${verb} ${LESSON_NODES[1]}`);
   if (FAULTS.includes(verb) && words.includes(LESSON_NODES[0]))
     throw new Error(`this terminal and the checks run on ${LESSON_NODES[0]}: try it with ${LESSON_NODES[1]}`);
   return [verb, `--name=${lab}`, ...flags, ...words];

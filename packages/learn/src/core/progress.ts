@@ -91,7 +91,7 @@ export const REPORTS: Readonly<Record<string, (lessons: readonly LessonReport[])
         `        <property name="hint" value="${step.usedHint}"/>`,
         `        <property name="solution" value="${step.usedSolution}"/>`,
         '      </properties>',
-        ...(step.isPassed ? [] : ['      <failure message="The step is not passed."/>']),
+        ...(step.isPassed ? [] : ['      <failure message="The step was not passed."/>']),
         '    </testcase>',
       ]),
       '  </testsuite>',

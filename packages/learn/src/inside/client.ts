@@ -12,7 +12,7 @@ const SSH_VALUE = /^-[bcDEeFIiJLlmOopQRSWw]$/;
 
 const [program, ...words] = process.argv.slice(2);
 const { stdin, stdout, stderr } = process;
-if (hostname() !== 'controlplane') fail(`${program} works on controlplane only`);
+if (hostname() !== 'controlplane') fail(`${program} only works on controlplane`);
 const socket = await connectToRelay();
 const send = (message: object) => socket.write(`${JSON.stringify(message)}\n`);
 stdout.on('error', () => process.exit(141));
@@ -68,7 +68,7 @@ async function connectToRelay(): Promise<Socket> {
       await delay(100);
     }
   }
-  return fail('the lab does not answer: "kubelab learn check" on your machine connects it again');
+  return fail('the lab is not responding: run "kubelab learn check" on your machine to reconnect');
 }
 
 function fail(why: string): never {

@@ -72,5 +72,5 @@ async function serveRelay(tutor: Tutor, machine: Machine): Promise<void> {
   let said = '';
   relay.stderr.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-1000)));
   await ended(relay).finally(() => calls.close());
-  throw new Error(`the relay within the lab has ended: ${said.trim()}`);
+  throw new Error(`the relay in the lab has exited: ${said.trim()}`);
 }

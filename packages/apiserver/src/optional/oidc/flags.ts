@@ -9,7 +9,7 @@ export const FLAGS = {
     type: 'string',
     description: 'the URL of an OpenID Connect issuer whose ID tokens are accepted',
   },
-  'oidc-client-id': { type: 'string', description: 'the audience that ID tokens must name' },
+  'oidc-client-id': { type: 'string', description: 'the required audience of ID tokens' },
   'oidc-ca-file': {
     type: 'string',
     description: "the CA that verifies the issuer's certificate; by default the system's CAs",

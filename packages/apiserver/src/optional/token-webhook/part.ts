@@ -6,12 +6,12 @@ import type { OptionalPart } from '../part.ts';
 const FLAGS = {
   'authentication-token-webhook-config-file': {
     type: 'string',
-    description: 'a kubeconfig that names a webhook which verifies bearer tokens',
+    description: 'a kubeconfig for the webhook that verifies bearer tokens',
   },
   'authentication-token-webhook-cache-ttl': {
     type: 'duration',
     default: 120_000,
-    description: 'how long the answers of the token webhook are cached',
+    description: 'how long to cache responses from the token webhook',
   },
   'authentication-token-webhook-version': {
     ...reviewVersionFlag,

@@ -90,7 +90,7 @@ test('a pod gets CPUs for itself, and running containers leave them', async () =
 
 test('flags that cannot work are refused', async () => {
   const cases: [RegExp, Partial<KubeletFlags>][] = [
-    [/"exclusive" is none of none, static/, { 'cpu-manager-policy': 'exclusive' }],
+    [/"exclusive" must be one of none, static/, { 'cpu-manager-policy': 'exclusive' }],
     [/unknown CPU Manager Policy option: "fast"/, { 'cpu-manager-policy-options': ['fast=true'] }],
     [
       /Alpha-level Options not enabled/,

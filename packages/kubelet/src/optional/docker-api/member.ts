@@ -21,7 +21,7 @@ const flags = {
     type: 'string',
     // Like the engine's own socket, this one is out of the reach of pods that mount folders of the node.
     default: '/run/containerd',
-    description: 'the folder below which the API’s socket is created',
+    description: 'the folder in which the API’s socket is created',
   },
 } as const;
 
@@ -31,7 +31,7 @@ const flags = {
  */
 export const dockerApi: ComponentOptions<typeof flags> = {
   name: 'docker-api',
-  summary: "Docker's API for a node that runs containerd, as long as its standard input is open.",
+  summary: 'Serves the Docker API on a node that runs containerd, until its standard input is closed.',
   flags,
   start,
 };
