@@ -56,7 +56,7 @@ const flags = {
     type: 'string',
     suggest: TIMINGS,
     description:
-      "how quickly the cluster reacts to failures: lab (within seconds, the default), light (five times slower) or kubernetes (upstream's timeouts)",
+      "how fast failures are handled: lab (within seconds, the default), light (five times slower) or kubernetes (upstream's timeouts)",
   },
   runtime: {
     type: 'string',

@@ -76,7 +76,7 @@ export const REPORTS: Readonly<Record<string, (lessons: readonly LessonReport[])
     return table([
       ['LESSON', 'PASSED', 'HINTS', 'SOLUTIONS', 'TIME'],
       ...lessons.map(({ name, steps }) => row(name, steps)),
-      row('in all', all),
+      row('total', all),
     ]);
   },
   json: (lessons) => JSON.stringify({ version: 1, lessons }, undefined, 2),
