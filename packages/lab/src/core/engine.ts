@@ -209,7 +209,7 @@ export function refusalOf(engine: Engine): Obstacle | undefined {
       };
     case 'remote':
       return {
-        why: `the Docker engine is on another machine (${engine.endpoint}), so it cannot reach the lab's folder or this machine's loopback interface`,
+        why: `the Docker engine is on another machine (${engine.endpoint}), so it cannot reach the lab's folder or this machine's loopback`,
         mend: 'run kubelab on that machine, or switch to a local engine: unset DOCKER_HOST and run "docker context use default"',
       };
     case 'windows':

@@ -49,7 +49,7 @@ export function engine(facts: Facts, driver: DriverName): Verdict {
   return {
     level: isNeeded ? 'warning' : 'note',
     found,
-    problem: `it requires API version ${engine.oldestApi}, but the lab's client uses ${IMAGE_CLIENT_API}, so the dashboard cannot control members`,
+    problem: `it requires API ${engine.oldestApi}, but the lab's client uses ${IMAGE_CLIENT_API}, so the dashboard cannot control members`,
     mend: `add "min-api-version": "${IMAGE_CLIENT_API}" to Docker's daemon.json and restart Docker`,
   };
 }
