@@ -20,12 +20,16 @@ export interface Syntax {
   readonly flags: CommandFlags;
   readonly wordsMax: number;
   readonly suggest: Suggestions;
+  /** For a command with subcommands: the syntax after these words. `flags` then holds the flags of all subcommands. */
+  after?(words: readonly string[]): Syntax;
 }
 
 export type CommandTable = Readonly<Record<string, { readonly summary: string; load(): Promise<Command> }>>;
 
 /** `suggest` is what the shell offers as the flag's value. The default for a string is file names. */
-export type CommandFlags = Readonly<Record<string, FlagSpec & { readonly suggest?: Suggestions }>>;
+export type CommandFlags = Readonly<
+  Record<string, FlagSpec & { readonly suggest?: Suggestions; readonly short?: string }>
+>;
 
 export interface CommandSpec<S extends CommandFlags> {
   /** `kill <member>` */

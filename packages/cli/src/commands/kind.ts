@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
-import packageFile from '../../package.json' with { type: 'json' };
 import { clusterNames, deleteCluster, findCluster, nodeNames } from '../kind/clusters.ts';
 import { clusterNameOf } from '../kind/core/cluster-config.ts';
 import { type Call, helpOf, isCommand, isQuiet, readCall } from '../kind/core/command-line.ts';
@@ -12,13 +11,15 @@ import type { CommandName } from '../kind/core/commands.ts';
 import { contextOf } from '../kind/core/names.ts';
 import { addKindContext, kindKubeconfig, kubeconfigTarget } from '../kind/kubeconfig.ts';
 import { type KindOutput, reserveStdout, tell } from '../kind/output.ts';
+import { KIND_SYNTAX } from '../kind/syntax.ts';
+import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import type { Command } from './command.ts';
 
 /** The release of kind that this command was compared with. Some callers choose their flags by it. */
 const KIND_VERSION = '0.31.0';
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 /** kind prints its Go version as the third word. */
-const VERSION_LINE = `kind v${KIND_VERSION} kubelab${packageFile.version} ${process.platform}/${ARCHITECTURE}`;
+const VERSION_LINE = `kind v${KIND_VERSION} kubelab${KUBELAB_VERSION} ${process.platform}/${ARCHITECTURE}`;
 
 interface Input extends Call {
   readonly cluster: string;
@@ -85,6 +86,7 @@ const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | v
 };
 
 export const kind: Command = {
+  syntax: KIND_SYNTAX,
   async run(argv) {
     using output = reserveStdout(isQuiet(argv));
     let verbosity = 0;

@@ -1,5 +1,5 @@
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import packageFile from '../../package.json' with { type: 'json' };
+import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { defineCommand } from './command.ts';
 
 export const version = defineCommand({
@@ -10,7 +10,7 @@ export const version = defineCommand({
   },
   run({ flags }) {
     const versions = {
-      kubelab: packageFile.version,
+      kubelab: KUBELAB_VERSION,
       kubernetes: KUBERNETES_VERSION,
       node: process.version,
     };

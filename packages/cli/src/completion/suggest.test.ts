@@ -49,7 +49,7 @@ const CASES: readonly (readonly [line: string, expected: string])[] = [
   ['version ', '--name --json --help'],
   ['status --name ', 'lab learn other'],
   ['--name o', 'other'],
-  ['--name other ki', 'kill'],
+  ['--name other kil', 'kill'],
   ['kill no', 'node-1 node-2'],
   ['kill -w node-1 no', 'node-2'],
   ['kill --name other no', 'node-1 node-2 node-3'],
@@ -67,6 +67,12 @@ const CASES: readonly (readonly [line: string, expected: string])[] = [
   ['learn ./', ':files'],
   ['restore ', ':files'],
   ['kubectl apply -f ', ':files'],
+  ['kind ', 'create delete get export load version'],
+  ['kind -v 1 get ', 'clusters nodes kubeconfig'],
+  ['kind --ins', '--install'],
+  ['kind create cluster -n dev --re', '--retain'],
+  ['kind delete cluster --re', ''],
+  ['kind load image-archive ', ':files'],
   ['completion ', 'bash zsh fish'],
 ];
 
@@ -78,7 +84,9 @@ test('every command is offered, and so is each of its flags, on one line', async
   const names = (await offered('')).split(' ');
   assert.deepEqual(names, [...Object.keys(COMMANDS), 'help']);
   for (const [name, entry] of Object.entries(COMMANDS)) {
-    const flags = Object.entries((await entry.load()).syntax?.flags ?? {});
+    const { syntax } = await entry.load();
+    assert.ok(syntax !== undefined, `${name} declares no syntax`);
+    const flags = Object.entries((syntax.after?.([]) ?? syntax).flags).filter(([flag]) => flag !== 'help');
     const lines = await suggest(COMMANDS, [name, '--']);
     for (const [flag, { isHidden = false, description }] of flags)
       assert.equal(lines.includes(`--${flag}\t${description}`), !isHidden, `${name} --${flag}`);

@@ -1,4 +1,5 @@
 /** Works out what the shell offers for a partly typed command line, from the declarations of the commands. */
+import type { FlagSpec } from '@kubelab/component-base';
 import { COMPONENTS } from '@kubelab/lab/self';
 import { COMMON, type CommandFlags, type CommandTable, SHORT, type Syntax } from '../commands/command.ts';
 import { commandIndex } from '../core/leading-flags.ts';
@@ -6,6 +7,8 @@ import { FILES, type Suggestions } from './suggestions.ts';
 
 /** The line that tells the scripts in `shells/` to complete a file name. */
 const FILES_LINE = ':files';
+
+const HELP: FlagSpec = { type: 'boolean', description: 'show how to use this command' };
 
 interface Typed {
   readonly lab: string;
@@ -37,7 +40,9 @@ export async function suggest(commands: CommandTable, argv: readonly string[]): 
   if (COMPONENTS.includes(name) || before.includes('--')) return [FILES_LINE];
   if (!Object.hasOwn(commands, name)) return [];
   const syntax = (await commands[name]?.load())?.syntax;
-  return syntax === undefined ? [FILES_LINE] : suggestFor(syntax, read(syntax.flags, before), current);
+  if (syntax === undefined) return [FILES_LINE];
+  const typed = read(syntax.flags, before);
+  return suggestFor(syntax.after?.(typed.words) ?? syntax, typed, current);
 }
 
 async function suggestFor(syntax: Syntax, typed: Typed, current: string): Promise<string[]> {
@@ -49,10 +54,9 @@ async function suggestFor(syntax: Syntax, typed: Typed, current: string): Promis
     return found.filter((word) => !typed.words.includes(word));
   }
   return described(current, [
-    ...Object.entries(syntax.flags)
+    ...Object.entries({ ...syntax.flags, help: HELP })
       .filter(([, { isHidden }]) => isHidden !== true)
       .map(([name, { description }]) => [`--${name}`, description] as const),
-    ['--help', 'show how to use this command'],
   ]);
 }
 
@@ -61,12 +65,7 @@ function read(flags: CommandFlags, before: readonly string[]): Typed {
   let openFlag: string | undefined;
   const words: string[] = [];
   for (const word of before) {
-    const long =
-      openFlag === undefined
-        ? word.startsWith('-')
-          ? (SHORT[word] ?? word)
-          : word
-        : `--${openFlag}=${word}`;
+    const long = openFlag === undefined ? expand(flags, word) : `--${openFlag}=${word}`;
     const [, flag, value] = /^--([^=]+)(?:=(.*))?$/s.exec(long) ?? [];
     if (!long.startsWith('-')) words.push(word);
     else if (flag === 'name' && value !== undefined) lab = value;
@@ -74,6 +73,12 @@ function read(flags: CommandFlags, before: readonly string[]): Typed {
     openFlag = takesValue && value === undefined ? flag : undefined;
   }
   return { lab, words, openFlag };
+}
+
+function expand(flags: CommandFlags, word: string): string {
+  if (!/^-[a-zA-Z]$/.test(word)) return word;
+  const own = Object.keys(flags).find((name) => flags[name]?.short === word[1]);
+  return own === undefined ? (SHORT[word] ?? word) : `--${own}`;
 }
 
 async function flagValues(
