@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { execute } from './lab.ts';
+import { execute, must } from './lab.ts';
 
 /** Everything that a lab has left on this machine: processes, namespaces, interfaces, rules, cgroups, mounts. */
 export async function labTraces(name: string): Promise<string[]> {
@@ -12,11 +12,11 @@ export async function labTraces(name: string): Promise<string[]> {
   await find('namespace', 'ip', ['netns', 'list'], mark);
   await find('rule', 'nft', ['list', 'tables'], mark);
   await find('rule', 'iptables', ['-S'], mark);
-  for (const pid of readdirSync('/proc').filter((entry) => /^\d+$/.test(entry))) {
-    const words = commandOf(pid);
+  for (const [pid, words] of await processes()) {
     if (words.includes(`/${name}/members/`) || words.includes(`--name=${name}`))
       traces.push(`process ${pid}: ${words.slice(0, 400)}`);
   }
+  if (process.platform !== 'linux') return traces;
   for (const line of readFileSync('/proc/mounts', 'utf8').split('\n'))
     if (mark.test(line)) traces.push(`mount: ${line}`);
   for (const controller of readdirSync('/sys/fs/cgroup')) {
@@ -25,6 +25,14 @@ export async function labTraces(name: string): Promise<string[]> {
       traces.push(`cgroup: ${controller}`);
   }
   return traces;
+}
+
+/** The id and the command line of every process. macOS has no /proc, and a minimal Linux has no ps. */
+async function processes(): Promise<(readonly [pid: string, words: string])[]> {
+  if (process.platform === 'linux')
+    return readdirSync('/proc').flatMap((pid) => (/^\d+$/.test(pid) ? [[pid, commandOf(pid)] as const] : []));
+  const lines = must('ps', await execute('ps', ['-Aww', '-o', 'pid=', '-o', 'command=']));
+  return [...lines.matchAll(/^ *(\d+) +(.*)$/gm)].map(([, pid = '', words = '']) => [pid, words] as const);
 }
 
 /** The command line of a process; empty if it has just ended. */

@@ -1,0 +1,77 @@
+name: Test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  check:
+    name: Format, lint and types
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      # The oldest supported version. kubelab installs the Node.js that it runs on.
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 18
+          cache: npm
+      - run: ./kubelab version
+      - run: npm run check
+
+  linux:
+    name: npm test (${{ matrix.arch }})
+    needs: check
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { arch: x64, runner: ubuntu-24.04, may-skip: '0' }
+          # The arm64 image has fewer tools, so a test may be skipped there.
+          - { arch: arm64, runner: ubuntu-24.04-arm, may-skip: '1' }
+    env:
+      KUBELAB_TEST_MAY_SKIP: ${{ matrix.may-skip }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - run: ./kubelab version
+      # Root installs the test tools with apt, and creates the network namespaces of the netns driver.
+      - run: sudo --preserve-env=CI,KUBELAB_TEST_MAY_SKIP env "PATH=$PATH" npm test
+
+  macos:
+    name: Hollow and light labs (macOS)
+    needs: check
+    runs-on: macos-15
+    timeout-minutes: 30
+    env:
+      # The runner lacks some of the client programs that the tests drive.
+      KUBELAB_TEST_MAY_SKIP: '1'
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - run: command -v kubectl || brew install kubernetes-cli
+      - run: ./kubelab version
+      - run: npm run test:e2e -- tests/hollow.e2e tests/light.e2e
