@@ -8,6 +8,8 @@ apt-get update
 apt-get install -y --no-install-recommends \
   docker.io docker-cli containerd xz-utils \
   ca-certificates \
-  nftables iptables iproute2 conntrack ipvsadm procps \
+  nftables iptables iproute2 conntrack ipvsadm procps containernetworking-plugins \
   kubectl busybox-static curl jq vim-tiny bsdutils
+# Nodes use only some of the CNI plugins (packages/node/src/cni-folders.ts).
+find /usr/lib/cni -type f -regextype egrep ! -regex '.*/(bandwidth|bridge|host-local|loopback|portmap|ptp)' -delete
 rm -rf /var/lib/apt/lists/*

@@ -44,6 +44,8 @@ export interface KubeletContext extends KubeletOptions {
   readonly workers: PodWorkers;
   /** False if the node spares the API server the writes that only say that all goes well. */
   readonly tellsProgress: boolean;
+  /** True if a CNI plugin that somebody else installs provides the pod network. */
+  readonly usesCniPlugin: boolean;
   readonly events: EventRecorder;
   readonly event: PodEvent;
 }
@@ -71,5 +73,17 @@ export function createContext(options: KubeletOptions): KubeletContext {
     const fieldPath = containerFieldPath(pod, container);
     events.event({ apiVersion: 'v1', kind: 'Pod', metadata: pod.metadata, fieldPath }, type, reason, message);
   };
-  return { ...options, nodeName, informers, nodes, workers, runtime, tellsProgress, events, event };
+  const usesCniPlugin = !flags['manage-network'] && runtime.networkProblem !== undefined;
+  return {
+    ...options,
+    nodeName,
+    informers,
+    nodes,
+    workers,
+    runtime,
+    tellsProgress,
+    usesCniPlugin,
+    events,
+    event,
+  };
 }

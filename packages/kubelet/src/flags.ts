@@ -202,7 +202,8 @@ export const kubeletFlags = {
   'manage-network': {
     type: 'boolean',
     default: true,
-    description: 'set up routes to the pods of other nodes, masquerading and host ports',
+    description:
+      "set up routes to the pods of other nodes, masquerading and host ports; if false, these are left to the runtime's CNI plugin",
   },
   'cluster-cidr': {
     type: 'string',

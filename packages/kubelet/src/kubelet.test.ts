@@ -5,7 +5,7 @@ import { Event, getCondition, Lease, Node, Pod } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import type { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
+import { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
 import {
   NODE_NAME,
   startTestKubelet,
@@ -48,6 +48,27 @@ test('a kubelet that keeps no routes asks for no Node but its own, as Kubernetes
   await client.create(Pod, testPod('web'));
   await isPhase(started, 'web', 'Running');
   assert.deepEqual([...selectors], [`metadata.name=${NODE_NAME}`]);
+});
+
+test('without its CNI plugin a node is NotReady, and starts only pods on the host network', async () => {
+  let problem: string | undefined = 'container runtime network not ready: NetworkReady=false reason:Missing';
+  const hollow = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
+  const started = await start({ runtime: Object.assign(hollow, { networkProblem: async () => problem }) });
+  const { client } = started;
+  const condition = (type: string) => getCondition(client.find(Node, NODE_NAME)?.status?.conditions, type);
+  await eventually('the node has the problem', () => condition('Ready')?.message === problem);
+  assert.equal(condition('NetworkUnavailable'), undefined);
+  await client.create(Pod, testPod('web'));
+  await client.create(Pod, testPod('plugin', { hostNetwork: true }));
+  await isPhase(started, 'plugin', 'Running');
+  await eventually('an event', () =>
+    client.objects(Event).some(({ reason }) => reason === 'NetworkNotReady'),
+  );
+  assert.notEqual(podOf(started, 'web')?.status?.phase, 'Running');
+
+  problem = undefined;
+  await eventually('the node is Ready', () => condition('Ready')?.status === 'True');
+  await isPhase(started, 'web', 'Running');
 });
 
 test('a Node that people create by hand is taken up, also in place of one that they have deleted', async () => {

@@ -62,7 +62,7 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'node-capacity': flags['node-capacity'],
     'node-lease-duration-seconds': flags['node-lease-duration-seconds'],
     'node-status-update-frequency': `${flags['node-status-update-frequency']}ms`,
-    'manage-network': String(flags.runtime !== 'hollow'),
+    'manage-network': String(flags.runtime !== 'hollow' && flags.cni !== 'none'),
     'pod-manifest-path': `${flags.runtime === 'hollow' ? flags['data-dir'] : ''}${MANIFESTS}`,
     'removed-pod-logs-max': flags['removed-pod-logs-max'],
   };

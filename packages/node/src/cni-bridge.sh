@@ -34,8 +34,12 @@ if [ "$CNI_COMMAND" = VERSION ]; then
   exit 0
 fi
 
-# containerd insists on a plugin of this name. It only answers, because lo is switched on below, together with the pod's link.
+# containerd insists on a plugin of this name. With the bridge plugin it only answers, because lo is switched on below, together with the
+# pod's link. In the standard folder it works beside the user's plugin.
 if [ "${0##*/}" = loopback ]; then
+  if [ "$CNI_COMMAND" = ADD ] && [ ! -e "${0%/*}/kubelab-bridge" ]; then
+    nsenter "-n$CNI_NETNS" ip link set lo up || fail "the loopback interface cannot be set up"
+  fi
   [ "$CNI_COMMAND" != ADD ] ||
     printf '{"cniVersion":"%s","interfaces":[{"name":"lo","sandbox":"%s"}],"ips":[{"version":"4","address":"127.0.0.1/8","interface":0}]}\n' \
       "$cniVersion" "$CNI_NETNS"

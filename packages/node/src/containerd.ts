@@ -1,9 +1,9 @@
 import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 import type { EngineSettings } from '@kubelab/lab/folder';
 import type { ChildCommand } from './children.ts';
+import { BRIDGE_PLUGIN, type CniFolders, mountCniFolders } from './cni-folders.ts';
 import type { NodeFlags } from './flags.ts';
 
 export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
@@ -21,14 +21,11 @@ export async function prepareContainerd(
   settings: EngineSettings,
 ): Promise<ChildCommand> {
   const folder = join(flags['data-dir'], 'containerd');
-  const plugins = join(folder, 'cni');
-  await mkdir(join(plugins, 'net.d'), { recursive: true });
-  const program = fileURLToPath(new URL('cni-bridge.sh', import.meta.url));
-  for (const name of ['kubelab-bridge', 'loopback']) {
-    await copyFile(program, join(plugins, name));
-    await chmod(join(plugins, name), 0o755);
-  }
-  await writeFile(join(plugins, 'net.d/10-kubelab.conflist'), `${JSON.stringify(networkConfig(podCidr))}\n`);
+  await mkdir(folder, { recursive: true });
+  const cni =
+    flags.cni === 'none'
+      ? await mountCniFolders(flags['data-dir'])
+      : await installBridgePlugin(join(folder, 'cni'), podCidr);
   const hosts = join(folder, 'hosts');
   await rm(hosts, { recursive: true, force: true });
   for (const [host, text] of registryHosts(settings)) {
@@ -40,13 +37,24 @@ export async function prepareContainerd(
     await writeFile(path, text);
   }
   const config = join(folder, 'config.toml');
-  await writeFile(config, containerdConfig(folder, plugins, hosts));
+  await writeFile(config, containerdConfig(folder, cni.programs, hosts, cni.config));
   return {
     name: 'containerd',
     program: 'containerd',
     args: ['--config', config, '--log-level', 'warn'],
     env: settings.env,
   };
+}
+
+async function installBridgePlugin(programs: string, podCidr: string): Promise<CniFolders> {
+  const config = join(programs, 'net.d');
+  await mkdir(config, { recursive: true });
+  for (const name of ['kubelab-bridge', 'loopback']) {
+    await copyFile(BRIDGE_PLUGIN, join(programs, name));
+    await chmod(join(programs, name), 0o755);
+  }
+  await writeFile(join(config, '10-kubelab.conflist'), `${JSON.stringify(networkConfig(podCidr))}\n`);
+  return { programs, config };
 }
 
 /** The plugin makes addresses of both families from one number; for IPv6 it puts the number behind `prefix6`. */
@@ -91,8 +99,13 @@ export function registryHosts({ registryMirrors, insecureRegistries }: EngineSet
   return files;
 }
 
-/** The configuration file of containerd. `hosts` is the folder with the settings of registries. Pure. */
-export function containerdConfig(folder: string, plugins: string, hosts: string): string {
+/** The configuration file of containerd. `hosts` is the folder with the settings of registries, `networks` that with CNI's. Pure. */
+export function containerdConfig(
+  folder: string,
+  plugins: string,
+  hosts: string,
+  networks = join(plugins, 'net.d'),
+): string {
   const text = (value: string) => JSON.stringify(value);
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
   return `version = 2
@@ -113,7 +126,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
     config_path = ${text(hosts)}
   [${cri}.cni]
     bin_dir = ${text(plugins)}
-    conf_dir = ${text(join(plugins, 'net.d'))}
+    conf_dir = ${text(networks)}
   [${cri}.containerd]
     snapshotter = "overlayfs"
     default_runtime_name = "runc"

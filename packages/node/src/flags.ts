@@ -19,6 +19,11 @@ export const nodeFlags = {
     default: 'docker',
     description: 'the container runtime: docker, containerd, or hollow for a node without containers',
   },
+  cni: {
+    type: 'string',
+    default: 'kubelab',
+    description: 'the CNI plugin: kubelab, or none for whichever is configured in /etc/cni/net.d',
+  },
   'config-dir': {
     type: 'string',
     required: true,

@@ -90,7 +90,7 @@ export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
   }
 }
 
-async function bind(source: string, target: string): Promise<void> {
+export async function bind(source: string, target: string): Promise<void> {
   const isFolder = (await stat(source)).isDirectory();
   await mkdir(isFolder ? target : dirname(target), { recursive: true });
   if (!existsSync(target)) await writeFile(target, '');

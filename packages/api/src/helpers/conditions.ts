@@ -17,6 +17,14 @@ export function isConditionTrue(list: readonly ConditionLike[] | undefined, type
   return getCondition(list, type)?.status === 'True';
 }
 
+/** Whether a node with these conditions is NotReady only because its container runtime has no CNI plugin. */
+export function lacksCniPlugin(
+  list: readonly (ConditionLike & { readonly message?: string | undefined })[] | undefined,
+): boolean {
+  const { status, message = '' } = getCondition(list, 'Ready') ?? {};
+  return status === 'False' && message.startsWith('container runtime network not ready: NetworkReady=false');
+}
+
 /** The `lastTransitionTime` of a condition that follows `old`. `nowText` is in RFC 3339 format. */
 export function transitionTime(
   old: Omit<ConditionLike, 'type'> | undefined,

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ConfigMap, getCondition, Node } from '@kubelab/api';
+import { ConfigMap, getCondition, lacksCniPlugin, Node } from '@kubelab/api';
 import { createClient, type KubeClient } from '@kubelab/client';
 import { errorMessage, realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
 import { driverOf, LabFolder } from '@kubelab/lab';
@@ -186,8 +186,9 @@ async function untilReady(
   const endMs = performance.now() + timeoutMs;
   for (let last = 'the kubelet has not registered the node'; ; await delay(POLL_MS)) {
     try {
-      const ready = getCondition((await client.get(Node, { name })).status?.conditions, 'Ready');
-      if (ready?.status === 'True') return;
+      const conditions = (await client.get(Node, { name })).status?.conditions;
+      const ready = getCondition(conditions, 'Ready');
+      if (ready?.status === 'True' || lacksCniPlugin(conditions)) return;
       last = ready?.message ?? last;
     } catch (error) {
       last = errorMessage(error);

@@ -24,6 +24,7 @@ import { bringUp } from '../up/bring-up.ts';
 import { usableDriver } from '../up/choose-driver.ts';
 import { chooseParts, partFlags } from '../up/choose-parts.ts';
 import { chooseRuntime } from '../up/choose-runtime.ts';
+import { requireCniSupport } from '../up/cni.ts';
 import { proxyChoice, proxyFlags, requireProxyMode } from '../up/proxy-mode.ts';
 import { stopChangedParts } from '../up/renew-parts.ts';
 import { readConfigFile, requestOf, requireRoom } from '../up/request.ts';
@@ -63,6 +64,12 @@ const flags = {
     suggest: ['containerd', 'docker'],
     description:
       'the container runtime of a new lab: containerd (default with the netns driver) or docker (default with the docker driver)',
+  },
+  cni: {
+    type: 'string',
+    suggest: ['kubelab', 'none'],
+    description:
+      'the CNI plugin of a new lab: kubelab (default), or none to install one yourself (docs/networking.md)',
   },
   'ip-family': {
     type: 'string',
@@ -158,6 +165,7 @@ const spec = {
         tell,
         insteadOfHollow: kind?.insteadOfHollow,
       }));
+    requireCniSupport({ ...wanted, driver });
     requireHosts(driver, wanted, state?.plan);
     await requireProxyMode({ ...proxy, driver }, { mayInstall: flags.yes, tell });
     const parts = await chooseParts(flags, config, { ...wanted, driver }, state?.plan);

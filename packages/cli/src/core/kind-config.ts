@@ -42,6 +42,7 @@ export function readKindConfig(
     nodes: nodes.map(({ role, node }) => (role === 'worker' ? node : controlPlaneNode(node, hasWorkers))),
     apiPort: networking?.number('apiServerPort', 0, 65_535) || undefined,
     apiAddress: networking?.text('apiServerAddress'),
+    ...(networking?.flag('disableDefaultCNI') === true ? { cni: 'none' } : {}),
     ipFamily: networking?.choice('ipFamily', IP_FAMILIES),
     network: {
       podSubnet: networking?.text('podSubnet'),
@@ -53,7 +54,6 @@ export function readKindConfig(
     notices,
   };
   if (networking !== undefined) {
-    ignore(networking, ['disableDefaultCNI'], 'the pod network is part of the kubelet');
     ignore(networking, ['kubeProxyMode'], '"kubelab up --proxy-mode" chooses the mode');
     ignore(networking, ['dnsSearch'], 'names are looked up as on the machine');
     networking.end();

@@ -34,6 +34,7 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
     light: fields.flag('light'),
     timings: fields.choice('timings', ['lab', 'light', 'kubernetes']),
     runtime: fields.choice('runtime', ['docker', 'containerd']),
+    cni: fields.choice('cni', ['kubelab', 'none']),
     etcd: fields.number('etcd', 1, CONTROL_PLANE_MAX),
     apiservers: fields.number('apiservers', 1, CONTROL_PLANE_MAX),
     nodes: readNodes(fields),

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod } from '@kubelab/api';
+import { getCondition, isMemberPod, isPodReady, lacksCniPlugin, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
@@ -31,6 +31,8 @@ export interface MemberReport {
 /** A node as the API reports it, with its pods. */
 export interface NodeReport {
   readonly name: string;
+  /** Why the node is NotReady, if that is expected. */
+  readonly note?: string;
   /** `Ready`, `NotReady` or `Unknown`, or `Ready,SchedulingDisabled` as kubectl prints it. */
   readonly status: string;
   readonly pods: readonly PodReport[];
@@ -156,6 +158,7 @@ function reportNode(node: Node, pods: readonly Pod[]): NodeReport {
   return {
     name: node.metadata.name,
     status: node.spec.unschedulable === true ? `${word},SchedulingDisabled` : word,
+    ...(lacksCniPlugin(node.status?.conditions) ? { note: 'no CNI plugin is installed' } : {}),
     pods: own.map((pod) => ({
       name: pod.metadata.name,
       namespace: pod.metadata.namespace ?? '',

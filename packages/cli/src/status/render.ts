@@ -77,9 +77,10 @@ function namesText(nodes: readonly { readonly name: string }[]): string {
 
 function nodeLines(node: NodeReport, palette: Palette): string[] {
   const colour = node.status === 'Ready' ? palette.good : palette.bad;
+  const note = node.note === undefined ? '' : `  ${palette.faint(`(${node.note})`)}`;
   const pods = node.pods.toSorted((a, b) => podKey(a).localeCompare(podKey(b)));
   return [
-    `  ${palette.strong(node.name)}  ${colour(node.status)}  ${pods.length} pods`,
+    `  ${palette.strong(node.name)}  ${colour(node.status)}  ${pods.length} pods${note}`,
     ...pods.map((pod) => `    ${podText(pod, palette)}`),
   ];
 }

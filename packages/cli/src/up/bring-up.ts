@@ -19,6 +19,7 @@ import { pageAddress } from '../cluster/page-address.ts';
 import { commandLines } from '../core/command-lines.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { shellQuote } from '../core/shell-quote.ts';
+import { cniNextSteps } from './cni.ts';
 import { explainFailure } from './explain-failure.ts';
 import { FailingMembers } from './failing.ts';
 import { hollowNotice } from './hollow-notice.ts';
@@ -76,8 +77,12 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
     waitMs: options.waitMs ?? READY_MS,
     tell: (line) => (step.output = line),
   });
+  const hasOwnCni = open.plan.cni === 'none';
+  // The nodes' DNS and ingress controllers serve once a node has containers and is Ready.
+  const hasNodeServices = open.plan.driver !== 'hollow' && !hasOwnCni;
+  let withoutPlugin: readonly string[] = [];
   const readyNodes = async (step: Waiter) => {
-    await nodesReady(step, started, sinceMs);
+    withoutPlugin = await nodesReady(step, started, sinceMs);
     await nodesLabelled(step);
   };
   const steps = new Listr(
@@ -106,21 +111,25 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
           await open.driver.start(open, needed);
         },
       },
-      { title: 'Waiting for nodes to be Ready', task: (_, step) => readyNodes(waiter(step)) },
+      {
+        title: `Waiting for nodes to ${hasOwnCni ? 'register' : 'be Ready'}`,
+        task: (_, step) => readyNodes(waiter(step)),
+      },
       {
         title: 'Waiting for the scheduler and controllers',
         task: (_, step) => controllersReady(waiter(step), needed, started, sinceMs),
       },
       {
         title: 'Waiting for DNS',
-        skip: () => open.plan.driver === 'hollow',
+        enabled: () => !hasOwnCni,
+        skip: () => !hasNodeServices,
         task: (_, step) => dnsReady(waiter(step)),
       },
       {
         title: 'Saving the initial state for "kubelab reset"',
         enabled: () => new SaveFolder(open.folder.images).isFirstDue && !isUpstream(open.plan, 'apiserver'),
         task: (_, step) =>
-          saveFirstReady(labSite(open), open.plan.driver !== 'hollow').catch((error: unknown) =>
+          saveFirstReady(labSite(open), hasNodeServices).catch((error: unknown) =>
             step.skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
           ),
       },
@@ -146,7 +155,9 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
   await flushLab(open);
   if (options.isPart === true) return 0;
   if (!options.quiet)
-    process.stdout.write(nextSteps(open, performance.now() - startMs, await pageAddress(open)));
+    process.stdout.write(
+      nextSteps(open, performance.now() - startMs, await pageAddress(open), withoutPlugin),
+    );
   if (!options.quiet) process.stdout.write(await hollowNotice(open.plan));
   return 0;
 }
@@ -191,7 +202,12 @@ function neededPorts({ kind, published }: MemberPlan): number[] {
   return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);
 }
 
-function nextSteps({ plan, folder }: OpenLab, tookMs: number, page: string | undefined): string {
+function nextSteps(
+  { plan, folder }: OpenLab,
+  tookMs: number,
+  page: string | undefined,
+  withoutPlugin: readonly string[],
+): string {
   const name = nameFlag(plan);
   const nodes = membersOf(plan, 'node');
   const size = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`;
@@ -221,6 +237,9 @@ function nextSteps({ plan, folder }: OpenLab, tookMs: number, page: string | und
     `  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`,
     `  ${KUBELAB} stop${name} | start${name} | down${name}`,
     '',
+    ...(withoutPlugin.length === 0
+      ? []
+      : [...cniNextSteps(plan, withoutPlugin, `${KUBELAB} kubectl${name}`), '']),
   ].join('\n');
 }
 

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { after, test } from 'node:test';
 import { planLab } from '@kubelab/lab/plan';
 import { testAllocator } from '@kubelab/lab/testing';
+import { requireCniSupport } from './cni.ts';
 import { readConfigFile, requestOf, type UpFlags } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
@@ -45,4 +46,28 @@ test('a light lab is small and hollow unless more is asked for, and stays what i
   ];
   for (const [flags, current, message] of refused)
     assert.throws(() => requestOf('lab', flags, none, current), message);
+});
+
+test('a lab without a CNI plugin runs containerd on real nodes, and keeps that choice', async () => {
+  const none = { notices: [] };
+  for (const text of ['cni: none', '{kind: Cluster, networking: {disableDefaultCNI: true}}']) {
+    const config = await read(text);
+    const { cni, runtime } = requestOf('lab', {}, config, undefined);
+    assert.deepEqual([cni, runtime, config.notices], ['none', 'containerd', []]);
+  }
+  const usual = await read('{kind: Cluster, networking: {disableDefaultCNI: false}}');
+  assert.equal(requestOf('lab', {}, usual, undefined).cni, 'kubelab');
+
+  const wanted = { ...requestOf('lab', { cni: 'none' }, none, undefined), driver: 'docker' } as const;
+  requireCniSupport(wanted);
+  assert.throws(() => requireCniSupport({ ...wanted, driver: 'hollow' }), /requires real nodes/);
+  assert.throws(() => requireCniSupport({ ...wanted, runtime: 'docker' }), /requires containerd/);
+  const plan = planLab(wanted, testAllocator());
+  assert.equal(requestOf('lab', { nodes: 4 }, none, plan).cni, 'none');
+  assert.throws(() => requestOf('lab', { cni: 'kubelab' }, none, plan), /was created with "--cni none"/);
+  assert.throws(
+    () => requestOf('lab', { cni: 'none' }, none, { ...plan, cni: undefined }),
+    /was created with "--cni kubelab"/,
+  );
+  assert.throws(() => requestOf('lab', { cni: 'calico' }, none, undefined), /invalid argument "calico"/);
 });

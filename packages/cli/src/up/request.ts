@@ -23,6 +23,7 @@ import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readKubeletArgs } from '../core/kubelet-args.ts';
 import { readLabConfig } from '../core/lab-config.ts';
 import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
+import { cniChoice } from './cni.ts';
 import { apiListener } from './listen.ts';
 
 /** The flags of `up`. */
@@ -34,6 +35,7 @@ export interface UpFlags {
   readonly driver?: string | undefined;
   readonly timings?: string | undefined;
   readonly runtime?: string | undefined;
+  readonly cni?: string | undefined;
   readonly 'ip-family'?: string | undefined;
   readonly 'node-cpu'?: string | undefined;
   readonly 'node-memory'?: string | undefined;
@@ -125,10 +127,12 @@ export function requestOf(
   const ipFamily = ipFamilyName(flags['ip-family']) ?? config.ipFamily;
   if (current !== undefined && ipFamily !== undefined && ipFamily !== (current.ipFamily ?? 'ipv4'))
     throw new UsageError(`lab "${name}" has the IP family ${current.ipFamily ?? 'ipv4'}`, 'another --name');
+  const cni = cniChoice(flags.cni ?? config.cni, current);
   return {
     name,
     ipFamily,
-    runtime: runtime ?? current?.runtime,
+    runtime: runtime ?? current?.runtime ?? (cni === 'none' ? 'containerd' : undefined),
+    cni,
     light,
     driver: current?.driver ?? driver ?? usual.driver,
     timings: timingsName(flags.timings) ?? config.timings ?? usual.timings,

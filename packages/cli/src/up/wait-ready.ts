@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Lease, Node } from '@kubelab/api';
+import { lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
@@ -81,18 +81,23 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
 
 /**
  * Waits until the API answers through the balancer and every started node is Ready. A node in `started` must have reported its status after
- * that start, because the API still has the status from before the stop.
+ * that start, because the API still has the status from before the stop. A node that only lacks the user's CNI plugin is not waited for;
+ * the names of those are returned.
  */
 export async function nodesReady(
   waiter: Waiter,
   started: ReadonlySet<string>,
   sinceMs: number,
-): Promise<void> {
+): Promise<string[]> {
   const { lab } = waiter;
   const expected = expectedNodes(lab);
+  let withoutPlugin: string[] = [];
   await until('all nodes to be Ready', waiter, async () => {
     waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
     const nodes = await listNodes(lab);
+    withoutPlugin = nodes.flatMap(({ metadata, status }) =>
+      lacksCniPlugin(status?.conditions) ? [metadata.name] : [],
+    );
     const ready = new Set(
       nodes
         .filter((node) => isReady(node, started.has(node.metadata.name) ? sinceMs : 0))
@@ -105,6 +110,7 @@ export async function nodesReady(
     if (expected.length > NODES_MAX) await delay(expected.length);
     return `waiting for ${listNames(missing.map(({ name }) => name))}`;
   });
+  return withoutPlugin;
 }
 
 /**
@@ -179,7 +185,7 @@ const CLOCK_SLACK_MS = 2000;
 function isReady(node: Node, sinceMs: number): boolean {
   const ready = node.status?.conditions?.find(({ type }) => type === 'Ready');
   return (
-    ready?.status === 'True' &&
-    Date.parse(ready.lastHeartbeatTime ?? '') >= Math.max(0, sinceMs - CLOCK_SLACK_MS)
+    (ready?.status === 'True' || lacksCniPlugin(node.status?.conditions)) &&
+    Date.parse(ready?.lastHeartbeatTime ?? '') >= Math.max(0, sinceMs - CLOCK_SLACK_MS)
   );
 }

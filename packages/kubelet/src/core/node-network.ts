@@ -1,4 +1,5 @@
 /** Determines the routes and nft rules of a node. Pure: the result is data and text. */
+import type { PortMapping } from '../runtime/types.ts';
 import type { NodeObject, PodObject } from './types.ts';
 import { hostPort, type IpFamily, ipFamilyOf, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 
@@ -42,18 +43,17 @@ export function planRoutes(wanted: readonly Route[], current: readonly Route[]):
   };
 }
 
-export interface HostPort {
-  readonly protocol: 'tcp' | 'udp' | 'sctp';
-  /** Empty for all addresses of the node. */
-  readonly hostIp: string;
-  readonly hostPort: number;
+export interface HostPort extends PortMapping {
   readonly podIp: string;
-  readonly containerPort: number;
 }
 
 /** The host ports of a pod with its own address. */
 export function hostPortsOf(pod: PodObject, podIp: string): HostPort[] {
-  if (pod.spec.hostNetwork === true || podIp === '') return [];
+  return podIp === '' ? [] : portMappingsOf(pod).map((port) => ({ ...port, podIp }));
+}
+
+export function portMappingsOf(pod: PodObject): PortMapping[] {
+  if (pod.spec.hostNetwork === true) return [];
   const containers = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])];
   return containers.flatMap(({ ports = [] }) =>
     ports.flatMap(({ hostPort, containerPort, protocol = 'TCP', hostIP = '' }) =>
@@ -64,7 +64,6 @@ export function hostPortsOf(pod: PodObject, podIp: string): HostPort[] {
               protocol: protocol.toLowerCase() as HostPort['protocol'],
               hostIp: hostIP === '0.0.0.0' || hostIP === '::' ? '' : hostIP,
               hostPort,
-              podIp,
               containerPort,
             },
           ],

@@ -24,6 +24,8 @@ export interface NodeStatusInput {
   /** `docker://20.10.24`; undefined while the runtime is down. */
   readonly runtimeVersion: string | undefined;
   readonly hasPodCidr: boolean;
+  /** Present if somebody else's CNI plugin provides the pod network, with the reason if it is not ready. */
+  readonly cniPlugin?: { readonly problem: string | undefined } | undefined;
   readonly images: readonly { readonly names: readonly string[]; readonly sizeBytes: number }[];
   readonly volumesInUse?: readonly string[];
   readonly previous: DeepReadonly<NodeStatus> | undefined;
@@ -130,6 +132,7 @@ function conditions({
   nowMs,
   runtimeVersion,
   hasPodCidr,
+  cniPlugin,
   pressures,
   isShuttingDown = false,
 }: NodeStatusInput): NodeCondition[] {
@@ -142,10 +145,12 @@ function conditions({
     ...(isShuttingDown ? ['node is shutting down'] : []),
     ...(runtimeVersion === undefined ? ['container runtime is down'] : []),
     ...(hasPodCidr ? [] : ['container runtime network not ready: the pod CIDR of the node is not known yet']),
+    ...(cniPlugin?.problem === undefined ? [] : [cniPlugin.problem]),
   ];
   return [
-    // The kubelet itself sets up the routes, so the network is available as soon as the node has its pod CIDR.
-    ...(hasPodCidr
+    // The kubelet itself sets up the routes, so the network is available as soon as the node has its pod CIDR. Another CNI
+    // plugin sets this condition itself.
+    ...(hasPodCidr && cniPlugin === undefined
       ? [condition('NetworkUnavailable', 'False', 'RouteCreated', 'kubelet keeps the routes to other nodes')]
       : []),
     ...PRESSURES.map(({ type, good, bad }) =>

@@ -1,4 +1,12 @@
-import { getCondition, isStatus, Node, type NodeStatus, semanticEqual, type Taint } from '@kubelab/api';
+import {
+  getCondition,
+  isStatus,
+  lacksCniPlugin,
+  Node,
+  type NodeStatus,
+  semanticEqual,
+  type Taint,
+} from '@kubelab/api';
 import { errorMessage, KUBERNETES_VERSION } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
@@ -33,6 +41,7 @@ const HEARTBEAT_MS = 5 * 60_000;
  * not be moved.
  */
 const RUNTIME_WAIT_MS = 5_000;
+const PLUGIN_POLL_MS = 1_000;
 const RETRY_MS_MIN = 200;
 const RETRY_MS_MAX = 7_000;
 
@@ -141,7 +150,9 @@ export class NodeReporter {
         if (!signal.aborted) await this.register(signal).catch(() => undefined);
         continue;
       }
-      await this.#pause.take(clock, updateMs, signal);
+      // No event announces a new CNI plugin.
+      const awaitsPlugin = lacksCniPlugin(this.#node?.status?.conditions);
+      await this.#pause.take(clock, awaitsPlugin ? Math.min(updateMs, PLUGIN_POLL_MS) : updateMs, signal);
     }
   }
 
@@ -182,7 +193,10 @@ export class NodeReporter {
   async #reportOnce(): Promise<void> {
     const { client, clock, nodeName } = this.#context;
     const status = await this.#status(this.#node);
-    const isChanged = !semanticEqual(withoutHeartbeats(status), withoutHeartbeats(kubeletFields(this.#node)));
+    const isChanged = !semanticEqual(
+      withoutHeartbeats(status),
+      withoutHeartbeats(kubeletFields(this.#node, this.#context.usesCniPlugin)),
+    );
     if (!isChanged && clock.monotonic() - this.#writtenAtMs < HEARTBEAT_MS) return;
     const before = this.#node;
     this.#node = await client.patch(
@@ -209,6 +223,11 @@ export class NodeReporter {
     this.#context.events.event({ apiVersion: 'v1', kind: Node.kind, metadata }, type, reason, message);
   }
 
+  async #networkProblem(): Promise<string | undefined> {
+    if (this.#state.runtimeVersion === undefined) return undefined;
+    return this.#context.runtime.networkProblem?.().catch(errorMessage);
+  }
+
   async #status(node: NodeObject | undefined) {
     const { clock, facts, flags, podCidr, runtime } = this.#context;
     let input: NodeStatusInput = {
@@ -220,6 +239,7 @@ export class NodeReporter {
       port: flags.port,
       kubeletVersion: this.#context.kubeletVersion ?? KUBERNETES_VERSION,
       hasPodCidr: podCidr.cidr !== undefined,
+      cniPlugin: this.#context.usesCniPlugin ? { problem: await this.#networkProblem() } : undefined,
       images: this.#state.runtimeVersion === undefined ? [] : await images(runtime),
       previous: node?.status,
       nowMs: clock.now(),
@@ -255,10 +275,12 @@ function withdrawn(node: NodeObject | undefined): Record<string, null> {
 }
 
 /** The fields that the kubelet writes, so that changes in others do not count. */
-function kubeletFields(node: NodeObject | undefined): NodeObject['status'] {
+function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): NodeObject['status'] {
   const status = node?.status ?? {};
   const { addresses, capacity, allocatable, daemonEndpoints, nodeInfo, volumesInUse = [] } = status;
-  const conditions = status.conditions?.filter(({ type }) => OWN_CONDITIONS.has(type));
+  const conditions = status.conditions?.filter(
+    ({ type }) => OWN_CONDITIONS.has(type) && !(usesCniPlugin && type === 'NetworkUnavailable'),
+  );
   return {
     addresses,
     capacity,

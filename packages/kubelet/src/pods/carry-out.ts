@@ -21,6 +21,7 @@ import type { Waker } from './waker.ts';
 export const GRACE_SECONDS_DEFAULT = 30;
 /** The waker's key for work on the pod as a whole. */
 const WHOLE_POD = '';
+const NETWORK_RETRY_MS = 2000;
 
 export interface Worker {
   readonly deps: PodDeps;
@@ -37,7 +38,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     return true; // the next plan starts them again
   }
   const due = waker.isTooEarly(WHOLE_POD) ? [] : plan.start.filter((action) => mayStart(worker, action));
-  if (due.length === 0) {
+  if (due.length === 0 || (deps.usesCniPlugin && (await waitsForNetwork(worker, plan)))) {
     view.tell(before);
     return false;
   }
@@ -94,6 +95,16 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   await view.readMessages(runtime); // a short job may have ended already
   view.tell(runtime);
   return startedCount > 0;
+}
+
+/** As upstream, only pods on the host's network start before the CNI plugin is ready. The plugin itself runs in such a pod. */
+async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Promise<boolean> {
+  if (plan.newSandbox === undefined || view.pod.spec.hostNetwork === true) return false;
+  const problem = await deps.runtime.networkProblem?.();
+  if (problem === undefined) return false;
+  deps.event(view.pod, 'Warning', 'NetworkNotReady', `network is not ready: ${problem}`);
+  waker.retryAfter(WHOLE_POD, NETWORK_RETRY_MS);
+  return true;
 }
 
 /** Reports a pod that cannot start now, unless that was done before the attempt. */

@@ -1,4 +1,5 @@
 import { podDns, podDomain, podHostname } from '../core/dns.ts';
+import { portMappingsOf } from '../core/node-network.ts';
 import { namespaceOptions } from '../core/resources.ts';
 import { newestByName, type PodObject, podIdentity, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord, PodSandboxConfig } from '../runtime/types.ts';
@@ -51,7 +52,7 @@ async function endLeftOver({ runtime }: PodDeps, { id, state }: ContainerRecord)
 const LEFT_OVER_GRACE_SECONDS = 2;
 
 function sandboxConfig(
-  { facts, flags }: PodDeps,
+  { facts, flags, usesCniPlugin }: PodDeps,
   pod: PodObject,
   attempt: number,
   runtimeHandler: string | undefined,
@@ -72,6 +73,7 @@ function sandboxConfig(
     dns: podDns({ pod, clusterDns, clusterDomain, nodeDns: facts.nodeDns }),
     hostAliases: (pod.spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
     namespaces: namespaceOptions(pod),
+    ...(usesCniPlugin ? { portMappings: portMappingsOf(pod) } : {}),
     hasPrivileged: hasPrivileged(pod),
     sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [name, value])),
   };

@@ -19,6 +19,8 @@ export interface Runtime {
   version(): Promise<string>;
   /** The security features that it supports. If absent, only capabilities and seccomp. */
   features?(): Promise<EngineFeatures>;
+  /** Why pods cannot get a network now, in upstream's words; undefined if they can. Absent if the runtime does not use CNI plugins. */
+  networkProblem?(): Promise<string | undefined>;
 
   runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox>;
   stopPodSandbox(id: string): Promise<void>;
@@ -115,6 +117,14 @@ export interface DnsConfig {
   readonly options: readonly string[];
 }
 
+export interface PortMapping {
+  readonly protocol: 'tcp' | 'udp' | 'sctp';
+  /** Empty for all addresses of the node. */
+  readonly hostIp: string;
+  readonly hostPort: number;
+  readonly containerPort: number;
+}
+
 export interface PodSandboxConfig {
   readonly pod: PodIdentity;
   /** The pod's own, by which people find its sandbox with `crictl` and `docker`. */
@@ -130,6 +140,8 @@ export interface PodSandboxConfig {
   readonly dns: DnsConfig | undefined;
   readonly hostAliases: readonly { readonly ip: string; readonly hostnames: readonly string[] }[];
   readonly namespaces: NamespaceOptions;
+  /** The host ports that the CNI plugin forwards, if the kubelet does not. */
+  readonly portMappings?: readonly PortMapping[] | undefined;
   /** Whether one of the pod's containers is privileged, which CRI runtimes want to know before. */
   readonly hasPrivileged?: boolean | undefined;
   /** The handler of the RuntimeClass; undefined for the engine's default. */

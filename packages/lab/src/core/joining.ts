@@ -4,6 +4,7 @@ import type { DriverName, JoinedLab, LabPlan, MemberPlan, NodeEnvironment } from
 export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
   const {
     runtime,
+    cni,
     timings,
     memberCidr,
     ipFamily,
@@ -19,6 +20,7 @@ export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
   } = plan;
   return {
     runtime,
+    ...(cni === undefined ? {} : { cni }),
     timings,
     memberCidr,
     ...(ipFamily === undefined ? {} : { ipFamily }),

@@ -362,6 +362,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks
   const flags = flagList({
     name: member.name,
     runtime: plan.driver === 'hollow' ? 'hollow' : (plan.runtime ?? 'docker'),
+    cni: plan.cni,
     'config-dir': paths.config,
     'data-dir': paths.data,
     master: masters(plan),

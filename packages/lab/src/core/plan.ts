@@ -63,6 +63,8 @@ export interface LabPlan extends PartChoices {
   readonly nodeMemory: string;
   /** Absent means docker, as in labs that were planned before there was a choice. */
   readonly runtime?: NodeRuntime | undefined;
+  /** Present if the user installs the CNI plugin. */
+  readonly cni?: 'none' | undefined;
   /** Absent means that each kube-proxy takes the best mode that its kernel has. */
   readonly proxyMode?: string | undefined;
   readonly ipvsScheduler?: string | undefined;
@@ -128,6 +130,7 @@ export interface MemberPlan {
 export type NodeEnvironment = Pick<
   LabPlan,
   | 'runtime'
+  | 'cni'
   | 'timings'
   | 'memberCidr'
   | 'ipFamily'

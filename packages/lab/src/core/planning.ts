@@ -17,6 +17,7 @@ import {
 import type {
   DriverName,
   KubeletArgs,
+  LabCni,
   LabIpFamily,
   LabNetwork,
   NodeRuntime,
@@ -39,6 +40,7 @@ export interface LabRequest {
   readonly nodeCpu: string;
   readonly nodeMemory: string;
   readonly runtime?: NodeRuntime | undefined;
+  readonly cni?: LabCni | undefined;
   readonly proxyMode?: string | undefined;
   readonly ipvsScheduler?: string | undefined;
   readonly insecurePort?: number | undefined;
@@ -122,6 +124,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
     nodeCpu: request.nodeCpu,
     nodeMemory: request.nodeMemory,
     ...(request.runtime === undefined ? {} : { runtime: request.runtime }),
+    ...(request.cni === 'none' ? { cni: request.cni } : {}),
     insecurePort: request.insecurePort,
     historyMs: request.historyMs,
     members: [],

@@ -5,6 +5,8 @@ export type DriverName = 'docker' | 'netns' | 'hollow';
 export type Timings = 'lab' | 'light' | 'kubernetes';
 /** The container runtimes of real nodes. */
 export type NodeRuntime = 'docker' | 'containerd';
+/** The CNI plugin of real nodes: the built-in one, or none until the user installs one. */
+export type LabCni = 'kubelab' | 'none';
 /** The address families of a lab, in kind's words. */
 export type LabIpFamily = 'ipv4' | 'ipv6' | 'dual';
 
@@ -68,6 +70,7 @@ export interface LabConfig {
   readonly light?: boolean | undefined;
   readonly timings?: Timings | undefined;
   readonly runtime?: NodeRuntime | undefined;
+  readonly cni?: LabCni | undefined;
   readonly etcd?: number | undefined;
   readonly apiservers?: number | undefined;
   readonly nodes?: readonly NodeSettings[] | undefined;

@@ -69,6 +69,7 @@ export { hasProxy, isLoopbackUrl, proxiesOf, PROXY_VARIABLES } from '../core/pro
 export { relocatePlan, requestOf } from '../core/relocate-plan.ts';
 export type {
   KubeletArgs,
+  LabCni,
   LabConfig,
   LabIpFamily,
   LabNetwork,

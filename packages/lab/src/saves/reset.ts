@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Lease, Pod } from '@kubelab/api';
+import { lacksCniPlugin, type Lease, type Node, type Pod } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import type { MemberKind } from '../core/plan.ts';
 import { logFault, logResetWrites } from '../fault-log.ts';
@@ -204,8 +204,9 @@ export class Reset {
     const hasRenewed = (lease: Stored | undefined) =>
       (lease?.revision ?? 0) > revision ||
       Date.parse(objectOf<Lease>(lease)?.spec?.renewTime ?? '') > sinceMs;
+    const isUp = (node: Node | undefined) => isReady(node) || lacksCniPlugin(node?.status?.conditions);
     const isBack = ({ name, wasDown }: Revived) =>
-      isReady(nodeOf(objects.get(NODES + name))) && (!wasDown || hasRenewed(objects.get(NODE_LEASES + name)));
+      isUp(nodeOf(objects.get(NODES + name))) && (!wasDown || hasRenewed(objects.get(NODE_LEASES + name)));
     await this.#until('these nodes are not Ready', async () => {
       if (nodes.length > 0) for (const prefix of [NODES, NODE_LEASES]) await this.#live.read(prefix);
       return nodes.filter((node) => !isBack(node)).map(({ name }) => name);

@@ -1,5 +1,6 @@
 /** Why a node does not run pods. */
 import type { Lease, Node, Pod } from '@kubelab/api';
+import { lacksCniPlugin } from '@kubelab/api/conditions';
 import { conditionOf } from '../objects.ts';
 import {
   because,
@@ -32,6 +33,9 @@ const PRESSURES = new Map([
   ],
   ['PIDPressure', ['process IDs', 'Find the pod that starts so many processes, and delete it.']],
 ]);
+
+export const INSTALL_CNI_STEP =
+  'Install a CNI plugin such as Flannel or Calico, or check the pods of the installed one with `kubectl get pods -A -o wide`.';
 
 export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
   gather: async ({ metadata }, look) => ({
@@ -80,6 +84,13 @@ export function whyNotReady(node: Node): Explanation | undefined {
       `Node ${name} is not ready because its kubelet is not reporting.`,
       evidence,
       reviveStep(name),
+    );
+  if (lacksCniPlugin(node.status?.conditions))
+    return because(
+      'node',
+      `Node ${name} is not ready because it has no CNI plugin.`,
+      evidence,
+      INSTALL_CNI_STEP,
     );
   const next = /shut(ting)? ?down/i.test(ready.message ?? '')
     ? reviveStep(name)

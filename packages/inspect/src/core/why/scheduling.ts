@@ -1,5 +1,6 @@
 /** Why a pod has no node. */
 import type { Deployment, Node, Pod } from '@kubelab/api';
+import { lacksCniPlugin } from '@kubelab/api/conditions';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
 import { untolerated } from '@kubelab/api/tolerations';
@@ -17,6 +18,7 @@ import {
   title,
 } from './facts.ts';
 import { CLAIMS, DEPLOYMENTS, NODES, PODS } from './kinds.ts';
+import { INSTALL_CNI_STEP } from './node.ts';
 import { claimsOf, ownedBy, selecting } from './pods.ts';
 import type { Known, Lookup } from './rules.ts';
 import { blocksScheduling } from './storage.ts';
@@ -168,6 +170,7 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
   const steps = allowed.flatMap((node) => {
     const { name } = node.metadata;
     const taint = untolerated(node.spec?.taints, spec.tolerations, ['NoSchedule', 'NoExecute']);
+    if (lacksCniPlugin(node.status?.conditions)) return INSTALL_CNI_STEP;
     if (!isReady(node)) return `Start node ${name} with \`kubelab start ${name}\`.`;
     if (node.spec?.unschedulable === true)
       return `Uncordon node ${name} with ${kubectlIn(undefined, 'uncordon', name)}.`;
@@ -180,7 +183,7 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
   const [first] = facts.nodes ?? [];
   if (first !== undefined && allowed.length === 0) return selectorStep(spec, first.metadata.name);
   const all = [
-    ...steps.slice(0, STEPS_MAX - 1),
+    ...[...new Set(steps)].slice(0, STEPS_MAX - 1),
     ...STEPS.filter(([reason]) => reason.test(reasons)).map(([, step]) => step),
   ];
   return (

@@ -9,7 +9,7 @@ import {
   type NamespaceOptions,
   type PodSandboxConfig,
 } from '../types.ts';
-import { NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION } from './messages.ts';
+import { NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION, PROTOCOL } from './messages.ts';
 
 /** Parts of /proc and /sys that reveal or change too much of the machine: upstream's lists. */
 const MASKED_PATHS = [
@@ -42,6 +42,7 @@ export function sandboxMessage(config: PodSandboxConfig, places: SandboxPlaces) 
     ...(dns === undefined
       ? {}
       : { dnsConfig: { servers: dns.servers, searches: dns.searches, options: dns.options } }),
+    portMappings: (config.portMappings ?? []).map((port) => ({ ...port, protocol: PROTOCOL[port.protocol] })),
     labels: { ...config.labels, ...labelsOf(pod, SANDBOX_CONTAINER, 'podsandbox', places.nodeName) },
     annotations: { ...config.annotations },
     linux: {

@@ -47,6 +47,13 @@ export interface CriRuntimeOptions {
 
 type Count = { readonly value: Int64 } | null;
 
+interface RuntimeCondition {
+  readonly type: string;
+  readonly status: boolean;
+  readonly reason: string;
+  readonly message: string;
+}
+
 interface StatsMessage {
   readonly writableLayer: { readonly usedBytes: Count } | null;
 }
@@ -91,6 +98,12 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     async version() {
       const told = await call<{ runtimeName: string; runtimeVersion: string }>('Version', { version: 'v1' });
       return `${told.runtimeName}://${told.runtimeVersion.replace(/^v/, '')}`;
+    },
+    async networkProblem() {
+      const { status } = await call<{ status: { conditions: RuntimeCondition[] } }>('Status', {});
+      const network = status.conditions.find(({ type }) => type === 'NetworkReady');
+      if (network === undefined || network.status) return undefined;
+      return `container runtime network not ready: NetworkReady=false reason:${network.reason} message:${network.message}`;
     },
 
     async runPodSandbox(config) {

@@ -60,4 +60,5 @@ export const SANDBOX_READY = 0;
 export const CONTAINER_STATE = { created: 0, running: 1, exited: 2 } as const;
 export const NAMESPACE_MODE = { pod: 0, container: 1, node: 2, target: 3 } as const;
 export const PROFILE_TYPE = { 'runtime-default': 0, unconfined: 1, localhost: 2 } as const;
+export const PROTOCOL = { tcp: 0, udp: 1, sctp: 2 } as const;
 export const PROPAGATION = { private: 0, rslave: 1, rshared: 2 } as const;

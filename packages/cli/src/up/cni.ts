@@ -1,0 +1,48 @@
+/** `up --cni none`: a lab whose pod network comes from a CNI plugin that the user installs. */
+import { UsageError } from '@kubelab/component-base';
+import { type LabCni, type LabPlan, type LabRequest, listNames } from '@kubelab/lab/plan';
+
+/** The plugin of a new lab, or of the existing one, which cannot change. Throws usage errors. */
+export function cniChoice(wanted: string | undefined, current: LabPlan | undefined): LabCni {
+  if (wanted !== undefined && wanted !== 'kubelab' && wanted !== 'none')
+    throw new UsageError(
+      `invalid argument "${wanted}" for "--cni" flag`,
+      'kubelab, or none to install a plugin such as Flannel or Calico yourself',
+    );
+  if (current === undefined) return wanted ?? 'kubelab';
+  const { name, cni = 'kubelab' } = current;
+  if (wanted !== undefined && wanted !== cni)
+    throw new UsageError(`lab "${name}" was created with "--cni ${cni}"`, 'another --name');
+  return cni;
+}
+
+/** Throws a usage error if the nodes could not run the user's plugin. */
+export function requireCniSupport({
+  cni,
+  driver,
+  runtime,
+}: Pick<LabRequest, 'cni' | 'driver' | 'runtime'>): void {
+  if (cni !== 'none') return;
+  const setting = '"--cni none" (disableDefaultCNI)';
+  if (driver === 'hollow')
+    throw new UsageError(
+      `${setting} requires real nodes, because hollow nodes cannot run a CNI plugin`,
+      '"--driver docker" or "--driver netns"',
+    );
+  if (runtime !== 'containerd')
+    throw new UsageError(
+      `${setting} requires containerd, because the Docker runtime does not use CNI plugins`,
+      '"--runtime containerd"',
+    );
+}
+
+/** What to do after `up` while nodes have no plugin. */
+export function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
+  return [
+    `No CNI plugin is installed on ${listNames(waiting)}. Until one is, nodes are NotReady and pods stay Pending.`,
+    `Install a plugin such as Flannel or Calico for the pod network ${plan.clusterCidr} (docs/networking.md):`,
+    '',
+    `  ${kubectl} apply -f <the plugin's manifest>`,
+    `  ${kubectl} wait --for=condition=Ready nodes --all --timeout=5m`,
+  ];
+}

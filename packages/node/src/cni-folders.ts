@@ -1,0 +1,58 @@
+/** The standard CNI folders of a node whose network plugin the user installs (`--cni none`). */
+import { existsSync } from 'node:fs';
+import { chmod, copyFile, mkdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { bind } from './prepare.ts';
+
+export interface CniFolders {
+  readonly programs: string;
+  readonly config: string;
+}
+
+export const BRIDGE_PLUGIN = fileURLToPath(new URL('cni-bridge.sh', import.meta.url));
+
+const STANDARD: CniFolders = { programs: '/opt/cni/bin', config: '/etc/cni/net.d' };
+/** Flannel and other plugins delegate to these and do not install them. */
+const REFERENCE_PLUGINS = ['bandwidth', 'bridge', 'host-local', 'loopback', 'portmap', 'ptp'];
+/** Where kubeadm's, Debian's and Fedora's packages install them. */
+const PACKAGE_FOLDERS = [STANDARD.programs, '/usr/lib/cni', '/usr/libexec/cni'];
+
+/**
+ * Mounts the standard folders from the node's data. This keeps an installed plugin when the node's container is recreated, and hides the
+ * host's own CNI configuration, such as podman's, from a node in namespaces. The user's own mounts take precedence.
+ */
+export async function mountCniFolders(dataDir: string): Promise<CniFolders> {
+  const own = join(dataDir, 'cni');
+  await addReferencePlugins(join(own, 'bin'));
+  const mountInfo = await readFile('/proc/self/mountinfo', 'utf8');
+  for (const [name, target, parent] of [
+    ['bin', STANDARD.programs, '/opt/cni'],
+    ['net.d', STANDARD.config, '/etc/cni'],
+    ['state', '/var/lib/cni', '/var/lib/cni'],
+  ] as const) {
+    if (hasMountIn(mountInfo, parent)) continue;
+    await mkdir(join(own, name), { recursive: true });
+    await bind(join(own, name), target);
+  }
+  return STANDARD;
+}
+
+/** Copies the reference plugins that are installed, without replacing any that the user has put there. */
+export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLDERS): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  for (const name of REFERENCE_PLUGINS) {
+    // containerd starts no pod without a loopback plugin.
+    const fallback = name === 'loopback' ? BRIDGE_PLUGIN : undefined;
+    const source = sources.map((each) => join(each, name)).find(existsSync) ?? fallback;
+    const target = join(folder, name);
+    if (source === undefined || existsSync(target)) continue;
+    await copyFile(source, target);
+    await chmod(target, 0o755);
+  }
+}
+
+/** Whether `/proc/self/mountinfo` lists a mount at or below the folder. Pure. */
+export function hasMountIn(mountInfo: string, folder: string): boolean {
+  return mountInfo.split('\n').some((line) => `${line.split(' ')[4]}/`.startsWith(`${folder}/`));
+}
