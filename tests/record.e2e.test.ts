@@ -186,7 +186,7 @@ suite('a recording', { timeout: 900_000 }, () => {
         await go(hash);
         await sees(
           'main h1',
-          hash === '#/board' ? 'node-2' : hash === '#/store' ? 'the store' : must(hash.split('/').at(-1)),
+          hash === '#/board' ? 'node-2' : hash === '#/store' ? 'leader' : must(hash.split('/').at(-1)),
         );
         const offers = await page.locator('button, .object-tabs a').allInnerTexts();
         assert.deepEqual(
