@@ -3,6 +3,7 @@ import { type NamedResource, qualifiedResource } from '../errors.ts';
 import * as kinds from '../generated/kinds.ts';
 import type { KindRules, WithRules } from '../kind-rules.ts';
 import * as builtIn from './built-in.ts';
+import { areReleased, fromReleased } from './released-rules.ts';
 
 type Kinds = typeof kinds;
 
@@ -21,5 +22,6 @@ const BY_RESOURCE = new Map(
 
 /** The rules that the resource brings, or else those of the built-in kind of its name. An unknown resource has none. */
 export function rulesOf(rt: NamedResource & WithRules): KindRules {
-  return rt.rules ?? BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
+  if (rt.rules === undefined) return BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
+  return areReleased(rt.rules) ? fromReleased(rt.rules) : rt.rules;
 }

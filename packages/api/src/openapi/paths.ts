@@ -1,3 +1,4 @@
+import { rulesOf } from '../kinds/index.ts';
 import { PATCH_TYPES } from '../patch/index.ts';
 import { hasDefinition } from '../schema/index.ts';
 import type { ServedResource, ServedSubresource } from '../scheme.ts';
@@ -130,8 +131,8 @@ interface Place {
   readonly isForAllNamespaces?: boolean;
 }
 
-const isCustom = ({ rules, group }: ServedResource): boolean =>
-  rules.hasMergeKeys === false && group.includes('.');
+const isCustom = (resource: ServedResource): boolean =>
+  rulesOf(resource).hasMergeKeys === false && resource.group.includes('.');
 
 /** The `paths` section for the resources of one group version. */
 export function pathsFor(resources: readonly ServedResource[]): Json {
@@ -223,7 +224,7 @@ function bodyOf(action: string, schema: string | undefined, resource: ServedReso
   if (action === 'patch') {
     // kubectl sends strategic patches to all endpoints that list them here.
     const types = PATCH_TYPES.filter(
-      (type) => resource.rules.hasMergeKeys !== false || !type.includes('strategic'),
+      (type) => rulesOf(resource).hasMergeKeys !== false || !type.includes('strategic'),
     );
     return { ...contentOf(types, PATCH_REF), required: true };
   }
@@ -243,7 +244,7 @@ function replyOf(action: string, { schema, resource, subresource }: Place): Json
 }
 
 const returnsDeleted = (resource: ServedResource): boolean =>
-  !isCustom(resource) && resource.rules.deletion?.answersWithObject === true;
+  !isCustom(resource) && rulesOf(resource).deletion?.answersWithObject === true;
 
 function contentOf(types: readonly string[], schema: Json): Json {
   return { content: Object.fromEntries(types.map((type) => [type, { schema }])) };

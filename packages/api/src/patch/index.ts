@@ -4,6 +4,7 @@ import { parseJson } from '../codec/json.ts';
 import { decodeYamlText } from '../codec/text.ts';
 import { parseYaml } from '../codec/yaml.ts';
 import { errors } from '../errors.ts';
+import { rulesOf } from '../kinds/index.ts';
 import { parseGroupVersion } from '../meta.ts';
 import { DecodeError, isObject } from '../schema/index.ts';
 import { kindFor, type ServedResource } from '../scheme.ts';
@@ -78,7 +79,7 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
   // The kind may also be served in that version. Those of custom resources are not known here.
   const isKnown =
     parseGroupVersion(apiVersion).group === resource.group &&
-    (resource.rules.isCustom === true || kindFor(apiVersion, resource.kind) !== undefined);
+    (rulesOf(resource).isCustom === true || kindFor(apiVersion, resource.kind) !== undefined);
   if (!isKnown)
     throw invalidPatch(text, `no kind "${resource.kind}" is registered for version "${apiVersion}"`);
 }
@@ -86,7 +87,7 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
 function patchedValue(resource: ServedResource, object: object, { kind, value }: Patch): unknown {
   // Go clients send null for a patch without changes.
   if (kind === 'json') return jsonPatch(object, value ?? []);
-  if (kind === 'strategic' && resource.rules.hasMergeKeys === false) {
+  if (kind === 'strategic' && rulesOf(resource).hasMergeKeys === false) {
     throw errors.unsupportedMediaType(PATCH_TYPES.filter((type) => KIND_OF_TYPE.get(type) !== 'strategic'));
   }
   if (kind === 'strategic') return strategicMergePatch(resource.schema, object, value ?? {});

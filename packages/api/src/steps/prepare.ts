@@ -12,6 +12,7 @@ import type { NamedResource } from '../errors.ts';
 import { semanticEqual } from '../helpers/semantic-equal.ts';
 import type { KindRules, WithRules } from '../kind-rules.ts';
 import { rulesOf } from '../kinds/index.ts';
+import { areReleased } from '../kinds/released-rules.ts';
 import { isReport, replaceAll } from '../kinds/shared/subresources.ts';
 import type { KubeObject } from '../meta.ts';
 
@@ -33,6 +34,7 @@ export function prepareForCreate(rt: StrategyResource, object: WithStatus): void
   delete metadata.deletionTimestamp;
   delete metadata.deletionGracePeriodSeconds;
   delete metadata.selfLink;
+  if (areReleased(rules) && rules.prepareForCreate !== undefined) return rules.prepareForCreate(object);
   setOrDelete(metadata, 'generation', rules.desiredState === undefined ? undefined : 1);
   if (rt.hasStatus) object.status = rules.firstStatus?.(object) ?? {};
   rules.stampTaints?.(object, metadata.creationTimestamp, undefined);
@@ -51,6 +53,8 @@ export function prepareForUpdate(
 ): void {
   const rules = rulesOf(rt);
   keepIdentity(object, old);
+  if (areReleased(rules) && rules.prepareForUpdate !== undefined)
+    return rules.prepareForUpdate(object, old, subresource);
   if (subresource === undefined) {
     if (rt.hasStatus) setOrDelete(object, 'status', old.status);
     rules.prepareForUpdate?.(object, old);
