@@ -6,7 +6,8 @@ import type { Guard } from './routes.ts';
  * CONF-6: the requests that a learner answers, as in etcd's `isRPCSupportedForLearner`. It may be far behind and has
  * no vote, so it only answers for itself: its status, serializable reads, and snapshots.
  */
-export function learnerGuard({ clusterView }: Pick<Member, 'clusterView'>): Guard {
+export function learnerGuard(member: Pick<Member, 'clusterView'> | Pick<Member, 'membership'>): Guard {
+  const clusterView = 'clusterView' in member ? member.clusterView : member.membership;
   return (request, call) => {
     if (clusterView.isLearner && !isSupported(call.path, request)) throw new EtcdError('learnerNotSupported');
   };
