@@ -14,12 +14,25 @@ import { systemInfo } from './node/system-info.ts';
 import { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
 import { NODE_NAME, testPod } from './testing/test-kubelet.ts';
 
-test('createKubelet takes the options of commit f39ed481, and its result runs pods without being awaited', async (t) => {
+test('createKubelet takes the options and runtimes of commits 944ecd7 and f39ed481, and its result runs pods without being awaited', async (t) => {
   const client = new FakeKubeClient({ clock, gracefulPods: true });
   const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-test-'));
   const podCidr = new PodCidrFile(undefined);
   await podCidr.set('10.244.1.0/24');
   const runtime = new HollowRuntime({ clock, podCidr: () => podCidr.cidr });
+  // The runtime as those commits defined it: the version is an object, and later methods are missing.
+  const unconfined: unknown[] = [];
+  const createContainer = runtime.createContainer.bind(runtime);
+  runtime.createContainer = (sandboxId, config) => {
+    unconfined.push(Reflect.get(config.security, 'seccompUnconfined'));
+    return createContainer(sandboxId, config);
+  };
+  Object.assign(runtime, {
+    version: () => Promise.resolve({ runtime: 'old://1', os: 'linux', arch: 'amd64' }),
+    nodeStats: undefined,
+    imagePath: undefined,
+    containerDiskBytes: undefined,
+  });
   const reasons: string[] = [];
   const kubelet = createKubelet({
     client,
@@ -66,6 +79,11 @@ test('createKubelet takes the options of commit f39ed481, and its result runs po
     [metadata.labels?.['zone'], status?.allocatable?.['cpu'], status?.nodeInfo?.kubeletVersion],
     ['a', '3', 'v1.36.7'],
   );
+  await eventually(
+    'the version is reported',
+    () => client.objects(Node)[0]?.status?.nodeInfo?.containerRuntimeVersion === 'old://1',
+  );
+  assert.deepEqual(unconfined, [true]);
   assert.equal(kubelet.pods.pods().length, 1);
   assert.ok(reasons.includes('Started'));
   assert.equal((await kubelet).pods, kubelet.pods);

@@ -7,11 +7,13 @@ import type { Threshold } from './core/eviction-thresholds.ts';
 import { type KubeletFlags, kubeletFlags } from './flags.ts';
 import { nodeFacts, withResources } from './node/node-facts.ts';
 import type { Machine } from './node/system-info.ts';
+import { fromReleasedRuntime, type ReleasedRuntime } from './released-runtime.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
 /** @deprecated Pass `flags` and `facts` instead. */
-export interface ReleasedOptions extends Omit<KubeletOptions, 'flags' | 'facts' | 'random'> {
+export interface ReleasedOptions extends Omit<KubeletOptions, 'flags' | 'facts' | 'random' | 'runtime'> {
+  readonly runtime: ReleasedRuntime;
   readonly informers: InformerFactory;
   readonly events: EventRecorder;
   readonly system: Machine['system'];
@@ -76,7 +78,7 @@ export function fromReleased(options: ReleasedOptions): KubeletOptions {
     cgroupRoot: options.cgroupRoot,
     pluginDir: options.pluginDir,
   };
-  return { ...options, flags, facts, random: realRandom };
+  return { ...options, flags, facts, random: realRandom, runtime: fromReleasedRuntime(options.runtime) };
 }
 
 function flagsOf(options: ReleasedOptions): KubeletFlags {
