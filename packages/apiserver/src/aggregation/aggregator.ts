@@ -21,6 +21,7 @@ import type { User } from '../core/user.ts';
 import type { Served } from '../custom-resources/served.ts';
 import type { Refusal, Upgraded } from '../kubelet/client.ts';
 import type { Lookup } from '../registry/lookup.ts';
+import { served as servedBuiltIn } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
 import { textBody } from '../respond/body.ts';
 import { askBackend } from './ask-backend.ts';
@@ -70,9 +71,9 @@ export class Aggregator {
   constructor(deps: AggregatorDeps) {
     this.#deps = deps;
     const found = deps.served.find(APIService.group, APIService.version, APIService.resource);
-    if (found === undefined) throw new Error('apiservices are not served');
-    this.#resource = found;
-    this.#cache = deps.objects.of(found);
+    // `--runtime-config` may hide the kind from clients.
+    this.#resource = found ?? servedBuiltIn(APIService);
+    this.#cache = deps.objects.of(this.#resource);
     this.#documents = new RemoteDocuments(deps.objects.clock);
   }
 

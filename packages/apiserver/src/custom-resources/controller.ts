@@ -9,6 +9,7 @@ import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Change, Objects } from '../registry/objects.ts';
+import { served as servedBuiltIn } from '../registry/lookup.ts';
 import { Cleanup } from './cleanup.ts';
 import { conditionOf, isEstablished, isSettled, planStatus } from './conditions.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
@@ -47,9 +48,9 @@ export class CustomResources {
     const definition = deps.served.all.find(
       (one) => one.apiVersion === apiVersion && one.resource === resource,
     );
-    if (definition === undefined) throw new Error('customresourcedefinitions are not served');
-    this.#definition = definition;
-    this.#cache = deps.objects.of(definition);
+    // `--runtime-config` may hide the kind from clients.
+    this.#definition = definition ?? servedBuiltIn(CustomResourceDefinition);
+    this.#cache = deps.objects.of(this.#definition);
     this.#cleanup = new Cleanup({
       objects: deps.objects,
       get: (name) => this.#cache.get(name)?.object as CustomResourceDefinition | undefined,

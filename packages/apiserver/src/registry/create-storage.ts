@@ -1,4 +1,5 @@
 import { Event, Pod } from '@kubelab/api';
+import { resources } from '@kubelab/api/server';
 import type { Context } from '../context.ts';
 import { withOwnRules } from '../custom-resources/definition-rules.ts';
 import { Served } from '../custom-resources/served.ts';
@@ -43,7 +44,8 @@ export function createStorage(store: Store, context: Context<ApiServerFlags>): S
   const published = withStoredVersions(gated.served(enabled));
   const builtIn = [...withOwnRules(published), ...(flags.envtest ? [] : METRICS_RESOURCES)];
 
-  const objects = new Objects({ ...context, store }, builtIn);
+  // Admission, authorizers and allocators also read the kinds that `--runtime-config` hides from clients.
+  const objects = new Objects({ ...context, store }, [...builtIn, ...resources]);
   const lookup = new Lookup(objects);
   lookup.cache(Pod).addIndex(BY_NODE, (pod) => [(pod as Pod).spec.nodeName ?? '']);
   const eventLease = new SharedLease(store, clock, flags['event-ttl']);

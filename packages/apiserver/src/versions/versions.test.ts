@@ -1,5 +1,6 @@
 import { deepEqual, equal, match, throws } from 'node:assert/strict';
 import { test } from 'node:test';
+import { resources } from '@kubelab/api/server';
 import { Harness } from '../testing/harness.ts';
 import { enabledResources } from './runtime-config.ts';
 
@@ -87,3 +88,30 @@ test('pod groups are checked once their version is on', async (t) => {
   const small = await api.ask(`POST ${path}/workloads`, { body });
   match(small.json.message, /gang\.minCount: Invalid value: 0: must be greater than or equal to 1/);
 });
+
+for (const off of new Set([...resources.map(({ apiVersion }) => apiVersion), 'api/all']))
+  test(`with ${off}=false the server starts, hides that version and serves the others`, async (t) => {
+    const api = await Harness.start({ flags: { 'runtime-config': [`${off}=false`] } });
+    t.after(() => api.stop());
+    const ready = await api.ask('GET /readyz');
+    equal(ready.code, 200, ready.text);
+    const isOff = (apiVersion: string) => off === apiVersion || off === 'api/all';
+    for (const { apiVersion, group, resource } of resources.filter(({ isStored }) => isStored)) {
+      const { code } = await api.ask(`GET /${group === '' ? 'api' : 'apis'}/${apiVersion}/${resource}`);
+      equal(code, isOff(apiVersion) ? 404 : 200, resource);
+    }
+    if (isOff('v1')) return;
+    const specs = {
+      serviceaccounts: undefined,
+      services: { ports: [{ port: 80 }] },
+      persistentvolumeclaims: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
+      pods: { serviceAccountName: 'x', containers: [{ name: 'c', image: 'web' }] },
+    };
+    for (const [resource, spec] of Object.entries(specs)) {
+      const path = `/api/v1/namespaces/default/${resource}`;
+      const created = await api.ask(`POST ${path}`, { body: { metadata: { name: 'x' }, spec } });
+      equal(created.code, 201, created.text);
+    }
+    equal((await api.ask('DELETE /api/v1/namespaces/default/services/x')).code, 200);
+    equal((await api.ask('GET /api/v1/pods', { as: 'nobody' })).code, 403);
+  });
