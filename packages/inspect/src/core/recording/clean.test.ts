@@ -54,6 +54,8 @@ suite('cleaning', () => {
     'a Basic header in a command': `curl -H 'Authorization: Basic ${base64(VALUE)}' x`,
     'a password with a slash in a URL': `postgres://app:a/${VALUE}@db/app`,
     'a token in a URL': `git clone https://${VALUE}@example.com/a.git`,
+    'a properties file': [`db.user:app\ndb.password:${VALUE}\n`, `api.token:${VALUE}`],
+    'a struct as Go prints it': `config {User:app Password:${VALUE}}`,
     'redis.conf': `port 6379\nrequirepass ${VALUE}\n`,
     'aligned YAML and INI': [`password    : ${VALUE}`, `password =${VALUE}`],
     "redis-cli's -a": `redis-cli -h db -a ${VALUE} ping`,
@@ -172,6 +174,39 @@ suite('cleaning', () => {
     );
   });
 
+  test('REC-1 a hex dump of a value is removed with its column of text, and other dumps stay', () => {
+    const dumps = [
+      // xxd, hexdump -C, hexdump and od -tx1.
+      [
+        '00000000: 6865 7265 2069 7320 6974 3a20 706c 616e  here is it: plan',
+        '00000010: 7465 642d 3437 3131                      ted-4711',
+      ],
+      [
+        '00000000  68 65 72 65 20 69 73 20  69 74 3a 20 70 6c 61 6e  |here is it: plan|',
+        '00000010  74 65 64 2d 34 37 31 31                           |ted-4711|',
+      ],
+      ['0000000 6568 6572 6920 2073 7469 203a 6c70 6e61', '0000010 6574 2d64 3734 3131'],
+      ['0000000 68 65 72 65 20 69 73 20 69 74 3a 20 70 6c 61 6e', '0000020 74 65 64 2d 34 37 31 31'],
+    ];
+    for (const lines of dumps) {
+      const log = `before\n${lines.join('\n')}\nafter`;
+      assert.equal(knowing(VALUE).cleanLog(log), `before\n${LEFT_OUT}\n${LEFT_OUT}\nafter`);
+      assert.equal(knowing('another value').cleanLog(log), log);
+      for (const text of [JSON.stringify({ log }), lines.map((line) => `DEBUG ${line}`).join('\r\n')])
+        assert.doesNotMatch(knowing(VALUE).cleanLog(text), /0000|plan|4711/);
+    }
+  });
+
+  test('REC-1 a value that YAML has folded is removed', () => {
+    const cleaner = knowing('correct horse battery');
+    for (const folded of ['correct horse\n  battery', 'correct\r\n  horse\r\n  battery', 'correct horse\\\n  \\ bat\\\n  tery']) {
+      const yaml = `a: "so ${folded}"\nb: 1`;
+      assert.equal(cleaner.clean(yaml), `a: "so ${LEFT_OUT}"\nb: 1`);
+      for (const text of [JSON.stringify(yaml), base64(yaml)])
+        assert.match(cleaner.cleanLog(text), /^(?!.*horse).*\(left out\)/);
+    }
+  });
+
   test('what is no secret stays as it is', () => {
     const pod = {
       metadata: { name: 'postgresql', ...applied({ a: 1 }) },
@@ -190,6 +225,7 @@ suite('cleaning', () => {
         `sha256:${'9f86d081884c7d65'.repeat(4)}`,
         'curl -s https://a/b; mkdir -p /data; date +%d%b; echo "a\\tb"',
         'system:bootstrappers:x',
+        'secret://store/name',
         'https://a:443/b@c https://a:443?b=c@d',
         `oci://web:1.2@sha256:${'9f86d081884c7d65'.repeat(4)}`,
       ],
@@ -225,6 +261,10 @@ suite('cleaning', () => {
       '%25',
       'curl ',
       '<token>',
+      'password:',
+      '\n ',
+      '000000 ',
+      '00000000: 00\n',
     ];
     const cleaner = knowing(VALUE);
     for (const part of parts)

@@ -19,8 +19,8 @@ function assignments(name: string, flags: string): RegExp[] {
   return [
     // `name=x`, `name = x` and `"name": x`.
     String.raw`(?:${name})(?:=|[ \t]{1,80}=[ \t]{0,80}|${AFTER_QUOTED_KEY})(?<value>${QUOTED}|[^\s&]+)`,
-    // A line of YAML or of an INI file. A block of YAML continues in the lines that are indented further.
-    String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?:[ \t]{0,80}:|[ \t]{1,80}=)[ \t]+` +
+    // A line of YAML, or of an INI or properties file. A block of YAML continues in the lines that are indented further.
+    String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?:[ \t]{0,80}:|[ \t]{1,80}=)(?!//)[ \t]*` +
       String.raw`(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
     // Flow YAML.
     String.raw`[{,] {0,8}[\w.-]{0,80}(?:${name}): {1,80}(?![{[ ])(?<value>${QUOTED}|[^\s,}]+)`,
@@ -42,6 +42,8 @@ const PATTERNS = [
   /\bhttps?:\/\/(?<value>[^\s:/@"]{1,256})@/dg,
   // The connection string of Go's MySQL driver.
   /\w:(?<value>[^\s"]{1,256})@(?:tcp|unix)\(/dg,
+  // A struct as Go prints it.
+  /pass(?:word|wd|phrase):(?<value>[^\s/"'][^\s"}]*)/dgi,
   /\bBearer (?<value>[\w.~+/=-]{8,})/dg,
   /authorization["']?[:=] {0,8}\[?["']?(?:Basic|Token) (?<value>[\w.~+/=-]+)/dgi,
   // A Docker configuration or an .npmrc.

@@ -1,4 +1,4 @@
-/** Finds the parts of a text that may be base64, hex or a list of bytes, and decodes them. */
+/** Finds the parts of a text that may be base64, hex, a hex dump or a list of bytes, and decodes them. */
 import { fromBase64, type Span } from './bytes.ts';
 
 export interface Encoding {
@@ -18,6 +18,20 @@ const DIGEST_CHARACTERS_MAX = 128;
 
 const fromNumbers = (numbers: readonly number[]) => [Buffer.from(numbers).toString('latin1')];
 
+/** An offset and its bytes, as `xxd` prints them (group 1), or `hexdump` and `od` (group 2). A column of text may follow. */
+const DUMP_LINE = /\b0[\da-f]{5,7}(?::((?: [\da-f]{2,8}\b){1,64})|((?: {1,2}[\da-f]{2,4}\b){1,64}))/gi;
+
+function fromDump(run: string): string[] {
+  const digits = run.split('\n').flatMap((line) => {
+    const [match] = line.matchAll(DUMP_LINE);
+    return match?.[1] ?? match?.[2] ?? [];
+  });
+  // Without options, `hexdump` prints little-endian words.
+  return [digits.join(''), digits.join('').replace(/ (\w\w)(\w\w)/g, '$2$1')].map((hex) =>
+    Buffer.from(hex.replaceAll(' ', ''), 'hex').toString('latin1'),
+  );
+}
+
 export const ENCODINGS: readonly Encoding[] = [
   {
     pattern: /[\w+/-]{6,}={0,2}/g,
@@ -36,6 +50,12 @@ export const ENCODINGS: readonly Encoding[] = [
   {
     pattern: /\b(?:0x[\da-f]{1,2}|[\da-f]{2})(?:[ :,+]{1,2}(?:0x[\da-f]{1,2}|[\da-f]{2})\b){3,}/gi,
     decode: (run) => fromNumbers(run.split(/[ :,+]+/).map((digits) => Number.parseInt(digits, 16))),
+    isBlob: () => false,
+  },
+  // The lines of a dump are one run, with their columns of text and any prefix that a logger has added.
+  {
+    pattern: new RegExp(String.raw`${DUMP_LINE.source}.*(?:\r?\n.{0,200}?${DUMP_LINE.source}.*){0,65536}`, 'gi'),
+    decode: fromDump,
     isBlob: () => false,
   },
   // `[104 117 110 116]`, which is how Go prints the data of a Secret.

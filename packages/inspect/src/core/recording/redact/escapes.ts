@@ -55,6 +55,13 @@ export const ESCAPINGS: readonly Escaping[] = [
   { pattern: /\0/g, decode: () => '' },
 ];
 
+/** YAML wraps a long value at a space, or anywhere after a backslash. Unlike the escapings, this spans lines. */
+export const FOLDING: Escaping = {
+  pattern: /\\\r?\n[ \t]*(?:\\(?= ))?|\r?\n[ \t]+/g,
+  requires: '\n',
+  decode: (escape) => (escape.startsWith('\\') ? '' : ' '),
+};
+
 /** Matches wherever one of the escapings might. */
 export const MAYBE_ESCAPED = /[\\\0]|%[\da-fA-F]{2}|&[#a-z]\w{1,7};|'['"]/;
 

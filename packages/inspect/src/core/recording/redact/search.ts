@@ -3,7 +3,7 @@ import { binarySpans, hasSignature, isCertificate, isText, isZlib } from './bina
 import { merged, type Span, TextCache } from './bytes.ts';
 import { credentialSpans, isSecretManifest } from './credentials.ts';
 import { ENCODINGS, type Encoding, runsIn } from './encodings.ts';
-import { beforeUnescaping, ESCAPINGS, MAYBE_ESCAPED, unescaped } from './escapes.ts';
+import { beforeUnescaping, ESCAPINGS, FOLDING, MAYBE_ESCAPED, unescaped } from './escapes.ts';
 import type { KnownValues } from './known-values.ts';
 
 /** A run or a line may decode to this many times its own size in total. If it needs more, it is removed. */
@@ -70,6 +70,7 @@ export class Search {
     const spans = this.#known
       .find(bytes, context.isEncoded)
       .concat(
+        this.#folded(bytes, context),
         context.isText ? binarySpans(bytes) : [],
         context.isText && context.findsCredentials ? credentialSpans(bytes) : [],
       );
@@ -85,6 +86,11 @@ export class Search {
         if (isUnsafe) spans.push(span);
       }
     return spans;
+  }
+
+  #folded(bytes: string, { isEncoded }: Context): Span[] {
+    const unfolded = unescaped(bytes, FOLDING);
+    return unfolded === bytes ? [] : beforeUnescaping(this.#known.find(unfolded, isEncoded), bytes, FOLDING);
   }
 
   #isUnsafe(run: string, encoding: Encoding, budget: Budget): boolean {
