@@ -129,6 +129,26 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await eventually('it is Ready again', async () => (await readiness(FAR)) === 'True', 120_000);
   });
 
+  test('the other machine cannot reach pods or the registry by routing their subnet through this one', async () => {
+    await lab.kubectlOk(['create', 'service', 'nodeport', 'moving', '--tcp=8080', '--node-port=30080']);
+    const node = (await lab.kubectlOk(['get', 'pod/near-web', '-o=jsonpath={.status.hostIP}'])).trim();
+    const subnet = node.replace(/\d+$/, '0/24');
+    const { stdout } = await execute('ss', ['-Hltn', `src ${subnet} and sport = :5000`]);
+    const registry = /\S+:5000/.exec(stdout)?.[0] ?? assert.fail('the registry is not listening');
+    const urls = [`http://${node}:30080/cgi-bin/who`, `http://${registry}/v2/`];
+    const wget = ['timeout', '3', busybox ?? '', 'wget', '-Y', 'off', '-qO-'];
+    const reaches = (...from: string[]) =>
+      Promise.all(urls.map(async (url) => (await execute('env', [...from, ...wget, url])).code === 0));
+    const neighbour = ['nsenter', `--net=/run/netns/${MACHINE}`];
+    await ip(`-n ${MACHINE} route add ${subnet} via ${HERE}`);
+    await eventually('this machine reaches both', async () => (await reaches()).every(Boolean), 60_000);
+    assert.deepEqual(await reaches(...neighbour), [false, false]);
+    // With an exception in the lab's rules the same requests succeed, so nothing else has blocked them.
+    const chain = `ip kubelab_${lab.name.replaceAll('-', '_')} inbound`;
+    assert.equal((await execute('nft', [`insert rule ${chain} iifname "${CABLE}" return`])).code, 0);
+    await eventually('it reaches both', async () => (await reaches(...neighbour)).every(Boolean), 60_000);
+  });
+
   test('it is removed from the lab, and leaves nothing on its machine', async () => {
     await lab.ok(['remove', FAR]);
     assert.equal((await lab.kubectl(['get', 'node', FAR])).code, 1);

@@ -132,9 +132,16 @@ export function portCommand(plan: LabPlan, node: MemberPlan, isJoined: boolean):
   return isJoined ? [...port, 'master', 'lab0'] : [...port, 'nomaster'];
 }
 
-/** Nodes reach the outside through the host. The rules are in a table of their own, so that they can be removed completely. */
+/** The interfaces of this machine's own processes, labs and containers. */
+const LOCAL_INTERFACES = ['lo', 'kubelab*', 'docker0', 'br-*'];
+
+/**
+ * Nodes reach the outside through the host, but other machines cannot open connections to the lab's addresses. `--listen`, published ports
+ * and the links of joined nodes are unaffected, because they use the host's own addresses. The rules are in a table of their own, so that
+ * they can be removed completely, and a drop in it is final whatever the host's firewall accepts.
+ */
 export function hostRules(plan: LabPlan): string {
-  const { table } = networkNames(plan);
+  const { table, uplink } = networkNames(plan);
   const rules = (family: 'ip' | 'ip6', cidr: string) => [
     `table ${family} ${table}`,
     `delete table ${family} ${table}`,
@@ -143,12 +150,25 @@ export function hostRules(plan: LabPlan): string {
     '    type nat hook postrouting priority 100;',
     `    ${family} saddr ${cidr} ${family} daddr != ${cidr} masquerade`,
     '  }',
+    '  chain inbound {',
+    '    ct state established,related return',
+    // The administrator has forwarded a port.
+    '    ct status dnat return',
+    ...LOCAL_INTERFACES.map((name) => `    iifname "${name}" return`),
+    '    drop',
+    '  }',
+    // The registry and the control plane listen on addresses of the host, which Linux accepts on any interface.
+    '  chain input {',
+    '    type filter hook input priority -150;',
+    `    ${family} daddr ${cidr} jump inbound`,
+    '  }',
     // Both ends of a connection learn the size that the way out takes, because a tunnel drops larger packets without a word.
     '  chain forward {',
     '    type filter hook forward priority -150;',
     ...['saddr', 'daddr'].map(
       (end) => `    ${family} ${end} ${cidr} tcp flags syn tcp option maxseg size set rt mtu`,
     ),
+    `    oifname "${uplink}" jump inbound`,
     '  }',
     '}',
     '',
@@ -175,7 +195,7 @@ export function routeCommands(
   });
 }
 
-/** Docker or a firewall on the host drops unknown traffic. These rules accept the lab's traffic, and let nodes reach the API servers. */
+/** Docker or a firewall on the host drops unknown traffic. These rules accept what `hostRules` lets through. */
 export function forwardRules(plan: LabPlan): string[][] {
   const { uplink, table } = networkNames(plan);
   const mark = ['-m', 'comment', '--comment', table, '-j', 'ACCEPT'];
