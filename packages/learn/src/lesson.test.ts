@@ -14,7 +14,7 @@ import { after, test } from 'node:test';
 import { textOf } from '@kubelab/ui-common/lesson';
 import fc from 'fast-check';
 import { elementsOf } from './core/markdown.ts';
-import { NO_PROGRESS, REPORTS, withStep } from './core/progress.ts';
+import { NO_PROGRESS, type Progress, REPORTS, withStep } from './core/progress.ts';
 import { type Driver, riskNotice } from './core/risks.ts';
 import { type Page, parseScenario, stepsOf } from './core/scenario.ts';
 import {
@@ -290,6 +290,33 @@ test('LEARN-3 a passed step keeps its record, also when a step is put before it,
     REPORTS.junit?.(reports) ?? '',
     /name="pods" tests="2" failures="1" time="65">\n.*name="New &#60;&#38;&#62;"(.*\n){5}.*<failure/,
   );
+});
+
+test('every step that commit bf6499fe recorded is reported, and survives a change', (t) => {
+  // That commit's `changeProgress` wrote the file, for every step of its course.
+  const text = readFileSync(new URL('../testdata/progress-bf6499fe.json', import.meta.url), 'utf8');
+  const { lessons } = JSON.parse(text) as Progress;
+  mkdirSync(dirname(progressFile()), { recursive: true });
+  writeFileSync(progressFile(), text);
+  t.after(() => rmSync(progressFile()));
+  changeProgress((progress) => progress);
+  assert.equal(readFileSync(progressFile(), 'utf8'), text);
+
+  const course = lessonFolders().map((folder) => readLesson(folder));
+  for (const [id, steps] of Object.entries(lessons)) {
+    const lesson = course.find((each) => each.id === id) ?? assert.fail(`the lesson ${id} is gone`);
+    const reported = reportOf(lesson, readProgress()).steps.filter((step) => step.isPassed || step.usedHint);
+    assert.deepEqual(
+      reported.map((step) => [step.passedAt, step.seconds, step.usedHint, step.usedSolution]),
+      Object.values(steps).map(({ passedAt = null, seconds = null, usedHint, usedSolution }) => [
+        passedAt,
+        seconds,
+        usedHint === true,
+        usedSolution === true,
+      ]),
+      id,
+    );
+  }
 });
 
 test('a progress of a newer version, or a damaged one, is refused and left as it is', () => {
