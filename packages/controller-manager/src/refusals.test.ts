@@ -7,12 +7,15 @@ import {
   Deployment,
   errors,
   Job,
+  PersistentVolume,
   PersistentVolumeClaim,
   Pod,
   ReplicaSet,
   ResourceQuota,
   Service,
   StatefulSet,
+  StorageClass,
+  VolumeAttachment,
 } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { must, rfc3339 } from '@kubelab/component-base';
@@ -20,7 +23,11 @@ import { cronJobController } from './cron-job/controller.ts';
 import { deploymentController } from './deployment/controller.ts';
 import { endpointSliceController } from './endpoint-slice/controller.ts';
 import { jobController } from './job/controller.ts';
+import { attachDetachController } from './optional/csi/attach-detach/controller.ts';
+import { persistentVolumeBinder } from './persistent-volume/controller.ts';
+import { classes } from './persistent-volume/provisioner.ts';
 import { resourceQuotaController } from './resource-quota/controller.ts';
+import { serviceLoadBalancerController } from './service-load-balancer/controller.ts';
 import { statefulSetController } from './stateful-set/controller.ts';
 import { type Harness, makeReady, podSpec, startHarness } from './testing/harness.ts';
 
@@ -186,4 +193,87 @@ test('a Service warns when its EndpointSlices are rejected', async (t) => {
   });
   t.after(harness.stop);
   assert.match(warnings(harness).join(), /^FailedToUpdateEndpointSlices: .* default\/web: .*exceeded quota/);
+});
+
+const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+const volumeSpec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' } };
+
+/** Rejects these requests until the returned function is called. */
+function reject(client: FakeKubeClient, verb: string, resource: string): () => void {
+  let isRejected = true;
+  client.intercept((request) =>
+    isRejected && request.verb === verb && request.resource === resource ? refusal : undefined,
+  );
+  return () => void (isRejected = false);
+}
+
+test('a provisioned volume that cannot be created or deleted causes a warning, and is retried', async (t) => {
+  const harness = await startHarness((deps) => [persistentVolumeBinder(deps)], {
+    prepare: (fake) => fake.seed(StorageClass, ...classes),
+  });
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  const allowCreation = reject(client, 'create', 'persistentvolumes');
+  const allowDeletion = reject(client, 'delete', 'persistentvolumes');
+  client.seed(PersistentVolumeClaim, { metadata, spec: { ...claimSpec, storageClassName: 'shared' } });
+  await pass(1000);
+  assert.match(warnings(harness).join(), /^ProvisioningFailed: .* claim default\/web: .*exceeded quota/);
+  allowCreation();
+  await pass(60_000);
+  assert.equal(client.find(PersistentVolumeClaim, KEY)?.status?.phase, 'Bound');
+  client.removeNow(PersistentVolumeClaim, KEY);
+  await pass(1000);
+  assert.match(warnings(harness)[1] ?? '', /^VolumeFailedDelete: .*exceeded quota/);
+  allowDeletion();
+  await pass(60_000);
+  assert.deepEqual(client.objects(PersistentVolume), []);
+});
+
+test('a volume warns when its recycler pod is rejected', async (t) => {
+  const harness = await startHarness((deps) => [persistentVolumeBinder(deps)], {
+    prepare(fake) {
+      const spec = { ...volumeSpec, persistentVolumeReclaimPolicy: 'Recycle', hostPath: { path: '/data' } };
+      fake.seed(PersistentVolume, { metadata: { name: 'disk' }, spec, status: { phase: 'Available' } });
+      fake.seed(PersistentVolumeClaim, { metadata, spec: { ...claimSpec, storageClassName: '' } });
+    },
+  });
+  t.after(harness.stop);
+  reject(harness.client, 'create', 'pods');
+  harness.client.removeNow(PersistentVolumeClaim, KEY);
+  await harness.pass(1000);
+  assert.match(warnings(harness).join(), /^VolumeFailedRecycle: .*exceeded quota/);
+});
+
+test('a pod warns while its VolumeAttachment is rejected', async (t) => {
+  const harness = await startHarness((deps) => [attachDetachController(deps)], {
+    prepare(fake) {
+      const csi = { driver: 'disks.example.org', volumeHandle: 'disk' };
+      fake.seed(PersistentVolume, { metadata: { name: 'disk' }, spec: { ...volumeSpec, csi } });
+      fake.seed(PersistentVolumeClaim, { metadata, spec: { volumeName: 'disk' }, status: { phase: 'Bound' } });
+    },
+  });
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  const allow = reject(client, 'create', 'volumeattachments');
+  const volumes = [{ name: 'd', persistentVolumeClaim: { claimName: 'web' } }];
+  client.seed(Pod, { metadata, spec: { ...podSpec, nodeName: 'node-1', volumes } });
+  await pass(1000);
+  assert.match(warnings(harness).join(), /^FailedAttachVolume: .* volume "disk" : .*exceeded quota/);
+  allow();
+  await pass(60_000);
+  assert.equal(client.objects(VolumeAttachment).length, 1);
+});
+
+test('a LoadBalancer Service warns while its status is rejected', async (t) => {
+  const range = '10.89.1.201-10.89.1.201';
+  const harness = await startHarness((deps) => [serviceLoadBalancerController(deps, { range })]);
+  const { client, pass, stop } = harness;
+  t.after(stop);
+  const allow = reject(client, 'patch', 'services');
+  client.seed(Service, { metadata, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } });
+  await pass(1000);
+  assert.match(warnings(harness).join(), /^SyncLoadBalancerFailed: .* status: .*exceeded quota/);
+  allow();
+  await pass(60_000);
+  assert.equal(client.find(Service, KEY)?.status?.loadBalancer?.ingress?.[0]?.ip, '10.89.1.201');
 });
