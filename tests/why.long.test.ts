@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { probeNetns } from '@kubelab/cli';
@@ -8,7 +10,7 @@ import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { Asker, type Case, SUGGESTED } from './why/asker.ts';
-import { CASES, CLUSTER_CASES } from './why/cases.ts';
+import { CASES, CLUSTER_CASES, failingConversion } from './why/cases.ts';
 import { checkArguments, checkWhy } from './why/command.ts';
 import { pod, podSpec, recreate, service, workload } from './why/objects.ts';
 
@@ -72,6 +74,14 @@ suite('asking why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, 
       await page.evaluate(`location.hash = '#/objects/${path}'`);
       await page.locator(selector, { hasText: text }).waitFor();
     }
+  });
+
+  test('crd-deletion-failed', async (t) => {
+    const webhook = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+    t.after(() => webhook.close());
+    await once(webhook, 'listening');
+    const { port } = webhook.address() as AddressInfo;
+    await asker.check(failingConversion(`https://127.0.0.1:${port}/`), 'crd-deletion-failed');
   });
 
   for (const [name, each] of Object.entries(CLUSTER_CASES)) test(name, () => asker.check(each, name));

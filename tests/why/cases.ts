@@ -90,13 +90,13 @@ const definition = (
 const thing = (group: string, fields: object = {}, metadata: object = {}) =>
   object(`${group}/v1`, 'Thing', 'x', fields, metadata);
 const missingService = { service: { namespace: 'default', name: 'absent' } };
-const breakConversion = (group: string) =>
+const breakConversion = (group: string, clientConfig: object = missingService) =>
   merge(`crd/things.${group}`, {
     spec: {
       versions: [version('v1', false), version('v2', true)],
       conversion: {
         strategy: 'Webhook',
-        webhook: { conversionReviewVersions: ['v1'], clientConfig: missingService },
+        webhook: { conversionReviewVersions: ['v1'], clientConfig },
       },
     },
   });
@@ -118,6 +118,20 @@ const own = (child: string, apiVersion: string, kind: string, owner: string) =>
 const conditions = (type: string, status: string) => ({
   status: { conditions: [{ type, status, message: 'no database' }] },
 });
+
+const resize = (amount: string) =>
+  `k patch pod x --subresource=resize -p '${JSON.stringify({ spec: { containers: [{ name: 'c', ...cpu(amount) }] } })}'`;
+const hasCpu = (amount: string) =>
+  `k wait pod/x --for=jsonpath={.status.containerStatuses[0].resources.requests.cpu}=${amount} --timeout=100s`;
+/** Only one such pod fits into the cluster. */
+const rival = (name: string, priorityClassName?: string) =>
+  pod(
+    podSpec(
+      { ports: [{ containerPort: 80, hostPort: 4711 }] },
+      { priorityClassName, nodeSelector: { 'kubernetes.io/hostname': 'node-1' } },
+    ),
+    { name },
+  );
 
 const WORKLOADS: Record<string, Case> = {
   'pod-requests': {
@@ -164,6 +178,18 @@ const WORKLOADS: Record<string, Case> = {
     ask: 'pod/x',
     answer: /^gone: Pod x was deleted by a user or a controller[^]*Recreate it/,
     fix: [pod()],
+  },
+  'pod-preempted': {
+    given: [
+      'k create priorityclass high --value=10; k create priorityclass higher --value=20',
+      rival('x'),
+      ['pod/x', HEALTHY],
+      rival('y', 'high'),
+      ['pod/y', HEALTHY],
+    ],
+    ask: 'pod/x',
+    answer: /^gone: Pod x was evicted to make room for a pod of higher priority[^]*higher `priorityClassName`/,
+    fix: [rival('x', 'higher')],
   },
   'pod-drained': {
     given: [
@@ -352,6 +378,35 @@ const WORKLOADS: Record<string, Case> = {
     ask: 'cj/x',
     answer: /never runs[^]*Correct `schedule`/,
     fix: [merge('cj/x', { spec: { schedule: '@every 10s' } })],
+  },
+  'cronjob-missed': {
+    given: [cronJob({ startingDeadlineSeconds: 0 })],
+    ask: 'cj/x',
+    answer: /missed a start[^]*Raise `startingDeadlineSeconds`, or remove it/,
+  },
+  'hpa-maximum': {
+    given: [
+      workload('Deployment', podSpec({ resources: { requests: { memory: '100Mi' } } })),
+      ['deploy/x', HEALTHY],
+      object('autoscaling/v2', 'HorizontalPodAutoscaler', 'x', {
+        spec: {
+          maxReplicas: 1,
+          scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'x' },
+          metrics: [
+            { type: 'Resource', resource: { name: 'memory', target: { type: 'AverageValue', averageValue: '60Mi' } } },
+          ],
+          behavior: { scaleDown: { stabilizationWindowSeconds: 0 } },
+        },
+      }),
+    ],
+    ask: 'hpa/x',
+    answer: /wants more than its maximum of 1 replica/,
+    // A hollow pod uses what it requests, so the test shares the load between the two pods.
+    fix: [
+      SUGGESTED,
+      'k wait deploy/x --for=jsonpath={.status.readyReplicas}=2 --timeout=100s',
+      'k set resources deploy/x --requests=memory=50Mi',
+    ],
   },
   'hpa-target': {
     given: [autoscaler],
@@ -629,6 +684,13 @@ const DELETIONS_AND_EXTENSIONS: Record<string, Case> = {
 export const CASES = { ...WORKLOADS, ...STORAGE_AND_NETWORK, ...DELETIONS_AND_EXTENSIONS };
 
 const onNode2 = podSpec({}, { nodeSelector: { 'kubernetes.io/hostname': 'node-2' } });
+/** The node has 4 CPUs. */
+const crowded = [
+  pod(podSpec(cpu('100m'), { nodeName: 'node-2' })),
+  pod(podSpec(cpu('2'), { nodeName: 'node-2' }), { name: 'y' }),
+  ['pod/x', HEALTHY],
+  ['pod/y', HEALTHY],
+];
 const apiService = (group: string) =>
   object('apiregistration.k8s.io/v1', 'APIService', `v1.${group}`, {
     spec: {
@@ -682,6 +744,18 @@ export const CLUSTER_CASES: Record<string, Case> = {
     answer: /an API group is not responding[^]*delete apiservices.apiregistration.k8s.io\/v1.h.example.com/,
     after: 'gone',
   },
+  'pod-resize-less': {
+    given: [...crowded, resize('3')],
+    ask: 'pod/x',
+    answer: /cannot be resized on its node\.\n.*Deferred[^]*Request less in another resize/,
+    fix: [resize('200m'), hasCpu('200m'), 'k delete pod y', resize('1m')],
+  },
+  'pod-resize-room': {
+    given: [...crowded, resize('2500m')],
+    ask: 'pod/x',
+    answer: /cannot be resized on its node[^]*free up resources on its node/,
+    fix: ['k delete pod y', hasCpu('2500m'), resize('1m')],
+  },
   'node-cordoned': {
     given: ['k cordon node-2', pod(onNode2), ['pod/x', /Next: Uncordon node node-2/]],
     ask: 'node/node-2',
@@ -725,3 +799,16 @@ export const CLUSTER_CASES: Record<string, Case> = {
     answer: /No controller manager is running/,
   },
 };
+
+/** A webhook at a URL has no Service to examine, so only the condition InstanceDeletionFailed shows that it fails. */
+export const failingConversion = (url: string): Case => ({
+  given: [
+    definition('j.example.com'),
+    thing('j.example.com'),
+    breakConversion('j.example.com', { url }),
+    'while k get things.v2.j.example.com x; do sleep 0.2; done; k delete crd things.j.example.com --wait=false',
+  ],
+  ask: 'crd/things.j.example.com',
+  answer: /its conversion webhook is failing\.\n.*InstanceDeletionFailed/,
+  after: 'gone',
+});

@@ -1,7 +1,6 @@
 /** Why an APIService, a CustomResourceDefinition or an admission webhook does not work. */
 import type { APIService, CustomResourceDefinition, ValidatingWebhookConfiguration } from '@kubelab/api';
 import { conditionOf, isLeaving } from '../objects.ts';
-import { admissionStep, gatherRejected, type Rejected } from './admission.ts';
 import { deletionRules, whyAwaited } from './deletion.ts';
 import {
   address,
@@ -74,7 +73,7 @@ export function conversionStep(command: string): string {
 
 export const NO_CONVERSION = { spec: { conversion: { strategy: 'None', webhook: null } } };
 
-interface Related extends Backends, Rejected {
+interface Related extends Backends {
   /** Whether `awaited` is an object of this kind, and not the webhook's Service. */
   awaitsObject: boolean;
 }
@@ -85,16 +84,14 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
     const service = conversion?.webhook?.clientConfig?.service;
     const backends = await gatherBackends(service ? [{ port: HTTPS, ...service }] : [], look);
     if (!isLeaving(definition)) return backends;
-    const rejected = await gatherRejected(conditionOf(definition, 'Terminating')?.message, look);
     const version = (
       versions.find(({ served, storage }) => served && storage) ?? versions.find(({ served }) => served)
     )?.name;
     if (backends.brokenBackend !== undefined || backends.awaited !== undefined || version === undefined)
-      return { ...backends, ...rejected };
+      return backends;
     const kind = { group, version, resource: names.plural, kind: names.kind };
     const [first] = (await look.optional(look.list(kind, { limit: '1' }))) ?? [];
     return {
-      ...rejected,
       awaitsObject: true,
       awaited: await look.in(first?.metadata.namespace).about(kind, first?.metadata.name),
     };
@@ -114,14 +111,6 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
         conversionStep(patch(facts, NO_CONVERSION)),
       );
     }
-    const step = admissionStep(facts, failure);
-    if (step !== undefined)
-      return because(
-        'webhook',
-        `${title(facts)} is stuck in Terminating because the deletion of its objects is rejected.`,
-        [conditionText(terminating)],
-        step,
-      );
     if (isLeaving(definition))
       return whyAwaited(facts, awaited, conditionText(terminating)) ?? deletionRules.explain(facts);
     const names = conditionOf(definition, 'NamesAccepted');

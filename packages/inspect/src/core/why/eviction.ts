@@ -24,6 +24,12 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
     'Find the program that starts so many processes, or give this pod a higher priority.',
   ],
   [
+    /^Evicted: The node was low on resource: inodes/,
+    'node-pressure',
+    "was evicted because its node's disk was short of inodes",
+    "Delete unused files on the node's disk, or give this pod a higher priority.",
+  ],
+  [
     /^Evicted: The node was low on resource/,
     'node-pressure',
     "was evicted because its node's disk was nearly full",

@@ -3,7 +3,8 @@ import { after, before, suite, test } from 'node:test';
 import { ConfigMap, Event, Node, Pod, type PodCondition, RuntimeClass, Secret } from '@kubelab/api';
 import { must, realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { evictionMessage, pressureRefusal } from '../../../../kubelet/src/core/eviction.ts';
+import { evictionMessage, pressureRefusal, rankForEviction } from '../../../../kubelet/src/core/eviction.ts';
+import type { Signal } from '../../../../kubelet/src/core/eviction-thresholds.ts';
 import { storageProblem } from '../../../../kubelet/src/core/eviction-for-storage.ts';
 import { HollowRuntime } from '../../../../kubelet/src/runtime/hollow/hollow-runtime.ts';
 import { startTestKubelet, type TestKubelet, testPod } from '../../../../kubelet/src/testing/test-kubelet.ts';
@@ -110,15 +111,16 @@ suite('why a pod does not run', () => {
     const limits = { 'ephemeral-storage': '1Ki' };
     const model = await run('model', {}, { resources: { limits } });
     const usage = { memoryBytes: 0, diskBytes: 0, processCount: 0, containers: new Map() };
-    const short = (signal: 'memory.available' | 'nodefs.inodesFree' | 'pid.available') => {
+    const short = (signal: Signal) => {
       const threshold = { signal, value: { amount: 100 }, graceMs: 0 };
       return evictionMessage(model, { threshold, measured: { available: 1, capacity: 1000 } }, usage);
     };
     const written = { volumeBytes: new Map(), containerBytes: new Map([['web', 2048]]) };
     const cases = [
-      [short('memory.available'), /^node-pressure: .*short of memory/],
-      [short('nodefs.inodesFree'), /^node-pressure: .*disk was nearly full/],
-      [short('pid.available'), /^node-pressure: .*short of process IDs/],
+      [short('memory.available'), /^node-pressure: .*short of memory[^]*raise `resources.requests.memory`/],
+      [short('nodefs.available'), /^node-pressure: .*disk was nearly full[^]*request `ephemeral-storage`/],
+      [short('nodefs.inodesFree'), /^node-pressure: .*short of inodes[^]*a higher priority/],
+      [short('pid.available'), /^node-pressure: .*short of process IDs[^]*a higher priority/],
       [pressureRefusal(model, new Set(['DiskPressure']), true), /^node-pressure: .*rejected by its node/],
       [storageProblem(model, written), /^storage-limit: .*files and logs/],
     ] as const;
@@ -129,10 +131,68 @@ suite('why a pod does not run', () => {
       await eventually('its event', () => factsOf(name).events.some(({ reason }) => reason === 'Evicted'));
       assert.match(textOf({ ...factsOf(name), object: undefined, isGone: true }), wanted);
     }
-    // The next steps: the pressure ends, and the limit is raised.
+    // The next steps. With a request or a priority, a pod that uses less is evicted in its place.
+    const requesting = (name: string) => testPod('big', {}, { resources: { requests: { [name]: '1Ki' } } });
+    const steps = [
+      ['memory.available', requesting('memory')],
+      ['nodefs.available', requesting('ephemeral-storage')],
+      ['nodefs.inodesFree', testPod('big', { priority: 1 })],
+      ['pid.available', testPod('big', { priority: 1 })],
+    ] as const;
+    for (const [signal, fixed] of steps) {
+      const small = { ...model, spec: testPod('small').spec };
+      const isSpared = ({ spec }: typeof fixed) =>
+        rankForEviction([{ ...model, spec }, small], signal, (pod) => {
+          const used = pod === small ? 1 : 1000;
+          return { ...usage, memoryBytes: used, diskBytes: used, processCount: used };
+        })[0] === small;
+      assert.deepEqual([isSpared(testPod('big')), isSpared(fixed)], [false, true], signal);
+    }
+    // The pressure ends, and the limit is raised.
     assert.equal(pressureRefusal(model, new Set(), true), undefined);
     const raised = await recreate('model', {}, { resources: { limits: { 'ephemeral-storage': '4Ki' } } });
     assert.equal(storageProblem(raised, written), undefined);
+  });
+
+  test('a resize that the runtime rejects is a problem until the pod is resized again', async (t) => {
+    const limited = (memory: string) => ({ resources: { requests: { memory }, limits: { memory } } });
+    const resize = (memory: string) =>
+      node.client.mutate(Pod, 'default/shrunk', ({ spec }) => {
+        Object.assign(must(spec.containers[0]), limited(memory));
+      });
+    await run('shrunk', {}, limited('64Mi'));
+    const update = t.mock.method(runtime, 'updateContainerResources', () => Promise.reject(new Error('busy')));
+    resize('8Mi');
+    await answers('shrunk', /^resize: The resize of Pod shrunk has failed\.\n.*busy/i);
+    update.mock.restore();
+    resize('32Mi');
+    await answers('shrunk', /^$/);
+  });
+
+  test('a CronJob that has missed a start is a problem without any event, until its deadline is changed', () => {
+    const at = (time: string, spec: object, editedAt = '00:00:00') => {
+      const day = (clock: string) => `2026-01-01T${clock}Z`;
+      const metadata = { name: 'x', uid: 'x', resourceVersion: '1', creationTimestamp: day('00:00:00') };
+      const object = {
+        metadata: { ...metadata, managedFields: [{ time: day(editedAt) }] },
+        spec: { schedule: '0 * * * *', ...spec },
+        status: { lastScheduleTime: day('01:00:00') },
+      };
+      const subject = { ...PODS, group: 'batch', kind: 'CronJob', namespace: 'default', name: 'x' };
+      return textOf({ subject, object, events: [], isGone: false, nowMs: Date.parse(day(time)) });
+    };
+    assert.match(at('02:30:00', { startingDeadlineSeconds: 10 }), /^deadline: [^]*missed: 2026-01-01T02:00:00Z/);
+    assert.equal(at('02:00:10', { startingDeadlineSeconds: 10 }), '');
+    assert.equal(at('02:30:00', { startingDeadlineSeconds: 3600 }), '');
+    assert.equal(at('02:30:00', { startingDeadlineSeconds: 10 }, '02:20:00'), '');
+    assert.equal(at('02:30:00', {}), '');
+  });
+
+  test('a pod that has preempted others waits for them, and is not told to change', async () => {
+    const pod = await run('urgent');
+    const status = { nominatedNodeName: 'node-1', conditions: [{ type: 'PodScheduled', status: 'False' }] };
+    const object = { ...pod, spec: { containers: pod.spec.containers }, status };
+    assert.match(textOf({ ...factsOf('urgent'), object }), /^starting: .*preempted on node node-1[^]*Next: Wait\./);
   });
 
   test('a node is explained while it is under pressure, and no longer when the pressure is over', () => {

@@ -107,9 +107,8 @@ export function eventText(event: Event | undefined): string | undefined {
 
 /** The Warning events since the object was last edited. Earlier ones may be about a mistake that has been fixed. */
 export function currentWarnings({ events, object }: Facts): Event[] {
-  const { managedFields = [], generation, resourceVersion } = object?.metadata ?? {};
-  const edits = managedFields.filter(({ subresource }) => subresource !== 'status');
-  const editedMs = Math.max(0, ...edits.map(({ time }) => Date.parse(time ?? '') || 0));
+  const { generation, resourceVersion } = object?.metadata ?? {};
+  const editedMs = lastEditMs(object);
   const isCurrent = (event: Event) =>
     generation === 1 ||
     event.involvedObject.resourceVersion === resourceVersion ||
@@ -179,4 +178,10 @@ export function address({ subject: { resource, group, name } }: Facts): string {
 /** The command that applies a merge patch to the subject. */
 export function patch(facts: Facts, change: object): string {
   return kubectl(facts, 'patch', address(facts), '--type=merge', '-p', JSON.stringify(change));
+}
+
+/** When anything but the status was last written, or 0 if that is unknown. */
+export function lastEditMs(object: Facts['object']): number {
+  const edits = (object?.metadata.managedFields ?? []).filter(({ subresource }) => subresource !== 'status');
+  return Math.max(0, ...edits.map(({ time }) => Date.parse(time ?? '') || 0));
 }

@@ -1,5 +1,6 @@
 /** Why a Job does not complete, and why a CronJob does not run. */
 import type { CronJob, Job, Pod } from '@kubelab/api';
+import { parseCron } from '@kubelab/api/cron';
 import { conditionOf } from '../objects.ts';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
 import {
@@ -11,6 +12,7 @@ import {
   type Explanation,
   healthy,
   kubectl,
+  lastEditMs,
   newestFirst,
   patch,
   through,
@@ -146,8 +148,7 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
         [schedule],
         `Resume it with ${patch(facts, { spec: { suspend: false } })}.`,
       );
-    const warnings = currentWarnings(facts);
-    const invalid = warnings.find(({ reason = '' }) => SCHEDULE_ERRORS.includes(reason));
+    const invalid = currentWarnings(facts).find(({ reason = '' }) => SCHEDULE_ERRORS.includes(reason));
     if (invalid !== undefined)
       return because(
         'schedule',
@@ -158,13 +159,6 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
     if (newest?.reason === 'FailedCreate')
       return whyRejected(facts, 'Jobs', newest.message ?? '', schedule, eventText(newest));
     if (job !== undefined) return through(`A Job of ${title(facts)} has a problem.`, job, schedule);
-    if (newest?.reason === 'MissSchedule' && warnings.includes(newest))
-      return because(
-        'deadline',
-        `${title(facts)} missed its last start.`,
-        [schedule, eventText(newest)],
-        'Raise or remove `startingDeadlineSeconds`.',
-      );
     const running = status?.active?.[0]?.name;
     if (newest?.reason === 'JobAlreadyActive' && running !== undefined) {
       const next = `Wait for it, delete it with ${kubectl(facts, 'delete', 'job', running)}, or change \`concurrencyPolicy\`.`;
@@ -175,6 +169,8 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
         next,
       );
     }
+    const missed = whyMissed(facts, schedule);
+    if (missed !== undefined) return missed;
     const examined = 'its schedule, events and Jobs, and the controller manager';
     if (jobs[0] !== undefined)
       return healthy(
@@ -187,3 +183,33 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
     );
   },
 };
+
+/** Allows for the controller's write of the status, and for the clock of a browser. */
+const START_SLACK_MS = 5000;
+
+/** The controller ignores a time whose deadline has passed, and mostly writes no event about it, so the schedule is checked here. */
+function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undefined {
+  const { object, nowMs } = facts;
+  const { metadata, spec, status } = object;
+  const seconds = spec.startingDeadlineSeconds;
+  if (seconds === undefined) return undefined;
+  const lastMs = Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp);
+  const dueMs = nextStart(object, Math.max(lastMs, lastEditMs(object)));
+  if (dueMs === undefined || nowMs <= dueMs + seconds * 1000 + START_SLACK_MS) return undefined;
+  const event = currentWarnings(facts).find(({ reason }) => reason === 'MissSchedule');
+  return because(
+    'deadline',
+    `${title(facts)} missed a start, because it could not create a Job within ${seconds} s of the scheduled time.`,
+    [schedule, `missed: ${new Date(dueMs).toISOString().replace('.000', '')}`, eventText(event)],
+    `Raise \`startingDeadlineSeconds\`, or remove it with ${patch(facts, { spec: { startingDeadlineSeconds: null } })}.`,
+  );
+}
+
+function nextStart({ spec }: CronJob, afterMs: number): number | undefined {
+  try {
+    return parseCron(spec.schedule, spec.timeZone).next(afterMs);
+  } catch {
+    // The controller's events report an invalid schedule.
+    return undefined;
+  }
+}

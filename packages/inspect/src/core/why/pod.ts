@@ -158,6 +158,11 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
     const next = 'Request less in another resize, or free up resources on its node.';
     return because('resize', `${title(facts)} cannot be resized on its node.`, [conditionText(resize)], next);
   }
+  const applying = conditionOf(pod, 'PodResizeInProgress');
+  if (applying?.status === 'True' && applying.reason === 'Error') {
+    const next = 'Resize it to values that avoid this error, or recreate the pod with the new resources.';
+    return because('resize', `The resize of ${title(facts)} has failed.`, [conditionText(applying)], next);
+  }
   const state =
     unready.length === 0 ? 'is running and ready' : 'is running, and some of its containers have completed';
   return healthy(`${title(facts)} ${state}.`, 'its containers, restarts, conditions and node');
