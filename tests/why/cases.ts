@@ -188,7 +188,8 @@ const WORKLOADS: Record<string, Case> = {
       ['pod/y', HEALTHY],
     ],
     ask: 'pod/x',
-    answer: /^gone: Pod x was evicted to make room for a pod of higher priority[^]*higher `priorityClassName`/,
+    answer:
+      /^gone: Pod x was evicted to make room for a pod of higher priority[^]*higher `priorityClassName`/,
     fix: [rival('x', 'higher')],
   },
   'pod-drained': {
@@ -393,7 +394,10 @@ const WORKLOADS: Record<string, Case> = {
           maxReplicas: 1,
           scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'x' },
           metrics: [
-            { type: 'Resource', resource: { name: 'memory', target: { type: 'AverageValue', averageValue: '60Mi' } } },
+            {
+              type: 'Resource',
+              resource: { name: 'memory', target: { type: 'AverageValue', averageValue: '60Mi' } },
+            },
           ],
           behavior: { scaleDown: { stabilizationWindowSeconds: 0 } },
         },

@@ -249,7 +249,11 @@ test('a pod warns while its VolumeAttachment is rejected', async (t) => {
     prepare(fake) {
       const csi = { driver: 'disks.example.org', volumeHandle: 'disk' };
       fake.seed(PersistentVolume, { metadata: { name: 'disk' }, spec: { ...volumeSpec, csi } });
-      fake.seed(PersistentVolumeClaim, { metadata, spec: { volumeName: 'disk' }, status: { phase: 'Bound' } });
+      fake.seed(PersistentVolumeClaim, {
+        metadata,
+        spec: { volumeName: 'disk' },
+        status: { phase: 'Bound' },
+      });
     },
   });
   const { client, pass, stop } = harness;

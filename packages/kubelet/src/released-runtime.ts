@@ -27,7 +27,10 @@ export function fromReleasedRuntime(runtime: ReleasedRuntime): Runtime {
       return typeof version === 'string' ? version : version.runtime;
     },
     createContainer(sandboxId, config) {
-      const security = { ...config.security, seccompUnconfined: config.security.seccomp.type === 'unconfined' };
+      const security = {
+        ...config.security,
+        seccompUnconfined: config.security.seccomp.type === 'unconfined',
+      };
       return runtime.createContainer(sandboxId, { ...config, security });
     },
     pullImage(image, credentials) {
@@ -38,7 +41,8 @@ export function fromReleasedRuntime(runtime: ReleasedRuntime): Runtime {
   // Methods are bound, because a class with private fields does not accept the proxy as `this`.
   return new Proxy(adapted as Runtime, {
     get(_adapted, name): unknown {
-      const value: unknown = Reflect.get(adapted, name) ?? Reflect.get(runtime, name) ?? Reflect.get(DEFAULTS, name);
+      const value: unknown =
+        Reflect.get(adapted, name) ?? Reflect.get(runtime, name) ?? Reflect.get(DEFAULTS, name);
       return typeof value === 'function' ? value.bind(runtime) : value;
     },
   });

@@ -42,7 +42,14 @@ test('a resource without rules, as in commits 944ecd7 and f39ed481, has those of
   const { rules: _rules, ...rest } = pods;
   const bare = rest as server.ServedResource;
   const patched = (resource: server.ServedResource) =>
-    server.applyPatch(resource, thing(), server.parsePatch(Buffer.from('{"metadata":{"labels":{"a":"b"}}}'), 'application/strategic-merge-patch+json'));
+    server.applyPatch(
+      resource,
+      thing(),
+      server.parsePatch(
+        Buffer.from('{"metadata":{"labels":{"a":"b"}}}'),
+        'application/strategic-merge-patch+json',
+      ),
+    );
   assert.deepEqual(patched(bare), patched(pods));
   assert.deepEqual(server.openapiV3('api/v1', [bare]), must(server.openapiV3('api/v1', [pods])));
 });

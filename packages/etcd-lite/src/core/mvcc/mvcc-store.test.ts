@@ -185,6 +185,9 @@ test('bury and writeRevision, of commit 944ecd7, still delete a key', () => {
   const store = new MvccStore();
   const written = put(store, 'a', '1');
   const revision = store.begin().writeRevision;
-  store.finish(revision, [store.bury(must(store.range(ALL).kvs[0]).history, revision, 0)]);
-  assert.deepEqual([store.revision, contents(store), contents(store, written)], [written + 1, {}, { a: '1' }]);
+  store.finish(revision, [store.bury(must(store.range(ALL, 0).kvs[0]).history, revision, 0)]);
+  assert.deepEqual(
+    [store.revision, contents(store), contents(store, written)],
+    [written + 1, {}, { a: '1' }],
+  );
 });

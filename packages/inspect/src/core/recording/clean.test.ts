@@ -199,7 +199,11 @@ suite('cleaning', () => {
 
   test('REC-1 a value that YAML has folded is removed', () => {
     const cleaner = knowing('correct horse battery');
-    for (const folded of ['correct horse\n  battery', 'correct\r\n  horse\r\n  battery', 'correct horse\\\n  \\ bat\\\n  tery']) {
+    for (const folded of [
+      'correct horse\n  battery',
+      'correct\r\n  horse\r\n  battery',
+      'correct horse\\\n  \\ bat\\\n  tery',
+    ]) {
       const yaml = `a: "so ${folded}"\nb: 1`;
       assert.equal(cleaner.clean(yaml), `a: "so ${LEFT_OUT}"\nb: 1`);
       for (const text of [JSON.stringify(yaml), base64(yaml)])

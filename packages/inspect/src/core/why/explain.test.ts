@@ -161,7 +161,9 @@ suite('why a pod does not run', () => {
         Object.assign(must(spec.containers[0]), limited(memory));
       });
     await run('shrunk', {}, limited('64Mi'));
-    const update = t.mock.method(runtime, 'updateContainerResources', () => Promise.reject(new Error('busy')));
+    const update = t.mock.method(runtime, 'updateContainerResources', () =>
+      Promise.reject(new Error('busy')),
+    );
     resize('8Mi');
     await answers('shrunk', /^resize: The resize of Pod shrunk has failed\.\n.*busy/i);
     update.mock.restore();
@@ -181,7 +183,10 @@ suite('why a pod does not run', () => {
       const subject = { ...PODS, group: 'batch', kind: 'CronJob', namespace: 'default', name: 'x' };
       return textOf({ subject, object, events: [], isGone: false, nowMs: Date.parse(day(time)) });
     };
-    assert.match(at('02:30:00', { startingDeadlineSeconds: 10 }), /^deadline: [^]*missed: 2026-01-01T02:00:00Z/);
+    assert.match(
+      at('02:30:00', { startingDeadlineSeconds: 10 }),
+      /^deadline: [^]*missed: 2026-01-01T02:00:00Z/,
+    );
     assert.equal(at('02:00:10', { startingDeadlineSeconds: 10 }), '');
     assert.equal(at('02:30:00', { startingDeadlineSeconds: 3600 }), '');
     assert.equal(at('02:30:00', { startingDeadlineSeconds: 10 }, '02:20:00'), '');
@@ -192,7 +197,10 @@ suite('why a pod does not run', () => {
     const pod = await run('urgent');
     const status = { nominatedNodeName: 'node-1', conditions: [{ type: 'PodScheduled', status: 'False' }] };
     const object = { ...pod, spec: { containers: pod.spec.containers }, status };
-    assert.match(textOf({ ...factsOf('urgent'), object }), /^starting: .*preempted on node node-1[^]*Next: Wait\./);
+    assert.match(
+      textOf({ ...factsOf('urgent'), object }),
+      /^starting: .*preempted on node node-1[^]*Next: Wait\./,
+    );
   });
 
   test('a node is explained while it is under pressure, and no longer when the pressure is over', () => {

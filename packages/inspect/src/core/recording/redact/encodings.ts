@@ -54,7 +54,10 @@ export const ENCODINGS: readonly Encoding[] = [
   },
   // The lines of a dump are one run, with their columns of text and any prefix that a logger has added.
   {
-    pattern: new RegExp(String.raw`${DUMP_LINE.source}.*(?:\r?\n.{0,200}?${DUMP_LINE.source}.*){0,65536}`, 'gi'),
+    pattern: new RegExp(
+      String.raw`${DUMP_LINE.source}.*(?:\r?\n.{0,200}?${DUMP_LINE.source}.*){0,65536}`,
+      'gi',
+    ),
     decode: fromDump,
     isBlob: () => false,
   },
