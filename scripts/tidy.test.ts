@@ -38,6 +38,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   lb: 4,
   ingress: 4,
   dashboard: 4,
+  crashtest: 4,
   sim: 5,
   envtest: 5,
   lab: 5,

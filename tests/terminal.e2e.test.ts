@@ -68,6 +68,8 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
       './kubelab kind --install "my bin" && "my bin/kind" get clusters',
       /my bin\/kind\nNo kind clusters found/,
     ),
+  crashtest: () =>
+    typed('./kubelab crashtest --workload true -- ./missing; echo "code $?"', /not an executable file[^]*code 2/),
   prometheus: () => typed('lab prometheus', /scrape_configs/),
   async load() {
     await writeTestImage(join(user.checkout, 'web image.tar'), busybox ?? '');

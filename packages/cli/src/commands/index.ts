@@ -143,6 +143,10 @@ export const COMMANDS: CommandTable = {
     summary: "run kind's commands, for tools and scripts that call kind",
     load: async () => (await import('./kind.ts')).kind,
   },
+  crashtest: {
+    summary: 'find the bugs in an operator that only a crash or a stale cache reveals',
+    load: async () => (await import('./crashtest.ts')).crashtest,
+  },
   doctor: {
     summary: 'check whether this machine can run a lab, and how to fix it',
     load: async () => (await import('./doctor.ts')).doctor,

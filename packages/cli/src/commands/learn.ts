@@ -32,7 +32,8 @@ import { pageAddress } from '../cluster/page-address.ts';
 import { DRIVERS, FILES, labs, TIMINGS } from '../completion/suggestions.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { hasTerminal } from '../learn/consent.ts';
-import { findLessonLab, hostOf, type LabWish, runningLab, THIS_COMMAND } from '../learn/lesson-lab.ts';
+import { findLessonLab, hostOf, type LabWish, runningLab } from '../learn/lesson-lab.ts';
+import { THIS_COMMAND } from '../this-command.ts';
 import {
   DEFAULT_LAB,
   forTerminal,

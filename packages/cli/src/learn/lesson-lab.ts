@@ -11,6 +11,7 @@ import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@k
 import { asCalled } from '../as-called.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
 import { setStopping } from '../cluster/end-pods.ts';
+import { THIS_COMMAND } from '../this-command.ts';
 import { requireConsent } from './consent.ts';
 import { isWithinLesson } from './show.ts';
 
@@ -20,9 +21,6 @@ export interface LabWish {
   readonly timings?: string | undefined;
   readonly yes: boolean;
 }
-
-/** The words that start this very command again. */
-export const THIS_COMMAND = [process.execPath, ...process.execArgv, process.argv[1] ?? ''];
 
 const READY_MS = 180_000;
 const POLL_MS = 200;

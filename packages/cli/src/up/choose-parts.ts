@@ -158,7 +158,11 @@ function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore
 }
 
 /** A lab keeps the program that it has, unless a folder is named or the program is gone. */
-async function programFor(part: Part, folder: string | undefined, had: string | undefined): Promise<string> {
+export async function programFor(
+  part: Part,
+  folder: string | undefined,
+  had: string | undefined,
+): Promise<string> {
   const name = PROGRAM_NAMES[part];
   const known = folder === undefined ? had : join(resolve(folder), name);
   if (known !== undefined && (await isProgram(known))) return known;

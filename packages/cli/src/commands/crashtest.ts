@@ -1,0 +1,191 @@
+import { randomBytes } from 'node:crypto';
+import { access, constants, mkdir, open, writeFile } from 'node:fs/promises';
+import { constants as system } from 'node:os';
+import { dirname } from 'node:path';
+import { errorMessage, type Flags, UsageError } from '@kubelab/component-base';
+import { readText } from '@kubelab/component-base/text';
+import { junitXml, parseReplay, type Replay, reportJson, reportText } from '@kubelab/crashtest';
+import { readParts } from '@kubelab/lab/plan';
+import { findProgram, isProgram } from '@kubelab/lab/processes';
+import { asCalled } from '../as-called.ts';
+import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
+import { runCrashtest } from '../crashtest/run.ts';
+import { partFlags, programFor } from '../up/choose-parts.ts';
+import { COMMON, defineCommand } from './command.ts';
+
+const flags = {
+  setup: {
+    type: 'string',
+    description: 'a shell command that runs once before the operator starts, such as installing CRDs',
+  },
+  workload: {
+    type: 'string',
+    description: 'a shell command that creates, changes and deletes objects in each run',
+  },
+  check: { type: 'string', description: 'a shell command that must succeed once the cluster has settled' },
+  budget: {
+    type: 'duration',
+    description: 'stop after this time, such as 10m; the most promising trials run first',
+  },
+  ignore: {
+    type: 'list',
+    default: [],
+    description:
+      'a kind or field not to compare: ConfigMap, status.lastSeen or Database:status.lastSeen; may be repeated',
+  },
+  settle: {
+    type: 'duration',
+    description: 'how long the operator gets to recover before a difference counts (default 10s to 65s)',
+  },
+  timeout: {
+    type: 'duration',
+    default: 300_000,
+    description: "the limit for the setup, the operator's start, the workload and the check",
+  },
+  report: {
+    type: 'string',
+    description: "a folder for each finding's diff, logs, recording and replay file",
+  },
+  replay: {
+    type: 'string',
+    description: 'run one finding again from its replay.json; other arguments override those in the file',
+  },
+  json: { type: 'boolean', default: false, description: 'print the result as JSON' },
+  junit: { type: 'string', description: 'write the result to this file as JUnit XML' },
+  upstream: {
+    ...partFlags.upstream,
+    description: '"all" confirms each finding on real Kubernetes (docs/upstream.md)',
+  },
+  'upstream-dir': partFlags['upstream-dir'],
+  driver: {
+    type: 'string',
+    description:
+      'docker or netns if the operator talks to its pods; default: hollow, whose pods run no programs',
+  },
+  config: { type: 'string', description: 'a YAML file that describes the lab (docs/configuration.md)' },
+} as const;
+
+const EXAMPLE =
+  "kubelab crashtest --setup 'kubectl apply -f config/crd' --workload ./workload.sh -- ./bin/manager";
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const DURATION_MS_MAX = 7 * 24 * 3_600_000;
+
+export const crashtest = defineCommand({
+  usage: 'crashtest --workload <command> [flags] -- <operator command>',
+  summary:
+    'Finds the bugs in an operator that only a crash or a stale cache reveals, in a temporary lab (docs/crashtest.md). ' +
+    'Exits with 0 without findings, 1 with findings, and 2 if the test could not run.',
+  flags,
+  async run({ flags, rest }) {
+    const { fault, ...subject } = await subjectOf(flags, rest);
+    await requireUsable(flags, subject);
+    const interrupt = new AbortController();
+    for (const name of SIGNALS) process.on(name, () => interrupt.abort(name));
+    const { upstream, 'upstream-dir': folder, report: reportFolder } = flags;
+    // Containers and network namespaces are named after their lab, whichever home it is in.
+    const needsOwnName =
+      flags.name === COMMON.name.default && (subject.options.driver ?? 'hollow') !== 'hollow';
+    try {
+      const report = await runCrashtest({
+        subject,
+        fault,
+        labName: needsOwnName ? `crashtest-${randomBytes(3).toString('hex')}` : flags.name,
+        upstreamFlags:
+          partsOf(upstream).length === 0
+            ? []
+            : [
+                `--upstream=${upstream.join()}`,
+                ...(folder === undefined ? [] : [`--upstream-dir=${folder}`]),
+              ],
+        budgetMs: flags.budget,
+        timeoutMs: flags.timeout,
+        reportFolder,
+        signal: interrupt.signal,
+      });
+      process.stdout.write(flags.json ? reportJson(report) : reportText(report));
+      if (flags.junit !== undefined) await writeFile(flags.junit, junitXml(report));
+      if (reportFolder !== undefined) {
+        for (const [index, finding] of report.findings.entries())
+          await writeFinding(reportFolder, finding, index + 1, subject);
+        await writeSummary(reportFolder, report);
+      }
+      if (report.findings.length === 0) return 0;
+      const next =
+        reportFolder === undefined
+          ? 'Add --report DIR to get diffs, logs, recordings and replay files.'
+          : `To run a finding again: "kubelab crashtest --replay ${reportFolder}/finding-1/replay.json"`;
+      if (fault === undefined) process.stderr.write(asCalled(`${next}\n`));
+      return 1;
+    } catch (error) {
+      const signal = SIGNALS.find((name) => name === interrupt.signal.reason);
+      // Exit code 1 is reserved for findings.
+      if (signal === undefined)
+        throw error instanceof UsageError ? error : new UsageError(errorMessage(error));
+      process.stderr.write('Interrupted. The operator and the lab were removed.\n');
+      return 128 + system.signals[signal];
+    }
+  },
+});
+
+const partsOf = (words: readonly string[]) =>
+  words.length === 0 ? [] : readParts(words, '"--upstream" flag');
+
+async function subjectOf(given: Flags<typeof flags>, rest: readonly string[]) {
+  const file = given.replay;
+  const stored: Partial<Replay> =
+    file === undefined
+      ? {}
+      : await readText(file)
+          .then(parseReplay)
+          .catch((error: unknown) => {
+            throw new UsageError(`cannot replay ${file}: ${errorMessage(error)}`);
+          });
+  const workload = given.workload ?? stored.workload ?? '';
+  const operator = rest.length > 0 ? rest : (stored.operator ?? []);
+  if (workload.trim() === '') throw new UsageError('--workload is required', EXAMPLE);
+  if (operator.length === 0) throw new UsageError('the operator\'s command is missing after "--"', EXAMPLE);
+  return {
+    operator,
+    setup: given.setup ?? stored.setup,
+    workload,
+    check: given.check ?? stored.check,
+    ignore: [...(stored.ignore ?? []), ...given.ignore],
+    options: {
+      config: given.config ?? stored.options?.config,
+      driver: given.driver ?? stored.options?.driver,
+      settle: given.settle ?? stored.options?.settle,
+    },
+    fault: stored.fault,
+  };
+}
+
+/** Rejects what would otherwise only fail after minutes. */
+async function requireUsable(
+  given: Flags<typeof flags>,
+  { operator: [program = ''] }: Pick<Replay, 'operator'>,
+): Promise<void> {
+  for (const name of ['budget', 'settle', 'timeout'] as const)
+    if (!((given[name] ?? 1) >= 1 && (given[name] ?? 1) <= DURATION_MS_MAX))
+      throw new UsageError(
+        `invalid argument for "--${name}" flag`,
+        'a duration from 1ms to 168h, such as 10m',
+      );
+  if (program.includes('/') ? !(await isProgram(program)) : (await findProgram(program)) === undefined)
+    throw new UsageError(
+      `the operator "${program}" is not an executable file`,
+      'for a shell command, use: -- sh -c "…"',
+    );
+  for (const part of partsOf(given.upstream)) await programFor(part, given['upstream-dir'], undefined);
+  try {
+    if (given.report !== undefined) {
+      await mkdir(given.report, { recursive: true });
+      await access(given.report, constants.W_OK);
+    }
+    if (given.junit !== undefined) {
+      await mkdir(dirname(given.junit), { recursive: true });
+      await (await open(given.junit, 'a')).close();
+    }
+  } catch (error) {
+    throw new UsageError(`cannot write the result: ${errorMessage(error)}`);
+  }
+}

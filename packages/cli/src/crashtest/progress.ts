@@ -1,0 +1,57 @@
+/** Shows on stderr how far a crash test is: a bar in a terminal, and otherwise a line for each trial. */
+import { durationText, faultText, type TrialResult } from '@kubelab/crashtest';
+import { plainText } from '@kubelab/inspect/plain-text';
+
+const BAR_WIDTH = 24;
+const CLEAR_LINE = '\r\u001b[K';
+
+export class Progress implements Disposable {
+  readonly #total: number;
+  readonly #deadlineMs: number;
+  readonly #durations: number[] = [];
+  readonly #timer = process.stderr.isTTY ? setInterval(() => this.#draw(), 1000) : undefined;
+  #findingCount = 0;
+
+  constructor(total: number, deadlineMs: number) {
+    this.#total = total;
+    this.#deadlineMs = deadlineMs;
+    this.#draw();
+  }
+
+  add({ fault, result, finding = 0, durationMs }: TrialResult): void {
+    this.#durations.push(durationMs);
+    this.#findingCount = Math.max(this.#findingCount, finding);
+    const verdict = finding > 0 ? `finding ${finding}` : result;
+    if (this.#timer === undefined)
+      process.stderr.write(`[${this.#counts()}] ${verdict}: ${plainText(faultText(fault))}\n`);
+    this.#draw();
+  }
+
+  tell(line: string): void {
+    process.stderr.write(`${this.#timer === undefined ? '' : CLEAR_LINE}${plainText(line)}\n`);
+    this.#draw();
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+    if (this.#timer !== undefined) process.stderr.write(CLEAR_LINE);
+  }
+
+  /** The estimate uses the median, because trials with findings take much longer. */
+  #counts(): string {
+    const done = this.#durations.length;
+    const median = this.#durations.toSorted((a, b) => a - b)[Math.floor((done - 1) / 2)];
+    if (median === undefined) return `0/${this.#total} trials`;
+    const leftMs = Math.min(median * (this.#total - done), this.#deadlineMs - performance.now());
+    return `${done}/${this.#total} trials, ${durationText(Math.max(0, leftMs))} left`;
+  }
+
+  #draw(): void {
+    if (this.#timer === undefined) return;
+    const bar = '█'
+      .repeat((BAR_WIDTH * this.#durations.length) / Math.max(1, this.#total))
+      .padEnd(BAR_WIDTH, '░');
+    const line = `${bar} ${this.#counts()}, findings: ${this.#findingCount}`;
+    process.stderr.write(CLEAR_LINE + line.slice(0, (process.stderr.columns || 80) - 1));
+  }
+}

@@ -1,0 +1,95 @@
+/** A whole crash test: the search on a light lab, and the confirmation on real Kubernetes. */
+import { join } from 'node:path';
+import { errorMessage } from '@kubelab/component-base';
+import {
+  createSandbox,
+  type Finding,
+  planTrials,
+  type Replay,
+  type Report,
+  repeated,
+  search,
+  Session,
+  summaryOf,
+} from '@kubelab/crashtest';
+import { Progress } from './progress.ts';
+import { clearReport, writeFinding } from './report-folder.ts';
+import { ScratchLab } from './scratch-lab.ts';
+
+export interface Crashtest {
+  readonly subject: Omit<Replay, 'fault'>;
+  /** The only fault to inject, for a replay. */
+  readonly fault: Replay['fault'] | undefined;
+  readonly labName: string;
+  /** The flags with which `up` creates a lab from real Kubernetes. Empty if there is to be none. */
+  readonly upstreamFlags: readonly string[];
+  readonly budgetMs: number | undefined;
+  readonly timeoutMs: number;
+  readonly reportFolder: string | undefined;
+  readonly signal: AbortSignal;
+}
+
+export async function runCrashtest(test: Crashtest): Promise<Report> {
+  const { subject, upstreamFlags, reportFolder, timeoutMs, signal } = test;
+  const { config, driver, settle: settleMs } = subject.options;
+  const startMs = performance.now();
+  const budget =
+    test.budgetMs === undefined
+      ? new AbortController().signal
+      : AbortSignal.timeout(Math.ceil(test.budgetMs));
+  const tell = (line: string) => void process.stderr.write(`${line}\n`);
+  await using lab = await ScratchLab.open(test.labName);
+  const sandbox = await createSandbox(lab.folder, lab.env);
+  const labFlags = [
+    `--driver=${driver ?? 'hollow'}`,
+    ...(config === undefined ? [] : [`--config=${config}`]),
+  ];
+  const sizes = config === undefined ? ['--nodes=1', '--etcd=1', '--apiservers=1'] : [];
+  const openSession = (isUpstream: boolean) => {
+    tell(isUpstream ? 'Starting real Kubernetes, which is recreated for each run' : 'Starting a light lab');
+    const own = isUpstream ? [...upstreamFlags, ...sizes, '--timings=light'] : ['--light'];
+    const cluster = lab.cluster([...labFlags, ...own], !isUpstream);
+    return new Session({ subject, cluster, sandbox, settleMs, timeoutMs, signal });
+  };
+
+  const replaysUpstream = test.fault !== undefined && upstreamFlags.length > 0;
+  async function explore(): Promise<Omit<Report, 'durationMs'>> {
+    using session = openSession(replaysUpstream);
+    const baseline = await session.learn(tell);
+    const { faults, notes } =
+      test.fault === undefined ? planTrials(baseline) : { faults: [test.fault], notes: [] };
+    if (reportFolder !== undefined) await clearReport(reportFolder);
+    using progress = new Progress(faults.length, startMs + (test.budgetMs ?? Infinity));
+    const onFinding = async (finding: Finding, number: number) => {
+      if (replaysUpstream) finding.upstream = 'confirmed';
+      progress.tell(`Found: ${summaryOf(finding)}`);
+      if (reportFolder === undefined) return;
+      const own = await writeFinding(reportFolder, finding, number, subject);
+      await lab
+        .record(join(own, 'recording.html'))
+        .catch((error: unknown) => progress.tell(`No recording: ${errorMessage(error)}`));
+    };
+    const onTrial = progress.add.bind(progress);
+    return { ...(await search({ session, baseline, faults, budget, signal, onTrial, onFinding })), notes };
+  }
+
+  async function confirm(findings: readonly Finding[]): Promise<void> {
+    using session = openSession(true);
+    const baseline = await session.learn(tell);
+    for (const [index, finding] of findings.entries()) {
+      tell(`Confirming finding ${index + 1} of ${findings.length}`);
+      const { symptoms, wasInjected } = await session.trial(baseline, finding.fault, 'patient', signal);
+      finding.upstream =
+        wasInjected && repeated(finding.symptoms, symptoms).length > 0 ? 'confirmed' : 'not confirmed';
+    }
+  }
+
+  const result = await explore();
+  const notes = [...result.notes];
+  if (upstreamFlags.length > 0 && !replaysUpstream && result.findings.length > 0)
+    await confirm(result.findings).catch((error: unknown) => {
+      signal.throwIfAborted();
+      notes.push(`confirmation on real Kubernetes: ${errorMessage(error)}`);
+    });
+  return { ...result, notes, durationMs: Math.round(performance.now() - startMs) };
+}

@@ -1,0 +1,182 @@
+/** Compares a trial with the undisturbed runs. */
+import type { Ignores } from './fields.ts';
+import { learnNaming, type Naming } from './names.ts';
+import { isDerived, isWorkloadStep, Outcome, type Step } from './outcome.ts';
+import { keyOfMoment, type Run } from './run.ts';
+import { counted, timesText } from './words.ts';
+
+export interface Symptom {
+  readonly type:
+    | 'missing'
+    | 'extra'
+    | 'terminating'
+    | 'recreated'
+    | 'field'
+    | 'operator-exited'
+    | 'never-settles'
+    | 'workload-failed'
+    | 'check-failed';
+  readonly object?: string;
+  readonly field?: string;
+  readonly expected?: string | undefined;
+  readonly actual?: string | undefined;
+  readonly message: string;
+}
+
+export interface Baseline {
+  readonly outcomes: readonly Outcome[];
+  readonly naming: Naming;
+  readonly ignores: Ignores;
+}
+
+const VALUE_CHARACTERS_MAX = 80;
+const OMISSIONS_MAX = 3;
+
+export function learnBaseline(runs: readonly Run[], ignores: Ignores): Baseline {
+  const naming = learnNaming(runs);
+  return { outcomes: runs.map((run) => new Outcome(run, naming, ignores)), naming, ignores };
+}
+
+/** Fields may vary between undisturbed runs, but the set of objects may not. */
+export function disagreements({ outcomes }: Baseline): string[] {
+  return comparedIds(outcomes).flatMap((id) => {
+    const counts = outcomes.map((outcome) => outcome.count(id));
+    return new Set(counts).size > 1 ? [`${id}: the runs ended with ${counts.join(', ')} of these`] : [];
+  });
+}
+
+/** The differences in the final state and in the number of deletions, with the most telling first. */
+export function compare(baseline: Baseline, run: Run): Symptom[] {
+  const { outcomes } = baseline;
+  const trial = new Outcome(run, baseline.naming, baseline.ignores);
+  const ids = comparedIds([...outcomes, trial]);
+  const ofObjects = ids.flatMap(
+    (id) =>
+      presence(outcomes, trial, id) ?? terminating(outcomes, trial, id) ?? churn(outcomes, trial, id) ?? [],
+  );
+  const explained = new Set(ofObjects.map(({ object }) => object));
+  const rest = ids.filter((id) => !explained.has(id));
+  return [...ofObjects, ...rest.flatMap((id) => fieldDifferences(outcomes, trial, id))];
+}
+
+/** For a workload that did not finish, whose final state says little: what went wrong before its first missing step. */
+export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
+  const { outcomes } = baseline;
+  const trial = new Outcome(run, baseline.naming, baseline.ignores);
+  const keysOf = ({ steps }: Outcome) => new Set(steps.map(({ moment }) => keyOfMoment(moment)));
+  const [happened, usual] = [keysOf(trial), outcomes.map(keysOf)];
+  const omitted = (outcomes[0]?.steps ?? []).filter(({ moment }) => {
+    const key = keyOfMoment(moment);
+    return !happened.has(key) && usual.every((keys) => keys.has(key));
+  });
+  const end = omitted.findIndex(isWorkloadStep);
+  const due = omitted.slice(0, end < 0 ? undefined : end).filter(({ write }) => write !== undefined);
+  const ofObjects = due.filter(({ moment }) => moment.action !== 'update');
+  const omissions = (ofObjects.length > 0 ? ofObjects : due).slice(0, OMISSIONS_MAX).map(omission);
+  const others = comparedIds([...outcomes, trial]).flatMap(
+    (id) => terminating(outcomes, trial, id) ?? churn(outcomes, trial, id) ?? [],
+  );
+  return [...new Map([...omissions, ...others].map((each) => [each.message, each])).values()];
+}
+
+function omission({ moment: { action, object, fields, nth } }: Step): Symptom {
+  if (action === 'create') return neverCreated(object, nth > 1);
+  if (action === 'finalize') return stuck(object);
+  if (action === 'delete') return { type: 'extra', object, message: `${object} was never deleted.` };
+  const [field = ''] = fields.split(', ');
+  return { type: 'field', object, field, message: `The operator never updated ${fields} of ${object}.` };
+}
+
+function neverCreated(object: string, again: boolean): Symptom {
+  return { type: 'missing', object, message: `${object} was never created${again ? ' again' : ''}.` };
+}
+
+function stuck(object: string): Symptom {
+  return { type: 'terminating', object, message: `${object} is stuck in Terminating.` };
+}
+
+/** What built-in controllers derive from other objects depends on timing, and is only compared if the operator writes to it. */
+function comparedIds(outcomes: readonly Outcome[]): string[] {
+  const steps = outcomes.flatMap((outcome) => outcome.steps);
+  const own = steps.filter(({ write }) => write !== undefined);
+  const derived = new Set(
+    steps.flatMap(({ change, moment }) => (isDerived(change.object) ? [moment.object] : [])),
+  );
+  const others = steps.filter(({ moment }) => !derived.has(moment.object));
+  return [...new Set([...own, ...others].map(({ moment }) => moment.object))];
+}
+
+function presence(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom | undefined {
+  const [expected, actual] = [outcomes[0]?.count(object) ?? 0, trial.count(object)];
+  if (expected === actual) return undefined;
+  const type = actual < expected ? 'missing' : 'extra';
+  const symptom = { type, object, expected: String(expected), actual: String(actual) } as const;
+  const isUsual = outcomes.some((outcome) => outcome.stepsOf(object).length > 0);
+  if (object.includes('*'))
+    return { ...symptom, message: `${object}: ${counted(actual, 'object')} instead of ${expected}.` };
+  if (type === 'extra')
+    return (
+      terminating(outcomes, trial, object) ?? {
+        ...symptom,
+        message: isUsual
+          ? `${object} was left behind.`
+          : `${object} exists, but undisturbed runs never create it.`,
+      }
+    );
+  if (trial.stepsOf(object).length === 0) return { ...symptom, ...neverCreated(object, false) };
+  return { ...symptom, message: `${object} was deleted and not recreated.` };
+}
+
+function terminating(outcomes: readonly Outcome[], trial: Outcome, id: string): Symptom | undefined {
+  const isStuck = ({ objects }: Outcome) =>
+    objects.get(id)?.some(({ metadata }) => metadata.deletionTimestamp !== undefined) === true;
+  return isStuck(trial) && !outcomes.some(isStuck) ? stuck(id) : undefined;
+}
+
+function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom | undefined {
+  const usual = (action: 'create' | 'delete') =>
+    Math.max(...outcomes.map((each) => each.times(object, action)));
+  const [created, deleted] = [trial.times(object, 'create'), trial.times(object, 'delete')];
+  const [action, actual] =
+    created > usual('create') ? (['create', created] as const) : (['delete', deleted] as const);
+  const expected = usual(action);
+  if (actual <= expected) return undefined;
+  // An object that lives for a moment is missed by undisturbed runs if the workload is faster than the operator.
+  if (created === 1 && deleted === 1 && usual('create') === 0 && trial.count(object) === 0) return undefined;
+  const message = object.includes('*')
+    ? `${object}: ${counted(actual, 'object')} ${actual === 1 ? 'was' : 'were'} ${action}d instead of ${expected}.`
+    : `${object} was ${action}d ${timesText(actual)}, but ${timesText(expected)} in undisturbed runs.`;
+  return { type: 'recreated', object, expected: String(expected), actual: String(actual), message };
+}
+
+/** A value that varies between undisturbed runs is not compared, but its presence is, unless that varies too. */
+function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom[] {
+  const [usual, fields] = [outcomes.map((outcome) => outcome.fields(object)), trial.fields(object)];
+  const paths = new Set([...(usual[0]?.keys() ?? []), ...fields.keys()]);
+  return [...paths].flatMap((field) => {
+    const values = new Set(usual.map((each) => each.get(field)));
+    const value = fields.get(field);
+    if (values.has(value) || (values.size > 1 && value !== undefined)) return [];
+    const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);
+    const [expected, actual] = [[...values][0], value].map((text) => (isSecret && text ? '<hidden>' : text));
+    return [
+      {
+        type: 'field',
+        object,
+        field,
+        expected,
+        actual,
+        message: fieldMessage(object, field, expected, actual),
+      },
+    ];
+  });
+}
+
+function fieldMessage(object: string, field: string, expected?: string, actual?: string): string {
+  const short = (text: string) =>
+    text.length > VALUE_CHARACTERS_MAX ? `${text.slice(0, VALUE_CHARACTERS_MAX)}…` : text;
+  if (actual === undefined) return `${object} has no ${field}.`;
+  if (expected === undefined) return `${object} has an unexpected ${field}: ${short(actual)}.`;
+  if (short(expected) === short(actual)) return `${object} has a different ${field}.`;
+  return `${object} has ${field} ${short(actual)} instead of ${short(expected)}.`;
+}

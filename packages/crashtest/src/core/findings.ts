@@ -1,0 +1,57 @@
+/** Decides whether symptoms repeat, and which trials have one cause. */
+import type { Symptom } from './checks.ts';
+import { type Fault, keyOfMoment } from './run.ts';
+import { faultText } from './words.ts';
+
+export interface Finding {
+  readonly fault: Fault;
+  readonly symptoms: readonly Symptom[];
+  /** Other faults that appear to have the same cause. */
+  readonly also: Fault[];
+  /** How long the cluster was left alone before the symptoms were recorded. */
+  readonly waitedMs: number;
+  readonly operatorLog: string;
+  /** The output of the workload and the check. */
+  readonly workloadLog: string;
+  /** The result of the same trial on real Kubernetes, if that was requested. */
+  upstream?: 'confirmed' | 'not confirmed';
+}
+
+function keyOf({ type, object = '', field = '' }: Symptom): string {
+  return `${type} ${object} ${field}`;
+}
+
+/** The symptoms of the second run that the first had too. */
+export function repeated(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
+  const keys = new Set(first.map(keyOf));
+  const common = second.filter((symptom) => keys.has(keyOf(symptom)));
+  // A workload that was stopped early has other symptoms than one that had the time to fail.
+  return common.some(({ type }) => type === 'workload-failed') ? [...second] : common;
+}
+
+/**
+ * The finding with the same cause: one with the same main symptom, or with a shared symptom at the same change. `roots` are the names
+ * of the workload's objects, so that a bug which hits each of them is reported once.
+ */
+export function sameCause(
+  findings: readonly Finding[],
+  { fault, symptoms }: Pick<Finding, 'fault' | 'symptoms'>,
+  roots: readonly string[],
+): Finding | undefined {
+  const names = roots.toSorted((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'));
+  const varying = new RegExp(`\\b(${[...names, '\\d+'].join('|')})\\b`, 'g');
+  const shapeOf = (symptom: Symptom) => keyOf(symptom).replace(varying, '*');
+  const shapes = symptoms.map(shapeOf);
+  return findings.find((finding) => {
+    const known = finding.symptoms.map(shapeOf);
+    const isSameMoment = keyOfMoment(finding.fault.at) === keyOfMoment(fault.at);
+    return known[0] === shapes[0] || (isSameMoment && shapes.some((shape) => known.includes(shape)));
+  });
+}
+
+/** "Killed after creating Secret db-tls. Secret db-tls-internal was never created." */
+export function summaryOf({ fault, symptoms }: Pick<Finding, 'fault' | 'symptoms'>): string {
+  return [faultText(fault), ...symptoms.slice(0, 1).map(({ message }) => message)].join(
+    ' ',
+  );
+}

@@ -1,0 +1,97 @@
+/** Gives objects and changes ids that are the same in every run, although generated names are not. */
+import type { KubeObject } from '@kubelab/api';
+import { actionOf, type Change, changedFields, type Moment, type Run, signatureOf } from './run.ts';
+
+/** What the undisturbed runs show about names. */
+export interface Naming {
+  /** `Kind/name` of the objects that several runs had. */
+  readonly stable: ReadonlySet<string>;
+  /** The kinds for which a client makes up random names, without `generateName`. */
+  readonly randomKinds: ReadonlySet<string>;
+}
+
+export const NO_NAMING: Naming = { stable: new Set(), randomKinds: new Set() };
+
+const nameOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
+
+export function learnNaming(runs: readonly Run[]): Naming {
+  const named = runs.map(
+    ({ initial, changes }) =>
+      new Map([...initial, ...changes.map(({ object }) => object)].map((one) => [nameOf(one), one])),
+  );
+  const all = named.flatMap((objects) => [...objects.keys()]);
+  const stable = new Set(
+    [...Map.groupBy(all, (name) => name)].flatMap(([name, { length }]) => (length > 1 ? [name] : [])),
+  );
+  const unique = named.map(
+    (objects) =>
+      new Set(
+        [...objects].flatMap(([name, { kind = '', metadata }]) =>
+          stable.has(name) || metadata.generateName !== undefined ? [] : [kind],
+        ),
+      ),
+  );
+  const kinds = unique.flatMap((set) => [...set]);
+  return {
+    stable,
+    randomKinds: new Set(kinds.filter((kind) => kinds.indexOf(kind) !== kinds.lastIndexOf(kind))),
+  };
+}
+
+/** The ids within one run. Objects with generated names share the id of their kind and owner. */
+export class Names {
+  readonly #naming: Naming;
+  readonly #ids = new Map<string, string>();
+  readonly #counts = new Map<string, number>();
+  readonly #moments = new Map<Change, Moment>();
+  /** Maps each generated name to its kind. */
+  readonly generated = new Map<string, string>();
+
+  constructor(naming: Naming) {
+    this.#naming = naming;
+  }
+
+  /** `Secret db-tls`, `Secret shop/db-tls` outside the default namespace, or `Pod * of Job backup`. An object keeps its first id. */
+  idOf(object: KubeObject): string {
+    return this.#ids.get(object.metadata.uid) ?? this.#assign(object);
+  }
+
+  /** Must be called in the order of the changes. */
+  momentOf(change: Change): Moment {
+    const known = this.#moments.get(change);
+    if (known !== undefined) return known;
+    const action = actionOf(change);
+    const fields = action === 'update' ? changedFields(change).join(', ') : '';
+    const kind = { action, resource: change.resource, object: this.idOf(change.object), fields };
+    const moment = { ...kind, nth: (this.#counts.get(signatureOf(kind)) ?? 0) + 1 };
+    this.#counts.set(signatureOf(kind), moment.nth);
+    this.#moments.set(change, moment);
+    return moment;
+  }
+
+  #assign(object: KubeObject): string {
+    const { kind = '', metadata } = object;
+    const { name, namespace = 'default', generateName, ownerReferences = [] } = metadata;
+    const isRandomNamespace = this.generated.get(namespace) === 'Namespace';
+    const prefix = namespace === 'default' ? '' : `${isRandomNamespace ? '*' : namespace}/`;
+    const owner = ownerReferences.find(({ controller }) => controller === true) ?? ownerReferences[0];
+    let id = `${kind} ${prefix}${name}`;
+    if (this.#isGenerated(kind, name, generateName)) {
+      this.generated.set(name, kind);
+      id = `${kind} ${prefix}${owner === undefined ? (generateName ?? '') : ''}*`;
+      // The owner's name is used instead of its id, because the owner's event may arrive later.
+      if (owner !== undefined)
+        id += ` of ${owner.kind} ${this.#isStable(owner.kind, owner.name) ? owner.name : '*'}`;
+    }
+    this.#ids.set(metadata.uid, id);
+    return id;
+  }
+
+  #isStable(kind: string, name: string): boolean {
+    return this.#naming.stable.has(`${kind}/${name}`);
+  }
+
+  #isGenerated(kind: string, name: string, generateName: string | undefined): boolean {
+    return !this.#isStable(kind, name) && (generateName !== undefined || this.#naming.randomKinds.has(kind));
+  }
+}

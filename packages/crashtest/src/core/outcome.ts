@@ -1,0 +1,111 @@
+/** A run in terms that can be compared with other runs. */
+import type { KubeObject } from '@kubelab/api';
+import { type Fields, fieldsOf, type Ignores } from './fields.ts';
+import { Names, type Naming } from './names.ts';
+import { type Change, isOwned, type Moment, revisionOf, type Run, type Write } from './run.ts';
+
+export interface Step {
+  readonly moment: Moment;
+  readonly change: Change;
+  /** Absent if the workload or a built-in controller made the change. */
+  readonly write: Write | undefined;
+}
+
+/** Built-in controllers derive these from other objects, without an owner reference. */
+const DERIVED_KINDS = /^(Endpoints|PersistentVolume(Claim)?|Node|IPAddress)$/;
+const WORD = /[a-z0-9][a-z0-9-]*/g;
+
+export function isDerived(object: KubeObject): boolean {
+  return isOwned(object) || DERIVED_KINDS.test(object.kind ?? '');
+}
+
+/** Whether the change looks like a step of the workload, as opposed to a status report or the work of a built-in controller. */
+export function isWorkloadStep({ moment, change, write }: Step): boolean {
+  return (
+    write === undefined && !isDerived(change.object) && !isStatusOnly(moment) && moment.action !== 'finalize'
+  );
+}
+
+export function isStatusOnly({ action, fields }: Moment): boolean {
+  return (
+    action === 'update' && fields.split(', ').every((field) => field === '' || field.startsWith('status'))
+  );
+}
+
+export class Outcome {
+  readonly run: Run;
+  /** In the order of their revisions. */
+  readonly steps: readonly Step[];
+  /** The objects at the end, by id. */
+  readonly objects: ReadonlyMap<string, readonly KubeObject[]>;
+  readonly #names: Names;
+  readonly #ignores: Ignores;
+  readonly #stepsById: ReadonlyMap<string, readonly Step[]>;
+  readonly #uids = new Map<string, string>();
+  /** The revision at which each object's deletion began. */
+  readonly #deletions = new Map<string, number>();
+  readonly #gone = new Set<string>();
+  readonly #fields = new Map<string, Fields>();
+
+  constructor(run: Run, naming: Naming, ignores: Ignores) {
+    this.run = run;
+    this.#ignores = ignores;
+    const names = (this.#names = new Names(naming));
+    const writes = new Map(run.writes.map((write) => [write.change, write]));
+    this.steps = run.changes
+      .toSorted((a, b) => revisionOf(a.object) - revisionOf(b.object))
+      .filter(({ object }) => !ignores(object.kind ?? '', ''))
+      .map((change) => ({ change, moment: names.momentOf(change), write: writes.get(change) }));
+    this.#stepsById = Map.groupBy(this.steps, ({ moment }) => moment.object);
+    this.objects = Map.groupBy(run.final, (object) => names.idOf(object));
+    for (const { moment, change } of this.steps) {
+      const { uid } = change.object.metadata;
+      if (moment.action === 'delete') this.#deletions.set(uid, revisionOf(change.object));
+      if (change.type !== 'DELETED') continue;
+      this.#gone.add(uid);
+      this.#uids.set(uid, `<UID of a deleted ${change.object.kind}>`);
+    }
+    for (const object of run.final) this.#uids.set(object.metadata.uid, `<UID of ${names.idOf(object)}>`);
+  }
+
+  stepsOf(id: string): readonly Step[] {
+    return this.#stepsById.get(id) ?? [];
+  }
+
+  count(id: string): number {
+    return this.objects.get(id)?.length ?? 0;
+  }
+
+  fields(id: string): Fields {
+    const rename = (text: string) =>
+      text.replace(WORD, (word) => {
+        const kind = this.#names.generated.get(word);
+        return kind === undefined ? (this.#uids.get(word) ?? word) : `<name of a ${kind}>`;
+      });
+    const fields = this.#fields.get(id) ?? fieldsOf(this.objects.get(id) ?? [], this.#ignores, rename);
+    this.#fields.set(id, fields);
+    return fields;
+  }
+
+  /** How often an object with this id was created or deleted, apart from the short-lived ones that no operator can avoid. */
+  times(id: string, action: 'create' | 'delete'): number {
+    const steps = this.stepsOf(id);
+    const unavoidable = new Set(
+      steps.flatMap(({ change }) => (this.#isUnavoidable(change) ? [change.object.metadata.uid] : [])),
+    );
+    return steps.filter(
+      ({ moment, change }) => moment.action === action && !unavoidable.has(change.object.metadata.uid),
+    ).length;
+  }
+
+  /** An operator that does not know yet of a deletion recreates the owner's objects, and they are removed again. */
+  #isUnavoidable({ type, object, atMs }: Change): boolean {
+    if (type !== 'ADDED' || !this.#gone.has(object.metadata.uid)) return false;
+    const [fromMs, untilMs] = this.run.staleMs ?? [0, 0];
+    const owners = object.metadata.ownerReferences ?? [];
+    return (
+      (fromMs < atMs && atMs <= untilMs) ||
+      owners.some(({ uid }) => (this.#deletions.get(uid) ?? Infinity) < revisionOf(object))
+    );
+  }
+}

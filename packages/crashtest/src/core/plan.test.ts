@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { baselineOf, type Story } from '../testing/runs.ts';
+import { planTrials } from './plan.ts';
+import { FAULT_TYPES, type Read } from './run.ts';
+import { faultText } from './words.ts';
+
+const story: Story = (run) =>
+  run
+    .put('other', 'Database/db')
+    .put('operator', 'Secret/db-tls')
+    .put('operator', 'Secret/db-tls-internal')
+    .put('operator', 'Database/db', { status: { seen: '2026-01-01T00:00:00Z' } })
+    .put('operator', 'Database/db', { status: { seen: '2026-01-01T00:00:01Z' } })
+    .delete('other', 'Database/db')
+    .delete('operator', 'Secret/db-tls');
+
+const planOf = (reads: Read[], own = story) => planTrials(baselineOf(own, { reads }));
+const typesOf = (reads: Read[], own = story) => [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
+
+test('each write gets a crash, first between writes that belong together, unless it only renews a timestamp', () => {
+  const { faults } = planOf([]);
+  assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
+    'Killed after creating Secret db-tls.',
+    'Killed after updating status.seen of Database db.',
+    'Killed after creating Secret db-tls-internal.',
+    'Killed after deleting Secret db-tls.',
+  ]);
+  assert.equal(faults[0]?.type, 'crash');
+});
+
+test('only faults that the operator can meet are planned, and the notes name the others', () => {
+  assert.deepEqual(typesOf(['watch databases', 'cached-list databases']), [...FAULT_TYPES].sort());
+  assert.deepEqual(typesOf(['list databases']), ['conflict', 'crash', 'downtime', 'lost-response']);
+  assert.deepEqual(planOf(['list databases']).notes.map((note) => note.split(':')[0]), ['lag and relist', 'old-view']);
+});
+
+test('an operator with a webhook gets no downtime, unless the webhook fails open', () => {
+  const hooked = (failurePolicy: string): Story => (run) =>
+    story(run.put('other', 'ValidatingWebhookConfiguration/hook', { webhooks: [{ failurePolicy }] }));
+  assert.ok(!typesOf(['watch databases'], hooked('Fail')).includes('downtime'));
+  assert.ok(typesOf(['watch databases'], hooked('Ignore')).includes('downtime'));
+});
+
+test('a missed change lasts until the change that overwrites it', () => {
+  const texts = planOf(['watch databases']).faults.map(faultText);
+  assert.ok(texts.includes('Was down during the creation of Database db and the deletion of Database db.'));
+});
+
+test('the same write to many objects does not push other trials back', () => {
+  const many: Story = (run) => {
+    for (let index = 0; index < 20; index++) run.put('operator', `Secret/s${index}`);
+    return run.put('operator', 'Service/web').put('operator', 'Pod/web');
+  };
+  assert.ok(planOf([], many).faults.slice(0, 3).some(({ at }) => at.object === 'Service web'));
+});

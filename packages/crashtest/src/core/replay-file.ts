@@ -1,0 +1,72 @@
+/** The file that `--replay` runs. */
+import { attempt } from '@kubelab/component-base';
+import { type Fault, FAULT_TYPES, type Moment } from './run.ts';
+
+export const REPLAY_FORMAT = 1;
+
+/** What the user asked to test. */
+export interface Subject {
+  readonly operator: readonly string[];
+  readonly setup?: string | undefined;
+  readonly workload: string;
+  readonly check?: string | undefined;
+  readonly ignore: readonly string[];
+}
+
+export interface Replay extends Subject {
+  readonly fault: Fault;
+  /** The options that shape the lab and the waiting, by the names of their flags. */
+  readonly options: {
+    readonly config?: string | undefined;
+    readonly driver?: string | undefined;
+    readonly settle?: number | undefined;
+  };
+}
+
+export function replayText(replay: Replay, summary: string): string {
+  return `${JSON.stringify({ kind: 'CrashtestReplay', format: REPLAY_FORMAT, summary, ...replay }, undefined, 2)}\n`;
+}
+
+/** Throws an error that says what is wrong with the text. */
+export function parseReplay(text: string): Replay {
+  const file = (attempt(() => JSON.parse(text) as unknown) ?? {}) as Partial<Replay> & {
+    kind?: unknown;
+    format?: unknown;
+  };
+  if (file.kind !== 'CrashtestReplay') throw new Error('it is not a replay.json from a crashtest report');
+  if (file.format !== REPLAY_FORMAT)
+    throw new Error(
+      `it has format ${JSON.stringify(file.format)}, and this kubelab reads format ${REPLAY_FORMAT}`,
+    );
+  const { operator, setup, workload, check, ignore = [], fault, options } = file;
+  const { config, driver, settle } = options ?? {};
+  const isText = (value: unknown) => typeof value === 'string';
+  const isList = (value: unknown) => Array.isArray(value) && value.every(isText);
+  if (
+    operator === undefined ||
+    workload === undefined ||
+    !isList(operator) ||
+    !isList(ignore) ||
+    !isList([workload, setup ?? '', check ?? '', config ?? '', driver ?? '']) ||
+    typeof (settle ?? 0) !== 'number'
+  )
+    throw new Error('its commands or options are missing or invalid');
+  if (!isFault(fault)) throw new Error('its fault is missing or invalid');
+  return { operator, setup, workload, check, ignore, fault, options: { config, driver, settle } };
+}
+
+function isFault(fault: Fault | undefined): fault is Fault {
+  if (!FAULT_TYPES.some((type) => type === fault?.type) || fault === undefined || !isMoment(fault.at))
+    return false;
+  if (fault.type === 'conflict')
+    return typeof fault.subresource === 'string' && Number.isInteger(fault.earlierWrites);
+  return !('until' in fault) || isMoment(fault.until);
+}
+
+function isMoment(moment: Moment | undefined): boolean {
+  return (
+    [moment?.resource, moment?.object, moment?.fields].every((text) => typeof text === 'string') &&
+    ['create', 'update', 'delete', 'finalize'].includes(moment?.action ?? '') &&
+    Number.isInteger(moment?.nth)
+  );
+}

@@ -1,0 +1,90 @@
+/** Reads as much of the Kubernetes API's requests and responses as the faults need, in JSON and in protobuf. */
+import type { ObjectMeta } from '@kubelab/api';
+import { objectOfProtobuf } from '@kubelab/api/server';
+import { attempt } from '@kubelab/component-base';
+import { parseApiPath } from '@kubelab/inspect/api-path';
+import { resourceName } from './run.ts';
+
+export interface ApiRequest {
+  readonly method: string;
+  /** `other`: discovery, and streams such as logs. */
+  readonly verb: 'get' | 'list' | 'watch' | 'write' | 'other';
+  readonly resource: string;
+  readonly namespace: string | undefined;
+  readonly name: string | undefined;
+  readonly subresource: string;
+  readonly userAgent: string;
+  readonly query: URLSearchParams;
+  /** The path with the current query. */
+  url(): string;
+}
+
+export function parseRequest(method: string, url: string, userAgent = ''): ApiRequest {
+  const [path = '', search = ''] = url.split(/\?(.*)/s);
+  const query = new URLSearchParams(search);
+  const original = query.toString();
+  // Old clients put "watch" into the path. A namespace's own subresources look like namespaced resources.
+  const plain = path.replace(/^(\/api\/[^/]+|\/apis\/[^/]+\/[^/]+)\/watch\//, '$1/').replace(/\/$/, '');
+  const [, own, ofNamespace] = /^\/api\/v1\/namespaces\/([^/]+)\/(status|finalize)$/.exec(plain) ?? [];
+  const parts =
+    own === undefined
+      ? attempt(() => parseApiPath(plain))
+      : { group: '', resource: 'namespaces', namespace: undefined, name: own, subresource: ofNamespace };
+  const subresource = parts?.subresource ?? '';
+  const isWatch = path.replace(/\/$/, '') !== plain || !/^(|0|false)$/i.test(query.get('watch') ?? '');
+  const verbOf = (): ApiRequest['verb'] => {
+    if (parts === undefined || /^(proxy|log|exec|attach|portforward)\b/.test(subresource)) return 'other';
+    if (method !== 'GET') return query.has('dryRun') ? 'other' : 'write';
+    return isWatch ? 'watch' : parts.name === undefined ? 'list' : 'get';
+  };
+  return {
+    method,
+    verb: verbOf(),
+    resource: parts === undefined ? '' : resourceName(parts),
+    namespace: parts?.namespace,
+    name: parts?.name,
+    subresource,
+    userAgent,
+    query,
+    url: () => (query.toString() === original ? url : `${path}?${query.toString()}`),
+  };
+}
+
+/** Only such a list may be answered from an old state. A list without a `resourceVersion` must be up to date. */
+export function permitsStaleList({ verb, query }: ApiRequest): boolean {
+  return verb === 'list' && query.get('resourceVersion') === '0' && !query.get('continue');
+}
+
+export interface Body {
+  readonly kind?: string;
+  readonly metadata?: Partial<ObjectMeta> | null;
+  readonly preconditions?: { readonly resourceVersion?: string } | null;
+}
+
+/** Empty for a body that is neither JSON nor protobuf. */
+export function decodeBody(body: Buffer): Body {
+  return (
+    attempt(() => (body[0] === 0x6b ? objectOfProtobuf(body) : (JSON.parse(body.toString()) as object))) ?? {}
+  );
+}
+
+/** The `resourceVersion` that a write requires the object to have. */
+export function preconditionOf({ method }: ApiRequest, body: Buffer): string | undefined {
+  if (method === 'POST') return undefined;
+  const decoded = decodeBody(body);
+  const version = Array.isArray(decoded)
+    ? (decoded as { path?: string; value?: string }[]).find(
+        (step) => step?.path === '/metadata/resourceVersion',
+      )?.value
+    : (decoded.preconditions ?? decoded.metadata)?.resourceVersion;
+  return version || undefined;
+}
+
+/** Splits off the complete events of a watch: lines of JSON, or protobuf messages that follow their length. */
+export function splitFrames(bytes: Buffer, isProtobuf: boolean): { whole: Buffer; rest: Buffer } {
+  let end = isProtobuf ? 0 : bytes.lastIndexOf('\n') + 1;
+  if (isProtobuf)
+    while (end + 4 <= bytes.length && end + 4 + bytes.readUInt32BE(end) <= bytes.length)
+      end += 4 + bytes.readUInt32BE(end);
+  return { whole: bytes.subarray(0, end), rest: bytes.subarray(end) };
+}

@@ -1,0 +1,16 @@
+export { type Finding, repeated, summaryOf } from './core/findings.ts';
+export { planTrials } from './core/plan.ts';
+export { parseReplay, type Replay, replayText, type Subject } from './core/replay-file.ts';
+export {
+  diffText,
+  findingText,
+  junitXml,
+  type Report,
+  reportJson,
+  reportText,
+  type TrialResult,
+} from './core/report.ts';
+export { durationText, faultText } from './core/words.ts';
+export { createSandbox } from './sandbox.ts';
+export { search } from './search.ts';
+export { type Cluster, Session } from './session.ts';

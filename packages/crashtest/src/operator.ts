@@ -1,0 +1,82 @@
+/** The operator's process: starts it, kills it, and tells when it is ready. */
+import { realClock } from '@kubelab/component-base';
+import { Program } from './program.ts';
+
+/** What an operator does before the workload starts, learned from the first run. */
+export interface Startup {
+  readonly reads: readonly string[];
+  readonly durationMs: number;
+}
+
+/** An operator is ready when it has made no new type of request for this long. */
+const UNKNOWN_START_MS = 2000;
+const KNOWN_START_MS = 100;
+
+export class Operator implements AsyncDisposable {
+  /** The time of its start, or of its last new type of request. */
+  newsMs = 0;
+  readonly #words: readonly string[];
+  readonly #startup: Startup | undefined;
+  readonly #reads = new Set<string>();
+  #program: Program | undefined;
+  #earlierLog = '';
+  #startMs = 0;
+  #isKilled = false;
+  #wasReady = false;
+
+  constructor(words: readonly string[], startup: Startup | undefined) {
+    this.#words = words;
+    this.#startup = startup;
+  }
+
+  get log(): string {
+    return this.#earlierLog + (this.#program?.output ?? '');
+  }
+
+  get isDown(): boolean {
+    return this.#isKilled || this.#program === undefined || this.#program.end !== undefined;
+  }
+
+  /** The program, if it has ended by itself. */
+  get exited(): Program | undefined {
+    return this.#isKilled || this.#program?.end === undefined ? undefined : this.#program;
+  }
+
+  get startup(): Startup {
+    return { reads: [...this.#reads], durationMs: this.newsMs - this.#startMs };
+  }
+
+  get isReady(): boolean {
+    if (this.isDown || this.#reads.size === 0) return false;
+    const idleMs = realClock.monotonic() - this.newsMs;
+    const isComplete = this.#startup?.reads.every(
+      (read) => !/^(watch|(cached-)?list) /.test(read) || this.#reads.has(read),
+    );
+    const waitMs = isComplete === true ? KNOWN_START_MS : UNKNOWN_START_MS + (this.#startup?.durationMs ?? 0);
+    return (this.#wasReady ||= idleMs >= waitMs);
+  }
+
+  start(env: NodeJS.ProcessEnv): void {
+    if (this.#program !== undefined)
+      this.#earlierLog = `${this.log}\n--- crashtest: the operator ${this.#program.end?.text}, and is restarted ---\n`;
+    this.#reads.clear();
+    [this.#isKilled, this.#wasReady] = [false, false];
+    this.#startMs = this.newsMs = realClock.monotonic();
+    this.#program = new Program(this.#words, env);
+  }
+
+  onRequest(type: string): void {
+    if (!this.#reads.has(type)) this.newsMs = realClock.monotonic();
+    this.#reads.add(type);
+  }
+
+  kill(): void {
+    this.#isKilled = true;
+    this.#program?.signal('SIGKILL');
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.kill();
+    await this.#program?.[Symbol.asyncDispose]();
+  }
+}

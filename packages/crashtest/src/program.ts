@@ -1,0 +1,71 @@
+/** Runs the user's commands, each in a process group, so that a kill also reaches the children of a script. */
+import { spawn } from 'node:child_process';
+import { attempt } from '@kubelab/component-base';
+import { withoutColours } from '@kubelab/inspect/plain-text';
+
+const OUTPUT_CHARACTERS_MAX = 4_000_000;
+/** A child that has left the group may keep the pipes open. */
+const PIPES_MS = 200;
+
+/**
+ * Starts the command, and a watchdog that kills the group when its pipe closes. So no process is left even if kubelab itself is killed.
+ */
+const WITH_WATCHDOG = '( (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & ); exec "$@" 3<&-';
+
+export class Program implements AsyncDisposable {
+  /** The end of stdout and stderr. */
+  output = '';
+  /** Set once the program has ended: `exited with code 1`. */
+  end: { readonly isSuccess: boolean; readonly text: string } | undefined;
+  readonly ended: Promise<void>;
+  readonly #pid: number | undefined;
+
+  constructor(words: readonly string[], env: NodeJS.ProcessEnv) {
+    const child = spawn('/bin/sh', ['-c', WITH_WATCHDOG, 'sh', ...words], {
+      env,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    });
+    this.#pid = child.pid;
+    const streams = [child.stdout, child.stderr].filter((stream) => stream !== null);
+    for (const stream of streams)
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        this.output += text;
+        if (this.output.length > 2 * OUTPUT_CHARACTERS_MAX)
+          this.output = this.output.slice(-OUTPUT_CHARACTERS_MAX);
+      });
+    const closed = Promise.all(
+      streams.map((stream) => new Promise((resolve) => stream.once('close', resolve))),
+    );
+    this.ended = new Promise<string | number>((resolve) => {
+      child.once('error', ({ message }) => resolve(`could not start: ${message}`));
+      child.once('exit', (code, signal) => resolve(code ?? `was killed by ${signal}`));
+    }).then(async (how) => {
+      await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, PIPES_MS))]);
+      this.end = { isSuccess: how === 0, text: typeof how === 'number' ? `exited with code ${how}` : how };
+    });
+    // The pipe must stay referenced, because the watchdog takes its end for kubelab's.
+    this.#release = () => child.stdio.forEach((stream) => stream?.destroy());
+  }
+
+  readonly #release: () => void;
+
+  static shell(command: string, env: NodeJS.ProcessEnv): Program {
+    return new Program(['/bin/sh', '-c', command], env);
+  }
+
+  signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    const pid = this.#pid;
+    if (pid !== undefined) attempt(() => process.kill(-pid, name));
+  }
+
+  lastLines(count: number): string {
+    return withoutColours(this.output.slice(-4000)).trimEnd().split('\n').slice(-count).join('\n');
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.signal('SIGKILL');
+    await this.ended;
+    this.#release();
+  }
+}

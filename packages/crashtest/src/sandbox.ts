@@ -1,0 +1,33 @@
+/** The environments of the user's commands, in which no other cluster can be found by accident. */
+import { mkdir, readdir, symlink } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
+type Environment = NodeJS.ProcessEnv & { readonly KUBECONFIG: string };
+
+export interface Sandbox {
+  /** For setup, workload and check. */
+  readonly direct: Environment;
+  /** Leads through the proxy. */
+  readonly operator: Environment;
+}
+
+/** Clients prefer these to a kubeconfig. */
+const OTHER_CLUSTERS = /^(KUBERNETES_(SERVICE_|PORT|MASTER)|HELM_KUBE|KUBECACHEDIR$)/;
+
+/**
+ * Some programs ignore `KUBECONFIG` and read `~/.kube/config`. So each environment has a home that links to everything in the user's,
+ * except for `.kube`.
+ */
+export async function createSandbox(folder: string, env: NodeJS.ProcessEnv): Promise<Sandbox> {
+  const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !OTHER_CLUSTERS.test(name)));
+  const entries = await readdir(homedir()).catch(() => []);
+  const create = async (name: string): Promise<Environment> => {
+    const home = join(folder, name);
+    await mkdir(join(home, '.kube'), { recursive: true });
+    for (const entry of entries)
+      if (entry !== '.kube') await symlink(join(homedir(), entry), join(home, entry));
+    return { ...kept, HOME: home, KUBECONFIG: join(home, '.kube/config') };
+  };
+  return { direct: await create('home'), operator: await create('operator-home') };
+}

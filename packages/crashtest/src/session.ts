@@ -1,0 +1,175 @@
+/** Runs an operator's workload on one cluster: first undisturbed, and then with faults. */
+import { copyFile } from 'node:fs/promises';
+import { type ClientConfig, createClient, loadKubeconfig } from '@kubelab/client';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
+import { type Baseline, disagreements, learnBaseline } from './core/checks.ts';
+import { ignoring } from './core/fields.ts';
+import { learnPace, UNKNOWN_PACE } from './core/pace.ts';
+import type { Subject } from './core/replay-file.ts';
+import type { Fault, Run } from './core/run.ts';
+import { Observer } from './observer.ts';
+import type { Startup } from './operator.ts';
+import { Program } from './program.ts';
+import type { Sandbox } from './sandbox.ts';
+import { runTrial, type Trial, type TrialOptions } from './trial.ts';
+
+/** The cluster to test on. */
+export interface Cluster {
+  /** Creates an empty cluster, in place of the last one. Returns the path of the administrator's kubeconfig. */
+  create(): Promise<string>;
+  /** Absent if the cluster has to be recreated for each run. */
+  readonly saves?: { save(): Promise<void>; reset(): Promise<void> } | undefined;
+}
+
+export interface SessionOptions {
+  readonly subject: Subject;
+  readonly cluster: Cluster;
+  readonly sandbox: Sandbox;
+  /** Replaces the default time that an operator gets to recover. */
+  readonly settleMs: number | undefined;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+const UNDISTURBED_RUNS = 3;
+/** The first run waits longest, to find the operator's timers. */
+const FIRST_QUIET_MS = 6000;
+const QUIET_MS = 400;
+/** A first attempt only decides whether a trial deserves a patient one. */
+const HASTY_MS = 2000;
+/** After an error, operators back off. `kubectl wait` gives up after 30 s, and kopf retries a failed handler after 60 s. */
+const PATIENCE_MS = { usual: 10_000, afterError: 20_000, workload: 35_000, kopf: 65_000 };
+const RESTLESS_MS = { undisturbed: 30_000, trial: 10_000 };
+
+export class Session implements Disposable {
+  readonly #options: SessionOptions;
+  readonly #ignores;
+  #connection: { readonly upstream: ClientConfig; readonly observer: Observer } | undefined;
+  #setup: Program | undefined;
+  #startup: Startup | undefined;
+  #pace = UNKNOWN_PACE;
+  /** The longest time from the end of the workload to the last change. */
+  #tailMs = 0;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+    this.#ignores = ignoring(options.subject.ignore);
+  }
+
+  /** Throws if the undisturbed runs fail or disagree. */
+  async learn(tell: (line: string) => void): Promise<Baseline> {
+    const { settleMs, signal } = this.#options;
+    const runs: Run[] = [];
+    while (runs.length < UNDISTURBED_RUNS) {
+      tell(`Undisturbed run ${runs.length + 1} of ${UNDISTURBED_RUNS}`);
+      const { run, symptoms, startup, operatorLog, workloadLog } = await this.#run({
+        quietMs: runs.length === 0 ? (settleMs ?? FIRST_QUIET_MS) : 2 * QUIET_MS + 2 * this.#pace.reactionMs,
+        patienceMs: ({ isWorkloadRunning }) => (isWorkloadRunning ? Infinity : 0),
+        settleMsMax: RESTLESS_MS.undisturbed + (settleMs ?? 0),
+        signal,
+      });
+      const [symptom] = symptoms;
+      if (symptom !== undefined) {
+        const hint = symptom.message.includes('keeps changing')
+          ? ' If that is intended, mask it with --ignore.'
+          : '';
+        const logs = tail('the workload', workloadLog) + tail('the operator', operatorLog);
+        throw new Error(
+          `an undisturbed run failed. ${symptom.message.replace(/ Its output: .*/, '')}${hint}${logs}`,
+        );
+      }
+      if (run.writes.length === 0 && runs.length === 0)
+        throw new Error(
+          `the operator changed nothing during the workload, so there is nothing to test.${tail('the operator', operatorLog)}`,
+        );
+      runs.push(run);
+      this.#startup ??= startup;
+      this.#pace = learnPace(runs, this.#ignores);
+      this.#tailMs = Math.max(this.#tailMs, (run.writes.at(-1)?.change.atMs ?? 0) - run.workloadMs[1]);
+    }
+    const baseline = learnBaseline(runs, this.#ignores);
+    const lines = disagreements(baseline).slice(0, 10);
+    if (lines.length === 0) return baseline;
+    const hint = 'Make the workload wait for the operator, raise --settle, or mask a kind with --ignore.';
+    throw new Error(['the undisturbed runs disagree.', ...lines.map((line) => `  ${line}`), hint].join('\n'));
+  }
+
+  /** The time after which a first attempt stops waiting for the operator. */
+  get hastyMs(): number {
+    return Math.min(HASTY_MS, this.#options.settleMs ?? Infinity) + 2 * this.#pace.reactionMs;
+  }
+
+  trial(baseline: Baseline, fault: Fault, how: 'hasty' | 'patient', signal: AbortSignal): Promise<Trial> {
+    const { settleMs } = this.#options;
+    const { reactionMs } = this.#pace;
+    const patienceMs: TrialOptions['patienceMs'] = ({ hasSeenError, userAgent, isWorkloadRunning }) => {
+      if (how === 'hasty') return this.hastyMs;
+      const backoffMs = userAgent.startsWith('kopf/') ? PATIENCE_MS.kopf : PATIENCE_MS.afterError;
+      const usualMs = Math.max(
+        hasSeenError ? backoffMs : PATIENCE_MS.usual,
+        isWorkloadRunning ? PATIENCE_MS.workload : 0,
+      );
+      return (settleMs ?? usualMs) + 2 * reactionMs;
+    };
+    const settleMsMax = RESTLESS_MS.trial + 3 * this.#tailMs;
+    return this.#run({
+      baseline,
+      fault,
+      quietMs: QUIET_MS + 1.25 * reactionMs,
+      patienceMs,
+      settleMsMax,
+      signal,
+    });
+  }
+
+  [Symbol.dispose](): void {
+    this.#connection?.observer[Symbol.dispose]();
+    this.#setup?.signal('SIGKILL');
+  }
+
+  async #run(
+    options: Pick<TrialOptions, 'baseline' | 'fault' | 'quietMs' | 'patienceMs' | 'settleMsMax' | 'signal'>,
+  ): Promise<Trial> {
+    const { subject, cluster, sandbox, timeoutMs } = this.#options;
+    options.signal.throwIfAborted();
+    if (this.#connection !== undefined && cluster.saves !== undefined) await cluster.saves.reset();
+    else this.#connection = await this.#prepare();
+    const learned = { ignores: this.#ignores, pace: this.#pace, startup: this.#startup };
+    return runTrial({ ...options, ...this.#connection, ...learned, subject, sandbox, timeoutMs });
+  }
+
+  /** Creates the cluster, runs the setup and saves the result. What the setup starts in the background keeps running. */
+  async #prepare(): Promise<{ upstream: ClientConfig; observer: Observer }> {
+    const { subject, cluster, sandbox, timeoutMs, signal } = this.#options;
+    this[Symbol.dispose]();
+    const kubeconfig = await cluster.create();
+    await copyFile(kubeconfig, sandbox.direct.KUBECONFIG);
+    const upstream = await loadKubeconfig(kubeconfig, { userAgent: 'kubelab-crashtest' });
+    const observer = new Observer(
+      createClient(upstream, { clock: realClock, random: realRandom, log: silentLogger }),
+    );
+    this.#connection = { upstream, observer };
+    const untilMs = realClock.monotonic() + timeoutMs;
+    const setup = (this.#setup = Program.shell(subject.setup ?? 'true', sandbox.direct));
+    await observer.begin();
+    while (setup.end === undefined && realClock.monotonic() < untilMs) await realClock.sleep(20, signal);
+    if (setup.end?.isSuccess !== true)
+      throw new Error(
+        `--setup ${setup.end?.text ?? 'did not finish in time (--timeout)'}.${tail('the setup', setup.output)}`,
+      );
+    // Controllers finish what the setup has started, so that they do not repeat it after each reset.
+    for (let [count, rounds] = [-1, 0]; count !== observer.changes.length && rounds < 20; rounds++) {
+      count = observer.changes.length;
+      await realClock.sleep(QUIET_MS, signal);
+    }
+    await cluster.saves?.save();
+    return this.#connection;
+  }
+}
+
+function tail(whose: string, log: string): string {
+  const lines = log.trimEnd().split('\n').slice(-15);
+  return log.trim() === ''
+    ? ''
+    : `\nThe last output of ${whose}:\n${lines.map((line) => `  ${line.slice(0, 400)}`).join('\n')}`;
+}

@@ -1,0 +1,64 @@
+/** Builds recorded runs for tests. */
+import type { KubeObject } from '@kubelab/api';
+import { learnBaseline } from '../core/checks.ts';
+import { ignoring } from '../core/fields.ts';
+import type { Change, Read, Run, Write } from '../core/run.ts';
+
+type Content = { readonly metadata?: object; readonly [field: string]: unknown };
+
+export class RunBuilder {
+  /** Differs between runs, like a random suffix. */
+  readonly seed: string;
+  readonly #objects = new Map<string, KubeObject>();
+  readonly #changes: Change[] = [];
+  readonly #writes: Write[] = [];
+
+  constructor(seed: string) {
+    this.seed = seed;
+  }
+
+  /** Creates or updates the object `Kind/name`. */
+  put(who: 'operator' | 'other', id: string, content: Content = {}): this {
+    const [kind, name] = id.split('/');
+    const before = this.#objects.get(id);
+    const revision = this.#changes.length + 1;
+    const metadata = { name, uid: `uid-${this.seed}-${revision}`, ...before?.metadata, ...content.metadata };
+    const object = { ...before, ...content, kind, metadata: { ...metadata, resourceVersion: String(revision) } } as KubeObject;
+    this.#objects.set(id, object);
+    return this.#record(who, before === undefined ? 'ADDED' : 'MODIFIED', object, before);
+  }
+
+  delete(who: 'operator' | 'other', id: string): this {
+    const before = this.#objects.get(id) as KubeObject;
+    this.#objects.delete(id);
+    const metadata = { ...before.metadata, resourceVersion: String(this.#changes.length + 1) };
+    return this.#record(who, 'DELETED', { ...before, metadata }, before);
+  }
+
+  /** The content of an object that belongs to `owner`. */
+  ownedBy(owner: string, metadata: object = {}): Content {
+    const { kind, metadata: own } = this.#changes.findLast(({ object }) => `${object.kind}/${object.metadata.name}` === owner)?.object ?? {};
+    return { metadata: { ...metadata, ownerReferences: [{ kind, name: own?.name, uid: own?.uid }] } };
+  }
+
+  build(reads: readonly Read[] = []): Run {
+    const [changes, writes, final] = [this.#changes, this.#writes, [...this.#objects.values()]];
+    return { changes, writes, initial: [], final, reads: new Set(reads), workloadMs: [0, changes.length] };
+  }
+
+  #record(who: string, type: Change['type'], object: KubeObject, before: KubeObject | undefined): this {
+    const change = { resource: `${object.kind?.toLowerCase()}s`, type, object, before, atMs: this.#changes.length + 1 };
+    this.#changes.push(change);
+    if (who === 'operator') this.#writes.push({ change, subresource: '', isGuarded: type === 'MODIFIED' });
+    return this;
+  }
+}
+
+export type Story = (run: RunBuilder) => RunBuilder;
+
+export function baselineOf(story: Story, { reads = [] as Read[], ignore = [] as string[] } = {}) {
+  return learnBaseline(
+    ['aaaaa', 'bbbbb', 'ccccc'].map((seed) => story(new RunBuilder(seed)).build(reads)),
+    ignoring(ignore),
+  );
+}

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { suite, test, type TestContext } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { execute, ROOT } from '../support/lab.ts';
+import { UPSTREAM_DIR, withoutUpstream } from '../support/upstream.ts';
+import { awaitOutput, crashtest, create, operator, scratch, withoutKubectl } from './support.ts';
+
+const CREATE = `${create({ backups: '1' })} && ${awaitOutput('get configmap db -o jsonpath={.data.ready}')}`;
+const DELETE = `${CREATE} && kubectl delete configmap db`;
+
+const moment = (action: string, resource: string, object: string, fields = '') => ({ action, resource, object, fields, nth: 1 });
+const BACKUP = moment('create', 'serviceaccounts', 'ServiceAccount * of ConfigMap db');
+const DELETION = moment('delete', 'configmaps', 'ConfigMap db');
+const TWO_BACKUPS = /ServiceAccount \* of ConfigMap db: 2 objects instead of 1\./;
+const LEFT_BEHIND = /Secret db-volume was left behind\./;
+
+/** The planted bug, the workload, the fault that reveals the bug, and the symptom. */
+const CASES = [
+  ['lost-response', CREATE, { type: 'lost-response', at: BACKUP }, TWO_BACKUPS],
+  ['lag', CREATE, { type: 'lag', at: BACKUP }, /ServiceAccount \* of ConfigMap db: \d objects instead of 1\./],
+  [
+    'conflict',
+    CREATE,
+    { type: 'conflict', at: moment('update', 'configmaps', 'ConfigMap db', 'metadata.finalizers'), subresource: '', earlierWrites: 0 },
+    /The operator exited with code 3\./,
+  ],
+  ['missed-event', DELETE, { type: 'downtime', at: DELETION }, LEFT_BEHIND],
+  ['missed-event', DELETE, { type: 'relist', at: DELETION }, LEFT_BEHIND],
+  [
+    'old-view',
+    `${DELETE} && ${CREATE}`,
+    { type: 'old-view', at: moment('delete', 'secrets', 'Secret db-volume') },
+    /Secret db-volume was created 3 times, but twice in undisturbed runs\./,
+  ],
+] as const;
+
+async function replay(t: TestContext, [bug, workload, fault]: (typeof CASES)[number], ...words: string[]) {
+  const folder = await scratch(t);
+  const file = { kind: 'CrashtestReplay', format: 1, operator: operator(bug), workload, fault, options: { settle: 2000 } };
+  await writeFile(join(folder, 'replay.json'), JSON.stringify(file));
+  return crashtest(folder, '--replay', join(folder, 'replay.json'), ...words);
+}
+
+suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
+  test('a correct operator passes every type of fault', async (t) => {
+    const { code, stdout, stderr } = await crashtest(await scratch(t), '--json', '--workload', DELETE, '--', ...operator());
+    assert.equal(code, 0, stdout + stderr);
+    const { trials } = JSON.parse(stdout) as { trials: { result: string; fault: { type: string } }[] };
+    assert.equal(new Set(trials.flatMap(({ result, fault }) => (result === 'passed' ? [fault.type] : []))).size, 7);
+  });
+
+  test('a finding is confirmed on real Kubernetes', { skip: withoutUpstream }, async (t) => {
+    const { code, stdout, stderr } = await replay(t, CASES[2], '--upstream=all', `--upstream-dir=${UPSTREAM_DIR}`);
+    assert.equal(code, 1, stdout + stderr);
+    assert.match(stdout, /On real Kubernetes: confirmed\./);
+  });
+
+  for (const each of CASES)
+    test(`${each[2].type} reveals the bug "${each[0]}"`, async (t) => {
+      const { code, stdout, stderr } = await replay(t, each);
+      assert.equal(code, 1, stdout + stderr);
+      assert.match(stdout, each[3]);
+    });
+
+  test('undisturbed runs that fail or disagree give exit code 2 and the reason', async (t) => {
+    const folder = await scratch(t);
+    const failed = await crashtest(folder, '--workload', 'echo no such file >&2; exit 7', '--', ...operator());
+    assert.equal(failed.code, 2);
+    assert.match(failed.stderr, /an undisturbed run failed\. The workload exited with code 7\.[^]*no such file/);
+    const once = `${CREATE}; mkdir "$TMPDIR/once" && kubectl create configmap first; true`;
+    const varied = await crashtest(folder, '--settle=1s', '--workload', once, '--', ...operator());
+    assert.equal(varied.code, 2);
+    assert.match(varied.stderr, /disagree\.\n {2}ConfigMap first: the runs ended with 1, 0, 0/);
+  });
+
+  for (const signal of ['SIGINT', 'SIGKILL'] as const)
+    test(`${signal} leaves no process or lab, and the user's kubeconfig is out of reach`, async (t) => {
+      const [folder, home] = [await scratch(t), await scratch(t)];
+      await mkdir(join(home, '.kube'));
+      await writeFile(join(home, '.kube/config'), 'mine');
+      const workload = `cp ~/.kube/config ${home}/seen; sleep 600 # ${folder}`;
+      const child = spawn(join(ROOT, 'kubelab'), ['crashtest', '--workload', workload, '--', ...operator(folder)], {
+        env: { ...process.env, TMPDIR: folder, HOME: home },
+        stdio: 'ignore',
+      });
+      const exit = once(child, 'exit');
+      while (child.exitCode === null && !(await readdir(home)).includes('seen')) await delay(100);
+      child.kill(signal);
+      assert.equal((await exit)[0], signal === 'SIGINT' ? 130 : null);
+      for (let tries = 0; signal === 'SIGKILL' && tries < 600 && (await readdir(folder)).length > 0; tries++) await delay(100);
+      assert.deepEqual(await readdir(folder), []);
+      if (signal === 'SIGKILL') await delay(500);
+      assert.ok(!(await execute('ps', ['-eww', '-o', 'args'])).stdout.includes(folder));
+      assert.notEqual(await readFile(join(home, 'seen'), 'utf8'), 'mine');
+      assert.equal(await readFile(join(home, '.kube/config'), 'utf8'), 'mine');
+    });
+});

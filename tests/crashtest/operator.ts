@@ -1,0 +1,157 @@
+/**
+ * A small operator for the tests of `crashtest`. Its argument names the bug to plant; without one it is correct.
+ *
+ * Each ConfigMap with the label `database` gets two Secrets. With `backups` in its data it also gets that many backup ServiceAccounts, which have
+ * generated names, and a volume, which a finalizer removes.
+ */
+import { readFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { Agent, request } from 'node:https';
+import { createInterface } from 'node:readline';
+import { json } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+
+interface Item {
+  readonly metadata: {
+    readonly name: string;
+    readonly uid: string;
+    readonly resourceVersion: string;
+    readonly deletionTimestamp?: string;
+    readonly finalizers?: string[];
+    readonly labels?: Record<string, string>;
+  };
+  readonly data?: Record<string, string>;
+}
+
+const [bug = ''] = process.argv.slice(2);
+const { clusters, users } = JSON.parse(readFileSync(process.env.KUBECONFIG ?? '', 'utf8')) as {
+  clusters: [{ cluster: Record<string, string> }];
+  users: [{ user: Record<string, string> }];
+};
+const [{ cluster }] = clusters;
+const agent = new Agent({
+  keepAlive: true,
+  ca: Buffer.from(cluster['certificate-authority-data'] ?? '', 'base64'),
+});
+const headers = { authorization: `Bearer ${users[0].user.token}`, 'content-type': 'application/json' };
+
+function send(method: string, path: string, body?: object): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const url = `${cluster.server}/api/v1/namespaces/default/${path}`;
+    request(url, { agent, method, headers }, resolve)
+      .on('error', reject)
+      .end(method === 'GET' || method === 'DELETE' ? undefined : JSON.stringify(body));
+  });
+}
+
+/** Undefined for 404. */
+async function api<T = Item>(method: string, path: string, body?: object): Promise<T | undefined> {
+  const response = await send(method, path, body);
+  const answer = (await json(response)) as T;
+  console.log(method, path, response.statusCode);
+  if (response.statusCode === 404) return undefined;
+  if ((response.statusCode ?? 500) >= 300) throw new Error(`status ${response.statusCode}`);
+  return answer;
+}
+
+const list = (path: string) => api<{ items: Item[]; metadata: { resourceVersion: string } }>('GET', path);
+
+async function reconcile(name: string): Promise<void> {
+  // An operator must not delete data on the word of its cache.
+  const cached = databases.get(name);
+  const isOutdated = bug === 'old-view' && cached?.metadata.deletionTimestamp !== undefined;
+  const database = isOutdated ? cached : await api('GET', `configmaps/${name}`);
+  if (database === undefined) return;
+  const { metadata, data = {} } = database;
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: metadata.uid }];
+  if (data.backups === undefined) {
+    const isMissing = async (secret: string) => (await api('GET', `secrets/${secret}`)) === undefined;
+    if (bug === 'crash' && !(await isMissing(`${name}-tls`))) return;
+    for (const secret of [`${name}-tls`, `${name}-tls-internal`])
+      if (await isMissing(secret))
+        await api('POST', 'secrets', {
+          metadata: { name: secret, ownerReferences },
+          stringData: { key: crypto.randomUUID() },
+        });
+    return;
+  }
+
+  const setFinalizers = (finalizers: string[]) =>
+    api('PUT', `configmaps/${name}`, { ...database, metadata: { ...metadata, finalizers } });
+  if (metadata.deletionTimestamp !== undefined) {
+    await api('DELETE', `secrets/${name}-volume`);
+    await setFinalizers([]);
+    return;
+  }
+  if (metadata.finalizers === undefined && bug !== 'missed-event') {
+    await setFinalizers(['example.com/volume']).catch((error: Error) => {
+      if (bug === 'conflict' && error.message === 'status 409') process.exit(3);
+      throw error;
+    });
+    return;
+  }
+  if ((await api('GET', `secrets/${name}-volume`)) === undefined)
+    await api('POST', 'secrets', { metadata: { name: `${name}-volume` } });
+  const labels = { backup: metadata.uid };
+  const existing =
+    bug === 'lag'
+      ? [...backups.values()].filter((backup) => backup.metadata.labels?.backup === metadata.uid)
+      : ((await list(`serviceaccounts?labelSelector=backup=${metadata.uid}`))?.items ?? []);
+  for (let count = existing.length; count < Number(data.backups); count++) {
+    const create = () =>
+      api('POST', 'serviceaccounts', { metadata: { generateName: `${name}-`, labels, ownerReferences } });
+    await (bug === 'lost-response' ? create().catch(create) : create());
+  }
+  // Nothing but the lagging watch makes this reconcile see an outdated cache.
+  if (bug === 'lag') await delay(100);
+  if (data.ready !== data.backups)
+    await api('PUT', `configmaps/${name}`, { ...database, data: { ...data, ready: data.backups } });
+}
+
+let queue = Promise.resolve();
+function enqueue(name: string): void {
+  queue = queue.then(() => reconcile(name)).catch(() => void delay(50).then(() => enqueue(name)));
+}
+
+/** Lists and watches, like an informer. */
+async function inform(
+  path: string,
+  cache: Map<string, Item>,
+  onEvent: (type: string, name: string) => void,
+  onListed: () => void,
+) {
+  for (let start = '&resourceVersion=0'; ; start = '') {
+    const { items = [], metadata } = (await list(path + start)) ?? {};
+    cache.clear();
+    for (const item of items) cache.set(item.metadata.name, item);
+    for (const name of cache.keys()) onEvent('ADDED', name);
+    onListed();
+    const input = await send('GET', `${path}&watch=true&resourceVersion=${metadata?.resourceVersion}`);
+    for await (const line of createInterface({ input })) {
+      const { type, object } = JSON.parse(line) as { type: string; object: Item };
+      if (type === 'ERROR') break;
+      if (type === 'DELETED') cache.delete(object.metadata.name);
+      else cache.set(object.metadata.name, object);
+      onEvent(type, object.metadata.name);
+    }
+  }
+}
+
+function onDatabase(type: string, name: string): void {
+  if (type === 'DELETED' && bug === 'missed-event')
+    queue = queue.then(
+      async () =>
+        void (await api('DELETE', `secrets/${name}-volume`).catch(() =>
+          api('DELETE', `secrets/${name}-volume`),
+        )),
+    );
+  else enqueue(name);
+}
+
+const databases = new Map<string, Item>();
+const backups = new Map<string, Item>();
+const nothing = () => undefined;
+await new Promise<void>(
+  (onListed) => void inform('serviceaccounts?labelSelector=backup', backups, nothing, onListed),
+);
+await inform('configmaps?labelSelector=database', databases, onDatabase, nothing);
