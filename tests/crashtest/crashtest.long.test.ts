@@ -66,6 +66,20 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
       assert.match(stdout, each[3]);
     });
 
+  test('a failing --check is a finding, whose replay passes once the bug is fixed', async (t) => {
+    const folder = await scratch(t);
+    const check = 'kubectl get configmap/from-setup secret/db-tls-internal';
+    const at = moment('create', 'secrets', 'Secret db-tls');
+    const file = { kind: 'CrashtestReplay', format: 1, operator: operator('crash'), workload: create(), fault: { type: 'crash', at } };
+    await writeFile(join(folder, 'first.json'), JSON.stringify(file));
+    const flags = ['--setup', 'kubectl create configmap from-setup', '--check', check, '--settle=2s', '--report', folder];
+    const found = await crashtest(folder, '--replay', join(folder, 'first.json'), ...flags);
+    assert.match(found.stdout, /The check exited with code 1\./, found.stderr);
+    const fixed = await crashtest(folder, '--replay', join(folder, 'finding-1/replay.json'), '--', ...operator());
+    assert.match(fixed.stdout, /^No findings in 1 of 1 trial .*; 1 passed/, fixed.stderr);
+    assert.deepEqual([found.code, fixed.code], [1, 0]);
+  });
+
   test('undisturbed runs that fail or disagree give exit code 2 and the reason', async (t) => {
     const folder = await scratch(t);
     const failed = await crashtest(folder, '--workload', 'echo no such file >&2; exit 7', '--', ...operator());

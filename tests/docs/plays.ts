@@ -28,6 +28,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/^(\w+=\S+ )?docker compose /, 'tests/compose.e2e.test.ts'],
   [/^(curl .*loadBalancer|\.\/kubelab open svc)/, 'tests/network.e2e.test.ts'],
   [/kubelab envtest|TEST_ASSET_/, 'tests/envtest.e2e.test.ts'],
+  [/^kubelab crashtest /, 'tests/crashtest/crashtest.long.test.ts'],
   [/^\.\/kubelab (learn|down --name learn)\b/, 'tests/learn.e2e.test.ts'],
   [/^(\.\/kubelab kind|kind|export PATH="\$PWD\/bin:)/, 'tests/kind.long.test.ts'],
   [/--cni none|kube-flannel\.yml|=Ready nodes --all$/, 'tests/cni.long.test.ts'],
