@@ -69,7 +69,10 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
       /my bin\/kind\nNo kind clusters found/,
     ),
   crashtest: () =>
-    typed('./kubelab crashtest --workload true -- ./missing; echo "code $?"', /not an executable file[^]*code 2/),
+    typed(
+      './kubelab crashtest --workload true -- ./missing; echo "code $?"',
+      /not an executable file[^]*code 2/,
+    ),
   prometheus: () => typed('lab prometheus', /scrape_configs/),
   async load() {
     await writeTestImage(join(user.checkout, 'web image.tar'), busybox ?? '');

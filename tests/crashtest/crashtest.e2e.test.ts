@@ -10,9 +10,19 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
   test('finds a planted bug, reports it once, and leaves only the report', async (t) => {
     const folder = await scratch(t);
     const report = join(folder, 'report');
-    const { code, stdout, stderr } = await crashtest(folder, ...FLAGS, '--report', report, '--', ...operator('crash'));
+    const { code, stdout, stderr } = await crashtest(
+      folder,
+      ...FLAGS,
+      '--report',
+      report,
+      '--',
+      ...operator('crash'),
+    );
     assert.equal(code, 1, stdout + stderr);
-    assert.match(stdout, /^1\. Killed after creating Secret db-tls\. Secret db-tls-internal was never created\.$/m);
+    assert.match(
+      stdout,
+      /^1\. Killed after creating Secret db-tls\. Secret db-tls-internal was never created\.$/m,
+    );
     assert.match(stdout, /^1 finding in (\d+) of \1 trials/m);
     assert.deepEqual(await readdir(folder), ['report']);
     const read = (file: string) => readFile(join(report, file), 'utf8');
@@ -24,10 +34,19 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
   });
 
   test('finds nothing in its corrected twin', async (t) => {
-    const { code, stdout, stderr } = await crashtest(await scratch(t), ...FLAGS, '--json', '--', ...operator());
+    const { code, stdout, stderr } = await crashtest(
+      await scratch(t),
+      ...FLAGS,
+      '--json',
+      '--',
+      ...operator(),
+    );
     assert.equal(code, 0, stdout + stderr);
     const { trials } = JSON.parse(stdout) as { trials: { result: string; fault: { type: string } }[] };
     const crashes = trials.filter(({ fault }) => fault.type === 'crash');
-    assert.deepEqual(crashes.map(({ result }) => result), ['passed', 'passed']);
+    assert.deepEqual(
+      crashes.map(({ result }) => result),
+      ['passed', 'passed'],
+    );
   });
 });

@@ -12,7 +12,13 @@ import { awaitOutput, crashtest, create, operator, scratch, withoutKubectl } fro
 const CREATE = `${create({ backups: '1' })} && ${awaitOutput('get configmap db -o jsonpath={.data.ready}')}`;
 const DELETE = `${CREATE} && kubectl delete configmap db`;
 
-const moment = (action: string, resource: string, object: string, fields = '') => ({ action, resource, object, fields, nth: 1 });
+const moment = (action: string, resource: string, object: string, fields = '') => ({
+  action,
+  resource,
+  object,
+  fields,
+  nth: 1,
+});
 const BACKUP = moment('create', 'serviceaccounts', 'ServiceAccount * of ConfigMap db');
 const DELETION = moment('delete', 'configmaps', 'ConfigMap db');
 const TWO_BACKUPS = /ServiceAccount \* of ConfigMap db: 2 objects instead of 1\./;
@@ -21,11 +27,21 @@ const LEFT_BEHIND = /Secret db-volume was left behind\./;
 /** The planted bug, the workload, the fault that reveals the bug, and the symptom. */
 const CASES = [
   ['lost-response', CREATE, { type: 'lost-response', at: BACKUP }, TWO_BACKUPS],
-  ['lag', CREATE, { type: 'lag', at: BACKUP }, /ServiceAccount \* of ConfigMap db: \d objects instead of 1\./],
+  [
+    'lag',
+    CREATE,
+    { type: 'lag', at: BACKUP },
+    /ServiceAccount \* of ConfigMap db: \d objects instead of 1\./,
+  ],
   [
     'conflict',
     CREATE,
-    { type: 'conflict', at: moment('update', 'configmaps', 'ConfigMap db', 'metadata.finalizers'), subresource: '', earlierWrites: 0 },
+    {
+      type: 'conflict',
+      at: moment('update', 'configmaps', 'ConfigMap db', 'metadata.finalizers'),
+      subresource: '',
+      earlierWrites: 0,
+    },
     /The operator exited with code 3\./,
   ],
   ['missed-event', DELETE, { type: 'downtime', at: DELETION }, LEFT_BEHIND],
@@ -40,21 +56,43 @@ const CASES = [
 
 async function replay(t: TestContext, [bug, workload, fault]: (typeof CASES)[number], ...words: string[]) {
   const folder = await scratch(t);
-  const file = { kind: 'CrashtestReplay', format: 1, operator: operator(bug), workload, fault, options: { settle: 2000 } };
+  const file = {
+    kind: 'CrashtestReplay',
+    format: 1,
+    operator: operator(bug),
+    workload,
+    fault,
+    options: { settle: 2000 },
+  };
   await writeFile(join(folder, 'replay.json'), JSON.stringify(file));
   return crashtest(folder, '--replay', join(folder, 'replay.json'), ...words);
 }
 
 suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
   test('a correct operator passes every type of fault', async (t) => {
-    const { code, stdout, stderr } = await crashtest(await scratch(t), '--json', '--workload', DELETE, '--', ...operator());
+    const { code, stdout, stderr } = await crashtest(
+      await scratch(t),
+      '--json',
+      '--workload',
+      DELETE,
+      '--',
+      ...operator(),
+    );
     assert.equal(code, 0, stdout + stderr);
     const { trials } = JSON.parse(stdout) as { trials: { result: string; fault: { type: string } }[] };
-    assert.equal(new Set(trials.flatMap(({ result, fault }) => (result === 'passed' ? [fault.type] : []))).size, 7);
+    assert.equal(
+      new Set(trials.flatMap(({ result, fault }) => (result === 'passed' ? [fault.type] : []))).size,
+      7,
+    );
   });
 
   test('a finding is confirmed on real Kubernetes', { skip: withoutUpstream }, async (t) => {
-    const { code, stdout, stderr } = await replay(t, CASES[2], '--upstream=all', `--upstream-dir=${UPSTREAM_DIR}`);
+    const { code, stdout, stderr } = await replay(
+      t,
+      CASES[2],
+      '--upstream=all',
+      `--upstream-dir=${UPSTREAM_DIR}`,
+    );
     assert.equal(code, 1, stdout + stderr);
     assert.match(stdout, /On real Kubernetes: confirmed\./);
   });
@@ -70,21 +108,50 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     const folder = await scratch(t);
     const check = 'kubectl get configmap/from-setup secret/db-tls-internal';
     const at = moment('create', 'secrets', 'Secret db-tls');
-    const file = { kind: 'CrashtestReplay', format: 1, operator: operator('crash'), workload: create(), fault: { type: 'crash', at } };
+    const file = {
+      kind: 'CrashtestReplay',
+      format: 1,
+      operator: operator('crash'),
+      workload: create(),
+      fault: { type: 'crash', at },
+    };
     await writeFile(join(folder, 'first.json'), JSON.stringify(file));
-    const flags = ['--setup', 'kubectl create configmap from-setup', '--check', check, '--settle=2s', '--report', folder];
+    const flags = [
+      '--setup',
+      'kubectl create configmap from-setup',
+      '--check',
+      check,
+      '--settle=2s',
+      '--report',
+      folder,
+    ];
     const found = await crashtest(folder, '--replay', join(folder, 'first.json'), ...flags);
     assert.match(found.stdout, /The check exited with code 1\./, found.stderr);
-    const fixed = await crashtest(folder, '--replay', join(folder, 'finding-1/replay.json'), '--', ...operator());
+    const fixed = await crashtest(
+      folder,
+      '--replay',
+      join(folder, 'finding-1/replay.json'),
+      '--',
+      ...operator(),
+    );
     assert.match(fixed.stdout, /^No findings in 1 of 1 trial .*; 1 passed/, fixed.stderr);
     assert.deepEqual([found.code, fixed.code], [1, 0]);
   });
 
   test('undisturbed runs that fail or disagree give exit code 2 and the reason', async (t) => {
     const folder = await scratch(t);
-    const failed = await crashtest(folder, '--workload', 'echo no such file >&2; exit 7', '--', ...operator());
+    const failed = await crashtest(
+      folder,
+      '--workload',
+      'echo no such file >&2; exit 7',
+      '--',
+      ...operator(),
+    );
     assert.equal(failed.code, 2);
-    assert.match(failed.stderr, /an undisturbed run failed\. The workload exited with code 7\.[^]*no such file/);
+    assert.match(
+      failed.stderr,
+      /an undisturbed run failed\. The workload exited with code 7\.[^]*no such file/,
+    );
     const once = `${CREATE}; mkdir "$TMPDIR/once" && kubectl create configmap first; true`;
     const varied = await crashtest(folder, '--settle=1s', '--workload', once, '--', ...operator());
     assert.equal(varied.code, 2);
@@ -97,15 +164,21 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
       await mkdir(join(home, '.kube'));
       await writeFile(join(home, '.kube/config'), 'mine');
       const workload = `cp ~/.kube/config ${home}/seen; sleep 600 # ${folder}`;
-      const child = spawn(join(ROOT, 'kubelab'), ['crashtest', '--workload', workload, '--', ...operator(folder)], {
-        env: { ...process.env, TMPDIR: folder, HOME: home },
-        stdio: 'ignore',
-      });
+      const child = spawn(
+        join(ROOT, 'kubelab'),
+        ['crashtest', '--workload', workload, '--', ...operator(folder)],
+        {
+          env: { ...process.env, TMPDIR: folder, HOME: home },
+          stdio: 'ignore',
+        },
+      );
       const exit = once(child, 'exit');
       while (child.exitCode === null && !(await readdir(home)).includes('seen')) await delay(100);
       child.kill(signal);
       assert.equal((await exit)[0], signal === 'SIGINT' ? 130 : null);
-      for (let tries = 0; signal === 'SIGKILL' && tries < 600 && (await readdir(folder)).length > 0; tries++) await delay(100);
+      // After SIGKILL, other processes clean up.
+      for (let tries = signal === 'SIGKILL' ? 600 : 0; tries > 0; tries--)
+        if ((await readdir(folder)).length > 0) await delay(100);
       assert.deepEqual(await readdir(folder), []);
       if (signal === 'SIGKILL') await delay(500);
       assert.ok(!(await execute('ps', ['-eww', '-o', 'args'])).stdout.includes(folder));

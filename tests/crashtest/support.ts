@@ -12,7 +12,12 @@ export function operator(bug = ''): string[] {
 }
 
 export function create(data: Readonly<Record<string, string>> = {}): string {
-  const database = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'db', labels: { database: '' } }, data };
+  const database = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'db', labels: { database: '' } },
+    data,
+  };
   return `echo '${JSON.stringify(database)}' | kubectl create --validate=false -f -`;
 }
 
@@ -28,5 +33,8 @@ export async function scratch(t: TestContext): Promise<string> {
 }
 
 export function crashtest(folder: string, ...words: string[]) {
-  return execute(join(ROOT, 'kubelab'), ['crashtest', ...words], { env: { TMPDIR: folder }, timeoutMs: 900_000 });
+  return execute(join(ROOT, 'kubelab'), ['crashtest', ...words], {
+    env: { TMPDIR: folder },
+    timeoutMs: 900_000,
+  });
 }

@@ -18,11 +18,19 @@ type Serve = (incoming: IncomingMessage, outgoing: ServerResponse) => void;
 /** A proxy in front of a server that the test scripts. */
 async function proxied(t: TestContext, serve: Serve, interceptor: Partial<Interceptor> = {}) {
   const authority = await createAuthority('test', Date.now());
-  const pair = await issueCertificate(authority, { commonName: 'api', ipAddresses: ['127.0.0.1'], usages: ['server'] }, Date.now());
+  const pair = await issueCertificate(
+    authority,
+    { commonName: 'api', ipAddresses: ['127.0.0.1'], usages: ['server'] },
+    Date.now(),
+  );
   const server = createServer(pair, serve);
   await listen(server, { host: '127.0.0.1', port: 0 });
   const proxy = await startProxy(
-    { servers: [`https://127.0.0.1:${(server.address() as AddressInfo).port}`], ca: authority.cert, userAgent: '' },
+    {
+      servers: [`https://127.0.0.1:${(server.address() as AddressInfo).port}`],
+      ca: authority.cert,
+      userAgent: '',
+    },
     {
       onRequest: () => undefined,
       onWrite: (_request, _body, forward) => forward().then(() => true),
@@ -35,12 +43,21 @@ async function proxied(t: TestContext, serve: Serve, interceptor: Partial<Interc
     server.close().closeAllConnections();
   });
   type Fields = Record<string, string>;
-  const { clusters, users } = JSON.parse(proxy.kubeconfig) as { clusters: [{ cluster: Fields }]; users: [{ user: Fields }] };
+  const { clusters, users } = JSON.parse(proxy.kubeconfig) as {
+    clusters: [{ cluster: Fields }];
+    users: [{ user: Fields }];
+  };
   const [{ cluster }, { user }] = [clusters[0], users[0]];
-  const [ca, cert, key] = [cluster['certificate-authority-data'], user['client-certificate-data'], user['client-key-data']].map((data = '') => Buffer.from(data, 'base64'));
+  const [ca, cert, key] = [
+    cluster['certificate-authority-data'],
+    user['client-certificate-data'],
+    user['client-key-data'],
+  ].map((data = '') => Buffer.from(data, 'base64'));
   const url = cluster.server ?? '';
-  const open = (path: string, options: RequestOptions = { cert, key }) => request(url + path, { ca, agent: false, ...options });
-  const send = async (path: string, options?: RequestOptions) => ((await once(open(path, options).end(), 'response')) as [IncomingMessage])[0];
+  const open = (path: string, options: RequestOptions = { cert, key }) =>
+    request(url + path, { ca, agent: false, ...options });
+  const send = async (path: string, options?: RequestOptions) =>
+    ((await once(open(path, options).end(), 'response')) as [IncomingMessage])[0];
   return { server, url, tls: { ca, cert, key }, token: user.token, open, send };
 }
 
@@ -50,9 +67,19 @@ test('PROXY-1 the proxy listens on loopback and requires its own token or certif
     seen.push(headers.authorization);
     outgoing.end();
   });
-  const stranger = await issueCertificate(await createAuthority('other', Date.now()), { commonName: 'operator', usages: ['client'] }, Date.now());
+  const stranger = await issueCertificate(
+    await createAuthority('other', Date.now()),
+    { commonName: 'operator', usages: ['client'] },
+    Date.now(),
+  );
   const codes = [];
-  for (const options of [{}, stranger, { headers: { authorization: 'Bearer x' } }, { headers: { authorization: `Bearer ${token}` } }, undefined])
+  for (const options of [
+    {},
+    stranger,
+    { headers: { authorization: 'Bearer x' } },
+    { headers: { authorization: `Bearer ${token}` } },
+    undefined,
+  ])
     codes.push((await send(PODS, options)).statusCode);
   assert.match(url, /^https:\/\/127\.0\.0\.1:/);
   assert.deepEqual(codes, [401, 401, 401, 200, 200]);
@@ -63,7 +90,9 @@ test('a write passes unchanged over HTTP/2, and a dropped response still commits
   const bodies: Buffer[] = [];
   const serve: Serve = (incoming, outgoing) =>
     void buffer(incoming).then((body) => outgoing.writeHead(201).end(bodies[bodies.push(body) - 1]));
-  const { url, tls, send } = await proxied(t, serve, { onWrite: (_request, _body, forward) => forward().then(() => bodies.length === 1) });
+  const { url, tls, send } = await proxied(t, serve, {
+    onWrite: (_request, _body, forward) => forward().then(() => bodies.length === 1),
+  });
   const session = connect(url, tls).on('error', () => undefined);
   t.after(() => session.destroy());
   const bytes = Buffer.of(0x6b, 0x38, 0x73, 0, 0xff);
@@ -93,7 +122,8 @@ test('PROXY-2 a watch gets whole events and then 410 Gone, in JSON and in protob
     assert.deepEqual(received.subarray(0, frame.length), frame);
     const rest = received.subarray(frame.length);
     assert.match(rest.toString(), /ERROR[^]*Expired/);
-    if (type === 'application/json') assert.equal((JSON.parse(rest.toString()) as { object: { code: number } }).object.code, 410);
+    if (type === 'application/json')
+      assert.equal((JSON.parse(rest.toString()) as { object: { code: number } }).object.code, 410);
     else assert.equal(rest.readUInt32BE(0), rest.length - 4);
   }
 });
@@ -114,13 +144,21 @@ test('a watch without events gets its headers, and an upgraded connection passes
 test('FAULT-1 only a list with resourceVersion=0 permits a stale answer', () => {
   const permits = (query: string) => permitsStaleList(parseRequest('GET', `${PODS}?${query}`));
   assert.ok(permits('limit=500&resourceVersion=0'));
-  for (const query of ['', 'resourceVersion=7', 'resourceVersion=0&watch=true', 'watch=true&sendInitialEvents=true'])
+  for (const query of [
+    '',
+    'resourceVersion=7',
+    'resourceVersion=0&watch=true',
+    'watch=true&sendInitialEvents=true',
+  ])
     assert.ok(!permits(query), query);
 });
 
 test('FAULT-2 only a write with a resourceVersion can conflict', () => {
   const of = (method: string, body: object) =>
-    preconditionOf(parseRequest(method, `${PODS}/web`), Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body)));
+    preconditionOf(
+      parseRequest(method, `${PODS}/web`),
+      Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body)),
+    );
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { resourceVersion: '7' } };
   assert.equal(of('PUT', pod), '7');
   assert.equal(of('PUT', protobufOf(pod) ?? {}), '7');

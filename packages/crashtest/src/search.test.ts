@@ -8,7 +8,10 @@ import { search } from './search.ts';
 import { baselineOf } from './testing/runs.ts';
 import type { Trial } from './trial.ts';
 
-const crash = (object: string): Fault => ({ type: 'crash', at: { action: 'create', resource: 'secrets', object, fields: '', nth: 1 } });
+const crash = (object: string): Fault => ({
+  type: 'crash',
+  at: { action: 'create', resource: 'secrets', object, fields: '', nth: 1 },
+});
 const missing = (object: string): Partial<Trial> => {
   const symptom: Symptom = { type: 'missing', object, message: `${object} was never created.` };
   return { symptoms: [symptom] };
@@ -20,7 +23,13 @@ async function searched(faults: readonly Fault[], trials: Partial<Trial>[]) {
   const trial = (_baseline: unknown, _fault: unknown, _how: unknown, signal: AbortSignal) => {
     if (trials.length === 0) budget.abort();
     if (signal.aborted) return Promise.reject(signal.reason as Error);
-    return Promise.resolve({ wasInjected: true, symptoms: [], waitedMs: 0, longestSilenceMs: 0, ...trials.shift() } as Trial);
+    return Promise.resolve({
+      wasInjected: true,
+      symptoms: [],
+      waitedMs: 0,
+      longestSilenceMs: 0,
+      ...trials.shift(),
+    } as Trial);
   };
   const result = await search({
     session: { trial, hastyMs: 2000 },
@@ -36,9 +45,15 @@ async function searched(faults: readonly Fault[], trials: Partial<Trial>[]) {
 
 test('FIND-1 a symptom that does not repeat, or that heals with time, is no finding', async () => {
   const faults = [crash('Secret a')];
-  assert.deepEqual((await searched(faults, [missing('Secret b'), {}, missing('Secret c')])).results, ['not-repeated']);
-  assert.deepEqual((await searched(faults, [missing('Secret b'), { longestSilenceMs: 5000 }])).results, ['passed']);
-  assert.deepEqual((await searched(faults, [missing('Secret b'), {}, missing('Secret b')])).results, ['finding']);
+  assert.deepEqual((await searched(faults, [missing('Secret b'), {}, missing('Secret c')])).results, [
+    'not-repeated',
+  ]);
+  assert.deepEqual((await searched(faults, [missing('Secret b'), { longestSilenceMs: 5000 }])).results, [
+    'passed',
+  ]);
+  assert.deepEqual((await searched(faults, [missing('Secret b'), {}, missing('Secret b')])).results, [
+    'finding',
+  ]);
 });
 
 test('one bug that hits two objects of the workload is one finding, and another bug is another', async () => {
@@ -46,11 +61,19 @@ test('one bug that hits two objects of the workload is one finding, and another 
     ['Secret one-tls', 'Secret two-tls', 'Secret one-key'].map(crash),
     ['Secret one-ca', 'Secret one-ca', 'Secret two-ca', 'Secret one-pin', 'Secret one-pin'].map(missing),
   );
-  assert.deepEqual(findings.map(({ also }) => also.length), [1, 0]);
+  assert.deepEqual(
+    findings.map(({ also }) => also.length),
+    [1, 0],
+  );
 });
 
 test('the report never counts a trial without a verdict as passed', async () => {
-  const report = await searched(['Secret <a>', 'Secret b', 'Secret c', 'Secret d'].map(crash), [missing('Secret x'), missing('Secret x'), { wasInjected: false }, {}]);
+  const report = await searched(['Secret <a>', 'Secret b', 'Secret c', 'Secret d'].map(crash), [
+    missing('Secret x'),
+    missing('Secret x'),
+    { wasInjected: false },
+    {},
+  ]);
   assert.equal(
     reportText(report),
     [
@@ -61,11 +84,17 @@ test('the report never counts a trial without a verdict as passed', async () => 
       'Not tried, because the budget ran out: 1 crash.\n',
     ].join('\n'),
   );
-  assert.match(junitXml(report), /tests="4" failures="1" skipped="2"[^]*name="Killed after creating Secret &#60;a&#62;."/);
+  assert.match(
+    junitXml(report),
+    /tests="4" failures="1" skipped="2"[^]*name="Killed after creating Secret &#60;a&#62;."/,
+  );
 });
 
 test('a replay file of format 1 is read, and any other file is rejected with the reason', () => {
-  const text = replayText({ operator: ['./manager'], workload: 'true', ignore: [], options: {}, fault: crash('Secret a') }, '');
+  const text = replayText(
+    { operator: ['./manager'], workload: 'true', ignore: [], options: {}, fault: crash('Secret a') },
+    '',
+  );
   assert.deepEqual(parseReplay(text).fault, crash('Secret a'));
   assert.throws(() => parseReplay(text.replace('"format": 1', '"format": 2')), /it has format 2/);
   assert.throws(() => parseReplay(text.replace('"crash"', '"flood"')), /its fault is missing or invalid/);

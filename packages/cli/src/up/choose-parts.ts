@@ -39,7 +39,7 @@ export const partFlags = {
     suggest: [...PARTS, 'all', 'none'],
     default: [],
     description:
-      "the components to run from upstream binaries: any of etcd,apiserver,scheduler,controller-manager, or all or none (docs/upstream.md)",
+      'the components to run from upstream binaries: any of etcd,apiserver,scheduler,controller-manager, or all or none (docs/upstream.md)',
   },
   'upstream-dir': {
     type: 'string',

@@ -4,7 +4,9 @@ import { baselineOf, RunBuilder, type Story } from '../testing/runs.ts';
 import { compare, compareUnfinished, disagreements } from './checks.ts';
 
 function messages(usual: Story, trial: Story, ignore: string[] = []): string[] {
-  return compare(baselineOf(usual, { ignore }), trial(new RunBuilder('zzzzz')).build()).map(({ message }) => message);
+  return compare(baselineOf(usual, { ignore }), trial(new RunBuilder('zzzzz')).build()).map(
+    ({ message }) => message,
+  );
 }
 
 const database: Story = (run) => run.put('other', 'Database/db');
@@ -13,7 +15,8 @@ const withBoth: Story = (run) => withTls(run).put('operator', 'Secret/db-tls-int
 
 test('an object that is missing, left behind or stuck is named', () => {
   const removed: Story = (run) => withTls(run).delete('operator', 'Secret/db-tls');
-  const stuck: Story = (run) => withTls(run).put('other', 'Secret/db-tls', { metadata: { deletionTimestamp: 'now' } });
+  const stuck: Story = (run) =>
+    withTls(run).put('other', 'Secret/db-tls', { metadata: { deletionTimestamp: 'now' } });
   assert.deepEqual(messages(withBoth, withBoth), []);
   assert.deepEqual(messages(withBoth, withTls), ['Secret db-tls-internal was never created.']);
   assert.deepEqual(messages(withTls, removed), ['Secret db-tls was deleted and not recreated.']);
@@ -23,12 +26,14 @@ test('an object that is missing, left behind or stuck is named', () => {
 
 test('objects with generated names are counted by owner and kind, whoever generates the name', () => {
   for (const metadata of [{ generateName: 'db-' }, {}]) {
-    const pods = (count: number): Story => (run) => {
-      database(run);
-      for (let index = 0; index < count; index++)
-        run.put('operator', `Pod/db-${run.seed}${index}`, run.ownedBy('Database/db', metadata));
-      return run.put('operator', 'Database/db', { status: { pods: { [`db-${run.seed}0`]: 'up' } } });
-    };
+    const pods =
+      (count: number): Story =>
+      (run) => {
+        database(run);
+        for (let index = 0; index < count; index++)
+          run.put('operator', `Pod/db-${run.seed}${index}`, run.ownedBy('Database/db', metadata));
+        return run.put('operator', 'Database/db', { status: { pods: { [`db-${run.seed}0`]: 'up' } } });
+      };
     assert.deepEqual(messages(pods(1), pods(1)), []);
     assert.deepEqual(messages(pods(1), pods(2)), ['Pod * of Database db: 2 objects instead of 1.']);
   }
@@ -36,47 +41,94 @@ test('objects with generated names are counted by owner and kind, whoever genera
 
 test('an object that was recreated is reported although the final state is the same', () => {
   const again: Story = (run) =>
-    withTls(run).delete('operator', 'Secret/db-tls').put('operator', 'Secret/db-tls', run.ownedBy('Database/db'));
-  assert.deepEqual(messages(withTls, again), ['Secret db-tls was created twice, but once in undisturbed runs.']);
+    withTls(run)
+      .delete('operator', 'Secret/db-tls')
+      .put('operator', 'Secret/db-tls', run.ownedBy('Database/db'));
+  assert.deepEqual(messages(withTls, again), [
+    'Secret db-tls was created twice, but once in undisturbed runs.',
+  ]);
 });
 
 test('a child that is recreated for a deleted owner, and collected again, is no symptom', () => {
-  const deleted: Story = (run) => withTls(run).delete('other', 'Database/db').delete('other', 'Secret/db-tls');
+  const deleted: Story = (run) =>
+    withTls(run).delete('other', 'Database/db').delete('other', 'Secret/db-tls');
   const late: Story = (run) =>
-    deleted(run).put('operator', 'Secret/db-tls', run.ownedBy('Database/db')).delete('other', 'Secret/db-tls');
+    deleted(run)
+      .put('operator', 'Secret/db-tls', run.ownedBy('Database/db'))
+      .delete('other', 'Secret/db-tls');
   assert.deepEqual(messages(deleted, late), []);
 });
 
 test('a field that varies by itself must only be present, and times, reasons and order do not count', () => {
-  const status = (more: (seed: string) => object): Story => (run) =>
-    database(run).put('operator', 'Database/db', { status: { id: run.seed, phase: 'Ready', ...more(run.seed) } });
-  const usual = status(() => ({ at: '2026-01-01T00:00:00Z', list: [1, 2], conditions: [{ type: 'A', status: 'True', reason: 'x' }] }));
-  const same = { at: '2026-01-01T00:00:09Z', list: [2, 1], conditions: [{ type: 'A', status: 'True', reason: 'y' }] };
-  assert.deepEqual(messages(usual, status(() => same)), []);
-  assert.deepEqual(messages(usual, status(() => ({ ...same, id: undefined, phase: 'Failed' }))), [
-    'Database db has no status.id.',
-    'Database db has status.phase "Failed" instead of "Ready".',
-  ]);
+  const status =
+    (more: (seed: string) => object): Story =>
+    (run) =>
+      database(run).put('operator', 'Database/db', {
+        status: { id: run.seed, phase: 'Ready', ...more(run.seed) },
+      });
+  const usual = status(() => ({
+    at: '2026-01-01T00:00:00Z',
+    list: [1, 2],
+    conditions: [{ type: 'A', status: 'True', reason: 'x' }],
+  }));
+  const same = {
+    at: '2026-01-01T00:00:09Z',
+    list: [2, 1],
+    conditions: [{ type: 'A', status: 'True', reason: 'y' }],
+  };
+  assert.deepEqual(
+    messages(
+      usual,
+      status(() => same),
+    ),
+    [],
+  );
+  assert.deepEqual(
+    messages(
+      usual,
+      status(() => ({ ...same, id: undefined, phase: 'Failed' })),
+    ),
+    ['Database db has no status.id.', 'Database db has status.phase "Failed" instead of "Ready".'],
+  );
 });
 
 test('a reference to an earlier object of the same name is a difference', () => {
-  const story = (isUpdated: boolean): Story => (run) => {
-    withTls(run).delete('other', 'Database/db').put('other', 'Database/db');
-    return isUpdated ? run.put('operator', 'Secret/db-tls', run.ownedBy('Database/db')) : run;
-  };
-  assert.match(messages(story(true), story(false)).join(), /<UID of a deleted Database>" instead of "<UID of Database db>/);
+  const story =
+    (isUpdated: boolean): Story =>
+    (run) => {
+      withTls(run).delete('other', 'Database/db').put('other', 'Database/db');
+      return isUpdated ? run.put('operator', 'Secret/db-tls', run.ownedBy('Database/db')) : run;
+    };
+  assert.match(
+    messages(story(true), story(false)).join(),
+    /<UID of a deleted Database>" instead of "<UID of Database db>/,
+  );
 });
 
 test("a Secret's values are not shown", () => {
-  const secret = (key: string): Story => (run) => run.put('operator', 'Secret/s', { data: { key } });
+  const secret =
+    (key: string): Story =>
+    (run) =>
+      run.put('operator', 'Secret/s', { data: { key } });
   const symptoms = compare(baselineOf(secret('first')), secret('second')(new RunBuilder('z')).build());
   assert.equal(symptoms[0]?.message, 'Secret s has a different data.key.');
   assert.doesNotMatch(JSON.stringify(symptoms), /first|second/);
 });
 
 test('--ignore masks a kind, a field, or a field of one kind', () => {
-  const count = (value: number): Story => (run) => run.put('operator', 'Database/db', { status: { retries: { count: value } } });
-  for (const pattern of ['Database', 'databases', 'status.retries', '.status.retries.count', 'Database:status.retries', 'Database.status', 'status.*.count'])
+  const count =
+    (value: number): Story =>
+    (run) =>
+      run.put('operator', 'Database/db', { status: { retries: { count: value } } });
+  for (const pattern of [
+    'Database',
+    'databases',
+    'status.retries',
+    '.status.retries.count',
+    'Database:status.retries',
+    'Database.status',
+    'status.*.count',
+  ])
     assert.deepEqual(messages(count(1), count(2), [pattern]), [], pattern);
   for (const pattern of ['Secret', 'Secret:status.retries', 'status.retr', '('])
     assert.equal(messages(count(1), count(2), [pattern]).length, 1, pattern);
@@ -89,14 +141,19 @@ test('what built-in controllers derive is not compared', () => {
 });
 
 test('for an unfinished workload, only the omissions before its next step are reported', () => {
-  const usual: Story = (run) => withBoth(run).put('other', 'Database/next').put('operator', 'Secret/next-tls');
+  const usual: Story = (run) =>
+    withBoth(run).put('other', 'Database/next').put('operator', 'Secret/next-tls');
   const symptoms = compareUnfinished(baselineOf(usual), withTls(new RunBuilder('z')).build());
-  assert.deepEqual(symptoms.map(({ message }) => message), ['Secret db-tls-internal was never created.']);
+  assert.deepEqual(
+    symptoms.map(({ message }) => message),
+    ['Secret db-tls-internal was never created.'],
+  );
 });
 
 test('undisturbed runs that end with different objects disagree', () => {
   assert.deepEqual(disagreements(baselineOf(withBoth)), []);
-  assert.deepEqual(disagreements(baselineOf((run) => (run.seed === 'bbbbb' ? withTls(run) : withBoth(run)))), [
-    'Secret db-tls-internal: the runs ended with 1, 0, 1 of these',
-  ]);
+  assert.deepEqual(
+    disagreements(baselineOf((run) => (run.seed === 'bbbbb' ? withTls(run) : withBoth(run)))),
+    ['Secret db-tls-internal: the runs ended with 1, 0, 1 of these'],
+  );
 });

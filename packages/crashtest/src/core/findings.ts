@@ -51,7 +51,5 @@ export function sameCause(
 
 /** "Killed after creating Secret db-tls. Secret db-tls-internal was never created." */
 export function summaryOf({ fault, symptoms }: Pick<Finding, 'fault' | 'symptoms'>): string {
-  return [faultText(fault), ...symptoms.slice(0, 1).map(({ message }) => message)].join(
-    ' ',
-  );
+  return [faultText(fault), ...symptoms.slice(0, 1).map(({ message }) => message)].join(' ');
 }

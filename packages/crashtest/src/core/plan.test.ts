@@ -16,7 +16,8 @@ const story: Story = (run) =>
     .delete('operator', 'Secret/db-tls');
 
 const planOf = (reads: Read[], own = story) => planTrials(baselineOf(own, { reads }));
-const typesOf = (reads: Read[], own = story) => [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
+const typesOf = (reads: Read[], own = story) =>
+  [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
 
 test('each write gets a crash, first between writes that belong together, unless it only renews a timestamp', () => {
   const { faults } = planOf([]);
@@ -32,12 +33,17 @@ test('each write gets a crash, first between writes that belong together, unless
 test('only faults that the operator can meet are planned, and the notes name the others', () => {
   assert.deepEqual(typesOf(['watch databases', 'cached-list databases']), [...FAULT_TYPES].sort());
   assert.deepEqual(typesOf(['list databases']), ['conflict', 'crash', 'downtime', 'lost-response']);
-  assert.deepEqual(planOf(['list databases']).notes.map((note) => note.split(':')[0]), ['lag and relist', 'old-view']);
+  assert.deepEqual(
+    planOf(['list databases']).notes.map((note) => note.split(':')[0]),
+    ['lag and relist', 'old-view'],
+  );
 });
 
 test('an operator with a webhook gets no downtime, unless the webhook fails open', () => {
-  const hooked = (failurePolicy: string): Story => (run) =>
-    story(run.put('other', 'ValidatingWebhookConfiguration/hook', { webhooks: [{ failurePolicy }] }));
+  const hooked =
+    (failurePolicy: string): Story =>
+    (run) =>
+      story(run.put('other', 'ValidatingWebhookConfiguration/hook', { webhooks: [{ failurePolicy }] }));
   assert.ok(!typesOf(['watch databases'], hooked('Fail')).includes('downtime'));
   assert.ok(typesOf(['watch databases'], hooked('Ignore')).includes('downtime'));
 });
@@ -52,5 +58,9 @@ test('the same write to many objects does not push other trials back', () => {
     for (let index = 0; index < 20; index++) run.put('operator', `Secret/s${index}`);
     return run.put('operator', 'Service/web').put('operator', 'Pod/web');
   };
-  assert.ok(planOf([], many).faults.slice(0, 3).some(({ at }) => at.object === 'Service web'));
+  assert.ok(
+    planOf([], many)
+      .faults.slice(0, 3)
+      .some(({ at }) => at.object === 'Service web'),
+  );
 });

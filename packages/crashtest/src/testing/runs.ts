@@ -23,7 +23,12 @@ export class RunBuilder {
     const before = this.#objects.get(id);
     const revision = this.#changes.length + 1;
     const metadata = { name, uid: `uid-${this.seed}-${revision}`, ...before?.metadata, ...content.metadata };
-    const object = { ...before, ...content, kind, metadata: { ...metadata, resourceVersion: String(revision) } } as KubeObject;
+    const object = {
+      ...before,
+      ...content,
+      kind,
+      metadata: { ...metadata, resourceVersion: String(revision) },
+    } as KubeObject;
     this.#objects.set(id, object);
     return this.#record(who, before === undefined ? 'ADDED' : 'MODIFIED', object, before);
   }
@@ -37,7 +42,9 @@ export class RunBuilder {
 
   /** The content of an object that belongs to `owner`. */
   ownedBy(owner: string, metadata: object = {}): Content {
-    const { kind, metadata: own } = this.#changes.findLast(({ object }) => `${object.kind}/${object.metadata.name}` === owner)?.object ?? {};
+    const { kind, metadata: own } =
+      this.#changes.findLast(({ object }) => `${object.kind}/${object.metadata.name}` === owner)?.object ??
+      {};
     return { metadata: { ...metadata, ownerReferences: [{ kind, name: own?.name, uid: own?.uid }] } };
   }
 
@@ -47,7 +54,13 @@ export class RunBuilder {
   }
 
   #record(who: string, type: Change['type'], object: KubeObject, before: KubeObject | undefined): this {
-    const change = { resource: `${object.kind?.toLowerCase()}s`, type, object, before, atMs: this.#changes.length + 1 };
+    const change = {
+      resource: `${object.kind?.toLowerCase()}s`,
+      type,
+      object,
+      before,
+      atMs: this.#changes.length + 1,
+    };
     this.#changes.push(change);
     if (who === 'operator') this.#writes.push({ change, subresource: '', isGuarded: type === 'MODIFIED' });
     return this;
