@@ -54,16 +54,16 @@ export function readKindConfig(
     notices,
   };
   if (networking !== undefined) {
-    ignore(networking, ['kubeProxyMode'], '"kubelab up --proxy-mode" chooses the mode');
-    ignore(networking, ['dnsSearch'], 'names are looked up as on the machine');
+    ignore(networking, ['kubeProxyMode'], 'use "kubelab up --proxy-mode" instead');
+    ignore(networking, ['dnsSearch'], 'nodes use the DNS settings of this machine');
     networking.end();
   }
   ignore(
     fields,
     ['containerdConfigPatches', 'containerdConfigPatchesJSON6902'],
-    'nodes run Docker\'s engine; see "registries"',
+    'use "registries" in a kubelab configuration file instead',
   );
-  ignore(fields, ['kubeadmConfigPatches', 'kubeadmConfigPatchesJSON6902'], 'there is no kubeadm');
+  ignore(fields, ['kubeadmConfigPatches', 'kubeadmConfigPatchesJSON6902'], 'kubelab does not use kubeadm');
   fields.end();
   return config;
 }
@@ -95,7 +95,7 @@ function readKindNode(value: unknown, path: string, { ignore, parseYaml, tell }:
     ports: fields.list('extraPortMappings', (port, at) => readKindPort(port, at, tell))?.flat(),
   };
   ignore(fields, ['image'], 'nodes always run the Kubernetes version of this kubelab');
-  ignore(fields, ['kubeadmConfigPatchesJSON6902'], 'there is no kubeadm');
+  ignore(fields, ['kubeadmConfigPatchesJSON6902'], 'kubelab does not use kubeadm');
   fields.end();
   return { role, node };
 }
@@ -105,12 +105,12 @@ function readKindPort(value: unknown, path: string, tell: KindReader['tell']): N
   const fields = new Fields(value, path);
   const name = `port ${fields.text('containerPort')}`;
   if (fields.text('protocol')?.toUpperCase() === 'SCTP') {
-    tell(`${name} is ignored: SCTP is not published`);
+    tell(`${name} is ignored: SCTP ports cannot be published`);
     return [];
   }
   if (fields.text('listenAddress') === undefined)
     tell(
-      `${name} is published on 127.0.0.1 only: "listenAddress: 0.0.0.0" opens it to other machines, as kind does`,
+      `${name} is published on 127.0.0.1 only: set "listenAddress: 0.0.0.0" to expose it to other machines, as kind does`,
     );
   return [readPort(value, path)];
 }
@@ -129,7 +129,7 @@ function kubeletArgs(
     const { kind, apiVersion: _, nodeRegistration, ...others } = (parseYaml(patch) ?? {}) as KubeadmPatch;
     const { kubeletExtraArgs, ...registration } = nodeRegistration ?? {};
     for (const key of [...Object.keys(others), ...Object.keys(registration)])
-      tell(`kubeadmConfigPatches: ${key} of ${kind ?? 'a patch'} is ignored: there is no kubeadm`);
+      tell(`kubeadmConfigPatches: ${key} of ${kind ?? 'a patch'} is ignored: kubelab does not use kubeadm`);
     const given = kubeletExtraArgs ?? {};
     const pairs = Array.isArray(given)
       ? given.map(({ name, value }) => [name, value])

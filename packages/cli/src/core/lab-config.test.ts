@@ -114,7 +114,7 @@ suite("kind's configuration files", () => {
     assert.deepEqual(first?.kubeletExtraArgs, { 'max-pods': '20' });
     assert.deepEqual(config.notices, [
       'kubeletExtraArgs: cgroup-driver is ignored: unknown flag: --cgroup-driver',
-      'port 80 is published on 127.0.0.1 only: "listenAddress: 0.0.0.0" opens it to other machines, as kind does',
+      'port 80 is published on 127.0.0.1 only: set "listenAddress: 0.0.0.0" to expose it to other machines, as kind does',
       'image is ignored: nodes always run the Kubernetes version of this kubelab',
     ]);
   });
@@ -132,8 +132,8 @@ suite("kind's configuration files", () => {
       { containerPort: 53, hostPort: 0, listenAddress: '0.0.0.0', protocol: 'UDP' },
     ]);
     assert.deepEqual(notices, [
-      'kubeadmConfigPatches: apiServer of ClusterConfiguration is ignored: there is no kubeadm',
-      'port 99 is ignored: SCTP is not published',
+      'kubeadmConfigPatches: apiServer of ClusterConfiguration is ignored: kubelab does not use kubeadm',
+      'port 99 is ignored: SCTP ports cannot be published',
     ]);
     assert.equal(pathsFrom, '.');
   });
