@@ -57,6 +57,8 @@ async function start(context: Context): Promise<void> {
   const config = await loadKubeconfig(flags.kubeconfig, { ...servers, userAgent: NAME });
   const client = createClient(config, runtime);
   onStop(() => client.close());
+  const closed = new AbortController();
+  onStop(() => closed.abort());
 
   // 3. Health and metrics, whether this instance leads or not.
   const controllers: Controller[] = [];
@@ -89,7 +91,7 @@ async function start(context: Context): Promise<void> {
     const informers = createInformerFactory(client, runtime, { optionalGroups: true });
     for (const { name, component = name, make } of selected) {
       const own = accounts?.of(name) ?? client;
-      const events = createEventRecorder(own, { component, ...runtime });
+      const events = createEventRecorder(own, { component, signal: closed.signal, ...runtime });
       const spec = make(
         { client: own, informers, events, ...runtime },
         { ...options, cacheClient: client, signal },

@@ -47,8 +47,10 @@ async function start(context: Context): Promise<void> {
     runtime,
   );
   onStop(() => client.close());
+  const closed = new AbortController();
+  onStop(() => closed.abort());
   const component = profiles[0]?.schedulerName ?? DEFAULT_SCHEDULER_NAME;
-  const events = createEventRecorder(client, { component, ...runtime });
+  const events = createEventRecorder(client, { component, signal: closed.signal, ...runtime });
 
   // 3. Health and metrics.
   let isSynced = false;

@@ -9,6 +9,8 @@ export interface EventRecorderOptions extends RuntimeDeps {
   /** `event.source.component`: `kubelet`, `default-scheduler`, `replicaset-controller`. */
   readonly component: string;
   readonly host?: string | undefined;
+  /** Once this is aborted, events that have not been sent are dropped. */
+  readonly signal?: AbortSignal;
 }
 
 /** Events are only hints, so further ones are dropped while this many wait to be sent. */
@@ -48,7 +50,7 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
     // After a lost answer the name is kept, so that the event is not created twice.
     let name = newName();
     let mayBeCreated = false;
-    for (let attempt = 1; ; attempt++) {
+    for (let attempt = 1; options.signal?.aborted !== true; attempt++) {
       try {
         return await send(event, verdict, name);
       } catch (error) {
