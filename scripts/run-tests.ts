@@ -12,7 +12,7 @@ import { pipeline } from 'node:stream/promises';
 import { run } from 'node:test';
 import { spec, type TestEvent } from 'node:test/reporters';
 import { parseArgs } from 'node:util';
-import { filesOf, type Lane, ROOT, runsAlone, usesEngine } from './test-runner/lanes.ts';
+import { batchesOf, filesOf, type Lane, ROOT, runsAlone, usesEngine } from './test-runner/lanes.ts';
 import { Summary } from './test-runner/summary.ts';
 
 /** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
@@ -23,77 +23,84 @@ const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
   beside: 60,
   guest: 300,
 };
+const BATCH = join(import.meta.dirname, 'test-runner/batch.ts');
 /** Node's totals, which `Summary` replaces. */
 const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 
 const { values: flags, positionals } = parseArgs({
-  options: { case: { type: 'string' }, jobs: { type: 'string', default: '2' } },
+  options: { case: { type: 'string' }, jobs: { type: 'string' } },
   allowPositionals: true,
 });
 const [wanted = 'all', ...words] = positionals;
 const summary = new Summary(process.env);
 
-async function* count(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
+async function* count(name: string, events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
   for await (const event of events) {
     const { type, data } = event;
     const file = data !== undefined && 'file' in data ? relative(ROOT, data.file ?? ROOT) : '';
     if (type === 'test:diagnostic' && TOTAL.test(data.message)) continue;
-    if (type === 'test:summary' && file !== '') summary.time(file, data.duration_ms);
+    if (type === 'test:summary' && file !== '') summary.time(name, data.duration_ms);
     // A suite whose hook fails has no failed test of its own.
     if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
       summary.fail(file, data.name);
     if (type === 'test:pass' && data.skip !== undefined)
       summary.skip(file, data.name, data.skip === true ? 'no reason given' : String(data.skip));
     // Node reports a file in which no test was selected as a test that has passed.
-    else if (type === 'test:pass' && data.details.type !== 'suite' && !data.name.endsWith('.test.ts'))
+    else if (type === 'test:pass' && data.details.type !== 'suite' && !/(\.test|batch)\.ts$/.test(data.name))
       summary.pass();
     yield event;
   }
 }
 
-function report(lane: Lane, files: readonly string[], concurrency = 1) {
+/** Runs some test files in one process, and returns the text that reports their results. */
+function report(lane: Lane, files: readonly string[]): Readable {
+  const paths = files.map((file) => join(ROOT, file));
   const events = run({
-    files: files.map((file) => join(ROOT, file)),
-    concurrency,
+    ...(paths.length === 1 ? { files: paths } : { files: [BATCH], argv: paths }),
+    ...(flags.case === undefined ? {} : { testNamePatterns: [new RegExp(flags.case)] }),
     cwd: ROOT,
     timeout: FILE_MINUTES_MAX[lane] * 60_000,
-    ...(flags.case === undefined ? {} : { testNamePatterns: [new RegExp(flags.case)] }),
   });
-  return Readable.from(count(events)).pipe(new spec());
+  const name = files.length === 1 ? files.join() : `${files[0]} and ${files.length - 1} more`;
+  return Readable.from(count(name, events)).pipe(new spec());
 }
 
 /** Prints the results while the tests run. */
-async function runInOrder(lane: Lane, files: readonly string[], concurrency = 1): Promise<void> {
-  if (files.length > 0) await pipeline(report(lane, files, concurrency), process.stdout, { end: false });
+async function runInOrder(lane: Lane, files: readonly string[]): Promise<void> {
+  for (const file of files) await pipeline(report(lane, [file]), process.stdout, { end: false });
 }
 
-/** Prints each file's results when it ends. One job takes the files that need the Docker engine, so that no other job waits for it. */
-async function runInParallel(lane: Lane, files: readonly string[], jobs: number): Promise<void> {
-  if (files.length < 2 || jobs < 2) return runInOrder(lane, files);
-  const shared = files.filter((file) => !runsAlone(file));
-  const others = shared.filter((file) => !usesEngine(file)).values();
-  const work = async (...queues: Iterable<string>[]) => {
-    for (const queue of queues)
-      for (const file of queue) process.stdout.write(await text(report(lane, [file])));
+/** Prints the results of each process when it ends. The first job starts with `serial`, whose files would only wait for each other. */
+async function runInParallel(lane: Lane, jobs: number, batches: string[][], serial: string[][] = []) {
+  const queue = batches.values();
+  const work = async (mine: Iterable<string[]>) => {
+    for (const files of mine) process.stdout.write(await text(report(lane, files)));
   };
   await Promise.all([
-    work(shared.filter(usesEngine), others),
-    ...Array.from({ length: jobs - 1 }, () => work(others)),
+    work(serial).then(() => work(queue)),
+    ...Array.from({ length: jobs - 1 }, () => work(queue)),
   ]);
-  await runInOrder(lane, files.filter(runsAlone));
 }
 
 async function runLane(lane: Lane): Promise<void> {
   const files = filesOf(lane, words);
-  if (lane === 'e2e' || lane === 'long') return runInParallel(lane, files, Number(flags.jobs));
-  return runInOrder(lane, files, lane === 'unit' ? availableParallelism() : 1);
+  // Unit tests also wait for timers, so one more job than cores keeps the cores busy.
+  const jobs = Number(flags.jobs ?? (lane === 'unit' ? availableParallelism() + 1 : 2));
+  if (!(jobs > 1) || files.length < 2 || lane === 'beside' || lane === 'guest') return runInOrder(lane, files);
+  if (lane === 'unit') return runInParallel(lane, jobs, batchesOf(files));
+  const { engine = [], other = [] } = Object.groupBy(
+    files.filter((file) => !runsAlone(file)).map((file) => [file]),
+    (batch) => (batch.some(usesEngine) ? 'engine' : 'other'),
+  );
+  await runInParallel(lane, jobs, other, engine);
+  await runInOrder(lane, files.filter(runsAlone));
 }
 
 const isLane = (name: string): name is Lane => name in FILE_MINUTES_MAX;
 const lanes = wanted === 'all' ? ['unit', 'e2e'] : [wanted];
 if (!lanes.every(isLane)) throw new Error(`unknown lane "${wanted}"`);
 
-// Each test file is a process of its own, which would otherwise strip the types of all its imports again.
+// Each process would otherwise strip the types of all its imports again.
 process.env.NODE_COMPILE_CACHE ??= join(ROOT, 'node_modules/.cache/kubelab');
 // The members' image is built once for all files that start an engine (tests/support/engine.ts).
 const images = mkdtempSync(join(tmpdir(), 'kubelab-images-'));

@@ -35,3 +35,19 @@ export function usesEngine(file: string): boolean {
     text.includes('reserveEngine(') || imported.some(([, path = '']) => usesEngine(join(dirname(file), path)))
   );
 }
+
+const BATCH_FILES_MAX = 16;
+/** Hooks and top-level `await` would affect the other files in a process, and so would changes to the process itself. */
+const NEEDS_OWN_PROCESS = /^(before|after)(Each)?\(|^(\S.* )?await |process\.(env|chdir|argv)|\bmock\.|memoryUsage/m;
+
+/** Groups the unit tests of each package, because starting a process and loading the package takes longer than most test files do. */
+export function batchesOf(files: readonly string[]): string[][] {
+  const groups = Map.groupBy(files, (file) =>
+    NEEDS_OWN_PROCESS.test(readFileSync(join(ROOT, file), 'utf8')) ? file : file.split('/', 2).join('/'),
+  );
+  return [...groups.values()].flatMap((group) =>
+    Array.from({ length: Math.ceil(group.length / BATCH_FILES_MAX) }, (_, index) =>
+      group.slice(index * BATCH_FILES_MAX, (index + 1) * BATCH_FILES_MAX),
+    ),
+  );
+}
