@@ -86,6 +86,15 @@ suite('images', () => {
     assert.equal(await store.find('web:2'), undefined);
   });
 
+  test('archives that are added at the same time are all kept', async () => {
+    const store = new ImageStore(join(folder, 'busy'));
+    const path = join(folder, 'same.tar');
+    await writeTar(path, saved(['web:1']));
+    const names = ['a', 'b', 'c', 'd'];
+    await Promise.all(names.map((name) => store.add({ path, images: [{ id: name, tags: [name] }] })));
+    assert.deepEqual(await Promise.all(names.map(async (name) => (await store.find(name))?.id)), names);
+  });
+
   const others: readonly (readonly [string, Entries, ((tar: Buffer) => Buffer)?])[] = [
     [
       'with names that begin with ./',

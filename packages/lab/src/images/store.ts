@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import { copyFile, mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { takeTurn } from '../saves/lock.ts';
 import type { EngineArchive } from './archive.ts';
 import { normalizeImage } from './reference.ts';
 
@@ -33,7 +34,8 @@ export class ImageStore {
   /** Adds an archive under every name that it carries, and returns the names. */
   async add({ path: archive, images }: EngineArchive): Promise<string[]> {
     const names = images.flatMap(({ tags }) => tags);
-    await mkdir(this.#folder, { recursive: true });
+    // Tools such as Tilt load several images at the same time.
+    await using _turn = await takeTurn(this.#folder);
     const file = `${createHash('sha256')
       .update(images.map(({ id }) => id).join())
       .digest('hex')

@@ -9,7 +9,7 @@ const SILENCE_MS = 15_000;
 const POLL_MS = 50;
 
 /**
- * Waits until no other command or control service works with this folder of saves. `onWait` is called once if there is one.
+ * Waits until no other command or control service works with this folder of saves or images. `onWait` is called once if there is one.
  * RESET-3: one save or reset at a time, and one that was killed keeps no other from its turn.
  */
 export async function takeTurn(folder: string, onWait?: () => void): Promise<AsyncDisposable> {
