@@ -55,6 +55,14 @@ test('hollow nodes raise an alarm, unless they were asked for', async (t) => {
   assert.equal(asked.said() + (await hollowNotice({ name: 'lab', driver: 'hollow' } as LabPlan)), '');
 });
 
+test('a caller that needs containers gets an error instead of hollow nodes', async (t) => {
+  onlyPrograms(t, {});
+  await assert.rejects(chooseDriver({ ...listener(), insteadOfHollow: 'set a variable' }), {
+    message: /cannot run nodes with containers/,
+    hint: /install Docker.*, or set a variable$/,
+  });
+});
+
 test('a lab that fell back says when real nodes have become possible', async (t) => {
   onlyPrograms(t, { docker: dockerScript(ENGINES.rootful) });
   const notice = await hollowNotice({ name: 'old', isFallback: true } as LabPlan);
