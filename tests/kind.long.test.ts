@@ -45,7 +45,10 @@ suite('clusters of kind with real containers', { skip, timeout: 900_000 }, () =>
           --for 'jsonpath={.status.containerStatuses[0].state.waiting.reason}=ErrImageNeverPull'
         kubectl expose pod all --port 8080`);
       const ask = 'until timeout 3 wget -qO- http://all:8080/cgi-bin/who; do sleep 1; done';
-      assert.match(await caller.output(`kubectl exec here -- sh -c '${ask}'`, { timeoutMs: 120_000 }), /^all /);
+      assert.match(
+        await caller.output(`kubectl exec here -- sh -c '${ask}'`, { timeoutMs: 120_000 }),
+        /^all /,
+      );
 
       // The lab's own commands know the nodes by these names.
       assert.equal(await caller.output(`kubelab shell ${control} --name ${lab} -- hostname`), `${control}\n`);
