@@ -5,7 +5,8 @@ import type { KubeVerb } from '@kubelab/rpc/kube-api';
 import { listQuery, queryString, resourcePath } from './requests.ts';
 import { Origin } from './trace.ts';
 import { callServers } from './transport/call.ts';
-import { type Server, Servers } from './transport/servers.ts';
+import { MOVED, type Server, Servers } from './transport/servers.ts';
+import { keepSpread } from './transport/spread.ts';
 import { type Transport, TransportError } from './transport/transport.ts';
 import type {
   ClientConfig,
@@ -20,6 +21,8 @@ import type {
 
 const CALL_TIMEOUT_MS = 10_000;
 const LIST_TIMEOUT_MS = 30_000;
+/** A server that takes longer to say that it is ready is too busy for more clients. */
+const READY_TIMEOUT_MS = 2_000;
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
 /** API servers keep no steps for Events and Leases, and none for tokens, which are not stored. */
@@ -44,6 +47,8 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
   const transports = new Map<string, Promise<Transport>>();
   let closings = 0;
   const fieldManager = config.userAgent.split('/')[0]?.slice(0, FIELD_MANAGER_MAX);
+  const spreading = new AbortController();
+  if (config.spreads === true && servers.count > 1) void keepSpread(servers, isReady, deps, spreading.signal);
 
   return {
     get: (type, ref, options = {}) =>
@@ -101,6 +106,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     },
     close() {
       closings++;
+      spreading.abort();
       for (const transport of transports.values()) void transport.then((open) => open.close());
       transports.clear();
     },
@@ -154,8 +160,18 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
         servers.failed(server, error, lost);
       throw error;
     }
-    if (lost.aborted && !isAborted(options.signal)) {
+    if (lost.aborted && lost.reason !== MOVED && !isAborted(options.signal)) {
       throw new TransportError(server.url, 'server lost', { maybeSent: false, cause: lost.reason });
+    }
+  }
+
+  async function isReady(server: Server): Promise<boolean> {
+    const request = { verb: 'get', path: '/readyz', query: '', contentType: '', body: NO_BODY } as const;
+    try {
+      return (await (await transportTo(server)).call(request, READY_TIMEOUT_MS)).code === 200;
+    } catch {
+      // The client stays with its current server, whatever the reason.
+      return false;
     }
   }
 

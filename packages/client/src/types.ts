@@ -1,5 +1,5 @@
-import type { Clock, Logger, MetricFamily, Random } from '@kubelab/component-base';
 import type { DeepReadonly, KubeList, KubeObject, NewObject, ObjectMeta, ResourceType } from '@kubelab/api';
+import type { Clock, Logger, MetricFamily, Random } from '@kubelab/component-base';
 
 /** `namespace/name`, or `name` for cluster-scoped objects: the key of queues, caches and listers. */
 export type ObjectKey = string;
@@ -242,6 +242,8 @@ export interface LeaderElectionOptions {
 export interface ClientConfig {
   /** `https://host:port` (REST) or `grpcs://host:port` (gRPC), in order of preference. */
   readonly servers: readonly string[];
+  /** Whether to move to a random server once that is ready. Set it for programs that run on every node, and close such a client. */
+  readonly spreads?: boolean | undefined;
   readonly ca?: string | Uint8Array | undefined;
   readonly cert?: string | Uint8Array | undefined;
   readonly key?: string | Uint8Array | undefined;

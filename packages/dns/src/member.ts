@@ -51,7 +51,7 @@ export const dns: ComponentOptions<typeof flags> = {
     // 1. Fill the caches of Services, EndpointSlices and Namespaces.
     const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'dns' });
     const deps = { clock, log, random };
-    const client = createClient(config, deps);
+    const client = createClient({ ...config, spreads: true }, deps);
     onStop(() => client.close());
     const informers = createInformerFactory(client, deps);
     const domain = flags['cluster-domain'].toLowerCase();

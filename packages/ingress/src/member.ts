@@ -24,7 +24,7 @@ export const ingress: ComponentOptions<typeof flags> = {
   async start({ flags, log, clock, random, signal, onStop }) {
     // 1. Connect to the API server, and create the default IngressClass.
     const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'ingress' });
-    const client = createClient(config, { clock, log, random });
+    const client = createClient({ ...config, spreads: true }, { clock, log, random });
     onStop(() => client.close());
     await ensureClass(client, flags['ingress-class']);
 

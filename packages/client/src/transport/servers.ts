@@ -4,6 +4,9 @@ import { must } from '@kubelab/component-base';
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 
+/** The reason with which watches end if their server has not failed. */
+export const MOVED = new Error('the client has moved to another server');
+
 /** A server of the list, with its state. */
 export interface Server {
   readonly url: string;
@@ -13,7 +16,7 @@ export interface Server {
   retryAtMs: number;
   /** The time of its last answer (monotonic ms). */
   heardAtMs: number;
-  /** Aborted when the server is considered down. Its watches then end, and are started again with another server. */
+  /** Aborted when the server is considered down, or with `MOVED` when the client changes servers. Its watches then end, and are started again with another server. */
   lost: AbortController;
 }
 
@@ -59,6 +62,22 @@ export class Servers {
     return { server, waitMs: server.retryAtMs - nowMs };
   }
 
+  /** One of the servers, chosen at random. */
+  any(): Server {
+    return must(this.#all[this.#random.int(this.#all.length)], 'a server');
+  }
+
+  isCurrent(server: Server): boolean {
+    return this.#all[this.#currentIndex] === server;
+  }
+
+  /** Changes to a server that has just answered. Watches follow, because only calls would find out that their server hangs. */
+  moveTo(server: Server): void {
+    this.heard(server);
+    this.#currentIndex = this.#all.indexOf(server);
+    for (const other of this.#all) if (other !== server) endWatches(other, MOVED);
+  }
+
   heard(server: Server): void {
     server.failureCount = 0;
     server.retryAtMs = 0;
@@ -74,8 +93,12 @@ export class Servers {
     const delayMs = Math.min(BACKOFF_FIRST_MS * 2 ** server.failureCount, BACKOFF_MAX_MS);
     server.failureCount++;
     server.retryAtMs = this.#clock.monotonic() + delayMs * (0.75 + this.#random.float() / 2);
-    const { lost } = server;
-    server.lost = new AbortController();
-    lost.abort(why);
+    endWatches(server, why);
   }
+}
+
+function endWatches(server: Server, why: Error): void {
+  const { lost } = server;
+  server.lost = new AbortController();
+  lost.abort(why);
 }

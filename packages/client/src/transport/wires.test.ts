@@ -5,7 +5,7 @@ import net, { type AddressInfo } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { ConfigMap, errors, isStatus } from '@kubelab/api';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { kubeApiServer, type KubeWatchStream } from '@kubelab/rpc';
 import { createClient } from '../kube-client.ts';
 import type { WatchEvent } from '../types.ts';
@@ -268,6 +268,28 @@ for (const [name, open] of [
       assert.equal(second.seen.length, 1);
       pair.close();
       await second.stop();
+    });
+
+    test('a client that moves to another server ends its watches without an error', async () => {
+      const [first, second] = [await open(), await open()];
+      const clock = new FakeClock();
+      const random = { ...realRandom, int: () => 1 };
+      const config = { servers: [first.url, second.url], userAgent: 'tester/1', spreads: true };
+      const pair = createClient(config, { clock, random, log: silentLogger });
+      let hasEnded = false;
+      const watching = pair
+        .watch(ConfigMap)
+        [Symbol.asyncIterator]()
+        .next()
+        .finally(() => (hasEnded = true));
+      await eventually('the watch is open', () => first.watchCount() === 1);
+      await eventually('the watch has ended', () => clock.advance(5000).then(() => hasEnded));
+      assert.equal((await watching).done, true);
+      await pair.get(ConfigMap, { name: 'a', namespace: 'ns' });
+      const paths = new Set(second.seen.map(({ path }) => path));
+      assert.deepEqual([...paths], ['/readyz', '/api/v1/namespaces/ns/configmaps/a']);
+      pair.close();
+      await Promise.all([first.stop(), second.stop()]);
     });
 
     test('a read that is under way when the client is closed is not tried again', async () => {

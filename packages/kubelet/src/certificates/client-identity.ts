@@ -28,11 +28,11 @@ export async function connectAsNode(context: Context, { certDir, nodeName }: Nod
   const path = join(certDir, 'kubelet-client-current.pem');
   const wanted: WantedCertificate = { path, signerName: CLIENT_SIGNER, usage: 'client auth', nodeName };
   const { config, certificate } = await clientIdentity(context, wanted);
-  const client = renewingClient(createClient(config, { clock, log, random }));
+  const connect = (to: ClientConfig) => createClient({ ...to, spreads: true }, { clock, log, random });
+  const client = renewingClient(connect(config));
   if (flags['rotate-certificates'] && certificate !== undefined) {
     const request = () => requestCertificate(client, wanted, { clock, signal });
-    const onRenewed = (renewed: CertificateFile) =>
-      client.replace(createClient(withCertificate(config, renewed), { clock, log, random }));
+    const onRenewed = (renewed: CertificateFile) => client.replace(connect(withCertificate(config, renewed)));
     void rotate({ what: 'client', clock, log, random, request, onRenewed }, certificate, signal);
   }
   return client;
