@@ -1,91 +1,113 @@
-import { readFile } from 'node:fs/promises';
-import type { IncomingMessage } from 'node:http';
+import { existsSync, readFileSync } from 'node:fs';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { fromHost, membersOf } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
+import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 10_000;
+
+/** `members` is the identity with which the supervisor writes the members' pods. */
+type User = 'admin' | 'members';
+
+/** A JSON client for the API that loads faster and needs less memory than the typed one. */
+export class ApiClient {
+  readonly #pki: string;
+  readonly #user: User;
+  #agent: Agent | undefined;
+
+  /** `pki` is the folder with `ca.crt` and the user's certificate and key. They are read at the first request. */
+  constructor(pki: string, user: User) {
+    this.#pki = pki;
+    this.#user = user;
+  }
+
+  /** Returns the response as text, or `null` in JSON if an object to delete is already gone. */
+  async askText(method: string, url: string, body?: unknown): Promise<string> {
+    const headers = {
+      'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+    };
+    const agent = this.#connect();
+    const response = await sendRequest(url, { method, agent, headers, body, timeout: ANSWER_MS });
+    const answer = await text(response);
+    const { statusCode = 0 } = response;
+    if (statusCode < 300) return answer;
+    if (statusCode === 404 && method === 'DELETE') return 'null';
+    const { pathname, search } = new URL(url);
+    throw new Error(`${method === 'GET' ? '' : `${method} `}${pathname}${search}: ${statusCode} ${answer}`);
+  }
+
+  async ask(method: string, url: string, body?: unknown): Promise<unknown> {
+    return JSON.parse(await this.askText(method, url, body));
+  }
+
+  /** Follows a list without parsing its events, for callers that then read the whole list again. */
+  watch(url: string, on: { readonly event: () => void; readonly close: () => void }): ClientRequest {
+    const watch = request(url, { agent: this.#connect() }, (response) => {
+      response.on('data', on.event).on('error', () => watch.destroy());
+    });
+    watch.on('error', () => undefined).once('close', on.close);
+    watch.end();
+    return watch;
+  }
+
+  close(): void {
+    this.#agent?.destroy();
+  }
+
+  #connect(): Agent {
+    return (this.#agent ??= new Agent({
+      keepAlive: true,
+      secureContext: createSecureContext(identityOf(this.#pki, this.#user)),
+    }));
+  }
+}
+
+function identityOf(pki: string, user: User) {
+  if (!existsSync(join(pki, `${user}.crt`)))
+    throw new Error(`the lab has no certificate "${user}.crt": run "kubelab up" to create one`);
+  const read = (file: string) => readFileSync(join(pki, file));
+  return { ca: read('ca.crt'), cert: read(`${user}.crt`), key: read(`${user}.key`) };
+}
+
+function apiUrl({ plan }: DriverLab): string {
+  const [balancer] = membersOf(plan, 'lb');
+  if (balancer === undefined) throw new Error('the lab has no load balancer');
+  return `https://${fromHost(plan, balancer, 'rest')}`;
+}
+
+/** The API's address on this machine, and the administrator's certificate. */
+export async function adminAccess(lab: DriverLab) {
+  return { url: apiUrl(lab), identity: identityOf(join(lab.folder.path, 'pki'), 'admin') };
+}
+
+/** Reading the keys costs more than a refused connection, and a starting lab is asked many times. */
+const adminClients = new WeakMap<DriverLab, ApiClient>();
+
+function adminOf(lab: DriverLab): ApiClient {
+  const client = adminClients.get(lab) ?? new ApiClient(join(lab.folder.path, 'pki'), 'admin');
+  adminClients.set(lab, client);
+  return client;
+}
+
+/** Reads a path as the lab's administrator. For resources that the typed client does not support, such as logs. */
+export async function readApiText(lab: DriverLab, path: string): Promise<string> {
+  return adminOf(lab).askText('GET', `${apiUrl(lab)}${path}`);
+}
+
+/** Sends a merge patch as the lab's administrator. */
+export async function patchObject(lab: DriverLab, path: string, patch: object): Promise<void> {
+  await adminOf(lab).askText('PATCH', `${apiUrl(lab)}${path}`, patch);
+}
 
 /** Like `readApiText`, but returns a stream, because logs may be long or endless. */
 export async function openApiStream(lab: DriverLab, path: string): Promise<IncomingMessage> {
   const { url, identity } = await adminAccess(lab);
-  return new Promise((resolve, reject) => {
-    const outgoing = request(`${url}${path}`, identity, (response) => {
-      if (response.statusCode === 200) resolve(response);
-      else
-        void text(response).then((body) =>
-          reject(new Error(messageOf(body) ?? `${response.statusCode} ${body}`)),
-        );
-    });
-    outgoing.once('error', reject);
-    outgoing.end();
-  });
-}
-
-function messageOf(body: string): string | undefined {
-  return /"message":"((?:[^"\\]|\\.)*)"/.exec(body)?.[1];
-}
-
-/** The API's address on this machine, and the administrator's certificate. */
-export async function adminAccess({ folder, plan }: DriverLab) {
-  const [balancer] = membersOf(plan, 'lb');
-  if (balancer === undefined) throw new Error('the lab has no load balancer');
-  const read = (file: string) => readFile(join(folder.path, 'pki', file));
-  const [ca, cert, key] = await Promise.all([read('ca.crt'), read('admin.crt'), read('admin.key')]);
-  return { url: `https://${fromHost(plan, balancer, 'rest')}`, identity: { ca, cert, key } };
-}
-
-/**
- * The API's answer to a GET request of the lab's administrator, as text. For resources that the typed client does not support, such as
- * logs.
- */
-export function readApiText(lab: DriverLab, path: string): Promise<string> {
-  return ask(lab, path);
-}
-
-/** Sends a merge patch as the lab's administrator. Like `readApiText`, it spares a command the time that the typed client takes to load. */
-export async function patchObject(lab: DriverLab, path: string, patch: object): Promise<void> {
-  await ask(lab, path, JSON.stringify(patch));
-}
-
-/** Reading the keys costs more than a refused connection, and a starting lab is asked many times. */
-const accesses = new WeakMap<DriverLab, { readonly server: string; readonly agent: Agent }>();
-
-async function ask(lab: DriverLab, path: string, patch?: string): Promise<string> {
-  let access = accesses.get(lab);
-  if (access === undefined) {
-    const { url, identity } = await adminAccess(lab);
-    access = {
-      server: url,
-      agent: new Agent({ keepAlive: true, secureContext: createSecureContext(identity) }),
-    };
-    accesses.set(lab, access);
-  }
-  const { server, agent } = access;
-  const url = `${server}${path}`;
-  const verb =
-    patch === undefined
-      ? {}
-      : { method: 'PATCH', headers: { 'content-type': 'application/merge-patch+json' } };
-  return new Promise((resolve, reject) => {
-    const outgoing = request(url, { agent, ...verb, timeout: ANSWER_MS }, (response) => {
-      let text = '';
-      response.setEncoding('utf8').on('data', (part: string) => (text += part));
-      response
-        .once('error', reject)
-        .on('end', () =>
-          response.statusCode === 200
-            ? resolve(text)
-            : reject(new Error(`${path}: ${response.statusCode} ${text}`)),
-        );
-    });
-    outgoing.once('timeout', () =>
-      outgoing.destroy(new Error(`${path}: no answer within ${ANSWER_MS / 1000} s`)),
-    );
-    outgoing.once('error', reject);
-    outgoing.end(patch);
-  });
+  const response = await sendRequest(`${url}${path}`, identity);
+  if (response.statusCode === 200) return response;
+  const body = await text(response);
+  throw new Error(/"message":"((?:[^"\\]|\\.)*)"/.exec(body)?.[1] ?? `${response.statusCode} ${body}`);
 }

@@ -1,9 +1,9 @@
-import { get } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { adminAccess } from './api.ts';
 import { fromHost } from './core/plan.ts';
 import { isUpstream } from './core/upstream.ts';
 import type { DriverLab } from './drivers/driver.ts';
+import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 3000;
 
@@ -18,13 +18,12 @@ export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
   if (elected.length === 0) return [];
   const { identity } = await adminAccess(lab);
   const metrics = await Promise.all(
-    elected.map((member) =>
-      new Promise<string>((resolve, reject) => {
-        const url = `https://${fromHost(lab.plan, member, 'https')}/metrics`;
-        const options = { ...identity, signal: AbortSignal.timeout(ANSWER_MS) };
-        get(url, options, (response) => resolve(text(response))).on('error', reject);
-      }).catch(() => ''),
-    ),
+    elected.map((member) => {
+      const url = `https://${fromHost(lab.plan, member, 'https')}/metrics`;
+      return sendRequest(url, { ...identity, signal: AbortSignal.timeout(ANSWER_MS) })
+        .then(text)
+        .catch(() => '');
+    }),
   );
   return elected
     .filter((_, i) => /^leader_election_master_status\{.*\} 1$/m.test(metrics[i] ?? ''))

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ApiClient } from '@kubelab/lab/api';
 import { applyLinks, HostRoutes } from '@kubelab/lab/netns';
 import { fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { keepMarks, recordedMarks } from './cluster/keep-marks.ts';
-import { MemberApi } from './cluster/member-api.ts';
 import { MemberPods } from './cluster/member-pods.ts';
 import { NodeLinks } from './cluster/node-links.ts';
 import { listenForControl } from './control/serve.ts';
@@ -50,7 +50,7 @@ export async function showMembers({ folder, keeper, clock, log }: KeptMembers): 
 export async function markNodes({ folder, clock, log }: KeptMembers): Promise<EndDuty | undefined> {
   const server = apiOf((await folder.read())?.plan);
   if (server === undefined) return undefined;
-  const api = new MemberApi(join(folder.path, 'pki'));
+  const api = new ApiClient(join(folder.path, 'pki'), 'members');
   return keepMarks({ api, server, clock, log, marks: () => recordedMarks(folder.images) });
 }
 

@@ -1,7 +1,5 @@
 import { execFile } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
-import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
@@ -22,9 +20,7 @@ export async function saveSnapshot(lab: DriverLab, path: string): Promise<void> 
   using store = new StoreGateway(await gatewayAccess(lab));
   for (const url of store.urls) {
     try {
-      const answer = await store.send(url, 'maintenance/snapshot', {}, SILENCE_MS);
-      if (answer.statusCode !== 200) throw new Error(`status ${answer.statusCode}`);
-      await pipeline(Readable.from(blobsOf(answer)), createWriteStream(path, { mode: 0o600 }));
+      await pipeline(Readable.from(blobsOf(store, url)), createWriteStream(path, { mode: 0o600 }));
       return;
     } catch (error) {
       problems.push(`${url}: ${errorMessage(error)}`);
@@ -35,16 +31,10 @@ export async function saveSnapshot(lab: DriverLab, path: string): Promise<void> 
   );
 }
 
-/** The JSON gateway streams one part per line. */
-async function* blobsOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
+async function* blobsOf(store: StoreGateway, url: string): AsyncGenerator<Buffer> {
+  type Part = { readonly blob?: string; readonly remaining_bytes?: string };
   let remaining: string | undefined;
-  for await (const line of createInterface({ input: answer })) {
-    if (line === '') continue;
-    const { result, error } = JSON.parse(line) as {
-      readonly result?: { readonly blob?: string; readonly remaining_bytes?: string };
-      readonly error?: { readonly message?: string };
-    };
-    if (result === undefined) throw new Error(error?.message ?? 'the snapshot is incomplete');
+  for await (const result of store.stream<Part>(url, 'maintenance/snapshot', {}, SILENCE_MS)) {
     remaining = result.remaining_bytes ?? '0';
     yield Buffer.from(result.blob ?? '', 'base64');
   }

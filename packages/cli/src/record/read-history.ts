@@ -11,9 +11,9 @@ import {
   withDelta,
 } from '@kubelab/inspect/recording';
 import { UNPACKED_CHARACTERS_MAX } from '@kubelab/inspect/recording-file';
-import { type KeyValue, textOf } from '@kubelab/rpc/etcd';
+import { textOf } from '@kubelab/rpc/etcd';
 import { cellsOf, describeKind, placeOf } from './kinds.ts';
-import type { StoreSource } from './store-source.ts';
+import type { KeyValue, StoreSource } from './store-source.ts';
 
 /** Reading more would take minutes. */
 const REVISIONS_MAX = 200_000;

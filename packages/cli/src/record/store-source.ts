@@ -1,22 +1,21 @@
 /** Reads all that the store still has: from a member that runs, with or without a quorum, or else from a member's files. */
-import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
 import { CONTAINER_PATHS, containerName, HOSTED_PATHS } from '@kubelab/lab/docker';
-import { storeAccess } from '@kubelab/lab/folder';
+import { gatewayAccess } from '@kubelab/lab/folder';
 import { fromHost, isUpstream, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { run } from '@kubelab/lab/processes';
-import { Channel } from '@kubelab/rpc/client';
-import {
-  etcdServices,
-  FROM_KEY,
-  type KeyValue,
-  type RangeResponse,
-  type StatusResponse,
-  type WatchResponse,
-} from '@kubelab/rpc/etcd';
+import { type KeyValue as JsonKeyValue, type Ranged, StoreGateway } from '@kubelab/lab/saves';
+
+export interface KeyValue {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly modRevision: number;
+  readonly version: number;
+}
 
 export interface StoreSource extends Disposable {
   /** The oldest revision that is not compacted, and the newest. */
@@ -32,7 +31,16 @@ export interface StoreSource extends Disposable {
 const STATUS_MS = 5000;
 const READ_MS = 120_000;
 const PAGE_KEYS = 500;
-const ALL_KEYS = { key: FROM_KEY, rangeEnd: FROM_KEY };
+/** A zero byte in base64 is the first key and, as the end of a range, means all following keys. */
+const ALL_KEYS = { key: 'AA==', range_end: 'AA==' };
+
+interface Watched {
+  readonly events?: readonly { readonly kv: JsonKeyValue }[];
+  readonly canceled?: boolean;
+  readonly compact_revision?: string;
+  /** The next message has more events of the same revisions. */
+  readonly fragment?: boolean;
+}
 
 /** `isUp` says whether a member runs and can be reached. */
 export async function openStore(lab: DriverLab, isUp: (member: MemberPlan) => boolean): Promise<StoreSource> {
@@ -57,27 +65,14 @@ export async function openStore(lab: DriverLab, isUp: (member: MemberPlan) => bo
   return newest;
 }
 
-/** The store's client is of no use here: it asks for a leader, and changes members in the middle of a read. */
+/** Reads everything from the member with the latest revision, without requests that need a quorum. */
 async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<StoreSource | undefined> {
-  const { caFile, certFile, keyFile } = storeAccess(lab);
-  const [ca, cert, key] = await Promise.all(
-    [caFile, certFile, keyFile].map(async (file) => (file === undefined ? undefined : readFile(file))),
-  );
-  const tls = ca && { ca, ...(cert && key && { cert, key }) };
-  const channels = urls.map((url) => new Channel(url, { tls }));
-  const close = () => channels.forEach((channel) => channel.close());
-  const asked = channels.map(async (channel) => {
-    const status = await channel.unary<StatusResponse>(
-      etcdServices.Maintenance,
-      'Status',
-      {},
-      { timeoutMs: STATUS_MS },
-    );
-    return {
-      channel,
-      last: status.header.revision,
-      first: await oldestRevision(channel, status.header.revision),
-    };
+  const store = new StoreGateway(await gatewayAccess(lab));
+  const close = () => store[Symbol.dispose]();
+  const asked = urls.map(async (url) => {
+    const { header } = await store.askMember<Ranged>(url, 'maintenance/status', {}, STATUS_MS);
+    const last = Number(header.revision);
+    return { url, last, first: await oldestRevision(store, url, last) };
   });
   const answers = (await Promise.allSettled(asked)).flatMap((answer) =>
     answer.status === 'fulfilled' ? [answer.value] : [],
@@ -87,7 +82,7 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
     close();
     return undefined;
   }
-  const { channel, first, last } = best;
+  const { url, first, last } = best;
   const hasMajority = lab.plan.store !== undefined || answers.length > membersOf(lab.plan, 'etcd').length / 2;
   return {
     first,
@@ -95,51 +90,53 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
     caveat: hasMajority
       ? undefined
       : 'Most etcd members do not respond, and one of them may have later writes.',
-    keysAt: (revision) => keysAt(channel, revision),
+    keysAt: (revision) => keysAt(store, url, revision),
     async *writesAfter(revision) {
       if (revision >= last) return;
-      for await (const { events, canceled } of watchFrom(channel, revision + 1, READ_MS)) {
+      for await (const { events = [], canceled, fragment } of watchFrom(store, url, revision + 1)) {
         if (canceled) throw new Error('etcd was compacted while it was being read');
-        for (const { kv } of events) yield kv;
+        for (const { kv } of events) yield decoded(kv);
         // Each revision has a write of some key, which is why all keys are watched.
-        if ((events.at(-1)?.kv.modRevision ?? 0) >= last) return;
+        if (!fragment && Number(events.at(-1)?.kv.mod_revision) >= last) return;
       }
+      throw new Error('the watch has ended');
     },
     [Symbol.dispose]: close,
   };
 }
 
-async function* watchFrom(
-  channel: Channel,
-  startRevision: number,
-  timeoutMs: number,
-): AsyncGenerator<WatchResponse> {
-  const stream = channel.bidi<object, WatchResponse>(etcdServices.Watch, 'Watch', { timeoutMs });
-  // Cancelling is reported as an error, after the loop has stopped listening.
-  stream.on('error', () => undefined);
-  stream.write({ createRequest: { ...ALL_KEYS, startRevision } });
-  yield* stream as AsyncIterable<WatchResponse>;
+function watchFrom(store: StoreGateway, url: string, revision: number): AsyncGenerator<Watched> {
+  const request = { ...ALL_KEYS, start_revision: revision, fragment: true };
+  return store.stream(url, 'watch', { create_request: request }, READ_MS);
 }
 
-/** Only the refusal of a watch names the revision of the last compaction. */
-async function oldestRevision(channel: Channel, last: number): Promise<number> {
+/** Only the rejection of a watch names the revision of the last compaction. */
+async function oldestRevision(store: StoreGateway, url: string, last: number): Promise<number> {
   if (last <= 1) return 1;
-  for await (const { events, compactRevision } of watchFrom(channel, 1, READ_MS))
-    if (compactRevision > 0 || events.length > 0) return Math.max(1, compactRevision);
+  for await (const { events = [], compact_revision: compacted = 0 } of watchFrom(store, url, 1))
+    if (Number(compacted) > 0 || events.length > 0) return Math.max(1, Number(compacted));
   throw new Error('the watch has ended');
 }
 
-async function keysAt(channel: Channel, revision: number): Promise<KeyValue[]> {
+async function keysAt(store: StoreGateway, url: string, revision: number): Promise<KeyValue[]> {
   const found: KeyValue[] = [];
   for (let { key } = ALL_KEYS; ; ) {
     const request = { ...ALL_KEYS, key, revision, limit: PAGE_KEYS, serializable: true };
-    const { kvs, more } = await channel.unary<RangeResponse>(etcdServices.KV, 'Range', request, {
-      timeoutMs: READ_MS,
-    });
-    found.push(...kvs);
-    if (!more) return found;
-    key = Buffer.concat([kvs.at(-1)?.key ?? key, FROM_KEY]);
+    const { kvs = [], more } = await store.askMember<Ranged>(url, 'kv/range', request, READ_MS);
+    found.push(...kvs.map(decoded));
+    const last = found.at(-1);
+    if (!more || last === undefined) return found;
+    key = Buffer.concat([last.key, Buffer.of(0)]).toString('base64');
   }
+}
+
+function decoded({ key, value = '', mod_revision, version = '0' }: JsonKeyValue): KeyValue {
+  return {
+    key: Buffer.from(key, 'base64'),
+    value: Buffer.from(value, 'base64'),
+    modRevision: Number(mod_revision),
+    version: Number(version),
+  };
 }
 
 async function ofFiles({ plan, folder }: DriverLab, member: MemberPlan): Promise<StoreSource> {

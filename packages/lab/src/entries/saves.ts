@@ -10,6 +10,6 @@ export { saveFirstReady, saveLab } from '../saves/save.ts';
 export { FIRST_READY, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';
 export type { Revived, Site } from '../saves/site.ts';
 export { StoreCopy } from '../saves/store-copy.ts';
-export { StoreGateway, StoreRefusal } from '../saves/store-gateway.ts';
+export { type KeyValue, type Ranged, StoreGateway, StoreRefusal } from '../saves/store-gateway.ts';
 export { type UndoOptions, withUndo } from '../saves/undo.ts';
 export { pack, type Place, runAt, unpack } from '../saves/volume-archive.ts';

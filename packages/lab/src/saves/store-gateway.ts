@@ -1,9 +1,11 @@
 import type { IncomingMessage } from 'node:http';
-import { Agent, request as requestSecurely } from 'node:https';
+import { Agent } from 'node:https';
+import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { errorMessage } from '@kubelab/component-base';
+import { sendRequest } from '../request.ts';
 import type { Change } from './core/differences.ts';
 
 export interface GatewayAccess {
@@ -18,11 +20,13 @@ export interface KeyValue {
   readonly key: string;
   readonly value?: string;
   readonly mod_revision: string;
+  readonly version?: string;
 }
 
 export interface Ranged {
   readonly header: { readonly revision: string };
   readonly kvs?: readonly KeyValue[];
+  readonly more?: boolean;
 }
 
 /** The store has understood the request and refuses it, so repeating it is useless. */
@@ -91,25 +95,34 @@ export class StoreGateway implements Disposable {
     await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
   }
 
-  /** Returns the response unread, for requests whose answer is a stream of lines. `silenceMs` limits each pause in it. */
-  async send(url: string, path: string, body: object, silenceMs = ANSWER_MS): Promise<IncomingMessage> {
-    const isPlain = url.startsWith('http:');
-    const request = isPlain ? (await import('@kubelab/component-base/http')).http.request : requestSecurely;
-    return new Promise((resolve, reject) => {
-      const options = { method: 'POST', agent: isPlain ? undefined : this.#agent, timeout: silenceMs };
-      const outgoing = request(`${url}/v3/${path}`, options, resolve);
-      outgoing.once('timeout', () => outgoing.destroy(new Error(`${url} timed out`)));
-      outgoing.on('error', reject).end(JSON.stringify(body));
-    });
+  /** Yields the messages of a streaming call, which the gateway sends as lines. `silenceMs` limits each pause. */
+  async *stream<T>(url: string, path: string, body: object, silenceMs: number): AsyncGenerator<T> {
+    const response = await this.#send(url, path, body, silenceMs);
+    try {
+      if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`);
+      for await (const line of createInterface({ input: response })) {
+        if (line === '') continue;
+        const { result, error } = JSON.parse(line) as { result?: T; error?: { message?: string } };
+        if (result === undefined) throw new Error(error?.message ?? 'the response is incomplete');
+        yield result;
+      }
+    } finally {
+      response.on('error', () => undefined).destroy();
+    }
   }
 
-  async askMember<T>(url: string, path: string, body: object): Promise<T> {
-    const response = await this.send(url, path, body);
+  async askMember<T>(url: string, path: string, body: object, silenceMs = ANSWER_MS): Promise<T> {
+    const response = await this.#send(url, path, body, silenceMs);
     const answer = (await json(response)) as T & { readonly message?: string };
     const { statusCode = 0 } = response;
     if (statusCode === 200) return answer;
     const isRefused = statusCode < 500 && answer.message?.includes('too many requests') !== true;
     throw new (isRefused ? StoreRefusal : Error)(answer.message ?? `status ${statusCode}`);
+  }
+
+  #send(url: string, path: string, body: object, timeout: number): Promise<IncomingMessage> {
+    const agent = url.startsWith('http:') ? undefined : this.#agent;
+    return sendRequest(`${url}/v3/${path}`, { method: 'POST', agent, body, timeout });
   }
 
   [Symbol.dispose](): void {

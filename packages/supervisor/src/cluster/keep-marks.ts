@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import type { ApiClient } from '@kubelab/lab/api';
 import { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '@kubelab/lab/plan';
-import type { MemberApi } from './member-api.ts';
 
 /** The pause after a change or a failure, which keeps a lab of many nodes from listing them all the time. */
 const PAUSE_MS = 2000;
@@ -15,7 +15,7 @@ interface Nodes {
 type MarksByNode = Readonly<Record<string, NodeMarks>>;
 
 export interface KeepMarksOptions {
-  readonly api: MemberApi;
+  readonly api: ApiClient;
   readonly server: string;
   readonly clock: Clock;
   readonly log: Logger;

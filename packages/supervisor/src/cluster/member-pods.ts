@@ -1,5 +1,6 @@
 import type { ClientRequest } from 'node:http';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import { ApiClient } from '@kubelab/lab/api';
 import type { KeptProcess } from '@kubelab/lab/processes';
 import {
   hasStateChanged,
@@ -10,7 +11,6 @@ import {
   MEMBERS_SCHEDULER,
   type WantedPod,
 } from '../core/member-pods.ts';
-import { MemberApi } from './member-api.ts';
 
 const PODS = '/api/v1/namespaces/kube-system/pods';
 const OURS = `fieldSelector=${encodeURIComponent(`spec.schedulerName=${MEMBERS_SCHEDULER}`)}`;
@@ -49,7 +49,7 @@ export class MemberPods {
   readonly #options: MemberPodsOptions;
   /** The last status of each pod, so that a pod which was deleted comes back with its restart count. */
   readonly #statuses = new Map<string, MemberPodStatus>();
-  readonly #api: MemberApi;
+  readonly #api: ApiClient;
   #server = '';
   #watch: ClientRequest | undefined;
   #seen = '';
@@ -60,7 +60,7 @@ export class MemberPods {
 
   constructor(options: MemberPodsOptions) {
     this.#options = options;
-    this.#api = new MemberApi(options.pki);
+    this.#api = new ApiClient(options.pki, 'members');
   }
 
   start(): void {

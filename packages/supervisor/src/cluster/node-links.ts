@@ -1,6 +1,6 @@
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import { ApiClient } from '@kubelab/lab/api';
 import { JOIN_LINKS, type NodeLink, parseLinks } from '@kubelab/lab/plan';
-import { MemberApi } from './member-api.ts';
 
 const LINKS = '/api/v1/namespaces/kube-system/configmaps';
 const OURS = `fieldSelector=${encodeURIComponent(`metadata.name=${JOIN_LINKS}`)}`;
@@ -25,14 +25,14 @@ interface ConfigMaps {
 /** Connects the lab's network with nodes on other machines. They write their ends of the links into a ConfigMap, which is followed here. */
 export class NodeLinks {
   readonly #options: NodeLinksOptions;
-  readonly #api: MemberApi;
+  readonly #api: ApiClient;
   #timer: Timer | undefined;
   #retryMs = RETRY_MS_MIN;
   #isStopped = false;
 
   constructor(options: NodeLinksOptions) {
     this.#options = options;
-    this.#api = new MemberApi(options.pki);
+    this.#api = new ApiClient(options.pki, 'members');
   }
 
   start(): void {

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { type Clock, type Logger, must } from '@kubelab/component-base';
+import { ApiClient } from '@kubelab/lab/api';
 import type { KeptState } from '@kubelab/lab/processes';
 import { podsOfMember } from '../core/member-pods.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from './list.ts';
 import { HostRoutes } from './host-routes.ts';
 import { keepMarks, recordedMarks } from '../cluster/keep-marks.ts';
-import { MemberApi } from '../cluster/member-api.ts';
 import { MemberPods, type ShownLab } from '../cluster/member-pods.ts';
 
 const STATES: Readonly<Record<string, KeptState>> = {
@@ -70,7 +70,7 @@ export function showContainers({
     async read() {
       own ??= await findOwnLab();
       if (events === undefined) follow(own);
-      stopLabelling ??= keepMarks({ api: new MemberApi(pki), server, clock, log, marks });
+      stopLabelling ??= keepMarks({ api: new ApiClient(pki, 'members'), server, clock, log, marks });
       if (known === undefined || clock.monotonic() - knownMs > RELIST_MS) {
         knownMs = clock.monotonic();
         const containers = await list(own);

@@ -1,7 +1,9 @@
 import { readFile } from 'node:fs/promises';
-import { Agent, request } from 'node:https';
+import { Agent } from 'node:https';
 import { join } from 'node:path';
+import { json, text } from 'node:stream/consumers';
 import type { DriverLab } from '@kubelab/lab';
+import { sendRequest } from '@kubelab/lab/api';
 import { fromHost, membersOf } from '@kubelab/lab/plan';
 import type { StoreStatus } from './serve.ts';
 
@@ -81,25 +83,10 @@ export class StoreReader {
     const { urls, agent } = await this.#connect();
     const base = urls.get(name);
     if (base === undefined) throw new Error(`no etcd member "${name}"`);
-    const url = `${base}${path}`;
-    const headers = { 'content-type': 'application/json' };
-    return new Promise((resolve, reject) => {
-      const outgoing = request(
-        url,
-        { method: body === undefined ? 'GET' : 'POST', agent, headers, timeout },
-        (response) => {
-          let text = '';
-          response.setEncoding('utf8').on('data', (part: string) => (text += part));
-          response.once('error', reject).once('end', () => {
-            if (response.statusCode === 200) resolve(JSON.parse(text));
-            else reject(new Error(text));
-          });
-        },
-      );
-      outgoing.once('timeout', () => outgoing.destroy(new Error(`${name} is not responding`)));
-      outgoing.once('error', reject);
-      outgoing.end(body === undefined ? undefined : JSON.stringify(body));
-    });
+    const method = body === undefined ? 'GET' : 'POST';
+    const response = await sendRequest(`${base}${path}`, { method, agent, body, timeout });
+    if (response.statusCode !== 200) throw new Error(await text(response));
+    return json(response);
   }
 }
 
@@ -113,15 +100,15 @@ export async function storeOfFolder({ folder, plan }: DriverLab): Promise<StoreA
   return { urls, ca, cert, key };
 }
 
-function toStatus(json: StatusJson): StoreStatus {
+function toStatus(status: StatusJson): StoreStatus {
   return {
-    id: json.header?.member_id ?? '',
-    leader: json.leader ?? '0',
-    isLearner: json.isLearner === true,
-    term: Number(json.raftTerm ?? 0),
-    index: Number(json.raftIndex ?? 0),
-    appliedIndex: Number(json.raftAppliedIndex ?? 0),
-    revision: Number(json.header?.revision ?? 0),
-    dbSizeBytes: Number(json.dbSize ?? 0),
+    id: status.header?.member_id ?? '',
+    leader: status.leader ?? '0',
+    isLearner: status.isLearner === true,
+    term: Number(status.raftTerm ?? 0),
+    index: Number(status.raftIndex ?? 0),
+    appliedIndex: Number(status.raftAppliedIndex ?? 0),
+    revision: Number(status.header?.revision ?? 0),
+    dbSizeBytes: Number(status.dbSize ?? 0),
   };
 }

@@ -1,0 +1,20 @@
+import type { IncomingMessage } from 'node:http';
+import { request, type RequestOptions } from 'node:https';
+
+export interface Sent extends RequestOptions {
+  /** Is sent as JSON. */
+  readonly body?: unknown;
+}
+
+/** Sends a request and returns the response unread. `timeout` limits each pause, also while the response is being read. */
+export async function sendRequest(url: string, { body, ...options }: Sent): Promise<IncomingMessage> {
+  const open = url.startsWith('http:')
+    ? (await import('@kubelab/component-base/http')).http.request
+    : request;
+  return new Promise((resolve, reject) => {
+    const outgoing = open(url, options, resolve);
+    if (options.timeout !== undefined)
+      outgoing.once('timeout', () => outgoing.destroy(new Error(`${url} timed out`)));
+    outgoing.on('error', reject).end(body === undefined ? undefined : JSON.stringify(body));
+  });
+}
