@@ -8,7 +8,6 @@ import {
 import { realClock } from '@kubelab/component-base';
 import { type Identity, identityOf } from './identity.ts';
 import type { Methods } from './methods.ts';
-import { replaceStreamTables } from './node-internals/stream-tables.ts';
 import type { Outbox } from './outbox.ts';
 import { PingGuard } from './ping-guard.ts';
 
@@ -57,7 +56,6 @@ export class Connection {
     this.#session = session;
     this.identity = identityOf(session.socket);
     this.#pings = new PingGuard(options.pingTimeMinMs);
-    replaceStreamTables(session);
     session.on('error', ignore);
     session.on('ping', () => this.#pinged());
     session.on('close', () => clearTimeout(this.#pingTimer));
