@@ -26,7 +26,7 @@ import { asProtobuf } from './respond/protobuf.ts';
 import { prettyWhereWanted } from './respond/pretty.ts';
 import { StoreError } from './store/store.ts';
 import type { TraceRing } from './trace/ring.ts';
-import { isTraced, Witness } from './trace/witness.ts';
+import { isTraced, RequestTracer } from './trace/request-tracer.ts';
 
 export interface PipelineDeps {
   readonly authenticator: Authenticator;
@@ -179,12 +179,12 @@ export class Pipeline {
     const call = await this.#call(record?.observed ?? request, info, user, warnings, record?.annotations);
     const output = outputFor(call);
     if (ring !== undefined && isTraced(info, call.resource, request))
-      call.witness = new Witness(ring, clock, { request, info, user, receivedMs, startMs });
+      call.tracer = new RequestTracer(ring, clock, { request, info, user, receivedMs, startMs });
     let outcome: Outcome;
     try {
       outcome = await outcomeAs(call.resource, await dispatcher.dispatch(call));
     } catch (error) {
-      if (error instanceof ApiError) call.witness?.refused(call.resource, error);
+      if (error instanceof ApiError) call.tracer?.refused(call.resource, error);
       throw error;
     }
     const projection = {
@@ -256,7 +256,7 @@ export class Pipeline {
       warnings,
       annotations,
       mayAlso,
-      witness: undefined,
+      tracer: undefined,
     };
   }
 

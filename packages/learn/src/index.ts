@@ -9,5 +9,5 @@ export { addTrusted, readPlace, readProgress, writePlace } from './records.ts';
 export { firstMachine, type Host } from './stage.ts';
 export { needsConsent, noticeFor } from './trust.ts';
 export { ensureTutor, WITHIN_LESSON } from './tutor/presence.ts';
-export { verifyLesson } from './verify.ts';
+export { verifyLesson } from './verify-lesson.ts';
 export { courseRows, currentView, reportOf } from './view.ts';

@@ -9,7 +9,7 @@ import {
   writeDaemonConfig,
 } from '@kubelab/lab/folder';
 import { ownNodeAddresses } from '@kubelab/lab/plan';
-import { Keeper, spawnProcess } from '@kubelab/lab/processes';
+import { ProcessManager, spawnProcess } from '@kubelab/lab/processes';
 import { kubelabCommand } from '@kubelab/lab/self';
 import {
   type ChildCommand,
@@ -48,13 +48,13 @@ export const node: ComponentOptions<typeof nodeFlags> = {
       flags['node-ip'] === undefined
         ? ownNodeAddresses(networkInterfaces(), flags['cluster-cidr'])
         : { nodeIp: flags['node-ip'], listenIps: flags['listen-ips'] };
-    const keeper = new Keeper(spawnProcess, clock, log);
-    onStop(() => keeper.stopAll());
+    const manager = new ProcessManager(spawnProcess, clock, log);
+    onStop(() => manager.stopAll());
     const keep = (child: ChildCommand) => {
       const { program, args } = child;
       const words = program === undefined ? kubelabCommand(args) : { command: program, args };
       // The processes share a group, so that a node dies as a whole.
-      keeper.start(child.name, { ...words, env: child.env, sharesGroup: true });
+      manager.start(child.name, { ...words, env: child.env, sharesGroup: true });
     };
     if (!isHollow && flags['registry-forward'] !== undefined)
       onStop(await forwardRegistry(flags['registry-forward'], log));

@@ -9,7 +9,7 @@ import {
   withoutStandby,
 } from '@kubelab/lab/plan';
 import type { LabFolder, LabState } from '@kubelab/lab';
-import { Keeper, processSpec, recordPids, type Spawn, spawnProcess } from '@kubelab/lab/processes';
+import { ProcessManager, processSpec, recordPids, type Spawn, spawnProcess } from '@kubelab/lab/processes';
 import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
 
@@ -26,7 +26,7 @@ export class KeptMembers {
   readonly folder: LabFolder;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly keeper: Keeper;
+  readonly manager: ProcessManager;
   /** Runs the members of a light lab in this process. */
   readonly host: MemberHost;
   #recorded = Promise.resolve();
@@ -46,7 +46,7 @@ export class KeptMembers {
         ? spawnProcess(name, spec)
         : sharedProcesses.start(name, spec.shared, spec);
     };
-    this.keeper = new Keeper(spawn, clock, log);
+    this.manager = new ProcessManager(spawn, clock, log);
   }
 
   /** Starts the members that were not stopped on request: those that the lab needs now, and the others later. */
@@ -71,7 +71,7 @@ export class KeptMembers {
     return names.map((name) => {
       const member = findMember(plan, name);
       if (member === undefined) throw new Error(`no member "${name}"`);
-      this.keeper.start(name, processSpec({ folder: this.folder, plan }, member));
+      this.manager.start(name, processSpec({ folder: this.folder, plan }, member));
       return member;
     });
   }
@@ -79,7 +79,7 @@ export class KeptMembers {
   /** Stops the members kind by kind, in reverse order of their start. */
   async stopAll(): Promise<void> {
     this.#standbyTimer?.cancel();
-    await this.keeper.stopAll((name) => (isNodeName(name) ? 'node' : name.replace(/-\d+$/, '')));
+    await this.manager.stopAll((name) => (isNodeName(name) ? 'node' : name.replace(/-\d+$/, '')));
     await this.#recorded;
   }
 
@@ -88,7 +88,7 @@ export class KeptMembers {
     for (const member of members.flatMap(({ name }) => findMember(plan, name) ?? [])) {
       // Members that run as pods are started by their node.
       if (!down.includes(member.name) && member.host === undefined)
-        this.keeper.start(member.name, processSpec({ folder: this.folder, plan }, member));
+        this.manager.start(member.name, processSpec({ folder: this.folder, plan }, member));
     }
   }
 
@@ -99,7 +99,7 @@ export class KeptMembers {
     this.#recorded = this.#recorded
       .then(() => {
         this.#isRecordDue = false;
-        return recordPids(this.folder.path, this.keeper.list());
+        return recordPids(this.folder.path, this.manager.list());
       })
       // The usual reason is a full disk. Members keep running, and the next start of one writes the list again.
       .catch((err: unknown) => this.log.warn('could not write the list of processes', { err }));

@@ -2,8 +2,8 @@ import { rm } from 'node:fs/promises';
 import type { ComponentOptions } from '@kubelab/component-base';
 import { LabFolder, labHome, serveSupervisor, type SupervisorRequest } from '@kubelab/lab';
 import { endLeftovers } from '@kubelab/lab/processes';
-import type * as duties from './duties.ts';
-import { Duty } from './duty.ts';
+import type * as tasks from './tasks.ts';
+import { BackgroundTask } from './background-task.ts';
 import { KeptMembers } from './kept-members.ts';
 
 const supervisorFlags = {
@@ -29,14 +29,14 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const plan = await members.startAll();
     if (plan.light === true) members.host.takeOverProcess(fatal);
 
-    // 3. Begin the other duties a moment later. Their code is not loaded before.
-    const duty = (name: keyof typeof duties, failure: string) =>
-      new Duty({ clock, log }, failure, async () => (await import('./duties.ts'))[name](members));
-    const control = duty('serveDashboard', 'the dashboard cannot control members');
-    const pods = duty('showMembers', 'the members are not shown as pods');
-    const marks = duty('markNodes', 'nodes that register again get no labels and taints');
-    const links = duty('connectMachines', 'nodes on other machines are not connected');
-    const routes = duty('keepRoutes', 'could not add host routes to pods and Services');
+    // 3. Begin the other tasks a moment later. Their code is not loaded before.
+    const task = (name: keyof typeof tasks, failure: string) =>
+      new BackgroundTask({ clock, log }, failure, async () => (await import('./tasks.ts'))[name](members));
+    const control = task('serveDashboard', 'the dashboard cannot control members');
+    const pods = task('showMembers', 'the members are not shown as pods');
+    const marks = task('markNodes', 'nodes that register again get no labels and taints');
+    const links = task('connectMachines', 'nodes on other machines are not connected');
+    const routes = task('keepRoutes', 'could not add host routes to pods and Services');
     for (const each of [control, pods, marks, links, routes]) onStop(() => each.stop());
     for (const each of [control, pods, marks]) each.startLater();
     if (plan.listen !== undefined) links.startLater();
@@ -46,7 +46,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     await rm(folder.socket, { force: true });
     const server = await serveSupervisor(folder.socket, async (request) => {
       await carryOut(request);
-      const all = members.keeper.list();
+      const all = members.manager.list();
       // A lab may have a thousand members, so the answer about one has only that one.
       const processes = 'member' in request ? all.filter(({ name }) => name === request.member) : all;
       return { ok: true, pid: process.pid, processes };
@@ -68,9 +68,9 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
         case 'kill':
         case 'pause':
         case 'resume':
-          return members.keeper[request.op](request.member);
+          return members.manager[request.op](request.member);
         case 'power-off':
-          return members.keeper.stop(request.member, 'SIGPWR');
+          return members.manager.stop(request.member, 'SIGPWR');
         case 'links':
           await links.stop();
           return links.start();

@@ -2,7 +2,7 @@ import { type ApiError, errors, type KubeObject, type Pod, type StatusCause } fr
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../registry/objects.ts';
-import type { Witness } from '../trace/witness.ts';
+import type { RequestTracer } from '../trace/request-tracer.ts';
 import { Round } from './round.ts';
 
 /** The attributes of a write that admission plugins get. */
@@ -31,7 +31,7 @@ export interface Attributes {
   readonly annotate: (key: string, value: string) => void;
   /** The write as the client made it, where this is how another version of the resource shows it. */
   readonly requested?: Attributes;
-  readonly witness?: Witness | undefined;
+  readonly tracer?: RequestTracer | undefined;
 }
 
 /** Additional changes that a write causes. They are stored in the same transaction, so that they happen exactly once. */

@@ -2,7 +2,7 @@ import type { ServedResource, ServedSubresource } from '@kubelab/api/server';
 import type { ApiRequest } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
-import type { Witness } from '../trace/witness.ts';
+import type { RequestTracer } from '../trace/request-tracer.ts';
 
 /** One authorized request for a resource. */
 export interface Call {
@@ -20,7 +20,7 @@ export interface Call {
   /** Annotations of the request's audit event, to which admission may add. */
   readonly annotations: Map<string, string>;
   /** Is told of each write of the request, if they are traced. */
-  witness?: Witness | undefined;
+  tracer?: RequestTracer | undefined;
   /** Throws 403 unless the user may also use this verb on the same object. */
   mayAlso(verb: string): Promise<void>;
 }

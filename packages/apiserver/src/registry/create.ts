@@ -156,7 +156,7 @@ async function createCharged(
         key,
         object,
         withAmendments(claims, charge?.amend),
-        attributes.witness,
+        attributes.tracer,
       );
     } catch (error) {
       if (!(error instanceof AmendmentConflictError)) throw error;
@@ -200,7 +200,7 @@ export function attributesOf(
     old,
     query: call.query,
     user: call.user,
-    witness: call.witness,
+    tracer: call.tracer,
     isDryRun: isDryRun(call.query.getAll('dryRun')),
     options: () => requestOptions(call, operation),
     warn: (text) => void call.warnings.add(text),

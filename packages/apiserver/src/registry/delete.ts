@@ -108,7 +108,7 @@ export async function deleteByKey(
   try {
     const { uid } = changed.entry.object.metadata;
     return await objects.updateFor(
-      { witness: call.witness, known: changed.entry },
+      { tracer: call.tracer, known: changed.entry },
       resource,
       key,
       (current) => {

@@ -15,7 +15,7 @@ import {
   StoreError,
   type StoreOp,
 } from '../store/store.ts';
-import type { Witness } from '../trace/witness.ts';
+import type { RequestTracer } from '../trace/request-tracer.ts';
 
 /** The result of an update's decision, based on the present state. */
 export type Change =
@@ -180,12 +180,12 @@ export class Objects {
     key: string,
     object: KubeObject,
     relatedKeys?: RelatedKeys,
-    witness?: Witness,
+    tracer?: RequestTracer,
   ): Promise<CacheEntry> {
     const storeKey = `${resource.storagePrefix}/${key}`;
     const value = encodeForStore(await toStored(resource, object));
     const claims = relatedKeys?.claim ?? [];
-    const onStored = witness?.storing(resource, object, undefined);
+    const onStored = tracer?.storing(resource, object, undefined);
     const result = await this.#store.txn({
       compare: [
         ...[storeKey, ...claims.map((claim) => claim.key)].map((absent) => ({ key: absent, modRevision: 0 })),
@@ -243,7 +243,7 @@ export class Objects {
 
   /** Like `update`, for a request, whose write is traced. `known` is a state that the caller has just written, which the cache may lack. */
   async updateFor(
-    { witness, known }: { readonly witness?: Witness | undefined; readonly known?: CacheEntry },
+    { tracer, known }: { readonly tracer?: RequestTracer | undefined; readonly known?: CacheEntry },
     resource: ServedResource,
     key: string,
     decide: Decide,
@@ -266,7 +266,7 @@ export class Objects {
         if (current === undefined) throw errors.notFound(resource, nameOf(key));
         return { type: 'none', entry: current };
       }
-      const onStored = witness?.storing(resource, change.type === 'put' ? change.object : undefined, current);
+      const onStored = tracer?.storing(resource, change.type === 'put' ? change.object : undefined, current);
       const written = await this.#write(resource, key, current, change);
       if ('entry' in written) {
         onStored?.(written.entry.revision);

@@ -22,7 +22,7 @@ export async function watchObjects(call: Call, objects: Objects): Promise<Outcom
   const watcher = await open(call, objects, options, selection);
   return {
     kind: 'watch',
-    watcher: call.witness?.watching(call.resource, watcher, objects.cache.revision) ?? watcher,
+    watcher: call.tracer?.watching(call.resource, watcher, objects.cache.revision) ?? watcher,
     matchesView: selection.matchesView,
     timeoutMs: timeoutOf(options, objects),
   };

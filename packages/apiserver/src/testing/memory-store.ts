@@ -38,7 +38,7 @@ export class MemoryStore implements Store {
   failure: StoreError | undefined;
   readonly #changes: Change[] = [];
   readonly #watches = new Set<MemoryWatch>();
-  readonly #leases = new Map<LeaseId, Set<string>>();
+  #leaseCount = 0;
   /** Watch events that wait while `heldBack` is set. */
   #pending: (() => void)[] = [];
   #heldBack = false;
@@ -70,26 +70,13 @@ export class MemoryStore implements Store {
       const changes = request.success
         .filter((op) => op.type === 'put' || state.has(op.key))
         .map((op) => ({ key: op.key, value: op.type === 'put' ? op.value : undefined }));
-      for (const op of request.success)
-        if (op.type === 'put' && op.lease !== undefined) this.#leases.get(op.lease)?.add(op.key);
       this.#commit(changes);
       return { succeeded, revision: this.revision, found: [] };
     });
   }
 
   leaseGrant(_ttlSeconds: number): Promise<LeaseId> {
-    return this.#call(() => {
-      const id = String(this.#leases.size + 1);
-      this.#leases.set(id, new Set());
-      return id;
-    });
-  }
-
-  /** Ends a lease: its keys are deleted in one revision. */
-  expireLease(id: LeaseId): void {
-    const state = this.#stateAt(this.revision);
-    const keys = [...(this.#leases.get(id) ?? [])].filter((key) => state.has(key));
-    this.#commit(keys.map((key) => ({ key, value: undefined })));
+    return this.#call(() => String(++this.#leaseCount));
   }
 
   compact(revision: number): Promise<void> {

@@ -16,7 +16,7 @@ export interface Server {
   retryAtMs: number;
   /** The time of its last answer (monotonic ms). */
   heardAtMs: number;
-  /** Aborted when the server is considered down, or with `MOVED` when the client changes servers. Its watches then end, and are started again with another server. */
+  /** Aborted when the server is considered down or the client moves away. Its watches then end, and restart with another server. */
   lost: AbortController;
 }
 

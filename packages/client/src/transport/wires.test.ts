@@ -277,11 +277,8 @@ for (const [name, open] of [
       const config = { servers: [first.url, second.url], userAgent: 'tester/1', spreads: true };
       const pair = createClient(config, { clock, random, log: silentLogger });
       let hasEnded = false;
-      const watching = pair
-        .watch(ConfigMap)
-        [Symbol.asyncIterator]()
-        .next()
-        .finally(() => (hasEnded = true));
+      const events = pair.watch(ConfigMap)[Symbol.asyncIterator]();
+      const watching = events.next().finally(() => (hasEnded = true));
       await eventually('the watch is open', () => first.watchCount() === 1);
       await eventually('the watch has ended', () => clock.advance(5000).then(() => hasEnded));
       assert.equal((await watching).done, true);

@@ -136,8 +136,8 @@ export class Prober implements ProbeResults {
     const verdict = probed.verdicts.get(kind);
     if (verdict === undefined || probed.isStopped) return;
     verdict.timer = this.#options.clock.setTimer(delayMs, () => {
-      void this.#probe(id, probed, kind, spec, verdict).then((goesOn) => {
-        if (goesOn) this.#schedule(id, probed, kind, spec, (spec.periodSeconds ?? 10) * 1000);
+      void this.#probe(id, probed, kind, spec, verdict).then((continues) => {
+        if (continues) this.#schedule(id, probed, kind, spec, (spec.periodSeconds ?? 10) * 1000);
       });
     });
   }

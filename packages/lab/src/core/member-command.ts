@@ -2,7 +2,7 @@ import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { controlUrl, dashboardFlags } from './dashboard-command.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
-import { leadsUnelected } from './light.ts';
+import { leadsUnelected } from './sole-leader.ts';
 import { clocksOf, clocksOfLab, type Clocks } from './timings.ts';
 import {
   fromHost,

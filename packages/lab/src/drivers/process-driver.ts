@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { lastError } from '../core/last-error.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import { isPart, isUpstream, requireOwnPart } from '../core/upstream.ts';
-import type { KeptProcess, KeptState } from '../processes/keeper.ts';
+import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
 import { endLeftovers } from '../processes/leftovers.ts';
 import { kubelabCommand } from '../self.ts';
 import { bundleMembers } from './bundle-members.ts';

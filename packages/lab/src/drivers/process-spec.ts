@@ -2,7 +2,7 @@ import { memberCommand } from '../core/member-command.ts';
 import { type MemberKind, type MemberPlan, membersOf } from '../core/plan.ts';
 import { bypassProxy } from '../core/proxies.ts';
 import { upstreamProgram } from '../core/upstream.ts';
-import type { ProcessSpec } from '../processes/keeper.ts';
+import type { ProcessSpec } from '../processes/process-manager.ts';
 import { kubelabCommand } from '../self.ts';
 import type { DriverLab } from './driver.ts';
 import { nodeProcess } from './netns/node-spec.ts';

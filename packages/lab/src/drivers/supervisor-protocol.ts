@@ -1,6 +1,6 @@
 import { connect, createServer, type Server } from 'node:net';
 import { errorMessage } from '@kubelab/component-base';
-import type { KeptProcess } from '../processes/keeper.ts';
+import type { KeptProcess } from '../processes/process-manager.ts';
 
 /** Requests of the command line to a lab's supervisor: one line of JSON, answered by one line. */
 export type SupervisorRequest =

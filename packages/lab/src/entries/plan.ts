@@ -37,7 +37,7 @@ export {
   VNI_MAX,
 } from '../core/joining.ts';
 export { lastError, readableLine } from '../core/last-error.ts';
-export { leadsUnelected } from '../core/light.ts';
+export { leadsUnelected } from '../core/sole-leader.ts';
 export { memberCommand, registryForward } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
 export { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '../core/node-marks.ts';

@@ -3,14 +3,14 @@ export { bundleMembers } from '../drivers/bundle-members.ts';
 export { processSpec } from '../drivers/process-spec.ts';
 export {
   type EndSignal,
-  Keeper,
+  ProcessManager,
   type KeptProcess,
   type KeptState,
   type ProcessSpec,
   type RunningProcess,
   type SharedSpec,
   type Spawn,
-} from '../processes/keeper.ts';
+} from '../processes/process-manager.ts';
 export { endLeftovers, recordPids } from '../processes/leftovers.ts';
 export { spawnProcess } from '../processes/spawn.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';

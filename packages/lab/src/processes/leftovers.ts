@@ -2,7 +2,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { attempt, type Logger } from '@kubelab/component-base';
-import type { KeptProcess } from './keeper.ts';
+import type { KeptProcess } from './process-manager.ts';
 import { startTimeOf } from './start-time.ts';
 
 /** Identifies a process by its pid and its start time, because the kernel reuses pids. */

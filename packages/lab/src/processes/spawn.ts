@@ -1,7 +1,7 @@
 import { spawn as spawnChild } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { setFrozen } from './cgroups.ts';
-import type { ProcessSpec, RunningProcess } from './keeper.ts';
+import type { ProcessSpec, RunningProcess } from './process-manager.ts';
 
 /**
  * Starts a real process, by default in a process group of its own so that signals reach all of it. If the command cannot be started,

@@ -2,7 +2,7 @@ import { appendFileSync, existsSync } from 'node:fs';
 import { type Clock, createLogger, type Logger, prepareMember, UsageError } from '@kubelab/component-base';
 import { tellCut } from '@kubelab/component-base/cut-off';
 import type { EndSignal, RunningProcess, SharedSpec } from '@kubelab/lab/processes';
-import { Enclosure } from './enclosure.ts';
+import { MemberScope } from './member-scope.ts';
 import { loadProgram } from './programs.ts';
 
 /** The time that the parts of a member get for their stop, once it has crashed or was killed. */
@@ -13,7 +13,7 @@ const EARLY = ['etcd-lite', 'apiserver'];
 /** A member waits this long for the starts of earlier ones, which may themselves wait for members that are down. */
 const TURN_MS = 10_000;
 
-/** Runs members in this process. To their keeper each of them looks like a process. */
+/** Runs members in this process. To their process manager each of them looks like a process. */
 export class MemberHost {
   readonly #clock: Clock;
   readonly #load: typeof loadProgram;
@@ -44,9 +44,9 @@ export class MemberHost {
   }
 
   /** Follows SIGUSR2, and lets an uncaught error end only the member whose code threw it. `fatal` gets the errors of other code. */
-  takeOverProcess(fatal: Enclosure['fatal']): void {
+  takeOverProcess(fatal: MemberScope['fatal']): void {
     process.on('SIGUSR2', () => this.lookAtCutFiles());
-    const end = (msg: string) => (err: unknown) => (Enclosure.current()?.fatal ?? fatal)(msg, err);
+    const end = (msg: string) => (err: unknown) => (MemberScope.current()?.fatal ?? fatal)(msg, err);
     process.removeAllListeners('uncaughtException').on('uncaughtException', end('uncaught exception'));
     process.removeAllListeners('unhandledRejection').on('unhandledRejection', end('unhandled rejection'));
   }
@@ -59,7 +59,7 @@ class HostedMember implements RunningProcess {
   readonly started: Promise<void>;
   readonly ended: Promise<string>;
   readonly #spec: SharedSpec;
-  readonly #enclosure: Enclosure;
+  readonly #scope: MemberScope;
   /** Resolves with the way in which the member ends, as soon as that is known. */
   readonly #end = Promise.withResolvers<string>();
   #isEnding = false;
@@ -72,37 +72,37 @@ class HostedMember implements RunningProcess {
     this.#spec = spec;
     this.component = spec.words[0] ?? '';
     this.#log = this.#logger(spec.process, false);
-    this.#enclosure = new Enclosure(clock, (msg, err) => this.#fail(msg, err));
-    this.started = this.#enclosure
+    this.#scope = new MemberScope(clock, (msg, err) => this.#fail(msg, err));
+    this.started = this.#scope
       .run(() => this.#start(load, turn))
       .catch((err: unknown) => this.#fail('start failed', err));
     this.ended = this.#end.promise.then(async (how) => {
       // A start that is under way may still add parts.
-      const stopped = this.#enclosure.run(() =>
+      const stopped = this.#scope.run(() =>
         Promise.all([this.#stopParts(), this.started.then(this.#stopParts)]),
       );
       await atMost(clock, CLEAN_UP_MS, stopped);
-      this.#enclosure.close();
+      this.#scope.close();
       return how;
     });
   }
 
   signal(signal: EndSignal): void {
     if (signal === 'SIGKILL') this.#endAs(signal);
-    else this.#enclosure.run((signal === 'SIGPWR' && this.#shutDown) || this.#stop);
+    else this.#scope.run((signal === 'SIGPWR' && this.#shutDown) || this.#stop);
   }
   pause(): void {
-    this.#enclosure.pause();
+    this.#scope.pause();
   }
   resume(): void {
-    this.#enclosure.resume();
+    this.#scope.resume();
   }
 
   lookAtCutFile(): void {
     const isCut = existsSync(this.#spec.cutFile);
-    if (this.#isEnding || isCut === this.#enclosure.isCut) return;
+    if (this.#isEnding || isCut === this.#scope.isCut) return;
     tellCut(this.#log, isCut);
-    this.#enclosure.setCut(isCut);
+    this.#scope.setCut(isCut);
   }
 
   async #start(load: typeof loadProgram, turn: Promise<void>): Promise<void> {
@@ -113,7 +113,7 @@ class HostedMember implements RunningProcess {
       member.name,
       Number(argv.findLast((word) => word.startsWith('--v='))?.slice(4)) >= 4,
     );
-    const { clock, fatal } = this.#enclosure;
+    const { clock, fatal } = this.#scope;
     const prepared = await prepareMember(member, argv, { log: this.#log, clock, fatal });
     if (typeof prepared === 'string') throw new UsageError('these arguments only print help or version text');
     if (this.#isEnding) return;
@@ -133,8 +133,8 @@ class HostedMember implements RunningProcess {
   /** SHARE-2: from this moment the member sends and logs nothing, like a process that has died. */
   #endAs(how: string): void {
     this.#isEnding = true;
-    this.#enclosure.setCut(true);
-    this.#enclosure.resume();
+    this.#scope.setCut(true);
+    this.#scope.resume();
     this.#end.resolve(how);
   }
 

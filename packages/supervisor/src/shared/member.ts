@@ -1,6 +1,6 @@
 import { type ComponentOptions, must, UsageError } from '@kubelab/component-base';
 import { CONTROLLER_SIGNALS, type MemberCommands } from '@kubelab/lab/docker';
-import { Keeper, type RunningProcess } from '@kubelab/lab/processes';
+import { ProcessManager, type RunningProcess } from '@kubelab/lab/processes';
 import { MemberHost } from './member-host.ts';
 import type { Ended, Order } from './messages.ts';
 
@@ -25,14 +25,16 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
     host.takeOverProcess(fatal);
     if (flags.members !== undefined) {
       // The container of a light lab keeps its members running itself, and has one log for all.
-      const keeper = new Keeper((_, { shared }) => host.start(must(shared)), clock, log);
-      onStop(() => keeper.stopAll());
+      const manager = new ProcessManager((_, { shared }) => host.start(must(shared)), clock, log);
+      onStop(() => manager.stopAll());
       for (const [name, words] of Object.entries(JSON.parse(flags.members) as MemberCommands)) {
         const shared = { process: 'shared-process', words, logFile: '/dev/stderr', cutFile: '' };
-        const start = () => keeper.start(name, { command: '', args: [], shared });
+        const start = () => manager.start(name, { command: '', args: [], shared });
         start();
         if (words[0] !== 'controller-manager' && words[0] !== 'scheduler') continue;
-        process.on(CONTROLLER_SIGNALS.kill, () => void keeper.kill(name)).on(CONTROLLER_SIGNALS.start, start);
+        process
+          .on(CONTROLLER_SIGNALS.kill, () => void manager.kill(name))
+          .on(CONTROLLER_SIGNALS.start, start);
       }
       return Promise.resolve();
     }

@@ -56,7 +56,7 @@ interface Sample {
 
 async function stats({ engine, parts, query, signal, stream }: Exchange): Promise<void> {
   const container = await engine.find(parts['id'] ?? '');
-  const goesOn = query.get('stream') === null || isTrue(query.get('stream'));
+  const isStreaming = query.get('stream') === null || isTrue(query.get('stream'));
   const sample = async (): Promise<Sample> => ({
     counted:
       container.pid === 0 ? undefined : await cgroupStats(container.pid, engine.clock.now(), container.id),
@@ -68,7 +68,7 @@ async function stats({ engine, parts, query, signal, stream }: Exchange): Promis
     if (before !== undefined) await engine.clock.sleep(SAMPLE_MS, signal).catch(() => undefined);
     const now = await sample();
     response.write(`${JSON.stringify(shownStats(container, now, before))}\n`);
-    if (!goesOn) break;
+    if (!isStreaming) break;
     before = now;
   } while (!signal.aborted);
   response.end();

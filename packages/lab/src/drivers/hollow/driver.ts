@@ -1,4 +1,4 @@
-import type { DriverLab, Probe } from '../driver.ts';
+import type { DriverLab } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 
 /** Nodes whose kubelets simulate pods in memory, without an engine, privileges or containers. */
@@ -20,8 +20,4 @@ export class HollowDriver extends ProcessDriver {
   destroy(lab: DriverLab): Promise<void> {
     return this.stopAll(lab);
   }
-}
-
-export function probeHollow(): Promise<Probe> {
-  return Promise.resolve({ ok: true });
 }

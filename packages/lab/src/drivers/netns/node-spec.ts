@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import { findMember, LESSON_NODES, machineName, type MemberPlan } from '../../core/plan.ts';
-import type { ProcessSpec } from '../../processes/keeper.ts';
+import type { ProcessSpec } from '../../processes/process-manager.ts';
 import { kubelabCommand } from '../../self.ts';
 import type { DriverLab } from '../driver.ts';
 import { nodeNamespace } from './network.ts';

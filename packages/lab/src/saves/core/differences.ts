@@ -68,7 +68,11 @@ export function differences(comparison: Comparison): Differences {
     if (key.startsWith(EVENTS) || (now !== undefined && isLeftAlone(key, now))) continue;
     const isPod = key.startsWith(PODS);
     if (isPod && isOnItsWay(key, comparison)) continue;
-    if (then !== undefined && now !== undefined && (isPod ? goesOn(key, comparison) : isSameOne(then, now))) {
+    if (
+      then !== undefined &&
+      now !== undefined &&
+      (isPod ? keepsRunning(key, comparison) : isSameOne(then, now))
+    ) {
       puts.push(...amendment(key, then, now, comparison.nodes));
       continue;
     }
@@ -148,7 +152,7 @@ function isOnItsWay(key: string, { saved, live, created }: Comparison): boolean 
 }
 
 /** Whether the pod's containers are still those that were saved. RESET-2 */
-function goesOn(key: string, { saved, live, restart }: Comparison): boolean {
+function keepsRunning(key: string, { saved, live, restart }: Comparison): boolean {
   const [then, now] = [podOf(saved.get(key)), podOf(live.get(key))];
   if (then === undefined || now === undefined || (restart.has(key) && !hasEnded(then))) return false;
   const restarts = ({ status }: Pod) =>

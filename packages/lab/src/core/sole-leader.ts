@@ -1,4 +1,3 @@
-/** A light lab has the members of any other, in one process (ADR 0054). Pure. */
 import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 
 /**

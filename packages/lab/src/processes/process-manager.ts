@@ -12,7 +12,7 @@ export interface ProcessSpec {
    * together.
    */
   readonly cgroup?: string | undefined;
-  /** Whether the process is in its keeper's process group and dies with it. Otherwise it has a group of its own. */
+  /** Whether the process is in its process manager's process group and dies with it. Otherwise it has a group of its own. */
   readonly sharesGroup?: boolean | undefined;
   /** The time that the process has for its shutdown before it is killed. The default is 10 s. */
   readonly stopTimeoutMs?: number | undefined;
@@ -83,7 +83,7 @@ const STOP_TIMEOUT_MS = 10_000;
  * KEEP-2: after `stop` and `kill` a process stays down until `start`.
  * KEEP-3: there is never more than one process with the same name.
  */
-export class Keeper {
+export class ProcessManager {
   readonly #spawn: Spawn;
   readonly #clock: Clock;
   readonly #log: Logger;

@@ -35,7 +35,7 @@ export function isTraced(
   return WRITES.has(verb) && !LEFT_OUT.has(`${group}/${resource}`);
 }
 
-export interface Witnessed {
+export interface TracedRequest {
   readonly request: ApiRequest;
   readonly info: RequestInfo;
   readonly user: User;
@@ -45,12 +45,12 @@ export interface Witnessed {
 }
 
 /** Puts the writes of one request into the ring. */
-export class Witness {
+export class RequestTracer {
   readonly #ring: TraceRing;
   readonly #clock: Clock;
-  readonly #of: Witnessed;
+  readonly #of: TracedRequest;
 
-  constructor(ring: TraceRing, clock: Clock, of: Witnessed) {
+  constructor(ring: TraceRing, clock: Clock, of: TracedRequest) {
     this.#ring = ring;
     this.#clock = clock;
     this.#of = of;

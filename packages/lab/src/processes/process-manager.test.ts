@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock, settle } from '@kubelab/component-base/testing';
-import { Keeper, type RunningProcess } from './keeper.ts';
+import { ProcessManager, type RunningProcess } from './process-manager.ts';
 
 /** Fake processes that end when they are signalled. */
 function fakeSpawner() {
@@ -43,13 +43,13 @@ const spec = { command: 'x', args: [] };
 function setUp() {
   const clock = new FakeClock();
   const { live, spawn } = fakeSpawner();
-  return { clock, live, keeper: new Keeper(spawn, clock, silentLogger) };
+  return { clock, live, manager: new ProcessManager(spawn, clock, silentLogger) };
 }
 
-suite('keeper', () => {
+suite('manager', () => {
   test('KEEP-1 what ends by itself comes back after 1, 2, 4 … at most 30 seconds', async () => {
-    const { clock, live, keeper } = setUp();
-    keeper.start('a', spec);
+    const { clock, live, manager } = setUp();
+    manager.start('a', spec);
     const delays = [];
     for (let i = 0; i < 7; i++) {
       live[0]?.end('exit 1');
@@ -59,12 +59,12 @@ suite('keeper', () => {
       delays.push((clock.monotonic() - endedMs) / 1000);
     }
     assert.deepEqual(delays, [1, 2, 4, 8, 16, 30, 30]);
-    assert.equal(keeper.list()[0]?.restarts, 7);
+    assert.equal(manager.list()[0]?.restarts, 7);
   });
 
   test('KEEP-1 having run for long, the back-off starts short again', async () => {
-    const { clock, live, keeper } = setUp();
-    keeper.start('a', spec);
+    const { clock, live, manager } = setUp();
+    manager.start('a', spec);
     for (let i = 0; i < 3; i++) {
       live[0]?.end('exit 1');
       await clock.advance(5000);
@@ -76,20 +76,20 @@ suite('keeper', () => {
   });
 
   test('KEEP-2 a killed one stays down until it is started', async () => {
-    const { clock, live, keeper } = setUp();
-    keeper.start('a', spec);
-    await keeper.kill('a');
+    const { clock, live, manager } = setUp();
+    manager.start('a', spec);
+    await manager.kill('a');
     await clock.advance(60_000);
-    assert.deepEqual([live.length, keeper.list()[0]?.state], [0, 'down']);
-    keeper.start('a', spec);
+    assert.deepEqual([live.length, manager.list()[0]?.state], [0, 'down']);
+    manager.start('a', spec);
     assert.equal(live.length, 1);
   });
 
   test('stop asks first and kills after the time allowed', async () => {
-    const { clock, live, keeper } = setUp();
-    keeper.start('a', { ...spec, stopTimeoutMs: 3000 });
+    const { clock, live, manager } = setUp();
+    manager.start('a', { ...spec, stopTimeoutMs: 3000 });
     const process = live[0];
-    const stopped = keeper.stop('a');
+    const stopped = manager.stop('a');
     await clock.advance(2999);
     assert.deepEqual(process?.signals, ['SIGTERM']);
     await clock.advance(1);
@@ -98,35 +98,35 @@ suite('keeper', () => {
   });
 
   test('KEEP-3 a start while the old one is still ending waits for its end', async () => {
-    const { live, keeper } = setUp();
-    keeper.start('a', spec);
-    const stopped = keeper.stop('a');
-    keeper.start('a', spec);
+    const { live, manager } = setUp();
+    manager.start('a', spec);
+    const stopped = manager.stop('a');
+    manager.start('a', spec);
     assert.equal(live.length, 1);
     live[0]?.end('exit 0');
     await stopped;
     await settle();
-    assert.deepEqual([live.length, keeper.list()[0]?.state], [1, 'running']);
+    assert.deepEqual([live.length, manager.list()[0]?.state], [1, 'running']);
   });
 
   test('a paused one is resumed by start, and before it is asked to stop', async () => {
-    const { live, keeper } = setUp();
-    keeper.start('a', spec);
+    const { live, manager } = setUp();
+    manager.start('a', spec);
     const process = live[0];
-    keeper.pause('a');
-    keeper.start('a', spec);
-    keeper.pause('a');
-    const stopped = keeper.stop('a');
+    manager.pause('a');
+    manager.start('a', spec);
+    manager.pause('a');
+    const stopped = manager.stop('a');
     process?.end('exit 0');
     await stopped;
     assert.deepEqual(process?.signals, ['pause', 'resume', 'pause', 'resume', 'SIGTERM']);
   });
 
   test('stopAll ends the last started first, and groups together', async () => {
-    const { live, keeper } = setUp();
-    for (const name of ['etcd-1', 'etcd-2', 'node-1', 'node-2']) keeper.start(name, spec);
+    const { live, manager } = setUp();
+    for (const name of ['etcd-1', 'etcd-2', 'node-1', 'node-2']) manager.start(name, spec);
     const asked = () => live.filter(({ signals }) => signals.length > 0).map(({ name }) => name);
-    const stopped = keeper.stopAll((name) => name.split('-')[0] ?? '');
+    const stopped = manager.stopAll((name) => name.split('-')[0] ?? '');
     await settle();
     assert.deepEqual(asked(), ['node-1', 'node-2']);
     for (const process of live.filter(({ name }) => name.startsWith('node'))) process.end('exit 0');

@@ -1,30 +1,30 @@
 import type { Surroundings, Timer } from '@kubelab/component-base';
 
-export type EndDuty = () => void;
+export type StopTask = () => void;
 
-/** Duties begin later than the lab's members, which need the CPU first. */
+/** Tasks begin later than the lab's members, which need the CPU first. */
 const DELAY_MS = 1000;
 
 /** Something that runs beside the lab's members, and whose failure does not disturb them. Its starts and stops happen one at a time. */
-export class Duty {
+export class BackgroundTask {
   readonly #surroundings: Pick<Surroundings, 'clock' | 'log'>;
   readonly #failure: string;
-  readonly #begin: () => Promise<EndDuty | undefined>;
-  #running = Promise.resolve<EndDuty | undefined>(undefined);
+  readonly #begin: () => Promise<StopTask | undefined>;
+  #running = Promise.resolve<StopTask | undefined>(undefined);
   #timer: Timer | undefined;
 
   /** `failure` is logged if a late start fails. `begin` resolves with undefined if there is nothing to do in this lab yet. */
   constructor(
     surroundings: Pick<Surroundings, 'clock' | 'log'>,
     failure: string,
-    begin: () => Promise<EndDuty | undefined>,
+    begin: () => Promise<StopTask | undefined>,
   ) {
     this.#surroundings = surroundings;
     this.#failure = failure;
     this.#begin = begin;
   }
 
-  /** Begins the duty unless it runs. */
+  /** Begins the task unless it runs. */
   async start(): Promise<void> {
     const started = this.#running.then((end) => end ?? this.#begin());
     this.#running = started.catch(() => undefined);

@@ -1,4 +1,4 @@
-/** What a supervisor does beside keeping members running. Each function begins one duty and resolves with a function that ends it. */
+/** What a supervisor does beside keeping members running. Each function begins one task and resolves with a function that ends it. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,11 +11,11 @@ import { NodeLinks } from './cluster/node-links.ts';
 import { listenForControl } from './control/serve.ts';
 import { supervisedLab } from './control/supervised-lab.ts';
 import { memberPods, type WantedPod } from './core/member-pods.ts';
-import type { EndDuty } from './duty.ts';
+import type { StopTask } from './background-task.ts';
 import type { KeptMembers } from './kept-members.ts';
 
 /** Serves the control service, if the lab has a dashboard. */
-export async function serveDashboard({ folder, clock }: KeptMembers): Promise<EndDuty | undefined> {
+export async function serveDashboard({ folder, clock }: KeptMembers): Promise<StopTask | undefined> {
   const plan = (await folder.read())?.plan;
   const port = plan && membersOf(plan, 'dashboard')[0]?.ports.control;
   if (port === undefined) return undefined;
@@ -29,7 +29,7 @@ export async function serveDashboard({ folder, clock }: KeptMembers): Promise<En
 }
 
 /** Shows the members as pods, as soon as the API answers. */
-export async function showMembers({ folder, keeper, clock, log }: KeptMembers): Promise<EndDuty> {
+export async function showMembers({ folder, manager, clock, log }: KeptMembers): Promise<StopTask> {
   let known: { readonly stamp: string; readonly server: string; readonly wanted: WantedPod[] } | undefined;
   const read = async () => {
     const stamp = folder.stamp();
@@ -39,7 +39,7 @@ export async function showMembers({ folder, keeper, clock, log }: KeptMembers): 
       if (plan === undefined || server === undefined) return undefined;
       known = { stamp, server, wanted: memberPods(plan, (member) => folder.config(member)) };
     }
-    return { server: known.server, wanted: known.wanted, processes: keeper.list() };
+    return { server: known.server, wanted: known.wanted, processes: manager.list() };
   };
   const pods = new MemberPods({ clock, log, pki: join(folder.path, 'pki'), read });
   pods.start();
@@ -47,7 +47,7 @@ export async function showMembers({ folder, keeper, clock, log }: KeptMembers): 
 }
 
 /** Gives nodes that register again their labels and taints. */
-export async function markNodes({ folder, clock, log }: KeptMembers): Promise<EndDuty | undefined> {
+export async function markNodes({ folder, clock, log }: KeptMembers): Promise<StopTask | undefined> {
   const server = apiOf((await folder.read())?.plan);
   if (server === undefined) return undefined;
   const api = new ApiClient(join(folder.path, 'pki'), 'members');
@@ -55,7 +55,7 @@ export async function markNodes({ folder, clock, log }: KeptMembers): Promise<En
 }
 
 /** Connects nodes on other machines to the lab's network, if the lab has one. */
-export async function connectMachines({ folder, clock, log }: KeptMembers): Promise<EndDuty | undefined> {
+export async function connectMachines({ folder, clock, log }: KeptMembers): Promise<StopTask | undefined> {
   const plan = (await folder.read())?.plan;
   const server = apiOf(plan);
   if (plan?.driver !== 'netns' || server === undefined) return undefined;
@@ -66,10 +66,10 @@ export async function connectMachines({ folder, clock, log }: KeptMembers): Prom
 }
 
 /** Leads the machine's routes to pods and Services through a node that runs. */
-export async function keepRoutes({ folder, keeper, clock, log }: KeptMembers): Promise<EndDuty> {
+export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): Promise<StopTask> {
   const isUp = ({ name }: MemberPlan) =>
     !existsSync(folder.cutFile(name)) &&
-    keeper.list().some((process) => process.name === name && process.state === 'running');
+    manager.list().some((process) => process.name === name && process.state === 'running');
   const routes = new HostRoutes({ clock, log, isUp, readPlan: async () => (await folder.read())?.plan });
   routes.start();
   return () => routes.stop();

@@ -4,7 +4,7 @@ import { type Clock, sleepOn, type Timer } from '@kubelab/component-base';
 import { guardSockets, type SocketGuard } from '@kubelab/component-base/cut-off';
 
 /** Tells whose code is running. Node hands it on to every callback and promise that the code makes. */
-const running = new AsyncLocalStorage<Enclosure>();
+const running = new AsyncLocalStorage<MemberScope>();
 // The guard belongs to the process, because it changes Node's own classes.
 let isGuarded = false;
 
@@ -12,7 +12,7 @@ let isGuarded = false;
  * The timers and the TCP sockets of one member in a shared process. It stands in for what the kernel does to a whole process.
  * SHARE-1: a fault of one member touches no timer and no socket of another.
  */
-export class Enclosure implements SocketGuard {
+export class MemberScope implements SocketGuard {
   /** The member's clock. Its timers do not fire during a pause or after the end. */
   readonly clock: Clock;
   readonly fatal: (msg: string, err?: unknown) => void;
@@ -24,8 +24,8 @@ export class Enclosure implements SocketGuard {
   #isCut = false;
   #isClosed = false;
 
-  constructor(clock: Clock, fatal: Enclosure['fatal']) {
-    if (!isGuarded) guardSockets(Enclosure.current);
+  constructor(clock: Clock, fatal: MemberScope['fatal']) {
+    if (!isGuarded) guardSockets(MemberScope.current);
     isGuarded = true;
     this.fatal = fatal;
     this.clock = {
@@ -36,8 +36,8 @@ export class Enclosure implements SocketGuard {
     };
   }
 
-  /** The enclosure of the member whose code is running. */
-  static current(this: void): Enclosure | undefined {
+  /** The scope of the member whose code is running. */
+  static current(this: void): MemberScope | undefined {
     return running.getStore();
   }
 
