@@ -5,4 +5,6 @@ sh scripts/link-node.sh
 [ "${INIT_CWD:-$PWD}" = "$PWD" ] && exit 0
 case "$INIT_CWD" in "$PWD"/*) exit 0 ;; esac
 [ -d node_modules/rolldown ] || exit 0
+# Under an older Node, npm has left out the bundler's native module. The command installs the dependencies again, for its own Node.
+node -e 'import("rolldown")' 2>/dev/null || PATH="$(dirname "${npm_node_execpath:-.}"):$PATH" ./kubelab version >&2
 exec node scripts/package/build.ts

@@ -1,0 +1,82 @@
+/** The README quotes figures from other pages. These tests fail when one of those changes and the README does not. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { read } from './excerpts.ts';
+
+function rowsOf(page: string): string[][] {
+  return read(page)
+    .split('\n')
+    .filter((line) => line.startsWith('| '))
+    .map((line) =>
+      line
+        .replaceAll('**', '')
+        .split('|')
+        .slice(1, -1)
+        .map((cell) => cell.trim()),
+    );
+}
+
+const numbersIn = (text = '') => (text.match(/\d+(?:[.,]\d+)*/g) ?? []).map(String);
+
+/** The result in the README's row whose title matches. */
+function quoted(title: RegExp): string {
+  const [, result] = rowsOf('README.md').find(([first = '']) => title.test(first)) ?? [];
+  assert.ok(result !== undefined, `the README has no row that matches ${title}`);
+  return result;
+}
+
+/** The row of a measure in the table of results. The table before it, which describes the measures, has the same first column. */
+function measured(name: string): { title: string; result: string } {
+  const [title = '', result] =
+    rowsOf('bench/README.md').findLast(([first = '']) => first.startsWith(`\`${name}\``)) ?? [];
+  assert.ok(result !== undefined, `bench/README.md has no result for ${name}`);
+  return { title, result };
+}
+
+function figure(text: string, pattern: RegExp): string {
+  const found = pattern.exec(text)?.[1];
+  assert.ok(found !== undefined, `"${text}" does not match ${pattern}`);
+  return found;
+}
+
+const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undefined)[]])[] = [
+  [
+    /start a lab/,
+    () => {
+      const { title, result } = measured('ready');
+      const drivers = (text: string) => text.match(/hollow|netns|docker/g)?.map(String) ?? [];
+      return drivers(quoted(/start a lab/)).map((name) => numbersIn(result)[drivers(title).indexOf(name)]);
+    },
+  ],
+  [/killed node/, () => [figure(measured('heal').result, /median ([\d.]+) s/)]],
+  [
+    /idle lab/,
+    () => [/([\d,]+) MB/, /([\d.]+) ?% of a core/].map((each) => figure(measured('idle').result, each)),
+  ],
+  [
+    /conformance/,
+    () => {
+      const [, passed, failed, notRun] =
+        rowsOf('docs/CONFORMANCE.md').find(([group]) => group === 'all') ?? [];
+      return [passed, String(Number(passed) + Number(failed)), notRun];
+    },
+  ],
+];
+
+for (const [title, expected] of CHECKS)
+  test(`the README's figures for ${title} equal those of their source`, () =>
+    assert.deepEqual(numbersIn(quoted(title)), expected()));
+
+test("every row in the README's table of figures is checked", () => {
+  const table = read('README.md')
+    .split('\n\n')
+    .find((block) => block.startsWith('|') && block.includes('(bench/README.md)'));
+  const rows = table?.split('\n').slice(2) ?? [];
+  assert.equal(rows.length, CHECKS.length);
+});
+
+test('the manual asks for the Node.js version that package.json requires', () => {
+  const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
+  for (const page of ['README.md', 'CONTRIBUTING.md', 'docs/machines.md', 'docs/library.md'])
+    assert.equal(`>=${figure(read(page), /Node\.js (\d+)/)}`, engines.node, page);
+});
