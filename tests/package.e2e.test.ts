@@ -6,39 +6,20 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { Node } from '@kubelab/api';
 import { waitForTurn } from '@kubelab/component-base/testing';
-import { MACHINE_PATH } from './support/clone.ts';
 import { startEnvtest } from './support/envtest.ts';
-import { execute, must, ROOT } from './support/lab.ts';
+import { install, pack, runIn } from './support/package.ts';
 import { readRecording } from './support/recording.ts';
-
-/** Installs the published package into an empty folder, without access to the checkout. */
-const INSTALL_MS = 400_000;
 
 // `npm pack` builds into the checkout's `dist`.
 await waitForTurn('built package');
 
 suite('the installed package', { timeout: 600_000 }, () => {
   let folder = '';
-  const home = () => join(folder, 'home');
-  const run = async (command: string, args: readonly string[], cwd = folder) =>
-    must(
-      `${command} ${args.join(' ')}`,
-      await execute('env', ['-C', cwd, command, ...args], {
-        env: { PATH: MACHINE_PATH, KUBELAB_HOME: home() },
-        timeoutMs: INSTALL_MS,
-      }),
-    );
+  const run = (command: string, args: readonly string[]) => runIn(folder, [command, ...args]);
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-package-'));
-    // Includes the checkout's programs, as npm does.
-    const packed = await execute('npm', ['pack', '--pack-destination', folder, '--json'], {
-      env: { PATH: `${ROOT}/node_modules/.bin:${process.env.PATH}` },
-      timeoutMs: INSTALL_MS,
-    });
-    const [, file = ''] = /"filename": "([^"]+)"/.exec(must('npm pack', packed)) ?? [];
-    await writeFile(join(folder, 'package.json'), '{"private": true, "type": "module"}');
-    await run('npm', ['install', '--save-dev', '--prefer-offline', '--no-audit', '--no-fund', `./${file}`]);
+    await install(folder, await pack(folder));
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
@@ -66,6 +47,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
   test('its command knows its components, and calls itself by its name', async () => {
     const command = join('node_modules', '.bin', 'kubelab');
     assert.match(await run(command, ['etcd-lite', '--help']), /^Usage: kubelab etcd-lite/);
+    assert.match(await run(command, ['completion', 'fish']), /^complete -c kubelab/m);
     assert.match(await run(command, ['labs']), /no labs/);
     assert.match(await run(command, ['demo', '--print']), /kind: Ingress[^]*front\.mjs: \|[^]*<\/html>/);
     assert.match(await run(command, ['learn']), /^labels +0\/\d/m);

@@ -1,0 +1,42 @@
+/** Packs the checkout, and installs the package into a project outside it, as a user would. */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { MACHINE_PATH } from './clone.ts';
+import { execute, must, ROOT } from './lab.ts';
+
+const TIMEOUT_MS = 900_000;
+
+/** Returns the path of the archive. */
+export async function pack(destination: string): Promise<string> {
+  // Includes the checkout's programs, as npm does.
+  const packed = await execute('npm', ['pack', ROOT, '--pack-destination', destination, '--json'], {
+    env: { PATH: `${ROOT}/node_modules/.bin:${process.env.PATH}` },
+    timeoutMs: TIMEOUT_MS,
+  });
+  const [, file = ''] = /"filename": "([^"]+)"/.exec(must('npm pack', packed)) ?? [];
+  return join(destination, file);
+}
+
+/** Runs a program in a project's folder without the checkout's programs, and returns its output. Throws if it fails. */
+export async function runIn(folder: string, words: readonly string[]): Promise<string> {
+  const outcome = await execute('sh', ['-c', 'cd "$0" && exec "$@"', folder, ...words], {
+    env: { PATH: MACHINE_PATH, KUBELAB_HOME: join(folder, 'home') },
+    timeoutMs: TIMEOUT_MS,
+  });
+  return must(words.join(' '), outcome);
+}
+
+/** Makes the folder a project that depends on kubelab. `source` is the path of an archive, or a git URL. */
+export async function install(folder: string, source: string): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  await writeFile(join(folder, 'package.json'), '{"private": true, "type": "module"}');
+  await runIn(folder, [
+    'npm',
+    'install',
+    '--save-dev',
+    '--prefer-offline',
+    '--no-audit',
+    '--no-fund',
+    source,
+  ]);
+}
