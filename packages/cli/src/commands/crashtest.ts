@@ -8,6 +8,7 @@ import { junitXml, parseReplay, type Replay, reportJson, reportText } from '@kub
 import { readParts } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
 import { asCalled } from '../as-called.ts';
+import { DRIVERS } from '../completion/suggestions.ts';
 import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
 import { runCrashtest } from '../crashtest/run.ts';
 import { partFlags, programFor } from '../up/choose-parts.ts';
@@ -59,6 +60,7 @@ const flags = {
   'upstream-dir': partFlags['upstream-dir'],
   driver: {
     type: 'string',
+    suggest: DRIVERS,
     description:
       'docker or netns if the operator talks to its pods; default: hollow, whose pods run no programs',
   },
