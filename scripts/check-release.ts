@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Node } from '@kubelab/api';
 import packageFile from '../package.json' with { type: 'json' };
+import { installNodeAndNpm } from '../tests/support/clone.ts';
 import { startEnvtest } from '../tests/support/envtest.ts';
 import { ownName, ROOT } from '../tests/support/lab.ts';
 import { install, pack, runIn } from '../tests/support/package.ts';
@@ -32,7 +33,12 @@ done`;
 const WORKLOAD = `kubectl create configmap one && kubectl label configmap one wants=secret
 until kubectl get secret one; do sleep 0.5; done`;
 
-function checkInstallation(title: string, source: () => Promise<string>, driver: string): void {
+const LIBRARY_USER = `import { createLab } from 'kubelab';
+const lab = await createLab({ light: true });
+console.log((await lab.status()).driver);
+await lab.down();`;
+
+function checkInstallation(title: string, source: (folder: string) => Promise<string>, driver: string): void {
   suite(`kubelab ${version} from ${title}, with the ${driver} driver`, () => {
     const folder = realpathSync(mkdtempSync(join(tmpdir(), 'kubelab-release-')));
     const command = join(folder, 'node_modules/.bin/kubelab');
@@ -40,7 +46,7 @@ function checkInstallation(title: string, source: () => Promise<string>, driver:
     const name = ownName('release');
     const inLab = (verb: string, ...words: string[]) => kubelab(verb, '--name', name, ...words);
 
-    before(async () => install(folder, await source()));
+    before(async () => install(folder, await source(folder)));
     after(() => rmSync(folder, { recursive: true, force: true }));
 
     test('the command has the right version, and completes its commands', async () => {
@@ -59,7 +65,12 @@ function checkInstallation(title: string, source: () => Promise<string>, driver:
       assert.ok(dashboard.status < 400, `the dashboard answers with ${dashboard.status}`);
     });
 
-    test('a lesson starts, and its checks pass with its solutions', async (t) => {
+    test('the library starts a light lab', async () => {
+      await writeFile(join(folder, 'lab.js'), LIBRARY_USER);
+      assert.equal(await runIn(folder, ['node', 'lab.js']), 'hollow\n');
+    });
+
+    test('a lesson runs', async (t) => {
       t.after(() => inLab('down'));
       // Hollow nodes cannot run a lesson's scripts.
       if (driver === 'hollow')
@@ -109,4 +120,11 @@ const url = `git+${pathToFileURL(ROOT).href}#${await git('rev-parse', 'HEAD')}`;
 
 checkInstallation('its archive', () => pack(ROOT), flags.driver);
 // The code is the same, so this installation can do without containers.
-checkInstallation('its git URL', () => Promise.resolve(url), 'hollow');
+checkInstallation(
+  'its git URL under the oldest supported Node.js',
+  async (folder) => {
+    await installNodeAndNpm(join(folder, 'programs'), '18.19.0', '9.2.0');
+    return url;
+  },
+  'hollow',
+);

@@ -36,14 +36,17 @@ export const tablesAsFiles: Plugin = {
 /** An `import` of one of Node's modules reads all of its exports, and Node loads further modules for some of them. */
 export const builtinsOnDemand: Plugin = {
   name: 'builtins-on-demand',
-  renderChunk: (code) =>
-    code.replaceAll(
-      /^import (?:([\w$]+),? )?(?:(\{[^}]*\}) )?from ("node:[\w/]+");$/gm,
-      (_, whole: string | undefined, names: string | undefined, id: string) =>
-        [whole, names?.replaceAll(' as ', ': ')]
-          .flatMap((target) =>
-            target === undefined ? [] : `const ${target} = process.getBuiltinModule(${id});`,
-          )
-          .join('\n'),
-    ),
+  // The library runs in the user's Node, which may be too old to have `getBuiltinModule`.
+  renderChunk: (code, { fileName }) =>
+    fileName === 'index.js'
+      ? null
+      : code.replaceAll(
+          /^import (?:([\w$]+),? )?(?:(\{[^}]*\}) )?from ("node:[\w/]+");$/gm,
+          (_, whole: string | undefined, names: string | undefined, id: string) =>
+            [whole, names?.replaceAll(' as ', ': ')]
+              .flatMap((target) =>
+                target === undefined ? [] : `const ${target} = process.getBuiltinModule(${id});`,
+              )
+              .join('\n'),
+        ),
 };

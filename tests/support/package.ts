@@ -17,10 +17,13 @@ export async function pack(destination: string): Promise<string> {
   return join(destination, file);
 }
 
-/** Runs a program in a project's folder without the checkout's programs, and returns its output. Throws if it fails. */
+/**
+ * Runs a program in a project's folder, and returns its output. Throws if it fails. `PATH` has the project's `programs/bin`, if any, and
+ * none of the checkout's programs.
+ */
 export async function runIn(folder: string, words: readonly string[]): Promise<string> {
   const outcome = await execute('sh', ['-c', 'cd "$0" && exec "$@"', folder, ...words], {
-    env: { PATH: MACHINE_PATH, KUBELAB_HOME: join(folder, 'home') },
+    env: { PATH: `${join(folder, 'programs/bin')}:${MACHINE_PATH}`, KUBELAB_HOME: join(folder, 'home') },
     timeoutMs: TIMEOUT_MS,
   });
   return must(words.join(' '), outcome);
