@@ -35,7 +35,8 @@ test("the manual's tests of an operator pass, and leave a recording only if one 
   const project = await mkdtemp(join(tmpdir(), 'kubelab-example-'));
   t.after(() => rm(project, { recursive: true, force: true }));
   const manual = await readFile(join(ROOT, 'docs/library.md'), 'utf8');
-  const example = /^## An operator's tests$[^]*?^```js\n([^]*?)^```$/m.exec(manual)?.[1] ?? '';
+  const example = /^## Testing an operator$[^]*?^```js\n([^]*?)^```$/m.exec(manual)?.[1];
+  assert.ok(example !== undefined, 'the manual has no such example');
   const website = {
     apiVersion: 'stable.example.com/v1',
     kind: 'Website',

@@ -148,7 +148,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
       `docker import "web image.tar" ${image} && docker push ${image} && docker rmi ${image}`,
       /digest: sha256:/,
     );
-    await typed('lab backup "my lab.tar.gz"', /is in my lab\.tar\.gz/);
+    await typed('lab backup "my lab.tar.gz"', /backed up to my lab\.tar\.gz/);
   },
   async down() {
     const act = await checkControl(seen.page, 'scheduler-1');
