@@ -34,15 +34,18 @@ const { values: flags, positionals } = parseArgs({
 const [wanted = 'all', ...words] = positionals;
 const summary = new Summary(process.env);
 
+const abbreviate = (message: string) => message.replace(/\s+/g, ' ').slice(0, 400);
+
 async function* count(name: string, events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
   for await (const event of events) {
     const { type, data } = event;
-    const file = data !== undefined && 'file' in data ? relative(ROOT, data.file ?? ROOT) : '';
+    const declaredIn = data !== undefined && 'file' in data ? relative(ROOT, data.file ?? ROOT) : '';
+    const file = declaredIn.endsWith('.test.ts') ? declaredIn : name;
     if (type === 'test:diagnostic' && TOTAL.test(data.message)) continue;
-    if (type === 'test:summary' && file !== '') summary.time(name, data.duration_ms);
+    if (type === 'test:summary' && declaredIn !== '') summary.time(name, data.duration_ms);
     // A suite whose hook fails has no failed test of its own.
     if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
-      summary.fail(file, data.name);
+      summary.fail(file, `${data.name}: ${abbreviate(data.details.error.message)}`);
     if (type === 'test:pass' && data.skip !== undefined)
       summary.skip(file, data.name, data.skip === true ? 'no reason given' : String(data.skip));
     // Node reports a file in which no test was selected as a test that has passed.
@@ -86,7 +89,8 @@ async function runLane(lane: Lane): Promise<void> {
   const files = filesOf(lane, words);
   // Unit tests also wait for timers, so one more job than cores keeps the cores busy.
   const jobs = Number(flags.jobs ?? (lane === 'unit' ? availableParallelism() + 1 : 2));
-  if (!(jobs > 1) || files.length < 2 || lane === 'beside' || lane === 'guest') return runInOrder(lane, files);
+  if (!(jobs > 1) || files.length < 2 || lane === 'beside' || lane === 'guest')
+    return runInOrder(lane, files);
   if (lane === 'unit') return runInParallel(lane, jobs, batchesOf(files));
   const { engine = [], other = [] } = Object.groupBy(
     files.filter((file) => !runsAlone(file)).map((file) => [file]),

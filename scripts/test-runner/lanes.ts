@@ -38,7 +38,8 @@ export function usesEngine(file: string): boolean {
 
 const BATCH_FILES_MAX = 16;
 /** Hooks and top-level `await` would affect the other files in a process, and so would changes to the process itself. */
-const NEEDS_OWN_PROCESS = /^(before|after)(Each)?\(|^(\S.* )?await |process\.(env|chdir|argv)|\bmock\.|memoryUsage/m;
+const NEEDS_OWN_PROCESS =
+  /^(before|after)(Each)?\(|^(\S.* )?await |process\.(env|chdir|argv)|\bmock\.|memoryUsage/m;
 
 /** Groups the unit tests of each package, because starting a process and loading the package takes longer than most test files do. */
 export function batchesOf(files: readonly string[]): string[][] {
