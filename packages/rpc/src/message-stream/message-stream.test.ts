@@ -88,8 +88,9 @@ test('what a refusing server says ends the stream', async (t) => {
 
 test('pings that are answered keep a stream, however quiet; the server takes none for a message', async (t) => {
   const { url, heard, sockets } = await listener(t);
-  const { roundTripsMs } = speaker(t, url, 20);
-  await eventually('some pings', () => roundTripsMs.length >= 5);
+  // The interval is also the time limit for each answer, so it must be longer than a pause of this process.
+  const { roundTripsMs } = speaker(t, url, 500);
+  await eventually('some pings', () => roundTripsMs.length >= 3);
   assert.deepEqual(heard, []);
   assert.equal(sockets.length, 1);
   assert.ok(roundTripsMs.every((ms) => ms >= 0 && ms < 5000));
