@@ -21,6 +21,7 @@ export {
 export * from './metrics-text.ts';
 export { oncePer } from './once-per.ts';
 export * from './random.ts';
+export { readAtMost } from './read-at-most.ts';
 export { realClock } from './real-clock.ts';
 export { realDisk } from './real-disk.ts';
 export { realRandom } from './real-random.ts';

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { APIService } from '@kubelab/api';
-import { attempt } from '@kubelab/component-base';
+import { attempt, readAtMost } from '@kubelab/component-base';
 import type { User } from '../core/user.ts';
 import { type Backends, userHeaders } from './backends.ts';
 
@@ -24,12 +24,7 @@ export function askBackend(backends: Backends, apiService: APIService): Ask {
 }
 
 async function jsonOf(response: IncomingMessage): Promise<unknown> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of response as AsyncIterable<Buffer>) {
-    size += part.length;
-    if (size > ANSWER_BYTES_MAX) throw new Error('the answer is too long');
-    parts.push(part);
-  }
-  return attempt<unknown>(() => JSON.parse(Buffer.concat(parts).toString('utf8')));
+  const body = await readAtMost(response, ANSWER_BYTES_MAX);
+  if (body === undefined) throw new Error('the answer is too long');
+  return attempt<unknown>(() => JSON.parse(body.toString('utf8')));
 }

@@ -1,4 +1,4 @@
-import { errorMessage, UsageError } from '@kubelab/component-base';
+import { errorMessage, readAtMost, UsageError } from '@kubelab/component-base';
 import { decodeText, readText } from '@kubelab/component-base/text';
 import { LabFolder, openLab } from '@kubelab/lab';
 import { upForKind } from '../commands/up.ts';
@@ -65,13 +65,8 @@ async function configText(path: string | undefined): Promise<string> {
       throw new Error(`error reading file: ${reason}`, { cause });
     });
   // /dev/stdin cannot be opened if the caller passes a socket.
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > FILE_BYTES_MAX)
-      throw new Error(`the configuration on stdin is larger than ${FILE_BYTES_MAX / 2 ** 20} MiB`);
-    chunks.push(chunk);
-  }
-  return decodeText(Buffer.concat(chunks), 'stdin');
+  const bytes = await readAtMost(process.stdin, FILE_BYTES_MAX);
+  if (bytes === undefined)
+    throw new Error(`the configuration on stdin is larger than ${FILE_BYTES_MAX / 2 ** 20} MiB`);
+  return decodeText(bytes, 'stdin');
 }

@@ -1,5 +1,5 @@
+import { readAtMost } from '@kubelab/component-base';
 import type { Api } from './api.ts';
-import { readBody } from './forward-to-api.ts';
 
 const REVIEW_BYTES_MAX = 8192;
 
@@ -55,7 +55,7 @@ async function review(
     body: Buffer.from(JSON.stringify(question)),
     token,
   });
-  const body = (await readBody(found, REVIEW_BYTES_MAX))?.toString('utf8') ?? '{}';
+  const body = (await readAtMost(found, REVIEW_BYTES_MAX))?.toString('utf8') ?? '{}';
   if (found.statusCode === 401) return 'unknown-token';
   const { status } = JSON.parse(body) as { status?: { allowed?: boolean } };
   return status?.allowed === true ? 'allowed' : 'denied';

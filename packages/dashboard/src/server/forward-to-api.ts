@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, readAtMost } from '@kubelab/component-base';
 import type { Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 
@@ -30,7 +30,7 @@ export async function forwardToApi(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const body = await readBody(request, BODY_BYTES_MAX);
+  const body = await readAtMost(request, BODY_BYTES_MAX);
   if (body === undefined) {
     answer(response, 413, `the request is larger than ${BODY_BYTES_MAX} bytes`);
     return;
@@ -59,18 +59,6 @@ export async function forwardToApi(
 export function answer(response: ServerResponse, code: number, message: string, reason?: string): void {
   const status = { kind: 'Status', apiVersion: 'v1', status: 'Failure', code, message, reason };
   response.writeHead(code, { 'content-type': 'application/json', ...AS_DATA }).end(JSON.stringify(status));
-}
-
-/** Returns undefined if the body is longer than `bytesMax`. */
-export async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
-  const parts: Buffer[] = [];
-  let length = 0;
-  for await (const part of request as AsyncIterable<Buffer>) {
-    length += part.length;
-    if (length > bytesMax) return undefined;
-    parts.push(part);
-  }
-  return Buffer.concat(parts);
 }
 
 function pick(

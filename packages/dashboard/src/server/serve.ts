@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { type Clock, errorMessage, type Logger, readAtMost } from '@kubelab/component-base';
 import {
   HEADER_BYTES_MAX,
   http,
@@ -17,7 +17,7 @@ import { openVisitor, sealVisitor, TOKEN_LENGTH_MAX, VISIT_VALID_MS, type Visito
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
 import { controlAccess } from './control-access.ts';
-import { answer, API_PREFIX, forwardToApi, readBody } from './forward-to-api.ts';
+import { answer, API_PREFIX, forwardToApi } from './forward-to-api.ts';
 import type { Site } from './site.ts';
 import { TutorLink } from './tutor-link.ts';
 
@@ -131,7 +131,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     }
     let token = visitor.token;
     if (request.method === 'POST') {
-      const body = await readBody(request, LOGIN_BYTES_MAX);
+      const body = await readAtMost(request, LOGIN_BYTES_MAX);
       const given = body === undefined ? undefined : tokenIn(body.toString('utf8'));
       if (given === undefined || given.length > TOKEN_LENGTH_MAX) {
         answer(response, 400, `expected a token of at most ${TOKEN_LENGTH_MAX} characters`);

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
+import { readAtMost } from '@kubelab/component-base';
 import { RegistryStore } from './store.ts';
 
 const MANIFEST_BYTES_MAX = 4 << 20;
@@ -53,7 +54,7 @@ export function serveRegistry(store: RegistryStore) {
   ): Promise<void> {
     if (!RegistryStore.isReference(reference)) return refuse(response, 400, 'TAG_INVALID', 'no such tag');
     if (request.method === 'PUT') {
-      const content = await readAll(request, MANIFEST_BYTES_MAX);
+      const content = await readAtMost(request, MANIFEST_BYTES_MAX);
       if (content === undefined) return refuse(response, 413, 'SIZE_INVALID', 'the manifest is too large');
       const mediaType = request.headers['content-type'] ?? 'application/vnd.oci.image.manifest.v1+json';
       const digest = await store.putManifest(repository, reference, mediaType, content);
@@ -123,15 +124,4 @@ function json(response: ServerResponse, body: unknown): void {
 function refuse(response: ServerResponse, status: number, code: string, message: string): void {
   response.writeHead(status, { 'content-type': 'application/json' });
   response.end(JSON.stringify({ errors: [{ code, message }] }));
-}
-
-async function readAll(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of request) {
-    size += (part as Buffer).length;
-    if (size > bytesMax) return undefined;
-    parts.push(part as Buffer);
-  }
-  return Buffer.concat(parts);
 }

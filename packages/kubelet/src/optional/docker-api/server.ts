@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, readAtMost } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
 import { RuntimeError } from '../../runtime/types.ts';
 import { HttpError } from '../../http-error.ts';
@@ -115,14 +115,9 @@ function bodies(request: IncomingMessage, response: ServerResponse, upgrade: Upg
 }
 
 async function bodyOf(request: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > BODY_BYTES_MAX) throw new HttpError(413, `the request has more than ${BODY_BYTES_MAX} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  const body = await readAtMost(request, BODY_BYTES_MAX);
+  if (body === undefined) throw new HttpError(413, `the request has more than ${BODY_BYTES_MAX} bytes`);
+  return body;
 }
 
 /** Reads the body of a request for an upgrade, which is followed by the stream on the same connection. */
