@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { type ComponentOptions, UsageError } from '@kubelab/component-base';
+import { type ComponentOptions, listen, UsageError } from '@kubelab/component-base';
 import { metricsPortFlags, serveMetricsPort } from '@kubelab/component-base/metrics-port';
 import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 import { Api } from './server/api.ts';
@@ -76,10 +76,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
     // The server itself does not close the connections that became WebSockets.
     const sockets = new Set<Socket>();
     server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(Number(port), host, resolve);
-    });
+    await listen(server, { port: Number(port), host });
     // Light labs come by the dozen and are rarely looked at, so their page is only built for its first visitor.
     const buildTimer = hasOwnProcess ? clock.setTimer(BUILD_DELAY_MS, () => void build.state()) : undefined;
     onStop(() => {

@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
@@ -75,23 +76,14 @@ export function writePlace(folder: LabFolder, place: Place | undefined): void {
 }
 
 export function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    // The process has ended, or is another user's.
-    return false;
-  }
+  // The call throws if the process has ended, or is another user's.
+  return attempt(() => process.kill(pid, 0)) ?? false;
 }
 
 function readJson(path: string, version: number): object | undefined {
   if (!existsSync(path)) return undefined;
   const text = decodeText(readFileSync(path), path);
-  let value: { readonly version?: unknown } | null;
-  try {
-    value = JSON.parse(text) as typeof value;
-  } catch {
-    throw damaged(path);
-  }
+  const value = attempt(() => JSON.parse(text) as { readonly version?: unknown } | null);
   if (value?.version === version) return value;
   throw typeof value?.version === 'number' && value.version > version
     ? new Error(`${path} was written by a newer version of kubelab, so it was not changed`)

@@ -1,6 +1,7 @@
 /** Decides which lessons need the user's consent, and collects their files for the question. */
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { type Driver, riskNotice } from './core/risks.ts';
 import { isBuiltIn, isFile, isWithin, type Lesson, readAssets, readLessonFile } from './lesson.ts';
@@ -26,25 +27,17 @@ function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
   const named = pages.flatMap(({ text, background, foreground, verify, hint, solution, wrong }) =>
     [text, background, foreground, verify, hint, solution, wrong].filter((name) => name !== undefined),
   );
-  for (const name of new Set(named)) yield [name, ifReadable(() => readLessonFile(lesson, name)) ?? ''];
+  // A file that cannot be read cannot run either, and the error is reported when the lesson needs it.
+  for (const name of new Set(named)) yield [name, attempt(() => readLessonFile(lesson, name)) ?? ''];
   for (const name of globSync('**/*.{yaml,yml,json,sh}', { cwd: folder, exclude: ['**/node_modules'] })) {
     const path = join(folder, name);
     if (isFile(path) && isWithin(folder, path) && statSync(path).size <= FILE_BYTES_MAX)
-      yield [name, ifReadable(() => textOf(readFileSync(path))) ?? ''];
+      yield [name, attempt(() => textOf(readFileSync(path))) ?? ''];
   }
-  for (const { source, bytes } of ifReadable(() => readAssets(lesson).files) ?? [])
+  for (const { source, bytes } of attempt(() => readAssets(lesson).files) ?? [])
     yield [relative(folder, source), textOf(bytes)];
 }
 
 function textOf(bytes: Buffer): string {
-  return ifReadable(() => decodeText(bytes, '')) ?? bytes.toString('latin1');
-}
-
-/** A file that cannot be read cannot run either, and the error is reported when the lesson needs it. */
-function ifReadable<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
+  return attempt(() => decodeText(bytes, '')) ?? bytes.toString('latin1');
 }

@@ -1,10 +1,12 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
+import { attempt } from '@kubelab/component-base';
 import {
   CONTROL_PLANE_MAX,
   HOLLOW_NODES_MAX,
@@ -83,7 +85,9 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
 /** Throws an error with one sentence when the file is not a backup that this version can read. */
 export async function readHeader(path: string): Promise<BackupHeader> {
   const text = await readFirstEntry(path);
-  const header = text === undefined ? undefined : parseHeader(text);
+  const header = attempt(
+    () => JSON.parse(text ?? '') as { format?: unknown; version?: unknown; plan?: unknown },
+  );
   if (header?.format !== 'kubelab-backup') throw new Error(`${path} is not a lab backup, or is damaged`);
   if (header.version !== 1)
     throw new Error(`${path} has format version ${String(header.version)}, which needs a newer kubelab`);
@@ -117,14 +121,6 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   }
   if (readError !== undefined) throw readError;
   return undefined;
-}
-
-function parseHeader(text: string): { format?: unknown; version?: unknown; plan?: unknown } | undefined {
-  try {
-    return JSON.parse(text) as { format?: unknown };
-  } catch {
-    return undefined;
-  }
 }
 
 /** The names of folders are derived from kinds, numbers, node names, hosts and processes, so all have to be valid. */
@@ -202,11 +198,9 @@ function runTar(words: readonly string[]) {
   });
   let messages = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (messages += text));
-  const ended = new Promise<{ code: number; lines: string[] }>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', (code) =>
-      resolve({ code: code ?? 1, lines: messages.split('\n').filter((line) => line !== '') }),
-    );
-  });
+  const ended = once(child, 'close').then(([code]) => ({
+    code: (code as number | null) ?? 1,
+    lines: messages.split('\n').filter((line) => line !== ''),
+  }));
   return { child, ended };
 }

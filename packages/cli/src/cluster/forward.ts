@@ -2,7 +2,7 @@ import { request } from 'node:https';
 import { type AddressInfo, createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, listen } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
 import { adminAccess } from '@kubelab/lab/api';
 import { forwardedConnection, PORT_FORWARD_PROTOCOL, SpdyConnection } from '@kubelab/streams';
@@ -41,10 +41,7 @@ export async function openForward(
       }
     })();
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(localPort, '127.0.0.1', resolve);
-  });
+  await listen(server, { port: localPort, host: '127.0.0.1' });
   return { port: (server.address() as AddressInfo).port, close: () => server.close() };
 }
 

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -65,10 +66,9 @@ async function writeLog(lab: OpenLab, member: MemberPlan, path: string): Promise
   const [command = '', ...args] = await lab.driver.logCommand(lab, member, false);
   const file = createWriteStream(path);
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = new Promise((resolve, reject) => child.once('error', reject).once('close', resolve));
   child.stdout.pipe(file, { end: false });
   child.stderr.pipe(file, { end: false });
-  await ended;
+  await once(child, 'close');
   file.end();
   await finished(file);
 }

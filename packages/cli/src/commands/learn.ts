@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { errorMessage, UsageError } from '@kubelab/component-base';
+import { attempt, errorMessage, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { runHere } from '@kubelab/lab/processes';
 import { KUBELAB } from '@kubelab/lab/self';
@@ -261,11 +261,7 @@ async function verify(words: readonly string[], wish: LabWish, waitMs: number): 
 
 /** An invalid lesson runs nothing, and fails when its turn comes. */
 function ifValid(folder: string): Lesson[] {
-  try {
-    return [readLesson(folder)];
-  } catch {
-    return [];
-  }
+  return attempt(() => [readLesson(folder)]) ?? [];
 }
 
 async function verifyOne(lab: OpenLab, folder: string, host: Host, waitMs: number): Promise<boolean> {

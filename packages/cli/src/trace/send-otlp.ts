@@ -1,7 +1,7 @@
 /** Sends a trace to a receiver, following the OTLP/HTTP specification. Error messages never contain credentials. */
 import { unescape as percentDecoded } from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { attempt, errorMessage } from '@kubelab/component-base';
 import { oneLine, type Trace } from '@kubelab/inspect/trace';
 import { otlpOf, traceIdOf } from '../core/otlp.ts';
 
@@ -114,9 +114,5 @@ interface ExportResponse {
 
 function exportResponseOf(text: string): ExportResponse | undefined {
   if (text === '') return {};
-  try {
-    return text.startsWith('{') ? (JSON.parse(text) as ExportResponse) : undefined;
-  } catch {
-    return undefined;
-  }
+  return text.startsWith('{') ? attempt(() => JSON.parse(text) as ExportResponse) : undefined;
 }

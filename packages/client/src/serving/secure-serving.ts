@@ -6,6 +6,7 @@ import {
   type Clock,
   errorMessage,
   type FlagSpecs,
+  listen,
   type Logger,
   type MetricFamily,
   METRICS_CONTENT_TYPE,
@@ -95,10 +96,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
       },
     );
   });
-  await new Promise<void>((resolve, reject) => {
-    port.once('error', reject);
-    port.listen(flags['secure-port'], flags['bind-address'], resolve);
-  });
+  await listen(port, { port: flags['secure-port'], host: flags['bind-address'] });
   log.info('serving health and metrics', { address: flags['bind-address'], port: flags['secure-port'] });
   return () => {
     port.close();

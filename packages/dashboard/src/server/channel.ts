@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
+import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
 import type { ChannelClient } from '@kubelab/streams';
 import {
@@ -115,7 +116,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
         const decoder = new StringDecoder('utf8');
         for await (const part of answer as AsyncIterable<Buffer>) {
           tell(id, 'data', decoder.write(part));
-          while (socket.bufferedAmount > BUFFERED_BYTES_MAX && !stop.signal.aborted) await pause(CATCH_UP_MS);
+          while (socket.bufferedAmount > BUFFERED_BYTES_MAX && !stop.signal.aborted) await delay(CATCH_UP_MS);
         }
         finish(id);
       } catch (error) {
@@ -165,10 +166,6 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
       size: (width, height) => void whenOpen((open) => open.resize({ width, height })),
     };
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 async function failure(answer: IncomingMessage): Promise<string> {

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 
 const PACKAGE = resolve(import.meta.dirname, '../..');
 const PAGE = join(PACKAGE, 'page');
@@ -78,12 +79,7 @@ function isCurrent(folder: string): boolean {
 }
 
 function hasBuilder(): boolean {
-  try {
-    import.meta.resolve('vite');
-    return true;
-  } catch {
-    return false;
-  }
+  return attempt(() => import.meta.resolve('vite')) !== undefined;
 }
 
 /** A hash of everything that the page is built from. */

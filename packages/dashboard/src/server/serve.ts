@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { type Clock, errorMessage, type Logger, readAtMost } from '@kubelab/component-base';
+import { attempt, type Clock, errorMessage, type Logger, readAtMost } from '@kubelab/component-base';
 import {
   HEADER_BYTES_MAX,
   http,
@@ -263,11 +263,7 @@ function requestOrigin({ method, headers }: IncomingMessage) {
 }
 
 function tokenIn(text: string): string | undefined {
-  try {
-    const { token } = JSON.parse(text) as { token?: unknown };
-    // Pasted text often ends with a line break.
-    return typeof token === 'string' ? token.trim() : undefined;
-  } catch {
-    return undefined;
-  }
+  const token = attempt(() => (JSON.parse(text) as { token?: unknown }).token);
+  // Pasted text often ends with a line break.
+  return typeof token === 'string' ? token.trim() : undefined;
 }

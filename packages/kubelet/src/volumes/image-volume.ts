@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
@@ -21,12 +22,8 @@ async function extract(archive: Readable, folder: string): Promise<void> {
   tar.stderr.on('data', (chunk: Buffer) => {
     problem = (problem + chunk.toString('utf8')).slice(-500);
   });
-  const ended = new Promise<number | null>((resolve, reject) => {
-    tar.once('error', reject);
-    tar.once('close', resolve);
-  });
-  const [written, code] = await Promise.allSettled([pipeline(archive, tar.stdin), ended]);
-  if (code.status === 'rejected') throw code.reason;
-  if (code.value !== 0) throw new VolumeError(`the image could not be unpacked: ${problem.trim()}`);
+  const [written, ended] = await Promise.allSettled([pipeline(archive, tar.stdin), once(tar, 'close')]);
+  if (ended.status === 'rejected') throw ended.reason;
+  if (tar.exitCode !== 0) throw new VolumeError(`the image could not be unpacked: ${problem.trim()}`);
   if (written.status === 'rejected') throw written.reason;
 }

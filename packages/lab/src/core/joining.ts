@@ -1,3 +1,4 @@
+import { attempt } from '@kubelab/component-base';
 import { parseIp } from '@kubelab/component-base/ip';
 import type { DriverName, JoinedLab, LabPlan, MemberPlan, NodeEnvironment } from './plan.ts';
 
@@ -52,7 +53,7 @@ export const VNI_MAX = 2 ** 24 - 1;
 /** Entries that are no links are left out: anybody with a token can write there. */
 export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLink[] {
   return Object.values(data).flatMap((text) => {
-    const { address, machine, vni } = parseObject(text) as Partial<NodeLink>;
+    const { address, machine, vni } = attempt(() => JSON.parse(text) as Partial<NodeLink> | null) ?? {};
     const isLink =
       parseIp(address ?? '')?.family === 'IPv4' &&
       parseIp(machine ?? '') !== undefined &&
@@ -61,15 +62,6 @@ export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLin
       (vni ?? 0) <= VNI_MAX;
     return isLink ? [{ address, machine, vni } as NodeLink] : [];
   });
-}
-
-function parseObject(text: string): object {
-  try {
-    const value = JSON.parse(text) as unknown;
-    return typeof value === 'object' && value !== null ? value : {};
-  } catch {
-    return {};
-  }
 }
 
 /** The ConfigMap in kube-system that holds a `JoinInfo`, and the service accounts that the processes of a joined node use. */

@@ -1,3 +1,5 @@
+import { attempt } from '@kubelab/component-base';
+
 interface LogLine {
   readonly level?: string;
   readonly msg?: string;
@@ -28,11 +30,7 @@ function sentenceOf({ msg, err }: LogLine, line: string): string {
   return cause === undefined ? (msg ?? line) : `${msg}: ${cause}`;
 }
 
+/** Undefined if Node or a shell printed the line, not a logger. */
 function parseLine(line: string): LogLine | undefined {
-  try {
-    return JSON.parse(line) as LogLine;
-  } catch {
-    // Node or a shell printed the line, not a logger.
-    return undefined;
-  }
+  return attempt(() => JSON.parse(line) as LogLine);
 }

@@ -1,5 +1,5 @@
 import { connect, createServer, type Server } from 'node:net';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, listen } from '@kubelab/component-base';
 import type { KeptProcess } from '../processes/process-manager.ts';
 
 /** Requests of the command line to a lab's supervisor: one line of JSON, answered by one line. */
@@ -37,7 +37,7 @@ export function askSupervisor(
   });
 }
 
-export function serveSupervisor(
+export async function serveSupervisor(
   socket: string,
   handle: (request: SupervisorRequest) => Promise<SupervisorReply>,
 ): Promise<Server> {
@@ -52,10 +52,8 @@ export function serveSupervisor(
       void answer(text, handle).then((reply) => connection.end(JSON.stringify(reply)));
     });
   });
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(socket, () => resolve(server));
-  });
+  await listen(server, { path: socket });
+  return server;
 }
 
 async function answer(

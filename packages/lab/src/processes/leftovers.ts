@@ -41,21 +41,14 @@ export async function endLeftovers(
   startOf = startTimeOf,
 ): Promise<void> {
   const text = await readFile(join(folder, file), 'utf8').catch(() => '[]');
-  for (const { name, pid, startTicks } of parseRecords(text)) {
+  // If the file was truncated by a full disk, its content is lost.
+  const records = attempt(() => JSON.parse(text) as RecordedProcess[]) ?? [];
+  for (const { name, pid, startTicks } of records) {
     if ((await startOf(pid)) !== startTicks) continue;
     log?.warn('stopping a process left by an earlier supervisor', { process: name, pid });
     // The process may have exited since the check, or may not lead a process group.
     if (!attempt(() => process.kill(-pid, 'SIGKILL')) && !attempt(() => process.kill(pid, 'SIGKILL')))
       continue;
     while ((await startOf(pid)) === startTicks) await delay(20);
-  }
-}
-
-function parseRecords(text: string): readonly RecordedProcess[] {
-  try {
-    return JSON.parse(text) as RecordedProcess[];
-  } catch {
-    // The file was truncated by a full disk, and its content is lost.
-    return [];
   }
 }

@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/p
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
-import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
+import { attempt, errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import { isNodeName } from '../core/node-names.ts';
 import type { NodeSettings } from '../core/settings.ts';
 import { checksumOf, readThrough } from './check-data.ts';
@@ -215,11 +215,7 @@ export class SaveFolder {
 
   async #parse(name: string): Promise<Partial<Omit<Save, 'version'> & { version: unknown }> | undefined> {
     const text = await readFile(this.#fileOf(name), 'utf8');
-    try {
-      return (JSON.parse(text) as object | null) ?? undefined;
-    } catch {
-      return undefined;
-    }
+    return attempt(() => JSON.parse(text) as object | null) ?? undefined;
   }
 
   async #dataNamed(name: string): Promise<unknown> {

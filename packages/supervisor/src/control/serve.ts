@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, listen } from '@kubelab/component-base';
 import { isOperation, type LastFault, type MemberState, type Operation, OPERATIONS } from '@kubelab/lab';
 import type { MemberKind } from '@kubelab/lab/plan';
 import type { Site } from '@kubelab/lab/saves';
@@ -160,9 +160,6 @@ export async function listenForControl(
     { ...files, requestCert: true, rejectUnauthorized: true, minVersion: 'TLSv1.2' },
     listener,
   );
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(port, '127.0.0.1', resolve);
-  });
+  await listen(server, { port, host: '127.0.0.1' });
   return server;
 }

@@ -1,3 +1,4 @@
+import { attempt } from '@kubelab/component-base';
 import { HttpError } from '../../http-error.ts';
 
 /** The filters of a request: name → accepted values. */
@@ -5,12 +6,8 @@ export type Filters = Readonly<Record<string, readonly string[]>>;
 
 /** Parses `{"name":{"web":true}}`, or older clients' `{"name":["web"]}`. Pure. */
 export function parseFilters(text: string | null, known: readonly string[]): Filters {
-  let given: unknown;
-  try {
-    given = JSON.parse(text === null || text === '' ? '{}' : text);
-  } catch {
-    throw new HttpError(400, 'invalid filters: this is no JSON');
-  }
+  const given = attempt<unknown>(() => JSON.parse(text === null || text === '' ? '{}' : text));
+  if (given === undefined) throw new HttpError(400, 'invalid filters: this is no JSON');
   const filters = Object.entries(given as Record<string, object>).map(([name, values]) => {
     if (!known.includes(name))
       throw new HttpError(400, `invalid filter '${name}': known here are ${known.join(', ')}`);
