@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Duplex } from 'node:stream';
@@ -93,7 +94,7 @@ export class KubeletClient {
     const socket = connectTls({ ...this.#options(kubelet), timeout: CONNECT_TIMEOUT_MS });
     socket.once('timeout', () => socket.destroy(new Error('connect timed out')));
     signal.addEventListener('abort', () => socket.destroy(), { once: true });
-    await established(socket, 'secureConnect');
+    await once(socket, 'secureConnect');
     socket.setTimeout(0);
     return socket;
   }
@@ -118,17 +119,6 @@ export function askForUpgrade(
     });
     request.once('error', (error) => reject(unreachable(error)));
     request.end();
-  });
-}
-
-/** Resolves with the event that reports the connection as established; rejects if it fails. */
-export function established(socket: Duplex, event: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    socket.once('error', reject);
-    socket.once(event, () => {
-      socket.off('error', reject);
-      resolve();
-    });
   });
 }
 

@@ -1,8 +1,9 @@
+import { once } from 'node:events';
 import { connect as connectTcp, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { Endpoints, errors, Pod, Service } from '@kubelab/api';
-import { established, type KubeletClient } from '../kubelet/client.ts';
+import type { KubeletClient } from '../kubelet/client.ts';
 import { kubeletOf, podOf } from '../kubelet/locate.ts';
 import type { Random } from '@kubelab/component-base';
 import type { Call } from '../registry/call.ts';
@@ -104,7 +105,7 @@ function throughTls(scheme: 'http' | 'https', dial: Backend['connect']): Backend
   return {
     connect: async (signal) => {
       const socket = connectTls({ socket: await dial(signal), rejectUnauthorized: false });
-      await established(socket, 'secureConnect');
+      await once(socket, 'secureConnect');
       return socket;
     },
   };
@@ -124,7 +125,7 @@ async function dialAddress(host: string, port: number, signal: AbortSignal): Pro
   if (isIP(host) === 0 || FORBIDDEN_ADDRESS.test(host)) throw errors.badRequest('address not allowed');
   const socket = connectTcp({ host, port, signal, noDelay: true, timeout: CONNECT_TIMEOUT_MS });
   socket.once('timeout', () => socket.destroy(new Error('connect timed out')));
-  await established(socket, 'connect');
+  await once(socket, 'connect');
   socket.setTimeout(0);
   return socket;
 }

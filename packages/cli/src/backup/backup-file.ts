@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { attempt } from '@kubelab/component-base';
@@ -108,9 +109,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
       if (entry.header.name !== HEADER) return undefined;
       if ((entry.header.size ?? 0) > HEADER_BYTES_MAX)
         throw new TarRefusal(`${path} was rejected: its lab configuration is larger than 4 MiB`);
-      const parts: Buffer[] = [];
-      for await (const part of entry) parts.push(part as Buffer);
-      return Buffer.concat(parts).toString('utf8');
+      return (await buffer(entry)).toString('utf8');
     }
   } catch (error) {
     // Otherwise the file is not packed with gzip, is no tar, or is cut off.

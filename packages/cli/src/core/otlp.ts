@@ -1,5 +1,5 @@
 /** A trace as the body of an OTLP/HTTP request in JSON, which Jaeger, Tempo and the OpenTelemetry Collector take. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { UsageError } from '@kubelab/component-base';
 import type { Span, Trace } from '@kubelab/inspect/trace';
 
@@ -68,8 +68,5 @@ function nanosOf(ms: number): string {
 }
 
 function hexOf(text: string, bytes: number): string {
-  return createHash('sha256')
-    .update(text)
-    .digest('hex')
-    .slice(0, 2 * bytes);
+  return hash('sha256', text).slice(0, 2 * bytes);
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pauseElf } from './docker/pause-elf.ts';
@@ -20,19 +20,15 @@ export async function pauseArchive(): Promise<Readable> {
     architecture: ARCH,
     os: 'linux',
     config: { Entrypoint: ['/pause'] },
-    rootfs: { type: 'layers', diff_ids: [`sha256:${sha256(files)}`] },
+    rootfs: { type: 'layers', diff_ids: [`sha256:${hash('sha256', files)}`] },
     history: [{}],
   });
   const archive = pack();
-  const configName = `${sha256(config)}.json`;
+  const configName = `${hash('sha256', config)}.json`;
   archive.entry({ name: configName }, config);
   archive.entry({ name: 'layer.tar' }, files);
   const manifest = [{ Config: configName, RepoTags: [PAUSE_IMAGE], Layers: ['layer.tar'] }];
   archive.entry({ name: 'manifest.json' }, JSON.stringify(manifest));
   archive.finalize();
   return Readable.from(archive);
-}
-
-function sha256(data: string | Buffer): string {
-  return createHash('sha256').update(data).digest('hex');
 }

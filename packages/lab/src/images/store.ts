@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { takeTurn } from '../saves/lock.ts';
@@ -36,10 +36,7 @@ export class ImageStore {
     const names = images.flatMap(({ tags }) => tags);
     // Tools such as Tilt load several images at the same time.
     await using _turn = await takeTurn(this.#folder);
-    const file = `${createHash('sha256')
-      .update(images.map(({ id }) => id).join())
-      .digest('hex')
-      .slice(0, 16)}.tar`;
+    const file = `${hash('sha256', images.map(({ id }) => id).join()).slice(0, 16)}.tar`;
     await copyFile(archive, join(this.#folder, `${file}.new`));
     await rename(join(this.#folder, `${file}.new`), join(this.#folder, file));
     const added = images.flatMap(({ id, tags }) =>

@@ -1,6 +1,6 @@
 import type { TokenReview } from '@kubelab/api';
 import type { Clock, Logger } from '@kubelab/component-base';
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
 import { JsonClient, type Remote, remoteOfFile } from '../../authn/json-client.ts';
 import type { ReviewVersion } from '../../core/review-version.ts';
@@ -36,9 +36,7 @@ export class TokenWebhook implements TokenAuthenticator {
   }
 
   async authenticate(token: string, audiences: readonly string[]): Promise<FoundToken | undefined> {
-    const key = createHash('sha256')
-      .update(JSON.stringify([token, audiences]))
-      .digest('base64');
+    const key = hash('sha256', JSON.stringify([token, audiences]), 'base64');
     const { ttlMs, version, clock, log } = this.#options;
     const nowMs = clock.now();
     const known = this.#answers.get(key);

@@ -1,4 +1,5 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { connect, isIPv6, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Target } from '../../core/routes.ts';
@@ -57,15 +58,9 @@ export class UdpForwarder {
     this.#sweep = setInterval(() => this.#forgetIdle(), UDP_IDLE_MS / 2).unref();
   }
 
-  listen(port: number, address: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#socket.once('error', reject);
-      this.#socket.bind(port, address, () => {
-        this.#socket.off('error', reject);
-        this.#socket.on('error', () => undefined); // an answer that cannot be sent is lost, as datagrams are
-        resolve();
-      });
-    });
+  async listen(port: number, address: string): Promise<void> {
+    await once(this.#socket.bind(port, address), 'listening');
+    this.#socket.on('error', () => undefined); // an answer that cannot be sent is lost, as datagrams are
   }
 
   get port(): number {

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { PersistentVolume } from '@kubelab/api';
 import type { PodObject, VolumeSpec } from '../../core/types.ts';
 import type { CsiDriver } from './driver.ts';
@@ -58,9 +58,7 @@ export function requestOf({ metadata, spec }: PersistentVolume, isReadOnly: bool
 export function ephemeralRequest(pod: PodObject, { name, csi }: VolumeSpec): CsiRequest | undefined {
   if (csi === undefined) return undefined;
   const secret = csi.nodePublishSecretRef?.name;
-  const handle = createHash('sha256')
-    .update(`${name}${pod.metadata.namespace}${pod.metadata.uid}`)
-    .digest('hex');
+  const handle = hash('sha256', `${name}${pod.metadata.namespace}${pod.metadata.uid}`);
   return {
     name,
     driver: csi.driver,

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { type Clock, errorMessage, type Timer } from '@kubelab/component-base';
@@ -60,17 +61,10 @@ export class PodPorts {
   }
 }
 
-function connected(socket: Socket): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error('connect timed out')));
-    socket.once('error', reject);
-    socket.once('connect', () => {
-      socket.setTimeout(0);
-      socket.off('error', reject);
-      socket.setNoDelay(true);
-      resolve(socket);
-    });
-  });
+async function connected(socket: Socket): Promise<Socket> {
+  socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error('connect timed out')));
+  await once(socket, 'connect');
+  return socket.setTimeout(0).setNoDelay(true);
 }
 
 function refused(port: number, error: unknown): RuntimeError {
