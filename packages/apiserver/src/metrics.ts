@@ -1,15 +1,8 @@
+import { Histogram } from './core/histogram.ts';
 import type { RequestInfo } from './core/request-info.ts';
 
 /** Upper bounds in seconds. */
 const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
-
-interface Series {
-  count: number;
-  sumSeconds: number;
-  readonly buckets: number[];
-  /** The lines of the last scrape, until the next request. */
-  text: string | undefined;
-}
 
 const SERIES_MAX = 5000;
 
@@ -20,7 +13,7 @@ const SERIES_MAX = 5000;
 export class RequestMetrics {
   readonly #isServed: (info: RequestInfo) => boolean;
   readonly #totals = new Map<string, number>();
-  readonly #durations = new Map<string, Series>();
+  readonly #durations = new Map<string, Histogram>();
   readonly #gauges = new Map<
     string,
     { readonly help: string; readonly read: () => number | Readonly<Record<string, number>> }
@@ -47,15 +40,10 @@ export class RequestMetrics {
     let series = this.#durations.get(labels);
     if (series === undefined) {
       if (this.#durations.size >= SERIES_MAX) return;
-      series = { count: 0, sumSeconds: 0, buckets: BUCKETS_SECONDS.map(() => 0), text: undefined };
+      series = new Histogram(BUCKETS_SECONDS);
       this.#durations.set(labels, series);
     }
-    const seconds = durationMs / 1000;
-    series.text = undefined;
-    series.count++;
-    series.sumSeconds += seconds;
-    for (const [index, bound] of BUCKETS_SECONDS.entries())
-      if (seconds <= bound) series.buckets[index] = (series.buckets[index] ?? 0) + 1;
+    series.observe(durationMs / 1000);
   }
 
   /** `read` is called at each scrape. A record produces one sample for each key, which is the label text. */
@@ -79,10 +67,7 @@ export class RequestMetrics {
       `# HELP ${duration} Request latency in seconds, excluding watches.`,
       `# TYPE ${duration} histogram`,
     );
-    for (const [labels, series] of this.#durations) {
-      series.text ??= histogramText(duration, labels, series);
-      lines.push(series.text);
-    }
+    for (const [labels, series] of this.#durations) lines.push(series.text(duration, labels));
     for (const [name, { help, read }] of this.#gauges) {
       lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} gauge`);
       const value = read();
@@ -91,18 +76,6 @@ export class RequestMetrics {
     }
     return `${lines.join('\n')}\n${this.#others.map((other) => other.text()).join('')}`;
   }
-}
-
-function histogramText(name: string, labels: string, { buckets, count, sumSeconds }: Series): string {
-  const lines = BUCKETS_SECONDS.map(
-    (bound, index) => `${name}_bucket{${labels},le="${bound}"} ${buckets[index] ?? 0}`,
-  );
-  lines.push(
-    `${name}_bucket{${labels},le="+Inf"} ${count}`,
-    `${name}_sum{${labels}} ${sumSeconds}`,
-    `${name}_count{${labels}} ${count}`,
-  );
-  return lines.join('\n');
 }
 
 function labelsOf(info: RequestInfo | undefined): string {

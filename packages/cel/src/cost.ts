@@ -1,3 +1,4 @@
+import { ownValue } from '@kubelab/api';
 import { childrenOf } from './check/checker.ts';
 import type { CallNode, ComprehensionNode, Expression } from './syntax/ast.ts';
 import { type CelType, DYN, isOptional } from './types.ts';
@@ -94,11 +95,7 @@ export function callCost(name: string, overload: string, sizes: readonly number[
 
 /** Returns undefined if every call costs one. */
 export function formulaOf(name: string, overload: string): Formula | undefined {
-  return own(BY_OVERLOAD, overload) ?? own(BY_FUNCTION, name);
-}
-
-function own(table: Readonly<Record<string, Formula>>, key: string): Formula | undefined {
-  return Object.hasOwn(table, key) ? table[key] : undefined;
+  return ownValue(BY_OVERLOAD, overload) ?? ownValue(BY_FUNCTION, name);
 }
 
 /** cel-go estimates these by the size of the argument, although evaluating them costs the size of the target. */

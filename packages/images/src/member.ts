@@ -3,19 +3,13 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import { dirname, join } from 'node:path';
-import {
-  type ComponentContext,
-  type ComponentOptions,
-  errorMessage,
-  must,
-  UsageError,
-} from '@kubelab/component-base';
+import { type ComponentContext, type ComponentOptions, errorMessage, must } from '@kubelab/component-base';
 import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { serveMetricsPort } from '@kubelab/component-base/metrics-port';
 import { giveToOwnerOf } from '@kubelab/lab/folder';
 import { ImageStore } from '@kubelab/lab/images';
 import { SaveFolder } from '@kubelab/lab/saves';
-import { parseAddress } from '@kubelab/lb';
+import { requireAddress } from '@kubelab/lb';
 import { containerLab } from '@kubelab/supervisor/containers/container-lab';
 import { identityOf, serveControl } from '@kubelab/supervisor/control/serve';
 import { imagesFlags } from './flags.ts';
@@ -50,7 +44,7 @@ export const images: ComponentOptions<typeof imagesFlags> = {
 /** Nodes ask for images on this port, and the dashboard and API servers reach the control service. */
 async function listenForMembers(context: Context): Promise<void> {
   const { flags, log, onStop } = context;
-  const { host, port } = addressOf(flags.listen);
+  const { host, port } = requireAddress(flags.listen);
   const [ca, cert, key] = await Promise.all(
     [flags['client-ca-file'], flags['tls-cert-file'], flags['tls-private-key-file']].map((path) =>
       readFile(path),
@@ -100,7 +94,7 @@ function listenAsRegistry(context: Context): void {
   const { flags, log, onStop } = context;
   const registry = serveRegistry(new RegistryStore(join(flags['images-dir'], 'registry')));
   for (const listen of flags['registry-listen']) {
-    const { host, port } = addressOf(listen);
+    const { host, port } = requireAddress(listen);
     const server = http.createServer(
       IDLE_CONNECTION,
       listener(context, 'request of the registry failed', registry),
@@ -135,10 +129,4 @@ function giveFilesToUser({ flags, log }: Context): Promise<unknown> {
     (err) => err !== undefined && log.debug("could not change the owner of the lab's files", { err }),
     (err: unknown) => log.warn('the folder of images is not readable', { err }),
   );
-}
-
-function addressOf(text: string): { readonly host: string; readonly port: number } {
-  const address = parseAddress(text);
-  if (address === undefined) throw new UsageError(`invalid address "${text}": expected host:port`);
-  return address;
 }

@@ -1,5 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { listen, type Logger } from '@kubelab/component-base';
+import { listen, type Logger, UsageError } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
 
 export interface BalancerOptions {
@@ -128,4 +128,11 @@ export function parseAddress(text: string): Address | undefined {
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
   return host === undefined || port > 65_535 ? undefined : { host, port };
+}
+
+/** Like `parseAddress`, for the value of a flag. */
+export function requireAddress(text: string): Address {
+  const address = parseAddress(text);
+  if (address === undefined) throw new UsageError(`invalid address "${text}": expected host:port`);
+  return address;
 }

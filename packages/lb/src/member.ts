@@ -1,6 +1,6 @@
-import { type ComponentOptions, errorMessage, type FlagSpecs, UsageError } from '@kubelab/component-base';
+import { type ComponentOptions, errorMessage, type FlagSpecs } from '@kubelab/component-base';
 import { metricsPortFlags, serveMetricsPort } from '@kubelab/component-base/metrics-port';
-import { type Address, Balancer, parseAddress } from './balancer.ts';
+import { Balancer, requireAddress } from './balancer.ts';
 
 const flags = {
   listen: {
@@ -36,8 +36,8 @@ export const lb: ComponentOptions<typeof flags> = {
   async start({ flags, log, onStop }) {
     const balance = async (listen: readonly string[], backends: readonly string[]) => {
       const balancer = new Balancer({
-        listen: listen.map(address),
-        backends: backends.map(address),
+        listen: listen.map(requireAddress),
+        backends: backends.map(requireAddress),
         connectTimeoutMs: flags['connect-timeout'],
         log,
       });
@@ -61,9 +61,3 @@ export const lb: ComponentOptions<typeof flags> = {
     log.info('balancing', { listen: flags.listen, backends: flags.backends });
   },
 };
-
-function address(text: string): Address {
-  const parsed = parseAddress(text);
-  if (parsed === undefined) throw new UsageError(`invalid address "${text}": expected host:port`);
-  return parsed;
-}

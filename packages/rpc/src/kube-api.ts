@@ -3,6 +3,17 @@
  */
 export type KubeVerb = 'get' | 'list' | 'create' | 'update' | 'patch' | 'delete' | 'deletecollection';
 
+/** The HTTP method of the same request to the REST API. */
+export const METHOD_OF_VERB: Readonly<Record<KubeVerb, string>> = {
+  get: 'GET',
+  list: 'GET',
+  create: 'POST',
+  update: 'PUT',
+  patch: 'PATCH',
+  delete: 'DELETE',
+  deletecollection: 'DELETE',
+};
+
 export interface CallRequest {
   readonly verb: KubeVerb;
   readonly path: string;

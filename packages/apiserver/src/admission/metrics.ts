@@ -1,3 +1,4 @@
+import { Histogram } from '../core/histogram.ts';
 import type { Attributes } from './plugin.ts';
 
 const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
@@ -11,7 +12,7 @@ export type RejectionCause = 'no_error' | 'calling_webhook_error' | 'apiserver_i
 /** Calls and refusals of webhooks, and results of policies (upstream's names). */
 export class AdmissionMetrics {
   readonly #counters = new Map<string, Map<string, number>>();
-  readonly #durations = new Map<string, { count: number; sum: number; buckets: number[] }>();
+  readonly #durations = new Map<string, Histogram>();
 
   observe(
     { name, type }: { readonly name: string; readonly type: 'admit' | 'validating' },
@@ -28,13 +29,10 @@ export class AdmissionMetrics {
     let series = this.#durations.get(key);
     if (series === undefined) {
       if (this.#durations.size >= SERIES_MAX) return;
-      series = { count: 0, sum: 0, buckets: BUCKETS_SECONDS.map(() => 0) };
+      series = new Histogram(BUCKETS_SECONDS);
       this.#durations.set(key, series);
     }
-    series.count++;
-    series.sum += seconds;
-    for (const [index, bound] of BUCKETS_SECONDS.entries())
-      if (seconds <= bound) series.buckets[index] = (series.buckets[index] ?? 0) + 1;
+    series.observe(seconds);
   }
 
   rejected(name: string, type: string, { operation }: Attributes, error: RejectionCause, code: number): void {
@@ -89,12 +87,7 @@ export class AdmissionMetrics {
     const duration = `${PREFIX}_admission_webhook_admission_duration_seconds`;
     if (this.#durations.size > 0)
       lines.push(`# HELP ${duration} Time to ask a webhook.`, `# TYPE ${duration} histogram`);
-    for (const [labels, { count, sum, buckets }] of this.#durations) {
-      for (const [index, bound] of BUCKETS_SECONDS.entries())
-        lines.push(`${duration}_bucket{${labels},le="${bound}"} ${buckets[index] ?? 0}`);
-      lines.push(`${duration}_bucket{${labels},le="+Inf"} ${count}`);
-      lines.push(`${duration}_sum{${labels}} ${sum}`, `${duration}_count{${labels}} ${count}`);
-    }
+    for (const [labels, series] of this.#durations) lines.push(series.text(duration, labels));
     return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
   }
 

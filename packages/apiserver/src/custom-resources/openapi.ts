@@ -7,7 +7,7 @@ const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 const REF = '#/components/schemas/';
 const TYPE_FIELD = { type: 'string' };
 
-interface Kind {
+export interface Kind {
   readonly group: string;
   readonly version: string;
   readonly kind: string;

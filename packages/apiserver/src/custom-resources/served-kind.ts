@@ -23,7 +23,7 @@ import { converterOf } from './conversion.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
 import { embeddedErrors } from './embedded.ts';
 import { parseJsonPath, textOf } from './json-path.ts';
-import { openapiList, openapiSchema, selectableFieldsOf } from './openapi.ts';
+import { type Kind, openapiList, openapiSchema, selectableFieldsOf } from './openapi.ts';
 import { checkRules } from './rules.ts';
 import { itemsOf, type Json, partsOf, preservesUnknown, type Schema, shownPath, valuesOf } from './schema.ts';
 import { applySchemaDefaults, shape } from './shape.ts';
@@ -218,12 +218,6 @@ function keepMetadata(object: WithStatus, old: KubeObject): void {
   object.metadata = { ...old.metadata, managedFields, resourceVersion };
   if (managedFields === undefined) delete object.metadata.managedFields;
   if (object.status === undefined) delete object.status;
-}
-
-interface Kind {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
 }
 
 function defineKind(

@@ -9,7 +9,7 @@ import {
   RpcError,
   StatusCode,
 } from '@kubelab/rpc';
-import type { CallRequest, CallResponse, KubeVerb } from '@kubelab/rpc/kube-api';
+import { type CallRequest, type CallResponse, METHOD_OF_VERB } from '@kubelab/rpc/kube-api';
 import type { ApiRequest, ApiResponse } from '../core/messages.ts';
 import { BODY_BYTES_MAX } from '../http/read-body.ts';
 import type { Pipeline } from '../pipeline.ts';
@@ -24,16 +24,6 @@ export interface GrpcListenerOptions {
   readonly clock: Clock;
   readonly log: Logger;
 }
-
-const METHOD_OF_VERB: Readonly<Record<KubeVerb, string>> = {
-  get: 'GET',
-  list: 'GET',
-  create: 'POST',
-  update: 'PUT',
-  patch: 'PATCH',
-  delete: 'DELETE',
-  deletecollection: 'DELETE',
-};
 
 /** Room for the envelope around the largest body. */
 const RECEIVE_BYTES_MAX = BODY_BYTES_MAX + 64 * 1024;

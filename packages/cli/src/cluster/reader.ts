@@ -1,12 +1,8 @@
-import { isStatus } from '@kubelab/api';
+import { ignoring } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Read } from '@kubelab/inspect/why';
 
 /** Gets paths of the API, with undefined for what is not there. */
 export function readerOf(client: KubeClient): Read {
-  return <T>(path: string) =>
-    client.raw<T>('get', path).catch((error: unknown) => {
-      if (isStatus(error, 'NotFound', 'Expired', 'Gone')) return undefined;
-      throw error;
-    });
+  return <T>(path: string) => client.raw<T>('get', path).catch(ignoring('NotFound', 'Expired', 'Gone'));
 }

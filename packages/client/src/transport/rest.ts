@@ -2,20 +2,10 @@ import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { TRACE_HEADER } from '@kubelab/api/trace';
 import { http } from '@kubelab/component-base/http';
-import type { CallRequest, KubeVerb } from '@kubelab/rpc/kube-api';
+import { type CallRequest, METHOD_OF_VERB } from '@kubelab/rpc/kube-api';
 import type { ClientConfig } from '../types.ts';
 import { refusalOf } from './call.ts';
 import { type Transport, TransportError, type TransportResponse, type WatchFrame } from './transport.ts';
-
-const METHOD: Readonly<Record<KubeVerb, string>> = {
-  get: 'GET',
-  list: 'GET',
-  create: 'POST',
-  update: 'PUT',
-  patch: 'PATCH',
-  delete: 'DELETE',
-  deletecollection: 'DELETE',
-};
 
 /** A peer that disappeared is detected after this time and ten probes at intervals of a second. */
 const TCP_KEEPALIVE_MS = 5_000;
@@ -52,7 +42,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
 
   async function call(request: CallRequest, timeoutMs: number): Promise<TransportResponse> {
     const token = await tokenNow();
-    const exchange = send(METHOD[request.verb], request.path, { ...request, token });
+    const exchange = send(METHOD_OF_VERB[request.verb], request.path, { ...request, token });
     const timer = setTimeout(() => exchange.giveUp('timed out', true), timeoutMs);
     try {
       const response = await exchange.response;

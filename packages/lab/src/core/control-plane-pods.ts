@@ -5,17 +5,13 @@
 import { formatNetwork, networkSize, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { LabPlan, MemberKind, MemberPlan } from './plan.ts';
 import type { NodeSettings } from './settings.ts';
+import { PROGRAM_NAMES } from './upstream.ts';
 
 export const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
 /** The image is empty, because programs and libraries are mounted from the machine. */
 export const MEMBER_IMAGE = 'kubelab/member:1';
 
-const COMPONENTS: Readonly<Partial<Record<MemberKind, string>>> = {
-  etcd: 'etcd',
-  apiserver: 'kube-apiserver',
-  scheduler: 'kube-scheduler',
-  'controller-manager': 'kube-controller-manager',
-};
+const COMPONENTS: Readonly<Partial<Record<MemberKind, string>>> = PROGRAM_NAMES;
 
 /** The members that run as pods of this node. */
 export function hostedBy(plan: Pick<LabPlan, 'members'>, node: string): MemberPlan[] {

@@ -1,10 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { http } from '@kubelab/component-base/http';
 import { PING } from './client.ts';
 import { MessageSocket, type MessageSocketOptions } from './message-socket.ts';
-
-/** `grpc-server/server.ts` explains why this is not an `import`. */
-const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
 /** A request to upgrade an HTTP connection to another protocol. */
 export interface Upgrade {
@@ -40,5 +38,5 @@ export function refuseUpgrade({ socket }: Upgrade, status: number, text: string)
 
 function headOf(status: number, fields: Readonly<Record<string, string | number>>): string {
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`);
-  return `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n`;
+  return `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\n${lines.join('')}\r\n`;
 }

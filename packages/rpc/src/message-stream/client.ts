@@ -1,12 +1,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { http } from '@kubelab/component-base/http';
 import { connectSocket } from '../connect-socket.ts';
 import { frameOf } from '../grpc-server/message-reader.ts';
 import { type ClientTls, isSecure } from '../tls.ts';
 import { MessageSocket } from './message-socket.ts';
-
-/** `grpc-server/server.ts` explains why this is not an `import`. */
-const { request } = process.getBuiltinModule('node:http');
 
 export interface MessageStreamOptions {
   /** The server's URL. */
@@ -82,7 +80,7 @@ export class MessageStream {
 
   #ask(): void {
     const { url, path, protocol, headers } = this.#options;
-    const upgrade = request({
+    const upgrade = http.request({
       createConnection: () => this.#connecting,
       host: new URL(url).host,
       path,
