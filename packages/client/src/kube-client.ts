@@ -1,5 +1,4 @@
-import type { KubeList, KubeObject, ResourceType } from '@kubelab/api';
-import { apiErrorFrom, isStatus } from '@kubelab/api';
+import { apiErrorFrom, isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import type { KubeVerb } from '@kubelab/rpc/kube-api';
 import { listQuery, queryString, resourcePath } from './requests.ts';

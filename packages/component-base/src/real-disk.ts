@@ -1,6 +1,5 @@
 import { closeSync, constants, openSync, write, writeSync } from 'node:fs';
-import type { FileHandle } from 'node:fs/promises';
-import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { BlockWriter } from './block-writer.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { AdaptiveWait } from './adaptive-wait.ts';

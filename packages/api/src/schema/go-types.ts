@@ -1,5 +1,4 @@
-import type { Definition, Field } from './table.ts';
-import { definitionOf } from './table.ts';
+import { type Definition, definitionOf, type Field } from './table.ts';
 
 /** Upstream's decode errors contain Go types, which are derived here. Named string types are not known from the description. */
 const GO_SCALARS: Readonly<Record<string, string>> = {

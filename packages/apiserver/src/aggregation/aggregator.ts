@@ -20,8 +20,7 @@ import type { ApiRequest, ApiResponse, BodyResponse } from '../core/messages.ts'
 import type { User } from '../core/user.ts';
 import type { Served } from '../custom-resources/served.ts';
 import type { Refusal, Upgraded } from '../kubelet/client.ts';
-import type { Lookup } from '../registry/lookup.ts';
-import { served as servedBuiltIn } from '../registry/lookup.ts';
+import { type Lookup, served as servedBuiltIn } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
 import { textBody } from '../respond/body.ts';
 import { askBackend } from './ask-backend.ts';

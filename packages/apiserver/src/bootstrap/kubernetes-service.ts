@@ -10,9 +10,8 @@ import {
 } from '@kubelab/api';
 import { type Clock, errorMessage, type Logger, rfc3339, type Timer } from '@kubelab/component-base';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import type { Objects } from '../registry/objects.ts';
+import { ClaimTakenError, type Objects } from '../registry/objects.ts';
 import { hasEnvelope } from '../cache/upstream-values.ts';
-import { ClaimTakenError } from '../registry/objects.ts';
 import { served } from '../registry/lookup.ts';
 import type { ServiceAllocator } from '../services/allocator.ts';
 import { prefixEnd, type Store } from '../store/store.ts';

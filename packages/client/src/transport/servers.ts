@@ -1,5 +1,4 @@
-import type { Clock, Random } from '@kubelab/component-base';
-import { must } from '@kubelab/component-base';
+import { type Clock, must, type Random } from '@kubelab/component-base';
 
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 2_000;

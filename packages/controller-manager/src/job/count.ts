@@ -2,8 +2,7 @@
  * How finished pods get into the counters of a Job (JOB-1). Their uids are listed in `uncountedTerminatedPods`, then their finalizers are
  * removed, then they move from the list into the counters. The indexes of an Indexed Job need no list: a set cannot count one twice.
  */
-import { isPodTerminal, isTerminating, type JobStatus } from '@kubelab/api';
-import type { Job } from '@kubelab/api';
+import { isPodTerminal, isTerminating, type Job, type JobStatus } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { judgeFailure } from './failure-policy.ts';

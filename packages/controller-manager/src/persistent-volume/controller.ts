@@ -22,8 +22,7 @@ import {
   StorageClass,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type Result } from '@kubelab/client';
-import { errorMessage } from '@kubelab/component-base';
-import { rfc3339 } from '@kubelab/component-base';
+import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { Cached } from '../shared/objects.ts';
 import { claimNamesOf } from '../shared/pods.ts';
 import { onLatest } from '../shared/watching.ts';

@@ -1,8 +1,7 @@
 import type { Logger } from '@kubelab/component-base';
 import { type Init, RpcError, StatusCode } from '@kubelab/rpc';
 import type { AuthenticateRequest } from '@kubelab/rpc/etcd';
-import type { AuthStore } from '../core/auth/auth-store.ts';
-import { ROOT } from '../core/auth/auth-store.ts';
+import { type AuthStore, ROOT } from '../core/auth/auth-store.ts';
 import { checkRoot, NOBODY } from '../core/auth/check-access.ts';
 import { EtcdError } from '../core/errors.ts';
 import type { Applied } from '../core/state-machine.ts';

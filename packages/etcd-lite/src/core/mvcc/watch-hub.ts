@@ -1,5 +1,4 @@
-import type { Event, KeyValue } from '@kubelab/rpc/etcd';
-import { EventType, WatchFilter } from '@kubelab/rpc/etcd';
+import { type Event, EventType, type KeyValue, WatchFilter } from '@kubelab/rpc/etcd';
 import { isTombstone, type KeyVersion } from './key-version.ts';
 import { isInRange, type KeyRange } from './keys.ts';
 import type { MvccStore } from './mvcc-store.ts';

@@ -1,6 +1,5 @@
 import { parseQuantity } from '@kubelab/api';
-import type { ContainerSpec, PodObject } from '../../core/types.ts';
-import { podContainers } from '../../core/types.ts';
+import { type ContainerSpec, podContainers, type PodObject } from '../../core/types.ts';
 import type { ContainerStats } from '../../runtime/types.ts';
 import type { Sample, StatsSampler } from './sampler.ts';
 

@@ -1,8 +1,7 @@
 import type { MetricFamily, MetricSample } from '@kubelab/component-base';
 import { parseQuantity } from '@kubelab/api';
 import { CPU_PERIOD_US } from '../../runtime/types.ts';
-import type { ContainerFigures, PodFigures } from './figures.ts';
-import { sumOf } from './figures.ts';
+import { type ContainerFigures, type PodFigures, sumOf } from './figures.ts';
 import type { Sample } from './sampler.ts';
 
 type Pick<T> = (sample: Sample) => T;

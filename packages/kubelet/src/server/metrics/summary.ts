@@ -1,6 +1,5 @@
 import { rfc3339 } from '@kubelab/component-base';
-import type { PodFigures } from './figures.ts';
-import { sumOf } from './figures.ts';
+import { type PodFigures, sumOf } from './figures.ts';
 import { diskFigures } from '../../volumes/volume-usage.ts';
 import type { Sample } from './sampler.ts';
 import type { VolumeFigures } from './volume-figures.ts';
