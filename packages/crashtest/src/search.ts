@@ -2,7 +2,6 @@
 import { realClock } from '@kubelab/component-base';
 import type { Baseline } from './core/checks.ts';
 import { type Finding, repeated, sameCause } from './core/findings.ts';
-import { isWorkloadStep } from './core/outcome.ts';
 import type { TrialResult } from './core/report.ts';
 import type { Fault } from './core/run.ts';
 import type { Session } from './session.ts';
@@ -27,12 +26,10 @@ export async function search(
 ): Promise<{ findings: Finding[]; trials: TrialResult[] }> {
   const { session, baseline, budget, signal } = options;
   const findings: Finding[] = [];
-  const steps = baseline.outcomes.flatMap((outcome) => outcome.steps.filter(isWorkloadStep));
-  const roots = [...new Set(steps.map(({ change }) => change.object.metadata.name))];
   type Verdict = Pick<TrialResult, 'result' | 'finding' | 'detail'>;
 
   function merge(fault: Fault, { symptoms }: Pick<Trial, 'symptoms'>): Verdict | undefined {
-    const known = sameCause(findings, { fault, symptoms }, roots);
+    const known = sameCause(findings, { fault, symptoms }, baseline.generalize);
     known?.also.push(fault);
     return known && { result: 'finding', finding: findings.indexOf(known) + 1 };
   }
@@ -44,8 +41,7 @@ export async function search(
     if (!first.wasInjected) return { result: 'not-reached', detail };
     if (first.isInconclusive) return { result: 'inconclusive' };
     if (detail === undefined) return { result: 'passed' };
-    // After an error the operator may only be backing off, which looks like any other omission at first.
-    const known = first.hasSeenError ? undefined : merge(fault, first);
+    const known = merge(fault, first);
     if (known !== undefined) return known;
     let seen = first.symptoms;
     for (let count = 0; count < REPEATS_MAX && (count === 0 || !budget.aborted); count++) {

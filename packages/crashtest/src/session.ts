@@ -6,7 +6,7 @@ import { type Baseline, disagreements, learnBaseline } from './core/checks.ts';
 import { ignoring } from './core/fields.ts';
 import { learnPace, UNKNOWN_PACE } from './core/pace.ts';
 import type { Subject } from './core/replay-file.ts';
-import type { Fault, Run } from './core/run.ts';
+import { type Fault, type Run, writeCount } from './core/run.ts';
 import { Observer } from './observer.ts';
 import type { Startup } from './operator.ts';
 import { Program } from './program.ts';
@@ -64,7 +64,9 @@ export class Session implements Disposable {
       tell(`Undisturbed run ${runs.length + 1} of ${UNDISTURBED_RUNS}`);
       const { run, symptoms, startup, operatorLog, workloadLog } = await this.#run({
         quietMs: runs.length === 0 ? (settleMs ?? FIRST_QUIET_MS) : 2 * QUIET_MS + 2 * this.#pace.reactionMs,
-        patienceMs: ({ isWorkloadRunning }) => (isWorkloadRunning ? Infinity : 0),
+        writesMin: runs.length === 0 ? 1 : Math.min(...runs.map(writeCount)),
+        patienceMs: ({ isWorkloadRunning }) =>
+          isWorkloadRunning ? Infinity : (settleMs ?? (runs.length === 0 ? PATIENCE_MS.afterError : FIRST_QUIET_MS)) + 2 * this.#pace.reactionMs,
         settleMsMax: RESTLESS_MS.undisturbed + (settleMs ?? 0),
         signal,
       });
@@ -128,7 +130,7 @@ export class Session implements Disposable {
   }
 
   async #run(
-    options: Pick<TrialOptions, 'baseline' | 'fault' | 'quietMs' | 'patienceMs' | 'settleMsMax' | 'signal'>,
+    options: Pick<TrialOptions, 'writesMin' | 'baseline' | 'fault' | 'quietMs' | 'patienceMs' | 'settleMsMax' | 'signal'>,
   ): Promise<Trial> {
     const { subject, cluster, sandbox, timeoutMs } = this.#options;
     options.signal.throwIfAborted();

@@ -8,7 +8,7 @@ import { Names, NO_NAMING } from './core/names.ts';
 import { isActivity, type Pace } from './core/pace.ts';
 import { hasBlockingWebhook } from './core/plan.ts';
 import type { Subject } from './core/replay-file.ts';
-import type { Change, Fault, Run } from './core/run.ts';
+import { type Change, type Fault, type Run, writeCount } from './core/run.ts';
 import { durationText } from './core/words.ts';
 import { Injector } from './injector.ts';
 import type { Observer } from './observer.ts';
@@ -28,6 +28,8 @@ export interface TrialOptions {
   /** Both are absent in an undisturbed run. */
   readonly baseline?: Baseline;
   readonly fault?: Fault;
+  /** An undisturbed run with fewer writes since the start of the workload waits as if it had symptoms. */
+  readonly writesMin?: number;
   /** How long nothing may change before a cluster without symptoms counts as settled. */
   readonly quietMs: number;
   /** The same for a cluster with symptoms, or with a workload that is still waiting. */
@@ -47,7 +49,6 @@ export interface Trial {
   readonly run: Run;
   readonly symptoms: readonly Symptom[];
   readonly wasInjected: boolean;
-  readonly hasSeenError: boolean;
   /** The workload failed before the operator had a chance to recover. */
   readonly isInconclusive: boolean;
   /** How long the cluster had been quiet at the end. */
@@ -192,7 +193,7 @@ export async function runTrial(options: TrialOptions): Promise<Trial> {
   }
 
   /** A cluster that looks right is settled sooner than one that does not, which may still recover. */
-  async function settle(isWrong = () => differences().length > 0): Promise<void> {
+  async function settle(isWrong = () => differences().length > 0 || writeCount({ writes: injector.writes, workloadMs }) < (options.writesMin ?? 0)): Promise<void> {
     const isSettled = () => isCalm(options.quietMs) && (!isWrong() || isCalm(patienceMs()));
     const startMs = now();
     const isRestless = () =>
@@ -223,7 +224,6 @@ export async function runTrial(options: TrialOptions): Promise<Trial> {
       ...failures.filter(({ type }) => type !== 'operator-exited'),
     ],
     wasInjected: injector.phase !== 'armed',
-    hasSeenError: injector.hasSeenError,
     isInconclusive:
       workload?.end?.isSuccess === false &&
       injector.startMs < workloadMs[1] &&

@@ -1,6 +1,6 @@
 /** Compares a trial with the undisturbed runs. */
 import type { Ignores } from './fields.ts';
-import { learnNaming, type Naming } from './names.ts';
+import { generalizing, learnNaming, type Naming } from './names.ts';
 import { isDerived, isWorkloadStep, Outcome, type Step } from './outcome.ts';
 import { keyOfMoment, type Run } from './run.ts';
 import { counted, timesText } from './words.ts';
@@ -27,14 +27,20 @@ export interface Baseline {
   readonly outcomes: readonly Outcome[];
   readonly naming: Naming;
   readonly ignores: Ignores;
+  /** Makes ids alike that only differ in the name of one of the workload's objects. */
+  readonly generalize: (id: string) => string;
 }
 
 const VALUE_CHARACTERS_MAX = 80;
 const OMISSIONS_MAX = 3;
+const CONDITION = /[cC]onditions\[[^\]]*\]\.status$/;
 
 export function learnBaseline(runs: readonly Run[], ignores: Ignores): Baseline {
   const naming = learnNaming(runs);
-  return { outcomes: runs.map((run) => new Outcome(run, naming, ignores)), naming, ignores };
+  const outcomes = runs.map((run) => new Outcome(run, naming, ignores));
+  const steps = outcomes.flatMap((outcome) => outcome.steps.filter(isWorkloadStep));
+  const generalize = generalizing([...new Set(steps.map(({ change }) => change.object.metadata.name))]);
+  return { outcomes, naming, ignores, generalize };
 }
 
 /** Fields may vary between undisturbed runs, but the set of objects may not. */
@@ -157,6 +163,8 @@ function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: 
     const values = new Set(usual.map((each) => each.get(field)));
     const value = fields.get(field);
     if (values.has(value) || (values.size > 1 && value !== undefined)) return [];
+    // Many operators only add a condition once it has been true, so its presence tells the history and not the state.
+    if (CONDITION.test(field) && (values.has(undefined) || (value === undefined && !values.has('"True"')))) return [];
     const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);
     const [expected, actual] = [[...values][0], value].map((text) => (isSecret && text ? '<hidden>' : text));
     return [

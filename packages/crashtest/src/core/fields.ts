@@ -13,7 +13,7 @@ const MASKED = new RegExp(
   [
     /^metadata\.(uid|resourceVersion|generation|managedFields|selfLink|generateName|deletionGracePeriodSeconds)\b/,
     /^metadata\.annotations\.(deployment\.kubernetes\.io\/|deprecated\.daemonset\.|kubectl\.kubernetes\.io\/last-applied)/,
-    /[cC]onditions\[[^\]]*\]\.(?!status$|type$)/,
+    /[cC]onditions\[[^\]]*\]\.(?!status$)/,
     /^spec\.(clusterIPs?|healthCheckNodePort|nodeName|ports\[[^\]]*\]\.nodePort)\b/,
     /^status\.(loadBalancer|collisionCount|(pod|host)IPs?|(initC|c)ontainerStatuses)\b/,
     /\[kube-api-access-/,

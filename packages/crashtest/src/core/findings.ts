@@ -29,18 +29,13 @@ export function repeated(first: readonly Symptom[], second: readonly Symptom[]):
   return common.some(({ type }) => type === 'workload-failed') ? [...second] : common;
 }
 
-/**
- * The finding with the same cause: one with the same main symptom, or with a shared symptom at the same change. `roots` are the names
- * of the workload's objects, so that a bug which hits each of them is reported once.
- */
+/** The finding with the same cause: one with the same main symptom, or with a shared symptom at the same change. */
 export function sameCause(
   findings: readonly Finding[],
   { fault, symptoms }: Pick<Finding, 'fault' | 'symptoms'>,
-  roots: readonly string[],
+  generalize: (id: string) => string,
 ): Finding | undefined {
-  const names = roots.toSorted((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'));
-  const varying = new RegExp(`\\b(${[...names, '\\d+'].join('|')})\\b`, 'g');
-  const shapeOf = (symptom: Symptom) => keyOf(symptom).replace(varying, '*');
+  const shapeOf = (symptom: Symptom) => generalize(keyOf(symptom));
   const shapes = symptoms.map(shapeOf);
   return findings.find((finding) => {
     const known = finding.symptoms.map(shapeOf);

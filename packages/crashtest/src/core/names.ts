@@ -38,6 +38,13 @@ export function learnNaming(runs: readonly Run[]): Naming {
   };
 }
 
+/** Removes numbers and the given names from an id, so that the Secrets `one-tls` and `two-tls` of two databases look alike. */
+export function generalizing(names: readonly string[]): (id: string) => string {
+  const patterns = names.toSorted((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'));
+  const varying = new RegExp(`\\b(${[...patterns, '\\d+'].join('|')})\\b`, 'g');
+  return (id) => id.replace(varying, '*');
+}
+
 /** The ids within one run. Objects with generated names share the id of their kind and owner. */
 export class Names {
   readonly #naming: Naming;

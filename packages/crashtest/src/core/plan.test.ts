@@ -23,8 +23,8 @@ test('each write gets a crash, first between writes that belong together, unless
   const { faults } = planOf([]);
   assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
     'Killed after creating Secret db-tls.',
-    'Killed after updating status.seen of Database db.',
     'Killed after creating Secret db-tls-internal.',
+    'Killed after updating status.seen of Database db.',
     'Killed after deleting Secret db-tls.',
   ]);
   assert.equal(faults[0]?.type, 'crash');
@@ -55,7 +55,7 @@ test('a missed change lasts until the change that overwrites it', () => {
 
 test('the same write to many objects does not push other trials back', () => {
   const many: Story = (run) => {
-    for (let index = 0; index < 20; index++) run.put('operator', `Secret/s${index}`);
+    for (let index = 0; index < 20; index++) run.put('operator', `Secret/s-${index}`);
     return run.put('operator', 'Service/web').put('operator', 'Pod/web');
   };
   assert.ok(

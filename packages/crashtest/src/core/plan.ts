@@ -2,7 +2,7 @@
 import type { Baseline } from './checks.ts';
 import { relevantFields } from './fields.ts';
 import { isDerived, isStatusOnly, isWorkloadStep, type Outcome, type Step } from './outcome.ts';
-import { type Fault, keyOfMoment, type Read, type Run } from './run.ts';
+import { type Fault, keyOfMoment, type Read, type Run, signatureOf } from './run.ts';
 
 export interface Plan {
   readonly faults: readonly Fault[];
@@ -16,12 +16,12 @@ interface Candidate {
   readonly rank: number;
 }
 
-/** Added for each earlier trial that does the same to another object of the kind, and for changes that some runs do not have. */
+/** Added for each earlier trial that does the same to a similar object, and for changes that some runs do not have. */
 const SIMILAR_PENALTY = 2;
 const UNSTABLE_PENALTY = 6;
 
 export function planTrials(baseline: Baseline): Plan {
-  const { outcomes, ignores } = baseline;
+  const { outcomes, ignores, generalize } = baseline;
   const reads = new Set(outcomes.flatMap(({ run }) => [...run.reads]));
   const hasRead = (how: string) => [...reads].some((read) => read.startsWith(`${how} `));
   const mayBeDown = !outcomes.some(({ run }) => hasBlockingWebhook(run));
@@ -42,8 +42,7 @@ export function planTrials(baseline: Baseline): Plan {
     ...Map.groupBy(possible, ({ fault }) => `${fault.type} ${keyOfMoment(fault.at)}`).values(),
   ].flatMap((same) =>
     same.slice(0, 1).map(({ fault, rank }) => {
-      const { action, resource, fields } = fault.at;
-      const shape = [fault.type, action, resource, fields].join();
+      const shape = `${fault.type} ${generalize(signatureOf(fault.at))}`;
       const earlier = similar.get(shape) ?? 0;
       similar.set(shape, earlier + 1);
       const penalty = earlier * SIMILAR_PENALTY + (same.length < outcomes.length ? UNSTABLE_PENALTY : 0);

@@ -41,7 +41,7 @@ export function findingText(finding: Finding): string {
     ...some(symptoms.slice(1).map(({ message }) => message)),
     ...(waitedMs > 0 ? [`The operator had ${durationText(waitedMs)} to recover (--settle).`] : []),
     ...(upstream === undefined ? [] : [`On real Kubernetes: ${upstream}.`]),
-    ...(also.length === 0 ? [] : ['Same result:', ...some(also.map(faultText)).map((line) => `  ${line}`)]),
+    ...(also.length === 0 ? [] : ['Same symptom:', ...some(also.map(faultText)).map((line) => `  ${line}`)]),
   ];
   return [summaryOf(finding), ...details.map((line) => `   ${line}`)].join('\n');
 }

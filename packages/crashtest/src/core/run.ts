@@ -79,6 +79,11 @@ export function resourceName({ resource, group }: { resource: string; group: str
   return group === '' ? resource : `${resource}.${group}`;
 }
 
+/** The number of the operator's writes, apart from those of its startup. */
+export function writeCount({ writes, workloadMs: [startMs] }: Pick<Run, 'writes' | 'workloadMs'>): number {
+  return writes.filter(({ change }) => change.atMs >= startMs).length;
+}
+
 export function revisionOf(object: KubeObject): number {
   return Number(object.metadata.resourceVersion);
 }

@@ -1,7 +1,7 @@
 /** Describes faults in plain sentences. */
 import type { Fault, Moment } from './run.ts';
 
-const FIELDS_MAX = 3;
+const FIELDS_MAX = 2;
 
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
@@ -55,7 +55,8 @@ function noun(moment: Moment): string {
 
 function target({ object, fields, nth }: Moment): string {
   const names = fields.split(', ');
-  const some = names.slice(0, FIELDS_MAX).join(', ') + (names.length > FIELDS_MAX ? ' and more' : '');
+  const parents = [...new Set(names.map((name) => `the ${name.split('.')[0]}`))];
+  const some = (names.length > FIELDS_MAX ? parents : names).join(' and ');
   const suffix = nth % 100 > 10 && nth % 100 < 14 ? 'th' : (['th', 'st', 'nd', 'rd'][nth % 10] ?? 'th');
   return `${fields === '' ? '' : `${some} of `}${object}${nth > 1 ? ` (${nth}${suffix} time)` : ''}`;
 }
