@@ -7,6 +7,7 @@
  *          moves from the list into the counters only after the finalizer is gone
  *   JOB-2  no create or delete while an earlier one of this key is unobserved (expectations)
  *   JOB-3  a job is Complete or Failed only when none of its pods runs any more
+ *   JOB-4  a job is not reconciled until the cache has its last written status, which alone counts the pods without a finalizer
  */
 import {
   controllerOf,
@@ -46,6 +47,8 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     matcherOf: ({ spec: { selector } }) =>
       selector === undefined ? nothing : labelSelectorMatcher(selector),
   });
+  /** By UID, the `resourceVersion` that the last status write has replaced. */
+  const replaced = new Map<string, string>();
 
   return {
     name: 'job',
@@ -59,6 +62,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
       };
       pods.addHandler({ onAdd: wakeOrphan, onUpdate: (_old, pod) => wakeOrphan(pod) });
       jobs.addHandler({ onDelete: ({ metadata }) => pods.ownedBy(metadata.uid).forEach(wakeOrphan) });
+      jobs.addHandler({ onDelete: ({ metadata }) => void replaced.delete(metadata.uid) });
     },
     reconcile,
   };
@@ -77,6 +81,8 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     }
     const job = jobs.get(key);
     if (job === undefined) return done;
+    if (replaced.get(job.metadata.uid) === job.metadata.resourceVersion) return done; // JOB-4
+    replaced.delete(job.metadata.uid);
     if (job.spec.managedBy !== undefined && job.spec.managedBy !== 'kubernetes.io/job-controller')
       return done;
     if (isFinished(job)) {
@@ -118,7 +124,9 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     const completion = end?.type === 'Complete' ? { completionTime: now } : {};
     const status = { ...plan.status, ...completion, conditions };
     if (semanticEqual(job.status, status)) return;
-    await client.updateStatus(Job, { ...job, status });
+    const { uid, resourceVersion } = job.metadata;
+    const written = await client.updateStatus(Job, { ...job, status });
+    if (written.metadata.resourceVersion !== resourceVersion) replaced.set(uid, resourceVersion);
     if (end?.type === 'Complete') {
       if ((status.succeeded ?? 0) > (job.spec.completions ?? Number.POSITIVE_INFINITY)) {
         const message = 'Too many succeeded pods running after completion count reached';
