@@ -1,6 +1,7 @@
 import type { Measure } from '../core/measure.ts';
 import { api } from './api.ts';
 import { beside } from './beside.ts';
+import { crashtest } from './crashtest.ts';
 import { growth } from './growth.ts';
 import { heal } from './heal.ts';
 import { idle } from './idle.ts';
@@ -29,6 +30,7 @@ export const measures: readonly Measure[] = [
   heal,
   lesson,
   reset,
+  crashtest,
   services,
   record,
   api,
