@@ -138,6 +138,39 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.deepEqual([found.code, fixed.code], [1, 0]);
   });
 
+  test('a replay without a verdict gives exit code 2', async (t) => {
+    const { code, stdout, stderr } = await replay(t, CASES[0], '--workload', create());
+    assert.match(
+      stdout,
+      /No verdict for 1 trial: the change at which to inject the fault did not occur/,
+      stderr,
+    );
+    assert.equal(code, 2);
+  });
+
+  test('what a slow timer does without a fault is no symptom', async (t) => {
+    const folder = await scratch(t);
+    // The pod becomes ready after the undisturbed runs have ended, while a patient trial still waits.
+    const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
+    const overrides = { spec: { containers: [{ name: 'slow', image: 'slow', readinessProbe }] } };
+    const file = {
+      kind: 'CrashtestReplay',
+      format: 1,
+      operator: operator('crash'),
+      workload: `${create()} && kubectl run slow --image=slow --overrides='${JSON.stringify(overrides)}'`,
+      fault: { type: 'crash', at: moment('create', 'secrets', 'Secret db-tls') },
+    };
+    // Saved by a Windows editor: UTF-16 with a byte order mark and CRLF.
+    await writeFile(join(folder, 'replay.json'), `\ufeff${JSON.stringify(file)}\r\n`, 'utf16le');
+    const { stdout, stderr } = await crashtest(folder, '--json', '--replay', join(folder, 'replay.json'));
+    const { findings } = JSON.parse(stdout || '{}') as { findings?: { symptoms: { message: string }[] }[] };
+    assert.deepEqual(
+      findings?.flatMap(({ symptoms }) => symptoms.map(({ message }) => message)),
+      ['Secret db-tls-internal was never created.'],
+      stderr,
+    );
+  });
+
   test('undisturbed runs that fail or disagree give exit code 2 and the reason', async (t) => {
     const folder = await scratch(t);
     const failed = await crashtest(

@@ -14,9 +14,10 @@ import {
 } from './core/run.ts';
 import { type ApiRequest, decodeBody, permitsStaleList, preconditionOf } from './core/wire.ts';
 import { isLeaderLock, type Observer } from './observer.ts';
-import type { Answer, Interceptor } from './proxy.ts';
+import type { Answer, Delivery, Interceptor } from './proxy.ts';
 
 const LEASES = 'leases.coordination.k8s.io';
+const SLOW_EVENT_MS = 100;
 
 /**
  * `armed`: waiting for the fault's moment. `active`: watches are held back or the operator is down, until the trial calls `release`.
@@ -28,6 +29,8 @@ export class Injector implements Interceptor {
   /** When the fault began, and when its `until` change occurred. */
   startMs = Infinity;
   untilMs = Infinity;
+  /** When a slow watch last delivered an event. */
+  slowEventMs = 0;
   readonly writes: Write[] = [];
   readonly reads = new Set<Read>();
   /** Whether a write has failed since the fault began. Operators retry after a delay then. */
@@ -41,6 +44,7 @@ export class Injector implements Interceptor {
   readonly #kill: () => void;
   readonly #released = Promise.withResolvers<void>();
   readonly #claimed = new Set<Change>();
+  readonly #written = new Set<string>();
   readonly #locks = new Map<string, { type: ResourceType; namespace: string | undefined; name: string }>();
   /** The watches that have missed events. */
   readonly #expired = new WeakSet<ApiRequest>();
@@ -107,11 +111,16 @@ export class Injector implements Interceptor {
     query.delete('limit');
   }
 
-  async onEvents(request: ApiRequest, isStart: boolean): Promise<'deliver' | 'expire'> {
+  async onEvents(request: ApiRequest, isStart: boolean): Promise<Delivery> {
     const fault = this.#fault;
     const from = Number(request.query.get('resourceVersion'));
     const isBehind = from > 0 && from < (this.#revision ?? 0);
     if (this.#isStale() && isBehind) await this.#released.promise;
+    if (!isStart && this.#isSlow(request.resource)) {
+      await realClock.sleep(SLOW_EVENT_MS);
+      this.slowEventMs = realClock.monotonic();
+      return 'deliver-one';
+    }
     if (fault?.at.resource !== request.resource || !/^(lag|relist|downtime)$/.test(fault.type))
       return 'deliver';
     // The operator must not get an event before the observer has decided whether the fault begins with it.
@@ -129,6 +138,7 @@ export class Injector implements Interceptor {
     const { resource, namespace, subresource } = request;
     const type = resource === LEASES ? Lease : await this.#observer.typeOf(resource);
     if (type === undefined) return forward().then(() => true);
+    if (type !== Lease) this.#written.add(resource);
     const precondition = preconditionOf(request, body);
     if (precondition !== undefined) await this.#causeConflict(request, type, body, precondition);
     const from = this.#observer.changes.length;
@@ -213,6 +223,16 @@ export class Injector implements Interceptor {
       .patch(type, object.metadata, patch, { type: 'merge' })
       .catch(() => object);
     if (changed.metadata.resourceVersion !== precondition) this.#begin('over');
+  }
+
+  /**
+   * Operators often guard against one stale cache with another, such as a child's name in its owner's status. So while one watch lags, the
+   * other kinds that the operator writes are slow, and it sees each of their intermediate states.
+   */
+  #isSlow(resource: string): boolean {
+    if (this.#fault?.type !== 'lag' || this.phase !== 'active' || this.#fault.at.resource === resource)
+      return false;
+    return this.#written.has(resource);
   }
 
   #isStale(): boolean {

@@ -128,6 +128,15 @@ test('PROXY-2 a watch gets whole events and then 410 Gone, in JSON and in protob
   }
 });
 
+test('events that arrive together can be delivered one at a time', async (t) => {
+  const serve: Serve = (_incoming, outgoing) => outgoing.end('{"n":1}\n{"n":2}\n{"n":3}\n');
+  const deliveries = ['deliver', 'deliver-one', 'deliver-one', 'expire'] as const;
+  let count = 0;
+  const onEvents = () => Promise.resolve(deliveries[count++] ?? 'deliver');
+  const received = await buffer(await (await proxied(t, serve, { onEvents })).send(`${PODS}?watch=1`));
+  assert.match(received.toString(), /^{"n":1}\n{"n":2}\n{"type":"ERROR"/);
+});
+
 test('a watch without events gets its headers, and an upgraded connection passes through', async (t) => {
   const { server, send, open, tls } = await proxied(t, (_incoming, outgoing) => outgoing.flushHeaders());
   assert.equal((await send(`${PODS}?watch=true`)).on('error', () => undefined).statusCode, 200);

@@ -19,13 +19,15 @@ export interface Answer {
   readonly body: Buffer;
 }
 
+export type Delivery = 'deliver' | 'deliver-one' | 'expire';
+
 export interface Interceptor {
   /** Sees every request first, and may change its query. */
   onRequest(request: ApiRequest): void;
   /** Calls `forward` to send the write. Returns false to drop the response. */
   onWrite(request: ApiRequest, body: Buffer, forward: () => Promise<Answer>): Promise<boolean>;
   /** Called when a watch starts and before each batch of its events, which wait for the result. */
-  onEvents(request: ApiRequest, isStart: boolean): Promise<'deliver' | 'expire'>;
+  onEvents(request: ApiRequest, isStart: boolean): Promise<Delivery>;
 }
 
 export interface Proxy extends AsyncDisposable {
@@ -125,9 +127,11 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     for await (const chunk of response as AsyncIterable<Buffer>) {
       const split = splitFrames(Buffer.concat([rest, chunk]), isProtobuf);
       rest = split.rest;
-      if (split.whole.length === 0) continue;
-      if ((await interceptor.onEvents(request, false)) === 'expire') return yield expired();
-      yield split.whole;
+      while (split.frames.length > 0) {
+        const delivery = await interceptor.onEvents(request, false);
+        if (delivery === 'expire') return yield expired();
+        yield Buffer.concat(split.frames.splice(0, delivery === 'deliver-one' ? 1 : Infinity));
+      }
     }
   }
 

@@ -11,7 +11,7 @@ export interface SearchOptions {
   readonly session: Pick<Session, 'trial' | 'hastyMs'>;
   readonly baseline: Baseline;
   readonly faults: readonly Fault[];
-  /** Ends the search. Only a trial that is being repeated is finished. */
+  /** Ends the search. Only the first trial, and one that is being repeated, are finished. */
   readonly budget: AbortSignal;
   readonly signal: AbortSignal;
   onTrial(result: TrialResult): void;
@@ -36,7 +36,8 @@ export async function search(
 
   /** FIND-1: a finding needs the same symptom in two runs, of which the second has waited patiently. */
   async function judge(fault: Fault): Promise<Verdict> {
-    const first = await session.trial(baseline, fault, 'hasty', AbortSignal.any([signal, budget]));
+    const limit = fault === options.faults[0] ? signal : AbortSignal.any([signal, budget]);
+    const first = await session.trial(baseline, fault, 'hasty', limit);
     const detail = first.symptoms[0]?.message;
     if (!first.wasInjected) return { result: 'not-reached', detail };
     if (first.isInconclusive) return { result: 'inconclusive' };

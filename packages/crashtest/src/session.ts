@@ -4,6 +4,7 @@ import { type ClientConfig, createClient, loadKubeconfig } from '@kubelab/client
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { type Baseline, disagreements, learnBaseline } from './core/checks.ts';
 import { ignoring } from './core/fields.ts';
+import { keyOfSymptom } from './core/findings.ts';
 import { learnPace, UNKNOWN_PACE } from './core/pace.ts';
 import type { Subject } from './core/replay-file.ts';
 import { type Fault, type Run, writeCount } from './core/run.ts';
@@ -50,6 +51,7 @@ export class Session implements Disposable {
   #pace = UNKNOWN_PACE;
   /** The longest time from the end of the workload to the last change. */
   #tailMs = 0;
+  #lateKeys: ReadonlySet<string> | undefined;
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -62,11 +64,12 @@ export class Session implements Disposable {
     const runs: Run[] = [];
     while (runs.length < UNDISTURBED_RUNS) {
       tell(`Undisturbed run ${runs.length + 1} of ${UNDISTURBED_RUNS}`);
+      const [isFirst, slackMs] = [runs.length === 0, 2 * this.#pace.reactionMs];
+      const patienceMs = (settleMs ?? (isFirst ? PATIENCE_MS.afterError : FIRST_QUIET_MS)) + slackMs;
       const { run, symptoms, startup, operatorLog, workloadLog } = await this.#run({
-        quietMs: runs.length === 0 ? (settleMs ?? FIRST_QUIET_MS) : 2 * QUIET_MS + 2 * this.#pace.reactionMs,
-        writesMin: runs.length === 0 ? 1 : Math.min(...runs.map(writeCount)),
-        patienceMs: ({ isWorkloadRunning }) =>
-          isWorkloadRunning ? Infinity : (settleMs ?? (runs.length === 0 ? PATIENCE_MS.afterError : FIRST_QUIET_MS)) + 2 * this.#pace.reactionMs,
+        quietMs: isFirst ? (settleMs ?? FIRST_QUIET_MS) : 2 * QUIET_MS + slackMs,
+        writesMin: isFirst ? 1 : Math.min(...runs.map(writeCount)),
+        patienceMs: ({ isWorkloadRunning }) => (isWorkloadRunning ? Infinity : patienceMs),
         settleMsMax: RESTLESS_MS.undisturbed + (settleMs ?? 0),
         signal,
       });
@@ -80,7 +83,7 @@ export class Session implements Disposable {
           `an undisturbed run failed. ${symptom.message.replace(/ Its output: .*/, '')}${hint}${logs}`,
         );
       }
-      if (run.writes.length === 0 && runs.length === 0)
+      if (run.writes.length === 0 && isFirst)
         throw new Error(
           `the operator changed nothing during the workload, so there is nothing to test.${tail('the operator', operatorLog)}`,
         );
@@ -101,7 +104,12 @@ export class Session implements Disposable {
     return Math.min(HASTY_MS, this.#options.settleMs ?? Infinity) + 2 * this.#pace.reactionMs;
   }
 
-  trial(baseline: Baseline, fault: Fault, how: 'hasty' | 'patient', signal: AbortSignal): Promise<Trial> {
+  async trial(
+    baseline: Baseline,
+    fault: Fault,
+    how: 'hasty' | 'patient',
+    signal: AbortSignal,
+  ): Promise<Trial> {
     const { settleMs } = this.#options;
     const { reactionMs } = this.#pace;
     const patienceMs: TrialOptions['patienceMs'] = ({ hasSeenError, userAgent, isWorkloadRunning }) => {
@@ -114,14 +122,18 @@ export class Session implements Disposable {
       return (settleMs ?? usualMs) + 2 * reactionMs;
     };
     const settleMsMax = RESTLESS_MS.trial + 3 * this.#tailMs;
-    return this.#run({
-      baseline,
-      fault,
-      quietMs: QUIET_MS + 1.25 * reactionMs,
-      patienceMs,
-      settleMsMax,
-      signal,
-    });
+    const options = { baseline, quietMs: QUIET_MS + 1.25 * reactionMs, patienceMs, settleMsMax, signal };
+    // A patient trial waits longer than the undisturbed runs did, so it also sees what slow timers do, such as readiness probes.
+    if (how === 'patient' && settleMs === undefined && this.#lateKeys === undefined) {
+      const { symptoms } = await this.#run({
+        ...options,
+        writesMin: Infinity,
+        patienceMs: (seen) => patienceMs({ ...seen, hasSeenError: true }),
+      });
+      const hasFailed = symptoms.some(({ type }) => type === 'workload-failed');
+      this.#lateKeys = new Set(hasFailed ? [] : symptoms.map(keyOfSymptom));
+    }
+    return this.#run({ ...options, fault });
   }
 
   [Symbol.dispose](): void {
@@ -130,13 +142,21 @@ export class Session implements Disposable {
   }
 
   async #run(
-    options: Pick<TrialOptions, 'writesMin' | 'baseline' | 'fault' | 'quietMs' | 'patienceMs' | 'settleMsMax' | 'signal'>,
+    options: Pick<
+      TrialOptions,
+      'writesMin' | 'baseline' | 'fault' | 'quietMs' | 'patienceMs' | 'settleMsMax' | 'signal'
+    >,
   ): Promise<Trial> {
     const { subject, cluster, sandbox, timeoutMs } = this.#options;
     options.signal.throwIfAborted();
     if (this.#connection !== undefined && cluster.saves !== undefined) await cluster.saves.reset();
     else this.#connection = await this.#prepare();
-    const learned = { ignores: this.#ignores, pace: this.#pace, startup: this.#startup };
+    const learned = {
+      ignores: this.#ignores,
+      pace: this.#pace,
+      startup: this.#startup,
+      lateKeys: this.#lateKeys,
+    };
     return runTrial({ ...options, ...this.#connection, ...learned, subject, sandbox, timeoutMs });
   }
 

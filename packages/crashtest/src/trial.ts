@@ -4,6 +4,7 @@ import type { ClientConfig } from '@kubelab/client';
 import { realClock } from '@kubelab/component-base';
 import { type Baseline, compare, compareUnfinished, type Symptom } from './core/checks.ts';
 import { type Ignores, relevantFields } from './core/fields.ts';
+import { keyOfSymptom } from './core/findings.ts';
 import { Names, NO_NAMING } from './core/names.ts';
 import { isActivity, type Pace } from './core/pace.ts';
 import { hasBlockingWebhook } from './core/plan.ts';
@@ -28,6 +29,8 @@ export interface TrialOptions {
   /** Both are absent in an undisturbed run. */
   readonly baseline?: Baseline;
   readonly fault?: Fault;
+  /** The differences that also appear without a fault, given time. */
+  readonly lateKeys: ReadonlySet<string> | undefined;
   /** An undisturbed run with fewer writes since the start of the workload waits as if it had symptoms. */
   readonly writesMin?: number;
   /** How long nothing may change before a cluster without symptoms counts as settled. */
@@ -87,7 +90,7 @@ export async function runTrial(options: TrialOptions): Promise<Trial> {
   let [activeMs, longestSilenceMs] = [now(), 0];
   let lastChange: Change | undefined;
   const touch = () => void (activeMs = now());
-  const silenceMs = () => now() - Math.max(activeMs, operator.newsMs);
+  const silenceMs = () => now() - Math.max(activeMs, operator.newsMs, injector.slowEventMs);
   observer.onChange = (change) => {
     injector.onChange(change);
     if (!isActivity(change, ignores, pace)) return;
@@ -188,12 +191,17 @@ export async function runTrial(options: TrialOptions): Promise<Trial> {
   function differences(): Symptom[] {
     const changeCount = observer.changes.length;
     if (baseline !== undefined && compared.changeCount !== changeCount)
-      compared = { changeCount, symptoms: compare(baseline, snapshot()) };
+      compared = {
+        changeCount,
+        symptoms: compare(baseline, snapshot()).filter((one) => !options.lateKeys?.has(keyOfSymptom(one))),
+      };
     return compared.symptoms;
   }
 
+  const lacksWrites = () => writeCount({ writes: injector.writes, workloadMs }) < (options.writesMin ?? 0);
+
   /** A cluster that looks right is settled sooner than one that does not, which may still recover. */
-  async function settle(isWrong = () => differences().length > 0 || writeCount({ writes: injector.writes, workloadMs }) < (options.writesMin ?? 0)): Promise<void> {
+  async function settle(isWrong = () => differences().length > 0 || lacksWrites()): Promise<void> {
     const isSettled = () => isCalm(options.quietMs) && (!isWrong() || isCalm(patienceMs()));
     const startMs = now();
     const isRestless = () =>

@@ -111,7 +111,10 @@ export const crashtest = defineCommand({
           await writeFinding(reportFolder, finding, index + 1, subject);
         await writeSummary(reportFolder, report);
       }
-      if (report.findings.length === 0) return 0;
+      if (report.findings.length === 0) {
+        if (report.trials.some(({ result }) => result === 'passed')) return 0;
+        throw new Error('nothing was tested, because no trial had a verdict');
+      }
       const next =
         reportFolder === undefined
           ? 'Add --report DIR to get diffs, logs, recordings and replay files.'

@@ -93,14 +93,28 @@ test('a field that varies by itself must only be present, and times, reasons and
 });
 
 test('a condition counts by its status, and only a true one has to exist', () => {
-  const conditions = (statuses: Record<string, string>): Story => (run) =>
-    run.put('operator', 'Database/db', { status: { conditions: Object.entries(statuses).map(([type, status]) => ({ type, status })) } });
+  const conditions =
+    (statuses: Record<string, string>): Story =>
+    (run) =>
+      run.put('operator', 'Database/db', {
+        status: { conditions: Object.entries(statuses).map(([type, status]) => ({ type, status })) },
+      });
   const usual = conditions({ Ready: 'True', Progressing: 'False' });
   assert.deepEqual(messages(usual, conditions({ Ready: 'True', Degraded: 'False' })), []);
   assert.deepEqual(messages(usual, conditions({ Progressing: 'True' })), [
     'Database db has no status.conditions[Ready].status.',
     'Database db has status.conditions[Progressing].status "True" instead of "False".',
   ]);
+});
+
+test('a difference in a list names the item', () => {
+  const withFinalizers =
+    (...finalizers: string[]): Story =>
+    (run) =>
+      run.put('operator', 'Database/db', { metadata: { finalizers } });
+  const [one, two] = [withFinalizers('a'), withFinalizers('a', 'b')];
+  assert.deepEqual(messages(one, two), ['Database db has an unexpected "b" in metadata.finalizers.']);
+  assert.deepEqual(messages(two, one), ['Database db has no "b" in metadata.finalizers.']);
 });
 
 test('a reference to an earlier object of the same name is a difference', () => {

@@ -164,7 +164,8 @@ function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: 
     const value = fields.get(field);
     if (values.has(value) || (values.size > 1 && value !== undefined)) return [];
     // Many operators only add a condition once it has been true, so its presence tells the history and not the state.
-    if (CONDITION.test(field) && (values.has(undefined) || (value === undefined && !values.has('"True"')))) return [];
+    if (CONDITION.test(field) && (values.has(undefined) || (value === undefined && !values.has('"True"'))))
+      return [];
     const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);
     const [expected, actual] = [[...values][0], value].map((text) => (isSecret && text ? '<hidden>' : text));
     return [
@@ -185,6 +186,17 @@ function fieldMessage(object: string, field: string, expected?: string, actual?:
     text.length > VALUE_CHARACTERS_MAX ? `${text.slice(0, VALUE_CHARACTERS_MAX)}…` : text;
   if (actual === undefined) return `${object} has no ${field}.`;
   if (expected === undefined) return `${object} has an unexpected ${field}: ${short(actual)}.`;
+  if (field.endsWith('[]')) {
+    const [usual = [], items = []] = [expected, actual].map((text) => text.split(', '));
+    const [extra, lost] = [
+      items.find((item) => !usual.includes(item)),
+      usual.find((item) => !items.includes(item)),
+    ];
+    const list = field.slice(0, -2);
+    if (extra === undefined && lost !== undefined) return `${object} has no ${short(lost)} in ${list}.`;
+    if (lost === undefined && extra !== undefined)
+      return `${object} has an unexpected ${short(extra)} in ${list}.`;
+  }
   if (short(expected) === short(actual)) return `${object} has a different ${field}.`;
   return `${object} has ${field} ${short(actual)} instead of ${short(expected)}.`;
 }

@@ -17,14 +17,14 @@ export interface Finding {
   upstream?: 'confirmed' | 'not confirmed';
 }
 
-function keyOf({ type, object = '', field = '' }: Symptom): string {
+export function keyOfSymptom({ type, object = '', field = '' }: Symptom): string {
   return `${type} ${object} ${field}`;
 }
 
 /** The symptoms of the second run that the first had too. */
 export function repeated(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
-  const keys = new Set(first.map(keyOf));
-  const common = second.filter((symptom) => keys.has(keyOf(symptom)));
+  const keys = new Set(first.map(keyOfSymptom));
+  const common = second.filter((symptom) => keys.has(keyOfSymptom(symptom)));
   // A workload that was stopped early has other symptoms than one that had the time to fail.
   return common.some(({ type }) => type === 'workload-failed') ? [...second] : common;
 }
@@ -35,7 +35,7 @@ export function sameCause(
   { fault, symptoms }: Pick<Finding, 'fault' | 'symptoms'>,
   generalize: (id: string) => string,
 ): Finding | undefined {
-  const shapeOf = (symptom: Symptom) => generalize(keyOf(symptom));
+  const shapeOf = (symptom: Symptom) => generalize(keyOfSymptom(symptom));
   const shapes = symptoms.map(shapeOf);
   return findings.find((finding) => {
     const known = finding.symptoms.map(shapeOf);

@@ -81,10 +81,12 @@ export function preconditionOf({ method }: ApiRequest, body: Buffer): string | u
 }
 
 /** Splits off the complete events of a watch: lines of JSON, or protobuf messages that follow their length. */
-export function splitFrames(bytes: Buffer, isProtobuf: boolean): { whole: Buffer; rest: Buffer } {
-  let end = isProtobuf ? 0 : bytes.lastIndexOf('\n') + 1;
-  if (isProtobuf)
-    while (end + 4 <= bytes.length && end + 4 + bytes.readUInt32BE(end) <= bytes.length)
-      end += 4 + bytes.readUInt32BE(end);
-  return { whole: bytes.subarray(0, end), rest: bytes.subarray(end) };
+export function splitFrames(bytes: Buffer, isProtobuf: boolean): { frames: Buffer[]; rest: Buffer } {
+  const frames: Buffer[] = [];
+  for (let rest = bytes; ; ) {
+    const length = isProtobuf ? 4 + (rest.length < 4 ? 0 : rest.readUInt32BE(0)) : rest.indexOf('\n') + 1;
+    if (length === 0 || length > rest.length) return { frames, rest };
+    frames.push(rest.subarray(0, length));
+    rest = rest.subarray(length);
+  }
 }
