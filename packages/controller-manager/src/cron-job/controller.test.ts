@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CronJob, Job, newControllerRef, type NewObject } from '@kubelab/api';
+import { failing } from '@kubelab/client/testing';
 import { must, rfc3339 } from '@kubelab/component-base';
 import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
 import { cronJobController } from './controller.ts';
@@ -35,6 +36,20 @@ test('CRJ-1 a Job starts at each schedule time, once, under the name of its minu
   assert.equal(status?.lastScheduleTime, rfc3339((minute + 2) * MINUTE_MS));
   assert.equal(status?.active?.length, 2);
   assert.match(status?.active?.[0]?.resourceVersion ?? '', /^\d+$/);
+});
+
+test('CRJ-1 a finished Job is kept until the status has its times, so that it does not run again', async (t) => {
+  const harness = await start({ schedule: '@hourly', successfulJobsHistoryLimit: 0 });
+  t.after(harness.stop);
+  const { client, pass } = harness;
+  await pass(60 * MINUTE_MS - 1_000);
+  client.intercept(failing({ verb: 'update', resource: 'cronjobs' }, undefined, 10));
+  await pass(1_000);
+  await end(harness, must(names(harness)[0]));
+  await pass(MINUTE_MS);
+  assert.deepEqual(names(harness), []);
+  assert.equal(harness.events.filter(({ reason }) => reason === 'SuccessfulCreate').length, 1);
+  assert.ok(client.find(CronJob, 'default/tick')?.status?.lastSuccessfulTime);
 });
 
 test('CRJ-2 Forbid waits for the running one, Replace ends it', async (t) => {

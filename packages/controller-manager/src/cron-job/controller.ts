@@ -2,7 +2,8 @@
  * CronJob controller — starts a Job at each time of a schedule.
  * Reads: cronjobs, jobs (cache). Writes: jobs, cronjobs/status.
  * Invariants
- *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from it
+ *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from it, and a finished Job is only deleted
+ *          once the cached status has its time
  *   CRJ-2  with Forbid at most one Job runs
  *   CRJ-3  if several times were missed, only the latest one starts a Job
  */
@@ -14,7 +15,7 @@ import { type Cached, timeMs } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, onOwned } from '../shared/watching.ts';
 import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
-import { type CronPlan, endOf, isActive, jobFor, planCronJob, type CachedCronJob } from './plan.ts';
+import { type CronPlan, endOf, isActive, jobFor, planCronJob, scheduledMsOf, type CachedCronJob } from './plan.ts';
 
 /** The longest delay of a timer, after which the schedule is checked again. */
 const WAIT_MAX_MS = 3_600_000;
@@ -52,18 +53,21 @@ export function cronJobController({ client, informers, events, clock }: Controll
     }
     if (plan.event !== undefined) events.event(cron, plan.event.type, plan.event.reason, plan.event.message);
     const progress: Progress = { removed: new Set() };
+    let wasUpToDate;
     try {
       await carryOut(cron, plan, progress);
     } finally {
-      await writeStatus(cron, own, progress);
+      wasUpToDate = await writeStatus(cron, own, progress);
     }
+    // CRJ-1: after a status write, its watch event causes another pass.
+    if (wasUpToDate) await allOrThrow(plan.forget.map((job) => removeJob(cron, job)));
     if (plan.nextMs === undefined) return done;
     return { requeueAfterMs: Math.max(1, Math.min(WAIT_MAX_MS, plan.nextMs - clock.now())) };
   }
 
   async function carryOut(cron: CachedCronJob, plan: CronPlan, progress: Progress): Promise<void> {
     await allOrThrow(
-      [...plan.replace, ...plan.forget].map(async (job) => {
+      plan.replace.map(async (job) => {
         await removeJob(cron, job);
         progress.removed.add(job);
       }),
@@ -113,11 +117,12 @@ export function cronJobController({ client, informers, events, clock }: Controll
     events.event(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${job.metadata.name}`);
   }
 
+  /** Returns true if there was nothing to write. */
   async function writeStatus(
     cron: CachedCronJob,
     own: readonly Cached<Job>[],
-    { removed, started, scheduledMs }: Progress,
-  ): Promise<void> {
+    { removed, started, scheduledMs = 0 }: Progress,
+  ): Promise<boolean> {
     const running = own.filter((job) => isActive(job) && !removed.has(job));
     const active = [...running, ...(started === undefined ? [] : [started])]
       .map(({ metadata: { name, namespace, uid, resourceVersion } }) => ({
@@ -135,15 +140,16 @@ export function cronJobController({ client, informers, events, clock }: Controll
       .filter((job) => endOf(job) === 'Complete')
       .map((job) => timeMs(job.status?.completionTime));
     const lastSuccessMs = Math.max(timeMs(cron.status?.lastSuccessfulTime), ...successes);
-    const lastScheduleTime = scheduledMs === undefined ? cron.status?.lastScheduleTime : rfc3339(scheduledMs);
+    const lastScheduleMs = Math.max(timeMs(cron.status?.lastScheduleTime), scheduledMs, ...own.map(scheduledMsOf));
     const status: CronJobStatus = {
       ...(active.length === 0 ? {} : { active }),
-      ...(lastScheduleTime === undefined ? {} : { lastScheduleTime }),
+      ...(lastScheduleMs === 0 ? {} : { lastScheduleTime: rfc3339(lastScheduleMs) }),
       ...(lastSuccessMs === 0 ? {} : { lastSuccessfulTime: rfc3339(lastSuccessMs) }),
     };
-    if (semanticEqual(cron.status ?? {}, status)) return;
+    if (semanticEqual(cron.status ?? {}, status)) return true;
     await client.updateStatus(CronJob, { ...cron, status });
     reportEndedJobs(cron, own);
+    return false;
   }
 
   /** Reports the end of jobs that were active when the status was last written. */

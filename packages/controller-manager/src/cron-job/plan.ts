@@ -39,6 +39,11 @@ export function endOf(job: CachedJob): string | undefined {
   return endCondition(job)?.type;
 }
 
+/** The time for which the job was started, or 0. */
+export function scheduledMsOf(job: CachedJob): number {
+  return Date.parse(job.metadata.annotations?.[SCHEDULED_AT] ?? '') || 0;
+}
+
 /** Throws if the schedule or the time zone is invalid. */
 export function planCronJob(cron: CachedCronJob, jobs: readonly CachedJob[], nowMs: number): CronPlan {
   const forget = [
