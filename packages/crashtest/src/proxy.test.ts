@@ -129,7 +129,7 @@ test('PROXY-2 a watch gets whole events and then 410 Gone, in JSON and in protob
 });
 
 test('events that arrive together can be delivered one at a time', async (t) => {
-  const serve: Serve = (_incoming, outgoing) => outgoing.end('{"n":1}\n{"n":2}\n{"n":3}\n');
+  const serve: Serve = (_incoming, outgoing) => outgoing.write('{"n":1}\n{"n":2}\n{"n":3}\n');
   const deliveries = ['deliver', 'deliver-one', 'deliver-one', 'expire'] as const;
   let count = 0;
   const onEvents = () => Promise.resolve(deliveries[count++] ?? 'deliver');
