@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DaemonSet, hashOf } from '@kubelab/api';
+import { must } from '@kubelab/component-base';
 import { planHistory } from './history.ts';
 
 test('a revision holds the template as Go writes it, with sorted keys, because clients compare bytes', () => {
@@ -23,4 +24,22 @@ test('a revision holds the template as Go writes it, with sorted keys, because c
 test('a collision count of 0 gives the hash of none', () => {
   assert.equal(hashOf({ a: 1 }, 0), hashOf({ a: 1 }));
   assert.notEqual(hashOf({ a: 1 }, 1), hashOf({ a: 1 }));
+});
+
+test('the present revision is renumbered if a stale cache gave it the number of the previous one', () => {
+  const stored = { namespace: 'x', uid: '1', creationTimestamp: '', resourceVersion: '' };
+  const of = (image: string) => ({
+    owner: {
+      spec: { selector: {}, template: { spec: { containers: [{ name: 'web', image }] } } },
+      metadata: { name: 'web', ...stored },
+    },
+    type: DaemonSet,
+    hasPods: () => false,
+  });
+  const images = ['web:1', 'web:2'];
+  const revisions = images.map((image) => {
+    const { data, revision, metadata } = must(planHistory(of(image), []).create);
+    return { data, revision, metadata: { name: metadata.name, ...stored } };
+  });
+  for (const image of images) assert.equal(planHistory(of(image), revisions).renumber, 2);
 });

@@ -123,7 +123,9 @@ export function planHistory(
   const equal = sorted.filter((revision) => semanticEqual(revision.data, data));
   const found = equal.findLast(hasPods) ?? equal.at(-1);
   const next = (newest?.revision ?? 0) + 1;
-  if (found !== undefined) return found === newest ? { found } : { found, renumber: next };
+  // A cache that lacked the previous revision has given its number to this one too.
+  const isNewest = found === newest && found?.revision !== sorted.at(-2)?.revision;
+  if (found !== undefined) return isNewest ? { found } : { found, renumber: next };
   const hash = hashOf(template, owner.status?.collisionCount);
   const { name, namespace, annotations } = owner.metadata;
   return {
