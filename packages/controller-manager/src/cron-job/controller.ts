@@ -15,7 +15,15 @@ import { type Cached, timeMs } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, onOwned } from '../shared/watching.ts';
 import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
-import { type CronPlan, endOf, isActive, jobFor, planCronJob, scheduledMsOf, type CachedCronJob } from './plan.ts';
+import {
+  type CronPlan,
+  endOf,
+  isActive,
+  jobFor,
+  planCronJob,
+  scheduledMsOf,
+  type CachedCronJob,
+} from './plan.ts';
 
 /** The longest delay of a timer, after which the schedule is checked again. */
 const WAIT_MAX_MS = 3_600_000;
@@ -140,7 +148,11 @@ export function cronJobController({ client, informers, events, clock }: Controll
       .filter((job) => endOf(job) === 'Complete')
       .map((job) => timeMs(job.status?.completionTime));
     const lastSuccessMs = Math.max(timeMs(cron.status?.lastSuccessfulTime), ...successes);
-    const lastScheduleMs = Math.max(timeMs(cron.status?.lastScheduleTime), scheduledMs, ...own.map(scheduledMsOf));
+    const lastScheduleMs = Math.max(
+      timeMs(cron.status?.lastScheduleTime),
+      scheduledMs,
+      ...own.map(scheduledMsOf),
+    );
     const status: CronJobStatus = {
       ...(active.length === 0 ? {} : { active }),
       ...(lastScheduleMs === 0 ? {} : { lastScheduleTime: rfc3339(lastScheduleMs) }),
