@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { isLoopbackUrl, proxiesOf, proxyVariables } from '../packages/lab/src/core/proxies.ts';
+import { podmanVersion } from '../packages/lab/src/drivers/docker/probe.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 
 export interface ImageBuild {
@@ -14,9 +15,11 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Runs `docker build` in a folder. What it says goes to stderr only if it fails. Returns whether it has succeeded. */
 export async function buildImage(context: string, build: ImageBuild): Promise<boolean> {
-  // BuildKit needs a plugin that may be missing; the classic builder is everywhere still.
+  // BuildKit needs a plugin that may be missing, and is not part of podman; the classic builder is everywhere still.
   const hasBuildKit =
-    process.env['DOCKER_BUILDKIT'] !== '0' && (await tryRun(['docker', 'buildx', 'version'])) !== undefined;
+    process.env['DOCKER_BUILDKIT'] !== '0' &&
+    (await tryRun(['docker', 'buildx', 'version'])) !== undefined &&
+    (await podmanVersion()) === undefined;
   const { words, env } = buildCommand(build, hasBuildKit, process.env);
   return new Promise((done, reject) => {
     const child = spawn('docker', words, { cwd: context, env: { ...process.env, ...env } });

@@ -48,7 +48,7 @@ async function withDriver(folder: LabFolder, state: LabState | undefined): Promi
       others.length === 0 ? 'run "kubelab up" to create one' : `existing labs: ${others.join(', ')}`;
     throw new UsageError(`no lab "${folder.name}"`, hint);
   }
-  return { folder, state, plan: state.plan, driver: await driverOf(state.plan.driver) };
+  return { folder, state, plan: state.plan, driver: await driverOf(state.plan.driver, folder) };
 }
 
 /** The member with this name. Throws a usage error with the most similar name if there is none. */

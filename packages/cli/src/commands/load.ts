@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { flushLab } from '@kubelab/lab/folder';
-import { ImageStore, readArchive } from '@kubelab/lab/images';
+import { ImageStore, withTag, readArchive } from '@kubelab/lab/images';
 import { type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { registersItself } from '../core/kubelet-args.ts';
@@ -66,7 +66,11 @@ export async function loadFrom(
   try {
     const path =
       'file' in source ? source.file : await saveFromHost(source.image, join(scratch, 'image.tar'));
-    const archive = await readArchive(path, scratch, name);
+    let archive = await readArchive(path, scratch, name);
+    // podman saves its image `web:1` as `localhost/web:1`, which is another name for a node.
+    const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
+    if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
+      archive = await readArchive(path, scratch, asked);
     // Every node can fetch what is in the store.
     if (nodes === undefined) await new ImageStore(lab.folder.images).add(archive);
     await loadIntoNodes(lab, archive.path, nodes);

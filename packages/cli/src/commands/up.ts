@@ -187,7 +187,7 @@ const spec = {
     const down = plan.members.filter((member) => state?.down.includes(member.name));
     await logFault(folder.images, 'start', down, () => folder.create(next));
     if (isNew && !isUpstream(plan, 'apiserver')) await new SaveFolder(folder.images).setFirstDue(true);
-    const lab = { folder, state: next, plan, driver: await driverOf(plan.driver) };
+    const lab = { folder, state: next, plan, driver: await driverOf(plan.driver, folder) };
     if (state !== undefined) {
       await stopChangedParts(lab, state.plan);
       await renewBalancer(lab, state.plan);

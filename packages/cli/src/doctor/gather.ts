@@ -1,7 +1,16 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { LabFolder } from '@kubelab/lab';
-import { findEngine, networkMtu, networkName, obstacleOf, THIS_HOST, wayOutMtu } from '@kubelab/lab/docker';
+import {
+  discoverEngine,
+  findEngine,
+  useEngineOf,
+  networkMtu,
+  networkName,
+  obstacleOf,
+  THIS_HOST,
+  wayOutMtu,
+} from '@kubelab/lab/docker';
 import { canListen, otherClaims, pkiExpiry, readProxyFiles } from '@kubelab/lab/folder';
 import { checkKernel, probeNetns } from '@kubelab/lab/netns';
 import {
@@ -28,7 +37,8 @@ interface Subject {
 
 /** Looks at the machine and changes nothing on it. */
 export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<Facts> {
-  const engine = await findEngine();
+  if (plan?.driver === 'docker') await useEngineOf(folder);
+  const engine = await (plan?.driver === 'docker' ? findEngine() : discoverEngine());
   const engineMs = engine.state === 'running' ? Date.parse(engine.info.SystemTime ?? '') : Number.NaN;
   const clockSkewMs = Number.isNaN(engineMs) ? undefined : engineMs - Date.now();
   const driver = asked.driver ?? (plan?.isFallback === true ? undefined : plan?.driver);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { release } from 'node:os';
 import { test } from 'node:test';
 import { DockerDriver, findEngine } from '@kubelab/lab/docker';
 import type { LabPlan } from '@kubelab/lab/plan';
@@ -14,7 +15,7 @@ function listener() {
   return { mayInstall: false, tell: (line: string) => void lines.push(line), said: () => lines.join('\n') };
 }
 
-for (const name of ['rootless', 'podmanScript', 'podmanSocket', 'remote'] as const) {
+for (const name of ['rootless', 'podmanScript', 'podmanRootless', 'podman3', 'remote'] as const) {
   test(`an engine that cannot run nodes is refused with the ways out, unless it is to be tried: ${name}`, async (t) => {
     onlyPrograms(t, { docker: dockerScript(ENGINES[name]) });
     const ways = /does not work on this machine: the .*engine.*\nTo fix that, .*\n.*--driver hollow/;
@@ -24,6 +25,16 @@ for (const name of ['rootless', 'podmanScript', 'podmanSocket', 'remote'] as con
     assert.equal(await chooseDriver(listener()), 'docker');
   });
 }
+
+test('rootful podman is used through the Docker CLI', {
+  skip: process.platform !== 'linux' && 'needs Linux',
+}, async (t) => {
+  const info = answers({ KernelVersion: release() }).info ?? '';
+  onlyPrograms(t, { docker: dockerScript({ ...ENGINES.podmanSocket, info }) });
+  const heard = listener();
+  assert.equal(await chooseDriver(heard), 'docker');
+  assert.match(heard.said(), /a podman engine is running/);
+});
 
 test('an engine that is starting is waited for', async (t) => {
   onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(ENGINES.desktopOnMac)}` });

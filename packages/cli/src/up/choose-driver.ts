@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { UsageError } from '@kubelab/component-base';
 import type { Probe } from '@kubelab/lab';
-import { findEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/docker';
+import { discoverEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/docker';
 import { checkKernel, probeNetns } from '@kubelab/lab/netns';
 import type { DriverName, Obstacle } from '@kubelab/lab/plan';
 import { missingTools, tryRun } from '@kubelab/lab/processes';
@@ -27,10 +27,11 @@ export interface Choice {
  */
 export async function chooseDriver(choice: Choice): Promise<DriverName> {
   const { tell } = choice;
-  const engine = await findEngine(WAKING_MS, tell);
+  const engine = await discoverEngine(WAKING_MS, tell);
   const docker = obstacleOf(engine);
   if (docker === undefined) {
-    tell('Driver: docker (a Docker engine is running)');
+    const name = engine.state === 'running' && engine.isPodman === true ? 'podman' : 'Docker';
+    tell(`Driver: docker (a ${name} engine is running)`);
     return 'docker';
   }
   if (refusal(engine) !== undefined) throw noDocker(docker);
@@ -59,7 +60,7 @@ export async function usableDriver(wanted: DriverName | undefined, choice: Choic
 /** Checks that a requested driver works on this machine before anything of the lab is saved. Otherwise throws an error with the reason. */
 export async function requireDriver(driver: DriverName, choice: Choice): Promise<void> {
   if (driver === 'docker') {
-    const obstacle = obstacleOf(await findEngine(WAKING_MS, choice.tell));
+    const obstacle = obstacleOf(await discoverEngine(WAKING_MS, choice.tell));
     if (obstacle !== undefined) throw noDocker(obstacle);
   }
   if (driver === 'netns') {

@@ -1,4 +1,4 @@
-import { findEngine, obstacleOf } from '@kubelab/lab/docker';
+import { discoverEngine, obstacleOf } from '@kubelab/lab/docker';
 import { checkKernel, probeNetns } from '@kubelab/lab/netns';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { asCalled } from '../as-called.ts';
@@ -19,7 +19,7 @@ export async function hollowNotice(plan: LabPlan): Promise<string> {
   const name = nameFlag(plan);
   const renew = `run "kubelab down${name}" to delete this lab, and "kubelab up${name}" to create one with real nodes.`;
   const keep = `To keep your objects, first run "kubelab export <folder>${name}" to write them as manifests.`;
-  const docker = obstacleOf(await findEngine());
+  const docker = obstacleOf(await discoverEngine());
   const isPossible = docker === undefined || ((await probeNetns()).ok && (await checkKernel()).ok);
   const lines = isPossible
     ? ['THIS MACHINE CAN NOW RUN REAL NODES.', `To switch, ${renew}`, keep]

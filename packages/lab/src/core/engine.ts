@@ -45,6 +45,8 @@ export interface Obstacle {
 export interface RunningEngine {
   readonly state: 'running';
   readonly mode: EngineMode;
+  /** True if the engine is podman, behind its Docker-compatible API. */
+  readonly isPodman?: boolean;
   readonly version: string;
   readonly endpoint: string;
   /** Whether its containers run on the kernel and in the network of this machine. */
@@ -94,7 +96,13 @@ const INSTALL_DOCKER = 'install Docker (https://docs.docker.com/get-docker/)';
 export const USE_DOCKER = `${INSTALL_DOCKER} and make sure that the "docker" command and DOCKER_HOST point to it`;
 export const USE_ROOTFUL =
   'switch to the engine that runs as root: unset DOCKER_HOST and run "docker context use default"';
-export const PODMAN_REFUSED = "the engine is podman, which cannot run kubelab's nodes";
+export const PODMAN_REFUSED = 'the engine is podman, which is not supported with Compose';
+/** The socket of rootful podman's Docker-compatible API. */
+export const PODMAN_SOCKET = '/run/podman/podman.sock';
+/** The oldest podman that was tested. */
+const PODMAN_MIN = '4.3';
+const START_PODMAN = 'run "sudo systemctl enable --now podman.socket", and run kubelab as root';
+const USE_PODMAN = `install the Docker CLI (often packaged as docker-cli), ${START_PODMAN}`;
 export const ROOTLESS_REFUSED =
   "the Docker engine is rootless, and kubelab's nodes need one that runs as root";
 
@@ -111,12 +119,11 @@ export function readEngine(answers: EngineAnswers, host: Host): Engine {
   if (client === undefined) return absent(answers, host);
   const server = parse<EngineVersion>(answers.version).Server;
   const info = parse<EngineInfo>(answers.info);
-  // podman is met as a script named docker, as a link of that name, and as a socket behind Docker's own command.
-  const isPodman =
-    /^podman/im.test(client) ||
-    info.host?.buildahVersion !== undefined ||
-    server?.Components?.some(({ Name }) => Name === 'Podman Engine') === true;
-  if (isPodman) return { state: 'podman', why: PODMAN_REFUSED, mend: USE_DOCKER };
+  // podman's own command can be installed as a script or a link named docker. Its flags and output differ from Docker's.
+  if (/^podman/im.test(client) || info.host?.buildahVersion !== undefined) {
+    const why = 'the "docker" command is podman, but kubelab needs the Docker CLI to use that engine';
+    return { state: 'podman', why, mend: host.platform === 'linux' ? USE_PODMAN : USE_DOCKER };
+  }
   if (server?.Version === undefined) return silent(answers, endpoint, host);
   const isRemote = !/^(unix|npipe):|^\w+:\/\/([^/]*@)?(localhost|127\.[\d.]+|\[::1\])(:\d+)?\/?$/.test(
     endpoint,
@@ -130,6 +137,7 @@ export function readEngine(answers: EngineAnswers, host: Host): Engine {
   return {
     state: 'running',
     mode: isRemote ? 'remote' : modeOf(info, isHere),
+    ...(server.Components?.some(({ Name }) => Name === 'Podman Engine') === true ? { isPodman: true } : {}),
     version: server.Version,
     endpoint: hidePassword(endpoint),
     isHere,
@@ -156,15 +164,23 @@ function modeOf(info: EngineInfo, isHere: boolean): EngineMode {
 }
 
 function absent({ hasPodman }: EngineAnswers, host: Host): Engine {
-  const why = `docker is not installed${hasPodman === true ? ", and kubelab's nodes do not run in podman" : ''}`;
+  const why = 'docker is not installed';
+  if (hasPodman === true && host.platform === 'linux')
+    return {
+      state: 'absent',
+      why: `${why}, and kubelab needs the Docker CLI to use podman`,
+      mend: USE_PODMAN,
+    };
   const integrate = 'start Docker Desktop and enable its WSL integration for this distribution, or ';
   return { state: 'absent', why, mend: `${isWsl(host) ? integrate : ''}${INSTALL_DOCKER}` };
 }
 
-function silent({ failure }: EngineAnswers, endpoint: string, host: Host): Engine {
+function silent({ failure, hasPodman }: EngineAnswers, endpoint: string, host: Host): Engine {
   const { stderr = '', isTimeout = false } = failure ?? {};
   if (stderr.includes('permission denied')) {
-    const mend = 'run "sudo usermod -aG docker $USER" and log in again';
+    const mend = endpoint.includes('podman')
+      ? 'run kubelab as root'
+      : 'run "sudo usermod -aG docker $USER" and log in again';
     return { state: 'denied', why: 'this user does not have permission to use the Docker engine', mend };
   }
   if (stderr.includes('manually paused'))
@@ -179,15 +195,20 @@ function silent({ failure }: EngineAnswers, endpoint: string, host: Host): Engin
       why: 'the Docker engine is still starting or is not responding',
       mend: engineCommand('restart', endpoint, host),
     };
+  const orPodman =
+    hasPodman === true && host.platform === 'linux' && !endpoint.includes('podman')
+      ? `; or, to use podman, ${START_PODMAN}`
+      : '';
   const place = endpoint === `unix://${USUAL_SOCKET}` ? '' : ` at ${hidePassword(endpoint)}`;
   return {
     state: 'stopped',
     why: `cannot connect to the Docker engine${place}`,
-    mend: engineCommand('start', endpoint, host),
+    mend: engineCommand('start', endpoint, host) + orPodman,
   };
 }
 
 function engineCommand(verb: 'start' | 'restart', endpoint: string, host: Host): string {
+  if (endpoint === `unix://${PODMAN_SOCKET}`) return `run "sudo systemctl ${verb} podman.socket"`;
   if (endpoint.includes('colima')) return `run "colima ${verb}"`;
   if (/\/\.docker\/(desktop|run)\//.test(endpoint)) return `${verb} Docker Desktop`;
   if (endpoint !== `unix://${USUAL_SOCKET}`)
@@ -199,6 +220,7 @@ function engineCommand(verb: 'start' | 'restart', endpoint: string, host: Host):
 /** Why an engine that is there is not used for nodes. */
 export function refusalOf(engine: Engine): Obstacle | undefined {
   if (engine.state !== 'running') return engine.state === 'podman' ? engine : undefined;
+  if (engine.isPodman === true) return podmanRefusal(engine);
   switch (engine.mode) {
     case 'rootless':
       return { why: ROOTLESS_REFUSED, mend: USE_ROOTFUL };
@@ -220,6 +242,21 @@ export function refusalOf(engine: Engine): Obstacle | undefined {
     default:
       return undefined;
   }
+}
+
+function podmanRefusal({ mode, version, endpoint }: RunningEngine): Obstacle | undefined {
+  if (mode === 'rootless')
+    return {
+      why: "the podman engine is rootless, and kubelab's nodes need one that runs as root",
+      mend: `unset DOCKER_HOST, run "docker context use default", ${START_PODMAN}`,
+    };
+  if (mode !== 'rootful' || !endpoint.startsWith('unix://'))
+    return {
+      why: 'the podman engine is remote or in a virtual machine, and kubelab supports only a local socket on Linux',
+      mend: USE_DOCKER,
+    };
+  if (version.localeCompare(PODMAN_MIN, 'en', { numeric: true }) >= 0) return undefined;
+  return { why: `the podman engine is older than ${PODMAN_MIN}`, mend: 'update podman' };
 }
 
 /** The path of the engine's socket on the engine's own machine. In a virtual machine it is the usual one, whatever leads there. */

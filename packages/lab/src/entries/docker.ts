@@ -16,7 +16,9 @@ export { hostedProcesses, moveManifest, signalHosted } from '../drivers/docker/h
 export { ensureImage, removeImages } from '../drivers/docker/image.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
 export { COMPOSE_LABELS, imageInUse, LABELS, labLabels, removeObjects } from '../drivers/docker/objects.ts';
+export { useEngineOf } from '../drivers/docker/podman.ts';
 export {
+  discoverEngine,
   findEngine,
   obstacleOf,
   probeDocker,

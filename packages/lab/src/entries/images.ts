@@ -3,5 +3,5 @@ export { readArchive } from '../images/archive.ts';
 export { checkTar, freeBytes, TarRefusal, type TarRules } from '../images/check-tar.ts';
 export { inspectInEngine, saveFromEngine } from '../images/engine.ts';
 export { imageConfig } from '../images/image-config.ts';
-export { normalizeImage } from '../images/reference.ts';
+export { normalizeImage, withTag } from '../images/reference.ts';
 export { ImageStore } from '../images/store.ts';

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { http } from '@kubelab/component-base/http';
+import { isOtherImage } from './reference.ts';
 
 const SOCKET = '/var/run/docker.sock';
 const INSPECT_TIMEOUT_MS = 5_000;
@@ -9,8 +10,10 @@ const SAVE_TIMEOUT_MS = 15 * 60_000;
 
 /** Reads images from the host's engine. Every function returns undefined when there is no engine or it does not have the image. */
 export async function inspectInEngine(name: string): Promise<{ readonly id: string } | undefined> {
-  const body = await askEngine<{ Id?: string }>(`/images/${encodeURIComponent(name)}/json`);
-  return body?.Id === undefined ? undefined : { id: body.Id };
+  const body = await askEngine<{ Id?: string; RepoTags?: string[] | null }>(
+    `/images/${encodeURIComponent(name)}/json`,
+  );
+  return body?.Id === undefined || isOtherImage(name, body.RepoTags ?? []) ? undefined : { id: body.Id };
 }
 
 export async function askEngine<T>(path: string): Promise<T | undefined> {

@@ -8,7 +8,7 @@ import { after, before, suite, test } from 'node:test';
 import { pack } from 'tar-stream';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { readArchive } from './archive.ts';
-import { normalizeImage } from './reference.ts';
+import { isOtherImage, normalizeImage } from './reference.ts';
 import { ImageStore } from './store.ts';
 
 const ID = 'a'.repeat(64);
@@ -138,4 +138,11 @@ suite('images', () => {
     await assert.rejects(read(path), /is truncated/);
     await assert.rejects(read(folder), /is a folder/);
   });
+});
+
+test("podman's localhost/web:1 is not the image that a pod calls web:1", () => {
+  assert.equal(isOtherImage('web:1', ['localhost/web:1']), true);
+  assert.equal(isOtherImage('web:1', ['localhost/web:1', 'docker.io/library/web:1']), false);
+  assert.equal(isOtherImage('web', ['web:latest']), false);
+  assert.equal(isOtherImage(`web@sha256:${'a'.repeat(64)}`, ['other:1']), false);
 });

@@ -6,6 +6,19 @@ export function normalizeImage(name: string): string {
   const registry = hasRegistry ? first : 'docker.io';
   let path = hasRegistry ? name.slice(slash + 1) : name;
   if (registry === 'docker.io' && !path.includes('/')) path = `library/${path}`;
-  const tagged = path.includes('@') || path.slice(path.lastIndexOf('/') + 1).includes(':');
-  return `${registry}/${path}${tagged ? '' : ':latest'}`;
+  return `${registry}/${withTag(path)}`;
+}
+
+/**
+ * Whether an image with these tags, which an engine has found for the name, has another name for a node. podman finds `localhost/web:1`
+ * for `web:1`. Digests and ids are exact.
+ */
+export function isOtherImage(name: string, tags: readonly string[]): boolean {
+  if (/@|^(sha256:)?[0-9a-f]{12,64}$/.test(name) || tags.length === 0) return false;
+  return !tags.some((tag) => normalizeImage(tag) === normalizeImage(name));
+}
+
+/** The name with the tag that engines assume if it has none. */
+export function withTag(name: string): string {
+  return name.includes('@') || name.slice(name.lastIndexOf('/') + 1).includes(':') ? name : `${name}:latest`;
 }

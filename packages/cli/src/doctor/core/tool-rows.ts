@@ -40,9 +40,10 @@ export function engine(facts: Facts, driver: DriverName): Verdict {
       problem: engine.why,
       mend: engine.mend,
     };
-  const found = `Docker ${engine.version}, ${MODES[engine.mode]}, at ${engine.endpoint}`;
+  const found = `${engine.isPodman === true ? 'podman' : 'Docker'} ${engine.version}, ${MODES[engine.mode]}, at ${engine.endpoint}`;
   const refusal = refusalOf(engine);
   if (refusal !== undefined) return { level, found, problem: refusal.why, mend: refusal.mend };
+  if (engine.isPodman === true) return fine(found);
   if (rank(engine.version) < rank(ENGINE_MIN))
     return { level, found, problem: `engines before ${ENGINE_MIN} are not supported`, mend: 'update Docker' };
   if (rank(engine.oldestApi ?? '') <= rank(IMAGE_CLIENT_API)) return fine(found);

@@ -67,4 +67,16 @@ export const ENGINES = {
     Version: '5.2.5',
     Components: [{ Name: 'Podman Engine' }],
   }),
+  podmanRootless: answers(
+    { SecurityOptions: ['name=rootless'] },
+    'unix:///run/user/1000/podman/podman.sock',
+    {
+      Version: '5.2.5',
+      Components: [{ Name: 'Podman Engine' }],
+    },
+  ),
+  podman3: answers({}, 'unix:///run/podman/podman.sock', {
+    Version: '3.4.4',
+    Components: [{ Name: 'Podman Engine' }],
+  }),
 } satisfies Record<string, EngineAnswers>;

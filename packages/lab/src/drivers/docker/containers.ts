@@ -40,6 +40,8 @@ export interface ContainerContext {
   readonly images: string;
   /** The socket of the machine's engine. */
   readonly socket: string;
+  /** The engine's version if it is podman. */
+  readonly podman?: string | undefined;
 }
 
 export function containerName(plan: LabPlan, member: MemberPlan): string {
@@ -63,6 +65,14 @@ export const NODE_PRIVILEGES = {
   // The inner engine calls mount and unshare. Read-only mounts of the container are made writable by its entry point.
   securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
 } as const;
+
+/** Gives a node Docker's defaults where podman's are stricter. Pods cannot get a capability that their node lacks. */
+function podmanNodeWords(version: string): string[] {
+  // podman 4.3 ignores device rules in its Docker API, and no pod starts without them. kind's nodes are always privileged.
+  if (Number.parseInt(version, 10) < 5) return ['--privileged', '--pids-limit=-1'];
+  const capabilities = ['AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SYS_CHROOT'];
+  return [...capabilities.map((name) => `--cap-add=${name}`), '--pids-limit=-1'];
+}
 
 /**
  * With SELinux a container may use neither the machine's folders nor the engine's socket. Relabelling would change the user's files, and
@@ -117,6 +127,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
         ...dataVolume(plan, member, context),
         ...volume(sharedVolumeName(plan), SHARED_VOLUMES, context),
         ...nodeWords(plan, member),
+        ...(context.podman === undefined ? [] : podmanNodeWords(context.podman)),
         ...hostedWords(plan, member, context),
         ...extras(member),
       );

@@ -39,7 +39,9 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
 
 /** The MTU of one of the engine's networks, or undefined if there is no such network. */
 export async function networkMtu(name: string): Promise<number | undefined> {
-  const text = await tryDocker('network', 'inspect', '--format', `{{index .Options "${MTU_OPTION}"}}`, name);
+  // podman accepts Docker's option, and reports it under its own name.
+  const format = `{{or (index .Options "${MTU_OPTION}") (index .Options "mtu")}}`;
+  const text = await tryDocker('network', 'inspect', '--format', format, name);
   return text === undefined ? undefined : Number(text) || USUAL_MTU;
 }
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
@@ -6,6 +7,7 @@ import {
   type EngineAnswers,
   type Host,
   type Obstacle,
+  PODMAN_SOCKET,
   readEngine,
   refusalOf,
   socketOf,
@@ -26,9 +28,9 @@ export const THIS_HOST: Host = { platform: process.platform, release: release() 
 /** Asks the engine what it is. One that is waking up gets `waitMs`, and `tell` learns of a wait that a person would notice. */
 export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
   const client = await tryRun(['docker', '--version']);
-  if (client === undefined)
-    return readEngine({ hasPodman: (await missingTools(['podman'])).length === 0 }, THIS_HOST);
-  const known = { client, endpoint: await engineEndpoint() };
+  const hasPodman = (await missingTools(['podman'])).length === 0;
+  if (client === undefined) return readEngine({ hasPodman }, THIS_HOST);
+  const known = { client, hasPodman, endpoint: await engineEndpoint() };
   const endMs = performance.now() + waitMs;
   const notice = setTimeout(
     () => tell?.(`Waiting up to ${waitMs / 1000} s for the Docker engine to wake up`),
@@ -45,6 +47,29 @@ export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => vo
   }
 }
 
+/**
+ * Finds the engine for a new lab. If Docker is not running and the user has chosen no other engine, this is rootful podman, provided that
+ * it works. DOCKER_HOST then points to it for the rest of this process.
+ */
+export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
+  const engine = await findEngine(waitMs, tell);
+  if (engine.state !== 'stopped' || process.env.DOCKER_HOST) return engine;
+  const socket = /^unix:\/\/(.+)/.exec(process.env.CONTAINER_HOST ?? '')?.[1] ?? PODMAN_SOCKET;
+  if (!existsSync(socket) || (await engineEndpoint()) !== `unix://${USUAL_SOCKET}`) return engine;
+  process.env.DOCKER_HOST = `unix://${socket}`;
+  const podman = await findEngine(waitMs, tell);
+  if (obstacleOf(podman) === undefined) return podman;
+  delete process.env.DOCKER_HOST;
+  return engine;
+}
+
+/** The engine's version if it is podman. */
+export async function podmanVersion(): Promise<string | undefined> {
+  const version = await tryRun(['docker', 'version', ...AS_JSON]);
+  const engine = readEngine({ client: '', version }, THIS_HOST);
+  return engine.state === 'running' && engine.isPodman === true ? engine.version : undefined;
+}
+
 async function askEngine(endMs: number): Promise<EngineAnswers> {
   const ask = (command: string) =>
     run(['docker', command, ...AS_JSON], undefined, Math.max(RETRY_MS, endMs - performance.now()));
@@ -57,7 +82,7 @@ async function askEngine(endMs: number): Promise<EngineAnswers> {
 }
 
 /** The address that the command `docker` uses: that of DOCKER_HOST, or else of the current context. */
-async function engineEndpoint(): Promise<string | undefined> {
+export async function engineEndpoint(): Promise<string | undefined> {
   const context = () => tryRun(['docker', 'context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
   return process.env.DOCKER_HOST || (await context())?.trim() || undefined;
 }
@@ -74,7 +99,7 @@ export function obstacleOf(engine: Engine): Obstacle | undefined {
 
 /** Whether an engine answers that this user may access, and that nodes can run in. */
 export async function probeDocker(): Promise<Probe> {
-  const obstacle = obstacleOf(await findEngine());
+  const obstacle = obstacleOf(await discoverEngine());
   return obstacle === undefined ? { ok: true } : { ok: false, why: obstacle.why };
 }
 
