@@ -13,7 +13,15 @@ import { canListen } from '../packages/lab/src/folder/allocate.ts';
 import { engineMiscounted, reserveEngine, startEngine } from './support/engine.ts';
 import { checkControl } from './support/control.ts';
 import { folderForLogs } from './support/kept-logs.ts';
-import { execute, installedKubectls, type LabStatusJson, must, ownName, ROOT } from './support/lab.ts';
+import {
+  execute,
+  installedKubectls,
+  type LabStatusJson,
+  must,
+  NOT_READY_MS_MAX,
+  ownName,
+  ROOT,
+} from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { checkReset } from './support/reset-steps.ts';
 import { prerequisite, test } from './support/story.ts';
@@ -271,7 +279,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await eventually(
       'node-2 is not Ready',
       async () => !(await list<Node>('nodes')).every((node) => isTrue('Ready', node)),
-      15_000,
+      NOT_READY_MS_MAX,
       100,
     );
     await readyPods(3, 30_000, 'node-2');

@@ -6,7 +6,7 @@ import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { checkControl } from './support/control.ts';
 import { engineMiscounted, reserveEngine, startEngine } from './support/engine.ts';
 import { checkKubectlOfImage } from './support/kubectl-command.ts';
-import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
+import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { namesIn, recordLab } from './support/recording.ts';
 import { checkReset } from './support/reset-steps.ts';
@@ -207,7 +207,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
   test('docker kill of a node moves its pods, and start brings it back clean', async (t) => {
     const startMs = performance.now();
     await docker('kill', `${lab.name}-node-2`);
-    await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), 15_000, 100);
+    await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), NOT_READY_MS_MAX, 100);
     seconds(t, 'node NotReady', startMs);
     await readyPods(4, ({ spec }) => spec.nodeName === 'node-1');
     seconds(t, 'all pods on the other node', startMs);

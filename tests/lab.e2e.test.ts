@@ -6,7 +6,7 @@ import { after, suite, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually, isThorough } from '@kubelab/component-base/testing';
 import type { Endpoints, EventList, Node, Pod } from './support/objects.ts';
-import { execute, installedKubectls, must, TestLab } from './support/lab.ts';
+import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from './support/lab.ts';
 import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { commandOf, labTraces } from './support/traces.ts';
@@ -355,7 +355,7 @@ spec:
     assert.ok(lost.length > 0);
     const startMs = performance.now();
     await lab.ok(['kill', 'node-2']);
-    await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), 15_000, 100);
+    await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), NOT_READY_MS_MAX, 100);
     seconds(t, 'node NotReady', startMs);
     await eventually(
       'six pods are Ready on the other nodes',

@@ -151,3 +151,6 @@ export function installedKubectls(versions: readonly string[]): Map<string, stri
   if (found.size === 0 && given !== undefined) found.set('installed', given);
   return found;
 }
+
+/** A lab extends the grace period of its nodes while the machine is busy, for example with another test file. The bench measures the speed. */
+export const NOT_READY_MS_MAX = 60_000;
