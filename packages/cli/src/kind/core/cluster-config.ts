@@ -68,11 +68,15 @@ export function clusterConfig(
 
 function driverOf(env: Environment, notices: string[]): DriverName | undefined {
   const { [DRIVER_VARIABLE]: wanted, KIND_EXPERIMENTAL_PROVIDER: provider } = env;
-  if (provider && provider !== 'docker')
+  if (provider === 'podman')
+    notices.push(
+      'KIND_EXPERIMENTAL_PROVIDER=podman: if Docker is running too, set DOCKER_HOST to the socket of podman',
+    );
+  else if (provider && provider !== 'docker')
     notices.push(
       `KIND_EXPERIMENTAL_PROVIDER=${provider} is ignored: kubelab uses the engine that the docker command connects to`,
     );
-  if (!wanted) return provider === 'docker' ? 'docker' : undefined;
+  if (!wanted) return provider === 'docker' || provider === 'podman' ? 'docker' : undefined;
   const driver = DRIVERS.find((each) => each === wanted);
   if (driver === undefined)
     throw new Error(`invalid ${DRIVER_VARIABLE} "${wanted}": use docker, netns or hollow`);

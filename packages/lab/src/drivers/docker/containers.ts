@@ -40,8 +40,7 @@ export interface ContainerContext {
   readonly images: string;
   /** The socket of the machine's engine. */
   readonly socket: string;
-  /** The engine's version if it is podman. */
-  readonly podman?: string | undefined;
+  readonly isPodman?: boolean;
 }
 
 export function containerName(plan: LabPlan, member: MemberPlan): string {
@@ -66,13 +65,8 @@ export const NODE_PRIVILEGES = {
   securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
 } as const;
 
-/** Gives a node Docker's defaults where podman's are stricter. Pods cannot get a capability that their node lacks. */
-function podmanNodeWords(version: string): string[] {
-  // podman 4.3 ignores device rules in its Docker API, and no pod starts without them. kind's nodes are always privileged.
-  if (Number.parseInt(version, 10) < 5) return ['--privileged', '--pids-limit=-1'];
-  const capabilities = ['AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SYS_CHROOT'];
-  return [...capabilities.map((name) => `--cap-add=${name}`), '--pids-limit=-1'];
-}
+/** podman's Docker API ignores device rules, without which no pod starts, and limits a container to 2,048 processes. */
+const PODMAN_NODE_WORDS = ['--privileged', '--pids-limit=-1'];
 
 /**
  * With SELinux a container may use neither the machine's folders nor the engine's socket. Relabelling would change the user's files, and
@@ -127,7 +121,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
         ...dataVolume(plan, member, context),
         ...volume(sharedVolumeName(plan), SHARED_VOLUMES, context),
         ...nodeWords(plan, member),
-        ...(context.podman === undefined ? [] : podmanNodeWords(context.podman)),
+        ...(context.isPodman === true ? PODMAN_NODE_WORDS : []),
         ...hostedWords(plan, member, context),
         ...extras(member),
       );

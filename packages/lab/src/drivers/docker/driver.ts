@@ -32,7 +32,7 @@ import { ensureImage, removeImages } from './image.ts';
 import { ensureNetwork } from './network.ts';
 import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
 import { preparePodman } from './podman.ts';
-import { engineSocket, findEngine, obstacleOf, podmanVersion, WAKING_MS } from './probe.ts';
+import { engineSocket, findEngine, obstacleOf, usesPodman, WAKING_MS } from './probe.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
 import { takeFilesBack } from './take-back.ts';
 
@@ -59,7 +59,7 @@ export class DockerDriver implements Driver {
     await ensureImage(tell);
     await prepareHosts(lab);
     await ensureNetwork(lab);
-    if ((await podmanVersion()) !== undefined) await preparePodman(lab);
+    if (await usesPodman()) await preparePodman(lab);
   }
 
   async wake(tell: (line: string) => void): Promise<number> {
@@ -92,7 +92,7 @@ export class DockerDriver implements Driver {
       manifests: (node) => nodeConfigFolder(lab, node),
       images: folder.images,
       socket: await engineSocket(),
-      podman: await podmanVersion(),
+      isPodman: await usesPodman(),
     };
     const containers = await containersOf(plan);
     const onePerContainer = new Map(members.map((member) => [containerName(plan, member), member])).values();

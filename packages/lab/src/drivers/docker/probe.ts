@@ -63,11 +63,10 @@ export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) =
   return engine;
 }
 
-/** The engine's version if it is podman. */
-export async function podmanVersion(): Promise<string | undefined> {
+export async function usesPodman(): Promise<boolean> {
   const version = await tryRun(['docker', 'version', ...AS_JSON]);
   const engine = readEngine({ client: '', version }, THIS_HOST);
-  return engine.state === 'running' && engine.isPodman === true ? engine.version : undefined;
+  return engine.state === 'running' && engine.isPodman === true;
 }
 
 async function askEngine(endMs: number): Promise<EngineAnswers> {
