@@ -47,7 +47,8 @@ suite('a light lab', { timeout: 540_000, skip: kubectl === undefined && 'no kube
     const file = join(lab.home, 'backup.tgz');
     await lab.ok(['backup', file]);
     await copy.ok(['restore', file]);
-    assert.match(await placeOfPod(copy), /node-2/);
+    // The restored node has no containers, so the pod starts again.
+    await eventually('the pod runs', async () => (await placeOfPod(copy)).includes('node-2'));
     assert.equal(await processCount(copy), 1);
   });
 });
