@@ -10,7 +10,7 @@ import { docker } from './engine.ts';
 import { labLabels } from './objects.ts';
 import { engineEndpoint } from './probe.ts';
 
-/** The value of DOCKER_HOST before a lab replaced it. */
+/** The value that DOCKER_HOST had in this process before a lab replaced it. */
 let replaced: { readonly host: string | undefined } | undefined;
 
 function endpointFile(folder: LabFolder): string {
