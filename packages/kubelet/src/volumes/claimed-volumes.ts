@@ -19,7 +19,7 @@ export interface ClaimedVolumesOptions {
   /** Folders behind claims of the lab's own classes. */
   readonly labVolumes?: LabVolumes | undefined;
   /** Volumes of CSI drivers. */
-  readonly csi?: DriverVolumes | undefined;
+  readonly csi?: () => DriverVolumes | undefined;
   /** Absent: containers see no devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
 }
@@ -47,7 +47,7 @@ export class ClaimedVolumes {
       const deviceBytes = isBlock && devices !== undefined ? storageCapacity(bound.volume) : undefined;
       const own = await labVolumes?.setUp(csi, { groupId, deviceBytes });
       if (own !== undefined) return asDevice(own);
-      return asDevice((await this.#options.csi?.setUp(pod, wanted, bound)) ?? missingDriver(csi.driver));
+      return asDevice((await this.#options.csi?.()?.setUp(pod, wanted, bound)) ?? missingDriver(csi.driver));
     }
     if (nfs !== undefined)
       return this.#options.nfs.setUp(

@@ -40,9 +40,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     sources: { objects, tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
     // The optional parts are still being loaded.
-    get csi() {
-      return parts.find(({ volumes }) => volumes !== undefined)?.volumes;
-    },
+    csi: () => parts.find(({ volumes }) => volumes !== undefined)?.volumes,
     devices: hasOwnMounts ? new BlockDevices(rootDir) : undefined,
     async openImage(pod, { name, image: { reference: image, pullPolicy: imagePullPolicy } = {} }) {
       const info = await images.ensure(pod, { name, image, imagePullPolicy });

@@ -33,7 +33,7 @@ export interface VolumeManagerOptions {
   /** Volumes of the lab's own classes. */
   readonly labVolumes?: LabVolumes;
   /** Volumes of CSI drivers. */
-  readonly csi?: DriverVolumes | undefined;
+  readonly csi?: () => DriverVolumes | undefined;
   /** Absent: containers see no devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
   /**
@@ -108,7 +108,7 @@ export class VolumeManager {
     if (claim !== undefined) return this.#claimed.setUp(pod, volume, claim);
     if (volume.nfs !== undefined) return this.#nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []);
     if (volume.csi !== undefined)
-      return (await this.#options.csi?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
+      return (await this.#options.csi?.()?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
     // Every pod has a volume with a token, which would cost two requests.
     const hasToken = volume.projected?.sources?.some((source) => source.serviceAccountToken !== undefined);
     if (this.skipsFiles && hasToken === true) return this.#folderOf(pod, volume);
@@ -260,7 +260,10 @@ export class VolumeManager {
         const claim = claimOf(pod, volume);
         const path = this.#paths.get(uid)?.get(name);
         if (path === undefined || [claim, csi, emptyDir, nfs].every((one) => one === undefined)) return [];
-        const told = await this.#options.csi?.usage(uid, name).catch(() => undefined);
+        const told = await this.#options
+          .csi?.()
+          ?.usage(uid, name)
+          .catch(() => undefined);
         const figures = told ?? (await diskFigures(path));
         const usedBytes = used.get(name);
         return figures === undefined
@@ -289,7 +292,7 @@ export class VolumeManager {
     const found = [
       ...(await names(join(this.#options.rootDir, 'pods'))),
       ...(await names(this.#secretFolder())),
-      ...((await this.#options.csi?.podUids()) ?? []),
+      ...((await this.#options.csi?.()?.podUids()) ?? []),
     ];
     return [...new Set(found)];
   }
@@ -298,7 +301,7 @@ export class VolumeManager {
   async tearDown(uid: string): Promise<void> {
     this.#paths.delete(uid);
     await this.#options.devices?.close(uid);
-    await this.#options.csi?.tearDown(uid);
+    await this.#options.csi?.()?.tearDown(uid);
     await this.#nfs.tearDown(uid);
     await this.#localDevices.tearDown(uid);
     const folder = this.podFolder(uid);
