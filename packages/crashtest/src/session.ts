@@ -38,7 +38,7 @@ const FIRST_QUIET_MS = 6000;
 const QUIET_MS = 400;
 /** A first attempt only decides whether a trial deserves a patient one. */
 const HASTY_MS = 2000;
-/** After an error, operators back off. `kubectl wait` gives up after 30 s, and kopf retries a failed handler after 60 s. */
+/** After an error, operators back off. `kubectl wait` gives up after 30 s, and kopf retries a handler 60 s after any exception. */
 const PATIENCE_MS = { usual: 10_000, afterError: 20_000, workload: 35_000, kopf: 65_000 };
 const RESTLESS_MS = { undisturbed: 30_000, trial: 10_000 };
 
@@ -114,9 +114,9 @@ export class Session implements Disposable {
     const { reactionMs } = this.#pace;
     const patienceMs: TrialOptions['patienceMs'] = ({ hasSeenError, userAgent, isWorkloadRunning }) => {
       if (how === 'hasty') return this.hastyMs;
-      const backoffMs = userAgent.startsWith('kopf/') ? PATIENCE_MS.kopf : PATIENCE_MS.afterError;
       const usualMs = Math.max(
-        hasSeenError ? backoffMs : PATIENCE_MS.usual,
+        hasSeenError ? PATIENCE_MS.afterError : PATIENCE_MS.usual,
+        userAgent.startsWith('kopf/') ? PATIENCE_MS.kopf : 0,
         isWorkloadRunning ? PATIENCE_MS.workload : 0,
       );
       return (settleMs ?? usualMs) + 2 * reactionMs;
