@@ -1,8 +1,8 @@
+// The image build imports this file before any package is installed, so it cannot import one.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { attempt } from '@kubelab/component-base';
 
 const PACKAGE = resolve(import.meta.dirname, '../..');
 const PAGE = join(PACKAGE, 'page');
@@ -79,7 +79,12 @@ function isCurrent(folder: string): boolean {
 }
 
 function hasBuilder(): boolean {
-  return attempt(() => import.meta.resolve('vite')) !== undefined;
+  try {
+    import.meta.resolve('vite');
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** A hash of everything that the page is built from. */

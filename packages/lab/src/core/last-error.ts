@@ -1,5 +1,4 @@
-import { attempt } from '@kubelab/component-base';
-
+// The image build imports this file before any package is installed, so it cannot import one.
 interface LogLine {
   readonly level?: string;
   readonly msg?: string;
@@ -30,7 +29,11 @@ function sentenceOf({ msg, err }: LogLine, line: string): string {
   return cause === undefined ? (msg ?? line) : `${msg}: ${cause}`;
 }
 
-/** Undefined if Node or a shell printed the line, not a logger. */
 function parseLine(line: string): LogLine | undefined {
-  return attempt(() => JSON.parse(line) as LogLine);
+  try {
+    return JSON.parse(line) as LogLine;
+  } catch {
+    // Node or a shell printed the line, not a logger.
+    return undefined;
+  }
 }
