@@ -23,6 +23,7 @@ export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lit
 export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = [
   [/^npm test\b/, 'scripts/test.sh'],
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
+  [/^npm install --save-dev/, 'tests/support/package.ts'],
   [/^npm (pack|install)/, 'tests/package.e2e.test.ts'],
   [/docker-compose\.(dual|mtu)\.yml/, 'tests/compose-ipv6.long.test.ts'],
   [/^(\w+=\S+ )?docker compose /, 'tests/compose.e2e.test.ts'],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberStatus, OpenLab } from '@kubelab/lab';
+import { LabFolder, type MemberStatus, type OpenLab } from '@kubelab/lab';
 import { composePlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { onlyPrograms } from '@kubelab/lab/testing';
 import { explainFailure } from './explain-failure.ts';
@@ -14,7 +14,8 @@ function explain(status: () => Promise<ReadonlyMap<string, MemberStatus>>): Prom
       'a plain line',
       '',
     ]);
-  const lab = { plan, folder: { path: '/labs/lab' }, driver: { status, lastLines } } as unknown as OpenLab;
+  const folder = new LabFolder('no-such-lab');
+  const lab = { plan, folder, driver: { status, lastLines } } as unknown as OpenLab;
   const failing = new FailingMembers(lab, new Map());
   failing.awaited = membersOf(plan, 'node').slice(1);
   return explainFailure(lab, failing);
