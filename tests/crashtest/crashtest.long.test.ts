@@ -150,14 +150,21 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
 
   test('what a slow timer does without a fault is no symptom', async (t) => {
     const folder = await scratch(t);
-    // The pod becomes ready after the undisturbed runs have ended, while a patient trial still waits.
+    // The pod becomes ready after the undisturbed runs have ended, while the operator takes its time to restart.
     const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
     const overrides = { spec: { containers: [{ name: 'slow', image: 'slow', readinessProbe }] } };
     const file = {
       kind: 'CrashtestReplay',
       format: 1,
-      operator: operator('crash'),
-      workload: `${create()} && kubectl run slow --image=slow --overrides='${JSON.stringify(overrides)}'`,
+      operator: [
+        'sh',
+        '-c',
+        'test ! -e "$TMPDIR/running" || sleep 12; exec "$@"',
+        'sh',
+        ...operator('crash'),
+      ],
+      workload: `touch "$TMPDIR/running" && kubectl run slow --image=slow --overrides='${JSON.stringify(overrides)}' && ${create()}`,
+      check: 'rm "$TMPDIR/running"',
       fault: { type: 'crash', at: moment('create', 'secrets', 'Secret db-tls') },
     };
     // Saved by a Windows editor: UTF-16 with a byte order mark and CRLF.
