@@ -128,6 +128,24 @@ test('PROXY-2 a watch gets whole events and then 410 Gone, in JSON and in protob
   }
 });
 
+test('a streaming list keeps its query, its initial events and the bookmark that ends them', async (t) => {
+  const path = `${PODS}?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true`;
+  const end = { metadata: { annotations: { 'k8s.io/initial-events-end': 'true' } } };
+  const events = [
+    { type: 'ADDED', object: { metadata: { name: 'web' } } },
+    { type: 'BOOKMARK', object: end },
+  ]
+    .map((event) => `${JSON.stringify(event)}\n`)
+    .join('');
+  const seen: unknown[] = [];
+  const { send } = await proxied(t, ({ url }, outgoing) => {
+    seen.push(url);
+    outgoing.end(events);
+  });
+  assert.equal(await text(await send(path)), events);
+  assert.deepEqual(seen, [path]);
+});
+
 test('events that arrive together can be delivered one at a time', async (t) => {
   const serve: Serve = (_incoming, outgoing) => outgoing.write('{"n":1}\n{"n":2}\n{"n":3}\n');
   const deliveries = ['deliver', 'deliver-one', 'deliver-one', 'expire'] as const;
