@@ -1,8 +1,22 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import { ConfigMap, Event, Node, Pod, type PodCondition, RuntimeClass, Secret } from '@kubelab/api';
+import {
+  ConfigMap,
+  type DeviceTaint,
+  type DeviceToleration,
+  Event,
+  Node,
+  Pod,
+  type PodCondition,
+  ResourceClaim,
+  ResourceSlice,
+  RuntimeClass,
+  Secret,
+} from '@kubelab/api';
 import { must, realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
+import { deviceTaintEvictionController } from '../../../../controller-manager/src/optional/devices/taint-eviction/controller.ts';
+import { startHarness } from '../../../../controller-manager/src/testing/harness.ts';
 import { evictionMessage, pressureRefusal, rankForEviction } from '../../../../kubelet/src/core/eviction.ts';
 import type { Signal } from '../../../../kubelet/src/core/eviction-thresholds.ts';
 import { storageProblem } from '../../../../kubelet/src/core/eviction-for-storage.ts';
@@ -260,5 +274,58 @@ suite('why a pod does not run', () => {
       (reason) => explain(leaving(graceful, [{ type: 'DisruptionTarget', status: 'True', reason }]))?.cause,
     );
     assert.deepEqual(causes, ['preemption', 'device-taint', 'node-deleted']);
+    await recreate('leaving');
+  });
+
+  test('a pod that was evicted by the taint of a device stays with a toleration, or without the taint', async (t) => {
+    const causeOfEviction = async (taints: DeviceTaint[], tolerations: DeviceToleration[]) => {
+      const { client, events, quiet, stop } = await startHarness((deps) => [
+        deviceTaintEvictionController(deps, { withRules: false }),
+      ]);
+      t.after(stop);
+      const place = { driver: 'gpu.example.com', pool: 'n' };
+      const pod = testPod('user', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] });
+      client.seed(Pod, { ...pod, metadata: { ...pod.metadata, uid: 'user' } });
+      client.seed(ResourceClaim, {
+        metadata: named('gpu'),
+        spec: { devices: {} },
+        status: {
+          allocation: { devices: { results: [{ ...place, request: 'r', device: 'a', tolerations }] } },
+          reservedFor: [{ resource: 'pods', name: 'user', uid: 'user' }],
+        },
+      });
+      const pool = { name: place.pool, generation: 1, resourceSliceCount: 1 };
+      await client.create(ResourceSlice, {
+        metadata: { name: 'gpus' },
+        spec: { driver: place.driver, nodeName: 'n', pool, devices: [{ name: 'a', taints }] },
+      });
+      await quiet();
+      if (client.objects(Pod).length > 0) return undefined;
+      const seen = events.map(({ reason, message }) => ({
+        ...must(node.client.objects(Event)[0]),
+        reason,
+        message,
+      }));
+      return explain({ ...factsOf('user'), isGone: true, events: seen })?.cause ?? 'unexplained';
+    };
+    const taint: DeviceTaint = { key: 'broken', effect: 'NoExecute', timeAdded: '2000-01-01T00:00:00Z' };
+    assert.equal(await causeOfEviction([taint], []), 'device-taint');
+    assert.equal(
+      await causeOfEviction([taint], [{ key: 'broken', operator: 'Exists', effect: 'NoExecute' }]),
+      undefined,
+    );
+    assert.equal(await causeOfEviction([], []), undefined);
+  });
+
+  // Last, because it replaces the kubelet.
+  test('a pod that ended with its node runs again when the node is started and the pod is recreated', async () => {
+    await node.stop();
+    node = await startTestKubelet();
+    await run('victim');
+    await node.kubelet.shutDown({ totalMs: 2000, criticalMs: 0 });
+    await answers('victim', /^node-shutdown: [^]*`kubelab start`/);
+    await node.stop();
+    node = await startTestKubelet({ client: node.client });
+    await recreate('victim');
   });
 });
