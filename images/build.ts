@@ -1,12 +1,11 @@
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
-import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { baseImage } from './base.ts';
 import { compile } from './compile.ts';
 import { buildImage } from './docker-build.ts';
-import { readNpmSettings } from './npm-settings.ts';
+import { writeMachineSettings } from './npm-settings.ts';
 
 /**
  * `npm run images`: builds the members' image with this machine's proxies, certificate authorities and npm registry. Where the engine
@@ -32,16 +31,6 @@ try {
 } catch (error) {
   process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 1;
-}
-
-/** They stay in the checkout, so that Compose builds with them too. Returns the URL of npm's registry. */
-async function writeMachineSettings(): Promise<string | undefined> {
-  const folder = join(ROOT, '.cache/machine');
-  const { npmrc, registry, authorities } = await readNpmSettings();
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await writeFile(join(folder, 'npmrc'), npmrc, { mode: 0o600 });
-  await writeFile(join(folder, 'authorities.pem'), privateAuthorities(authorities).join(''));
-  return registry;
 }
 
 /** The user's `NODE_BASE` of the shell or of `.env` comes first. Only our own line of `.env` is changed. */

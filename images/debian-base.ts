@@ -12,9 +12,17 @@ const NPM = 'npm@11';
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const NPM_MS = 120_000;
 
-export async function writeDebianBase(archive: string, folder: string): Promise<void> {
+/** What a base for another architecture needs. The machine must be able to run its programs. */
+export interface ForeignBase {
+  /** Debian's name, such as `arm64`. */
+  readonly architecture: string;
+  /** The path of Node's executable for that architecture. */
+  readonly node: string;
+}
+
+export async function writeDebianBase(archive: string, folder: string, foreign?: ForeignBase): Promise<void> {
   const own = join(folder, 'own');
-  await addNode(join(own, 'usr/local'), folder);
+  await addNode(join(own, 'usr/local'), folder, foreign?.node ?? process.execPath);
   // Packages must not start their services while the image is built.
   await mkdir(join(own, 'usr/sbin'));
   await writeFile(join(own, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
@@ -22,6 +30,7 @@ export async function writeDebianBase(archive: string, folder: string): Promise<
     await findMmdebstrap(folder),
     '--quiet',
     '--variant=minbase',
+    ...(foreign === undefined ? [] : [`--architectures=${foreign.architecture}`, '--skip=check/qemu']),
     `--keyring=${KEYRING}`,
     // As in Debian's own slim image.
     '--dpkgopt=force-unsafe-io',
@@ -37,7 +46,8 @@ export async function writeDebianBase(archive: string, folder: string): Promise<
   await run(['tar', '-rf', archive, ...modes, '-C', own, ...added.map((path) => `./usr/${path}`)]);
 }
 
-async function addNode(prefix: string, folder: string): Promise<void> {
+/** Installs this executable of Node, and npm, below the prefix. The folder is for downloads. */
+export async function addNode(prefix: string, folder: string, node: string): Promise<void> {
   const npm = join(prefix, 'lib/node_modules/npm');
   await mkdir(npm, { recursive: true });
   await mkdir(join(prefix, 'bin'));
@@ -48,7 +58,7 @@ async function addNode(prefix: string, folder: string): Promise<void> {
   await run(['tar', '-xzf', join(folder, packed.trim()), '--strip-components=1', '-C', npm]);
   await chmod(join(npm, 'bin/npm-cli.js'), 0o755);
   await symlink('../lib/node_modules/npm/bin/npm-cli.js', join(prefix, 'bin/npm'));
-  await copyFile(process.execPath, join(prefix, 'bin/node'));
+  await copyFile(node, join(prefix, 'bin/node'));
 }
 
 /** Where it is not installed, its package is unpacked into the folder, which changes nothing on the machine. */

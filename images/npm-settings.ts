@@ -1,5 +1,7 @@
-import { readFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 
 /** What npm needs inside the image's build in order to reach the same registry as on this machine. */
@@ -49,4 +51,14 @@ export function npmrcForBuild(
     .filter((line) => hosts.some((host) => line.startsWith(`${host}/`)))
     .map((line) => line.replaceAll(/\$\{(\w+)\??\}/g, (_, name: string) => env[name] ?? ''));
   return `${[...settings, ...logins].join('\n')}\n`;
+}
+
+/** Writes npm's settings and the private authorities into the checkout, so that Compose builds with them too. Returns the URL of npm's registry. */
+export async function writeMachineSettings(): Promise<string | undefined> {
+  const folder = join(import.meta.dirname, '../.cache/machine');
+  const { npmrc, registry, authorities } = await readNpmSettings();
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await writeFile(join(folder, 'npmrc'), npmrc, { mode: 0o600 });
+  await writeFile(join(folder, 'authorities.pem'), privateAuthorities(authorities).join(''));
+  return registry;
 }

@@ -13,7 +13,9 @@ need=
 for tool in mmdebstrap:mmdebstrap mke2fs:e2fsprogs ssh:openssh-client dockerd:docker.io kubectl:kubernetes-client; do
   command -v "${tool%%:*}" >/dev/null 2>&1 || need="$need ${tool#*:}"
 done
-for package in busybox-static debian-archive-keyring; do
+packages='busybox-static debian-archive-keyring'
+case " $* " in *' arm64 '*) packages="$packages qemu-user-static" ;; esac
+for package in $packages; do
   dpkg -s "$package" >/dev/null 2>&1 || need="$need $package"
 done
 if [ -n "$need" ]; then

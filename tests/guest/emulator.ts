@@ -1,12 +1,37 @@
 import { join } from 'node:path';
+import { type Architecture, ARM64_CPU } from './architecture.ts';
 import { cached, installDebian } from './cache.ts';
 import type { System } from './system-disk.ts';
 
 /** The same QEMU on every machine. It is unpacked with its libraries, not installed: that of Debian 12 is much slower. */
-const RECIPE = { suite: 'trixie', packages: ['qemu-system-x86'] } as const;
+const SUITE = 'trixie';
 
 /** In the order of the guest's `/etc/fstab`. */
-export const DISKS = ['system.raw', 'home.raw', 'swap.raw'];
+const DISKS = ['system.raw', 'home.raw', 'swap.raw'];
+
+/** The fourth disk of the arm64 guest, with the data directory of its Docker. */
+export const ENGINE_DISK = 'engine.raw';
+
+export const MACHINES = {
+  amd64: {
+    cacheName: 'qemu',
+    package: 'qemu-system-x86',
+    program: 'qemu-system-x86_64',
+    // Westmere has the instructions that Node asks for, and none of the wide ones, which are slow to emulate.
+    hardware: ['-cpu', 'Westmere'],
+    kernelWords: 'console=ttyS0',
+    disks: DISKS,
+  },
+  arm64: {
+    cacheName: 'arm64-qemu',
+    package: 'qemu-system-arm',
+    program: 'qemu-system-aarch64',
+    hardware: ['-machine', 'virt', '-cpu', ARM64_CPU],
+    // Like Docker Desktop's virtual machine, it has no AppArmor.
+    kernelWords: 'console=ttyAMA0 apparmor=0 nokaslr systemd.mount-extra=/dev/vdd:/var/lib/docker:ext4',
+    disks: [...DISKS, ENGINE_DISK],
+  },
+} as const satisfies Record<Architecture, object>;
 
 /** What has no bearing on a lab, and takes seconds of every boot. */
 const IDLE_UNITS = [
@@ -20,25 +45,31 @@ const IDLE_UNITS = [
 ];
 
 /** The command that runs the guest from a folder with its disks. It emulates in software, and its network leads nowhere. */
-export async function emulatorCommand({ kernel, initrd }: System, sshPort: number): Promise<string[]> {
-  const tree = await cached('qemu', RECIPE, (folder) => installDebian(RECIPE, folder, '--variant=extract'));
+export async function emulatorCommand(
+  { architecture, kernel, initrd }: System,
+  sshPort: number,
+): Promise<string[]> {
+  const machine = MACHINES[architecture];
+  const recipe = { suite: SUITE, packages: [machine.package] };
+  const tree = await cached(machine.cacheName, recipe, (folder) =>
+    installDebian(recipe, folder, '--variant=extract'),
+  );
   const libraries = join(tree, 'usr/lib/x86_64-linux-gnu');
   // Translated code is kept for the address at which it ran, so programs start faster where that is always the same.
   const kernelWords = [
-    'root=/dev/vda console=ttyS0 quiet mitigations=off norandmaps systemd.ssh_auto=no',
+    `root=/dev/vda ${machine.kernelWords} quiet mitigations=off norandmaps systemd.ssh_auto=no`,
     ...IDLE_UNITS.map((unit) => `systemd.mask=${unit}`),
   ];
   const loader = [join(libraries, 'ld-linux-x86-64.so.2'), '--library-path', libraries];
   const firmware = ['-L', join(tree, 'usr/share/qemu'), '-L', join(tree, 'usr/share/seabios')];
-  // Westmere has the instructions that Node asks for, and none of the wide ones, which are slow to emulate.
-  const hardware = ['-accel', 'tcg', '-cpu', 'Westmere', '-m', '8G'];
+  const hardware = ['-accel', 'tcg', ...machine.hardware, '-m', '8G'];
   // The guest's clock counts a nanosecond for each instruction, so time-outs in it do not depend on how fast or busy this machine is.
   const clock = ['-icount', 'shift=0'];
   const devices = ['-nodefaults', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'];
   const boot = ['-kernel', kernel, '-initrd', initrd, '-append', kernelWords.join(' ')];
   // A write that has reached this machine's page cache outlives QEMU, so it need not wait for this machine's disk.
-  const disks = DISKS.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]);
+  const disks = machine.disks.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]);
   const network = ['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`];
-  const qemu = join(tree, 'usr/bin/qemu-system-x86_64');
+  const qemu = join(tree, 'usr/bin', machine.program);
   return [loader, qemu, firmware, hardware, clock, devices, boot, disks, network].flat();
 }

@@ -6,8 +6,10 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, type Outcome, type RunOptions } from '../support/lab.ts';
+import type { Architecture } from './architecture.ts';
+import { makeEngineDisk } from './arm64-files.ts';
 import { CACHE, host } from './cache.ts';
-import { DISKS, emulatorCommand } from './emulator.ts';
+import { emulatorCommand, ENGINE_DISK, MACHINES } from './emulator.ts';
 import { CHECKOUT, makeHomeDisk, MEMBERS_ARCHIVE } from './home-disk.ts';
 import { ensureSystem, USER } from './system-disk.ts';
 
@@ -19,13 +21,19 @@ export const PATIENCE_MS = 20 * 60_000;
 /** A virtual machine that begins with a new copy of the system. The only way in is ssh, on a loopback port. */
 export class Guest {
   /** The folder with the disks and logs. `ssh -F ssh-config root` in it opens a shell. */
-  readonly folder = join(CACHE, 'run');
+  readonly folder: string;
+  readonly #architecture: Architecture;
   readonly #hasImage: boolean;
   #isImageLoaded = false;
   #qemu: ChildProcess | undefined;
 
-  /** With `hasImage`, the user's home has an archive of the members' image. */
-  constructor({ hasImage }: { readonly hasImage: boolean }) {
+  /** With `hasImage`, the user's home has an archive of the members' image. An arm64 guest's engine always has the image. */
+  constructor({
+    hasImage = false,
+    architecture = 'amd64',
+  }: { readonly hasImage?: boolean; readonly architecture?: Architecture }) {
+    this.folder = join(CACHE, architecture === 'amd64' ? 'run' : `run-${architecture}`);
+    this.#architecture = architecture;
     this.#hasImage = hasImage;
     rmSync(this.folder, { recursive: true, force: true });
   }
@@ -33,11 +41,12 @@ export class Guest {
   /** Makes and boots a new guest, unless one is running. */
   async ensure(): Promise<void> {
     if (this.#qemu !== undefined) return;
-    const { disk } = await ensureSystem();
+    const { disk } = await ensureSystem(this.#architecture);
     await mkdir(this.folder, { recursive: true });
     await host('cp', '--sparse=always', disk, this.#at('system.raw'));
     await host('truncate', '--size=1G', this.#at('swap.raw'));
-    await makeHomeDisk(this.#at('home.raw'), this.#hasImage);
+    if (this.#architecture === 'arm64') await makeEngineDisk(this.#at(ENGINE_DISK));
+    await makeHomeDisk(this.#at('home.raw'), this.#hasImage, this.#architecture);
     this.#isImageLoaded = false;
     await this.boot();
   }
@@ -51,7 +60,7 @@ export class Guest {
   }
 
   async boot(): Promise<void> {
-    const system = await ensureSystem();
+    const system = await ensureSystem(this.#architecture);
     const port = await freePort();
     await writeFile(this.#at('ssh-config'), sshConfig(this.folder, system.key, port));
     const output = openSync(this.#at('console.log'), 'a');
@@ -79,7 +88,7 @@ export class Guest {
       await once(this.#qemu, 'exit');
     }
     await this.pullPlug();
-    for (const disk of DISKS) await rm(this.#at(disk), { force: true });
+    for (const disk of MACHINES[this.#architecture].disks) await rm(this.#at(disk), { force: true });
   }
 
   /** Runs a line of the shell in the guest's checkout. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir } from 'node:fs/promises';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PageBuild } from '../../packages/dashboard/src/server/page-build.ts';
 import { bundleMembers } from '../../packages/lab/src/drivers/bundle-members.ts';
@@ -7,6 +7,8 @@ import { ensureImage } from '../../packages/lab/src/drivers/docker/image.ts';
 import { startEngine } from '../support/engine.ts';
 import { ROOT } from '../support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
+import type { Architecture } from './architecture.ts';
+import { arm64Dependencies } from './arm64-files.ts';
 import { host } from './cache.ts';
 import { makeDisk, USER } from './system-disk.ts';
 
@@ -22,6 +24,9 @@ export const ARCHIVES = {
 /** The members' image, under the name by which the `docker` driver looks for it. */
 export const MEMBERS_ARCHIVE = `${HOME}/members.tar`;
 
+/** Where the arm64 guest has Node and npm. */
+export const NODE_PREFIX = `${HOME}/local`;
+
 /** What the checkout has gathered on this machine, and a clone in the guest would not have. */
 const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
 
@@ -29,23 +34,51 @@ const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
  * Makes the disk with the user's home. The guest has no network and a slow CPU, so the checkout comes with its dependencies, bundles and
  * page, and the members' image is built here.
  */
-export async function makeHomeDisk(disk: string, hasImage: boolean): Promise<void> {
+export async function makeHomeDisk(
+  disk: string,
+  hasImage: boolean,
+  architecture: Architecture,
+): Promise<void> {
   const tree = `${disk}.tree`;
   const at = (path: string) => join(tree, path.slice(HOME.length));
   await mkdir(at(CHECKOUT), { recursive: true });
   await bundleMembers();
   assert.equal(await new PageBuild().finished(), 'built');
   if (hasImage) await saveImage(at(MEMBERS_ARCHIVE));
-  const entries = (await readdir(ROOT)).filter((name) => !LEFT_OUT.has(name));
+  await (architecture === 'arm64' ? addArm64Files(at) : addNativeFiles(at));
+  const owner = `${USER.id}:${USER.id}`;
+  await host('chown', '--recursive', '--no-dereference', owner, tree);
+  // With this mark the first command starts from the bundles too. From the sources it would take minutes.
+  if (architecture === 'arm64')
+    await writeFile(at(`${CHECKOUT}/.cache/members/current/checked`), `${CHECKOUT}\n`);
+  await makeDisk(tree, disk, `root_owner=${owner}`);
+}
+
+/** Returns where a path of the guest is on this machine. */
+type Place = (path: string) => string;
+
+async function copyCheckout(at: Place, ...leftOut: readonly string[]): Promise<void> {
+  const entries = (await readdir(ROOT)).filter((name) => !LEFT_OUT.has(name) && !leftOut.includes(name));
   await host('cp', '--archive', ...entries.map((name) => join(ROOT, name)), at(CHECKOUT));
+}
+
+async function addNativeFiles(at: Place): Promise<void> {
+  await copyCheckout(at);
   const busybox = findBusybox();
   assert.ok(busybox, 'no static busybox is installed');
   // The random bytes give each image a layer of its own.
   for (const { name, path } of Object.values(ARCHIVES))
     await writeTestImage(at(path), busybox, { name, fillBytes: 16 });
-  const owner = `${USER.id}:${USER.id}`;
-  await host('chown', '--recursive', '--no-dereference', owner, tree);
-  await makeDisk(tree, disk, `root_owner=${owner}`);
+}
+
+/** Of the checkout's cache only the bundles are copied, because the programs in it are for this machine. */
+async function addArm64Files(at: Place): Promise<void> {
+  const dependencies = await arm64Dependencies();
+  await copyCheckout(at, 'node_modules', '.cache');
+  await mkdir(at(`${CHECKOUT}/.cache`));
+  await host('cp', '--archive', join(ROOT, '.cache/members'), at(`${CHECKOUT}/.cache`));
+  await host('cp', '--archive', join(dependencies, 'checkout/node_modules'), at(CHECKOUT));
+  await host('cp', '--archive', join(dependencies, 'local'), at(NODE_PREFIX));
 }
 
 async function saveImage(path: string): Promise<void> {

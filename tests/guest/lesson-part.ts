@@ -6,12 +6,15 @@ import { checkDown } from './lab-checks.ts';
 import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
-/** The first step of the lesson `pods` on the `docker` driver, taken by a user who is not root. */
 export function lessonPart(guest: Guest): void {
+  step("the members' image is loaded from outside", () => guest.loadImage());
+  checkLesson(guest);
+}
+
+/** The first step of the lesson `pods` on the `docker` driver, taken by a user who is not root. */
+export function checkLesson(guest: Guest): void {
   const learn = (words: string) => guest.ok(USER.name, `./kubelab learn ${words}`);
   const check = () => guest.run(USER.name, './kubelab learn check');
-
-  step("the members' image is loaded from outside", () => guest.loadImage());
 
   step('a lesson starts in its own lab, and its first check fails', async () => {
     await learn('pods --driver docker --timings light');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite } from 'node:test';
+import { arm64Part } from './arm64-part.ts';
 import { commandsPart } from './commands-part.ts';
 import { composePart } from './compose-part.ts';
 import { driverPart } from './driver-part.ts';
@@ -21,9 +22,15 @@ const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   engines: enginesPart,
 };
 
+/** This part has a guest of its own, and only runs if it is named. */
+const ARM64 = 'arm64';
+
 const named = process.env.KUBELAB_GUEST_PARTS?.split(' ').filter(Boolean) ?? [];
 for (const name of named)
-  assert.ok(name in PARTS, `no part "${name}"; there are ${Object.keys(PARTS).join(', ')}`);
+  assert.ok(
+    name in PARTS || name === ARM64,
+    `no part "${name}"; there are ${[...Object.keys(PARTS), ARM64].join(', ')}`,
+  );
 const chosen = Object.entries(PARTS).filter(([name]) => named.length === 0 || named.includes(name));
 
 const NEED_IMAGE = new Set(['docker', 'commands', 'lesson', 'compose']);
@@ -40,5 +47,17 @@ for (const [name, part] of chosen) {
     // What a failed part leaves behind would fail the next one too.
     after(() => (steps.hasFailed ? guest.remove() : undefined));
     part(guest);
+  });
+}
+
+if (named.includes(ARM64)) {
+  suite('in an arm64 guest', () => {
+    const arm64 = new Guest({ architecture: 'arm64' });
+    before(async () => {
+      steps.hasFailed = false;
+      await arm64.ensure();
+    });
+    after(() => arm64.remove());
+    arm64Part(arm64);
   });
 }

@@ -1,6 +1,7 @@
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { cached, host, installDebian } from './cache.ts';
+import { type Architecture, MINIMAL_ARM64, withArm64Programs } from './architecture.ts';
+import { cached, type DebianRecipe, host, installDebian } from './cache.ts';
 
 /** The guest's user, who is in the group `docker` and has no other rights. */
 export const USER = { name: 'dev', id: 1000 } as const;
@@ -60,7 +61,41 @@ const RECIPE = {
   ],
 } as const;
 
+/** Like the virtual machine of Docker Desktop on a Mac: cgroup v2, Docker and little else. */
+const ARM64_RECIPE = {
+  suite: RECIPE.suite,
+  packages: [
+    'linux-image-cloud-arm64',
+    'systemd-sysv',
+    'dbus',
+    'e2fsprogs',
+    'openssh-server',
+    'curl',
+    'iproute2',
+    'procps',
+    'docker.io',
+    'docker-cli',
+  ],
+  flags: [
+    ...MINIMAL_ARM64,
+    // The initrd only has to mount the disk.
+    '--setup-hook=cd "$1" && mkdir -p etc/initramfs-tools/conf.d usr/share/initramfs-tools/modules.d',
+    '--setup-hook=echo MODULES=list >"$1/etc/initramfs-tools/conf.d/guest"',
+    '--setup-hook=printf "%s\\n" virtio_pci virtio_blk ext4 >"$1/usr/share/initramfs-tools/modules.d/guest"',
+  ],
+  files: { ...RECIPE.files, 'etc/resolv.conf': ['nameserver 10.0.2.3'] },
+  commands: RECIPE.commands.filter((command) => !command.includes('resolv.conf')),
+} as const;
+
+interface SystemRecipe extends DebianRecipe {
+  /** For mmdebstrap. */
+  readonly flags?: readonly string[];
+  readonly files: Readonly<Record<string, readonly string[]>>;
+  readonly commands: readonly string[];
+}
+
 export interface System {
+  readonly architecture: Architecture;
   readonly disk: string;
   readonly kernel: string;
   readonly initrd: string;
@@ -69,26 +104,29 @@ export interface System {
 }
 
 /** The guest's system, which is made only if the cache has none of this recipe. */
-export async function ensureSystem(): Promise<System> {
-  return systemIn(await cached('system', RECIPE, build));
+export async function ensureSystem(architecture: Architecture): Promise<System> {
+  const folder = await (architecture === 'amd64'
+    ? cached('system', RECIPE, (into) => build(RECIPE, into))
+    : cached('arm64-system', ARM64_RECIPE, (into) => withArm64Programs(() => build(ARM64_RECIPE, into))));
+  return { architecture, ...systemIn(folder) };
 }
 
-function systemIn(folder: string): System {
+function systemIn(folder: string): Omit<System, 'architecture'> {
   const at = (name: string) => join(folder, name);
   return { disk: at('disk.raw'), kernel: at('vmlinuz'), initrd: at('initrd.img'), key: at('key') };
 }
 
-async function build(folder: string): Promise<void> {
+async function build(recipe: SystemRecipe, folder: string): Promise<void> {
   const system = systemIn(folder);
   const tree = join(folder, 'tree');
-  await installDebian(RECIPE, tree);
+  await installDebian(recipe, tree, ...(recipe.flags ?? []));
   await host('ssh-keygen', '-t', 'ed25519', '-N', '', '-f', system.key);
   const key = (await readFile(`${system.key}.pub`, 'utf8')).trim();
-  for (const [path, lines] of Object.entries({ ...RECIPE.files, 'etc/ssh/tests.pub': [key] })) {
+  for (const [path, lines] of Object.entries({ ...recipe.files, 'etc/ssh/tests.pub': [key] })) {
     await mkdir(dirname(join(tree, path)), { recursive: true });
     await writeFile(join(tree, path), `${lines.join('\n')}\n`);
   }
-  await host('chroot', tree, 'sh', '-ec', RECIPE.commands.join('\n'));
+  await host('chroot', tree, 'sh', '-ec', recipe.commands.join('\n'));
   // QEMU starts the kernel itself, so the disk needs no boot loader and no partitions.
   await copyFile(join(tree, 'vmlinuz'), system.kernel);
   await copyFile(join(tree, 'initrd.img'), system.initrd);

@@ -37,8 +37,13 @@ export function ensureImage(tell: (line: string) => void): Promise<string> {
   return ensured;
 }
 
+/** The name and tag of the image for the current sources. */
+export async function imageName(): Promise<string> {
+  return `${REPOSITORY}:${await sourceHash()}`;
+}
+
 async function build(tell: (line: string) => void): Promise<string> {
-  const image = `${REPOSITORY}:${await sourceHash()}`;
+  const image = await imageName();
   if ((await tryDocker('image', 'inspect', image)) !== undefined) return image;
   tell(`building the image ${image}`);
   await buildImage(image, tell);

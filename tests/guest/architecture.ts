@@ -1,0 +1,36 @@
+import { existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { host } from './cache.ts';
+
+/** The guest's architecture, by Debian's and Docker's name. This machine is always `amd64`. */
+export type Architecture = 'amd64' | 'arm64';
+
+const BINFMT = '/proc/sys/fs/binfmt_misc';
+/** The rule that Debian's qemu-user-static provides. Its first field is its name. */
+const QEMU_RULE = '/usr/lib/binfmt.d/qemu-aarch64.conf';
+
+/** A CPU without pointer authentication and SVE, which are very slow to emulate. */
+export const ARM64_CPU = 'cortex-a72';
+
+/** Lets this machine run arm64 programs through qemu-user, in a chroot or a container too, until the job is done. */
+export async function withArm64Programs<T>(job: () => Promise<T>): Promise<T> {
+  const name = `kubelab-guest-${process.pid}`;
+  if (!existsSync(`${BINFMT}/register`)) await host('mount', '-t', 'binfmt_misc', 'binfmt_misc', BINFMT);
+  const rule = (await readFile(QEMU_RULE, 'utf8')).trim().replace(/^:[^:]+/, `:${name}`);
+  await writeFile(`${BINFMT}/register`, rule);
+  process.env.QEMU_CPU = ARM64_CPU;
+  try {
+    return await job();
+  } finally {
+    await writeFile(`${BINFMT}/${name}`, '-1');
+  }
+}
+
+/** The flags of mmdebstrap for a minimal arm64 system. Every installation script is emulated, so it has few packages. */
+export const MINIMAL_ARM64 = [
+  '--architectures=arm64',
+  '--skip=check/qemu',
+  '--variant=minbase',
+  '--dpkgopt=force-unsafe-io',
+  ...['doc', 'man', 'info', 'locale'].map((name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`),
+] as const;
