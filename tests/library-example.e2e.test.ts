@@ -45,7 +45,7 @@ test("the manual's tests of an operator pass, and leave a recording only if one 
   };
   const files = {
     'package.json': '{"type": "module"}',
-    'node_modules/kubelab/package.json': '{"type": "module"}',
+    'node_modules/kubelab/package.json': '{"type": "module", "exports": "./index.js"}',
     'node_modules/kubelab/index.js': `export * from ${JSON.stringify(join(ROOT, 'packages/cli/src/library/index.ts'))};`,
     'crd.yaml': JSON.stringify({
       apiVersion: 'apiextensions.k8s.io/v1',
