@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
-import { eventually, freePort } from '@kubelab/component-base/testing';
+import { eventually, freePort, isThorough } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { failedVisit } from '../packages/cli/src/demo/visit.ts';
@@ -242,22 +242,24 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     assert.match(await kubelab('docker', 'node-1', '--', 'images'), /loaded/);
   });
 
-  test('a save has the files of claims, the command and the page go back, and a full store is made anew', () =>
-    checkReset({ kubelab, kubectl }, folder));
+  if (isThorough)
+    test('a save has the files of claims, the command and the page go back, and a full store is made anew', () =>
+      checkReset({ kubelab, kubectl }, folder));
 
-  test('commands cause faults in this lab and mend them', async () => {
-    await kubelab('pause', 'scheduler-2');
-    assert.equal((await member('scheduler-2'))?.state, 'paused');
-    await kubelab('resume', 'scheduler-2');
-    await kubelab('cut', 'scheduler-2');
-    assert.equal((await member('scheduler-2'))?.isCut, true);
-    await kubelab('reconnect', 'scheduler-2');
-    await kubelab('stop', 'scheduler-2');
-    assert.equal((await member('scheduler-2'))?.state, 'down');
-    assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
-    assert.match(await kubelab('start'), /is ready/);
-    assert.match(await kubelab('labs'), /compose +running/);
-  });
+  if (isThorough)
+    test('commands cause faults in this lab and mend them', async () => {
+      await kubelab('pause', 'scheduler-2');
+      assert.equal((await member('scheduler-2'))?.state, 'paused');
+      await kubelab('resume', 'scheduler-2');
+      await kubelab('cut', 'scheduler-2');
+      assert.equal((await member('scheduler-2'))?.isCut, true);
+      await kubelab('reconnect', 'scheduler-2');
+      await kubelab('stop', 'scheduler-2');
+      assert.equal((await member('scheduler-2'))?.state, 'down');
+      assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
+      assert.match(await kubelab('start'), /is ready/);
+      assert.match(await kubelab('labs'), /compose +running/);
+    });
 
   test('commands that would remove or copy parts of this lab name another way, and change no file', async () => {
     const refusals = [
@@ -289,49 +291,51 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await nodesReady(3);
   });
 
-  test("the demo outlives docker kill of its counter's node, as Compose's own kubectl shows", async (t) => {
-    const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
-    const demoPods = async () =>
-      (JSON.parse(await kubectl('get', 'pods', '-n', DEMO_NAMESPACE, '-o', 'json')) as { items: Pod[] })
-        .items;
-    const count = (await demoPods()).length;
-    const container = (await member(victim))?.container ?? '';
-    const startMs = performance.now();
-    await run('docker', ['kill', container]);
-    await eventually(
-      "the demo's pods are Ready on the other nodes",
-      async () =>
-        (await demoPods()).filter((pod) => pod.spec.nodeName !== victim && isTrue('Ready', pod)).length ===
-        count,
-      90_000,
-      200,
-    );
-    await eventually(
-      "the demo's page answers",
-      async () => (await failedVisit(webPort)) === undefined,
-      30_000,
-      200,
-    );
-    seconds(t, 'demo healed', startMs);
-    const nodes = await composed('run', '--rm', 'kubectl', 'get', 'nodes');
-    assert.match(nodes, new RegExp(`^${victim} +NotReady`, 'm'));
-    assert.equal(nodes.match(/^node-\d +Ready/gm)?.length, 2);
-    await kubelab('start', victim);
-    await kubelab('demo', '--remove');
-    await nodesReady(3);
-  });
+  if (isThorough)
+    test("the demo outlives docker kill of its counter's node, as Compose's own kubectl shows", async (t) => {
+      const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
+      const demoPods = async () =>
+        (JSON.parse(await kubectl('get', 'pods', '-n', DEMO_NAMESPACE, '-o', 'json')) as { items: Pod[] })
+          .items;
+      const count = (await demoPods()).length;
+      const container = (await member(victim))?.container ?? '';
+      const startMs = performance.now();
+      await run('docker', ['kill', container]);
+      await eventually(
+        "the demo's pods are Ready on the other nodes",
+        async () =>
+          (await demoPods()).filter((pod) => pod.spec.nodeName !== victim && isTrue('Ready', pod)).length ===
+          count,
+        90_000,
+        200,
+      );
+      await eventually(
+        "the demo's page answers",
+        async () => (await failedVisit(webPort)) === undefined,
+        30_000,
+        200,
+      );
+      seconds(t, 'demo healed', startMs);
+      const nodes = await composed('run', '--rm', 'kubectl', 'get', 'nodes');
+      assert.match(nodes, new RegExp(`^${victim} +NotReady`, 'm'));
+      assert.equal(nodes.match(/^node-\d +Ready/gm)?.length, 2);
+      await kubelab('start', victim);
+      await kubelab('demo', '--remove');
+      await nodesReady(3);
+    });
 
-  test('restart keeps the address of the Service', async (t) => {
-    const startMs = performance.now();
-    await composed('restart');
-    await waysInAnswer('after the restart');
-    seconds(t, 'restarted', startMs);
-    const service = ['get', 'service', 'web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'];
-    assert.equal(
-      await eventually('the API answers', () => kubectl(...service).catch(() => undefined), 60_000, 200),
-      balancerIp,
-    );
-  });
+  if (isThorough)
+    test('restart keeps the address of the Service', async (t) => {
+      const startMs = performance.now();
+      await composed('restart');
+      await waysInAnswer('after the restart');
+      seconds(t, 'restarted', startMs);
+      const service = ['get', 'service', 'web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'];
+      assert.equal(
+        await eventually('the API answers', () => kubectl(...service).catch(() => undefined), 60_000, 200),
+        balancerIp,
+      );
+    });
 
   test('down -v leaves no container, network or volume', async (t) => {
     const kept = folderForLogs(PROJECT);

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import type { Browser, Page } from 'playwright-core';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
@@ -271,33 +271,35 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.deepEqual(problems, []);
   });
 
-  test("the empty board starts the demo, whose page shows the death of the counter's node and the recovery", async () => {
-    await lab.kubectlOk(['delete', 'deployments,services,pods', '--all', '--now', '--wait=false']);
-    await go('#/');
-    await page.click('button:has-text("Start the demo")');
-    const url = await page.getAttribute('a:has-text("Open the demo")', 'href', { timeout: 2 * WAIT_MS });
-    const said = await lab.ok(['demo']);
-    assert.ok(said.includes(`  ${url}\n`), said);
-    const [, victim = ''] = /the frontend on node-1, node-2, node-3, the counter on (\S+)\./.exec(said) ?? [];
-    await page.goto(url ?? '');
-    const count = async () => Number(await page.innerText('#count'));
-    const lanes = (text: string) => page.locator('.lane', { hasText: text }).count();
-    await soon(
-      'three pods have answered',
-      async () => (await lanes('on node-')) === 3 && (await count()) > 20,
-    );
-    const before = await count();
-    await lab.ok(['kill', victim]);
-    await page.waitForSelector('.track .failed');
-    await page.waitForSelector('.track .partial');
-    await page.waitForSelector('text=answered again', { timeout: 2 * WAIT_MS });
-    assert.match(await page.innerText('#counter'), new RegExp(`^counted on (?!${victim})`));
-    const { counter } = await page.evaluate<{ counter: { count: number } }>(
-      "fetch('visit').then((answer) => answer.json())",
-    );
-    assert.ok(counter.count > before, `${counter.count} follows ${before}`);
-    // The dead node's pods must not keep the namespace.
-    await lab.ok(['demo', '--remove']);
-    assert.deepEqual(problems, []);
-  });
+  if (isThorough)
+    test("the empty board starts the demo, whose page shows the death of the counter's node and the recovery", async () => {
+      await lab.kubectlOk(['delete', 'deployments,services,pods', '--all', '--now', '--wait=false']);
+      await go('#/');
+      await page.click('button:has-text("Start the demo")');
+      const url = await page.getAttribute('a:has-text("Open the demo")', 'href', { timeout: 2 * WAIT_MS });
+      const said = await lab.ok(['demo']);
+      assert.ok(said.includes(`  ${url}\n`), said);
+      const [, victim = ''] =
+        /the frontend on node-1, node-2, node-3, the counter on (\S+)\./.exec(said) ?? [];
+      await page.goto(url ?? '');
+      const count = async () => Number(await page.innerText('#count'));
+      const lanes = (text: string) => page.locator('.lane', { hasText: text }).count();
+      await soon(
+        'three pods have answered',
+        async () => (await lanes('on node-')) === 3 && (await count()) > 20,
+      );
+      const before = await count();
+      await lab.ok(['kill', victim]);
+      await page.waitForSelector('.track .failed');
+      await page.waitForSelector('.track .partial');
+      await page.waitForSelector('text=answered again', { timeout: 2 * WAIT_MS });
+      assert.match(await page.innerText('#counter'), new RegExp(`^counted on (?!${victim})`));
+      const { counter } = await page.evaluate<{ counter: { count: number } }>(
+        "fetch('visit').then((answer) => answer.json())",
+      );
+      assert.ok(counter.count > before, `${counter.count} follows ${before}`);
+      // The dead node's pods must not keep the namespace.
+      await lab.ok(['demo', '--remove']);
+      assert.deepEqual(problems, []);
+    });
 });

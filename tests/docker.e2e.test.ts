@@ -164,45 +164,47 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
     assert.equal(await stateOf('scheduler-1'), 'running');
   });
 
-  test('a member that crashes is started again by the engine, one that was killed stays down', async () => {
-    const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
-    const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
-    const before = await startedAt();
-    await execute('docker', crash);
-    await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
-    await lab.ok(['kill', 'scheduler-1']);
-    assert.equal(await stateOf('scheduler-1'), 'down');
-    await lab.ok(['start', 'scheduler-1']);
-    assert.equal(await stateOf('scheduler-1'), 'running');
-    await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
-    await readyPods(4);
-  });
+  if (isThorough)
+    test('a member that crashes is started again by the engine, one that was killed stays down', async () => {
+      const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
+      const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
+      const before = await startedAt();
+      await execute('docker', crash);
+      await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
+      await lab.ok(['kill', 'scheduler-1']);
+      assert.equal(await stateOf('scheduler-1'), 'down');
+      await lab.ok(['start', 'scheduler-1']);
+      assert.equal(await stateOf('scheduler-1'), 'running');
+      await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
+      await readyPods(4);
+    });
 
   // This does not directly follow the test that kills the controller manager, because a new leader waits until it has seen the nodes'
   // heartbeats itself.
-  test('a node that is cut off goes silent and is shown so, also when it is started anew, until it is reconnected', async () => {
-    const isCut = async () =>
-      (await lab.status()).members.find(({ name }) => name === 'node-2')?.isCut === true;
-    await lab.ok(['cut', 'node-2']);
-    assert.ok(await isCut());
-    await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), 60_000);
-    await lab.ok(['stop', 'node-2']);
-    await lab.ok(['start', 'node-2']);
-    assert.ok(await isCut());
-    await execute('docker', [
-      'exec',
-      `${lab.name}-node-2`,
-      'nft',
-      'list',
-      'table',
-      'inet',
-      'kubelab_cut',
-    ]).then(({ code }) => assert.equal(code, 0));
-    await lab.ok(['reconnect', 'node-2']);
-    assert.ok(!(await isCut()));
-    await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
-    await readyPods(4);
-  });
+  if (isThorough)
+    test('a node that is cut off goes silent and is shown so, also when it is started anew, until it is reconnected', async () => {
+      const isCut = async () =>
+        (await lab.status()).members.find(({ name }) => name === 'node-2')?.isCut === true;
+      await lab.ok(['cut', 'node-2']);
+      assert.ok(await isCut());
+      await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), 60_000);
+      await lab.ok(['stop', 'node-2']);
+      await lab.ok(['start', 'node-2']);
+      assert.ok(await isCut());
+      await execute('docker', [
+        'exec',
+        `${lab.name}-node-2`,
+        'nft',
+        'list',
+        'table',
+        'inet',
+        'kubelab_cut',
+      ]).then(({ code }) => assert.equal(code, 0));
+      await lab.ok(['reconnect', 'node-2']);
+      assert.ok(!(await isCut()));
+      await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
+      await readyPods(4);
+    });
 
   test('docker kill of a node moves its pods, and start brings it back clean', async (t) => {
     const startMs = performance.now();
@@ -218,11 +220,12 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
     seconds(t, 'node back', backMs);
   });
 
-  test('up makes good what was removed by hand', async () => {
-    await docker('rm', '--force', `${lab.name}-lb-1`, `${lab.name}-controller-manager-1`);
-    await lab.ok(['up', '--nodes', '2', '--apiservers', '1'], { timeoutMs: 240_000 });
-    assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
-  });
+  if (isThorough)
+    test('up makes good what was removed by hand', async () => {
+      await docker('rm', '--force', `${lab.name}-lb-1`, `${lab.name}-controller-manager-1`);
+      await lab.ok(['up', '--nodes', '2', '--apiservers', '1'], { timeoutMs: 240_000 });
+      assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
+    });
 
   if (isThorough) {
     test('a node can be cut off and reconnected while it is frozen or dead', async () => {

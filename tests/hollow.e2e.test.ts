@@ -4,7 +4,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, suite } from 'node:test';
-import { eventually, freePort } from '@kubelab/component-base/testing';
+import { eventually, freePort, isThorough } from '@kubelab/component-base/testing';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import { findProgram } from '../packages/lab/src/tools.ts';
 import { Operator, testClientPrograms } from './support/clients.ts';
@@ -145,41 +145,44 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     () => checkWhy(lab),
   );
 
-  test('every installed kubectl does the work of every day', {
+  test('several versions of kubectl run the everyday commands', {
     skip: kubectl === undefined ? 'no kubectl is installed' : false,
   }, async () => {
     const [session] = sessionsOf('every-day.txt');
     assert.ok(session !== undefined);
     await Promise.all(
-      [...kubectls].map(([version, path]) =>
-        repeatSession(lab, session, { kubectl: path, namespace: `with-${version.replace('.', '-')}` }),
-      ),
+      [...kubectls]
+        .slice(0, isThorough ? undefined : 2)
+        .map(([version, path]) =>
+          repeatSession(lab, session, { kubectl: path, namespace: `with-${version.replace('.', '-')}` }),
+        ),
     );
   });
 
   testClientPrograms(lab);
 
-  test('an operator in JavaScript goes on when each API server is killed in turn', {
-    skip: kubectl === undefined ? 'no kubectl is installed' : false,
-  }, async (t) => {
-    const operator = new Operator(lab);
-    t.after(() => operator.stop());
-    await operator.start();
-    await operator.survivesEachApiServer();
-    // Until the operator's watch is back, a change may reach it by a list, of which a trace knows nothing.
-    let count = 0;
-    const isTraced = async () => {
-      await operator.reconciles(`traced ${++count}`);
-      const tree = await lab.ok(['trace', 'site/one']);
-      return /updates configmap\/site-one .*attached by its writer's last watch event/.test(tree);
-    };
-    await eventually("the operator's write is in the trace", isTraced, 90_000, 500);
-    await operator.cleansUp();
-    assert.match(
-      await lab.ok(['trace', 'site/one']),
-      /kubectl.* begins to delete site\/one[\s\S]* deletes site\/one/,
-    );
-  });
+  if (isThorough)
+    test('an operator in JavaScript goes on when each API server is killed in turn', {
+      skip: kubectl === undefined ? 'no kubectl is installed' : false,
+    }, async (t) => {
+      const operator = new Operator(lab);
+      t.after(() => operator.stop());
+      await operator.start();
+      await operator.survivesEachApiServer();
+      // Until the operator's watch is back, a change may reach it by a list, of which a trace knows nothing.
+      let count = 0;
+      const isTraced = async () => {
+        await operator.reconciles(`traced ${++count}`);
+        const tree = await lab.ok(['trace', 'site/one']);
+        return /updates configmap\/site-one .*attached by its writer's last watch event/.test(tree);
+      };
+      await eventually("the operator's write is in the trace", isTraced, 90_000, 500);
+      await operator.cleansUp();
+      assert.match(
+        await lab.ok(['trace', 'site/one']),
+        /kubectl.* begins to delete site\/one[\s\S]* deletes site\/one/,
+      );
+    });
 
   test('a node of another folder joins with a token, and leaves', async () => {
     const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
@@ -240,33 +243,34 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     await eventually('a deleted one comes back with its restarts', isBack, 20_000);
   });
 
-  test("kubectl can delete a static pod's mirror and a Node, and both come back as they were", {
-    skip: kubectl === undefined ? 'no kubectl is installed' : false,
-  }, async () => {
-    const folder = join(lab.folder, 'data/node-1/etc/kubernetes/manifests');
-    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'own', namespace: 'kube-public' } };
-    await mkdir(folder, { recursive: true });
-    await writeFile(
-      join(folder, 'own.json'),
-      JSON.stringify({ ...pod, spec: { containers: [{ name: 'c', image: 'web' }] } }),
-    );
-    const mirror = ['pod', '-n', 'kube-public', 'own-node-1'];
-    for (let round = 0; round < 3; round++) {
-      await eventually(
-        'the mirror is there',
-        async () => (await lab.kubectl(['get', ...mirror])).code === 0,
-        30_000,
+  if (isThorough)
+    test("kubectl can delete a static pod's mirror and a Node, and both come back as they were", {
+      skip: kubectl === undefined ? 'no kubectl is installed' : false,
+    }, async () => {
+      const folder = join(lab.folder, 'data/node-1/etc/kubernetes/manifests');
+      const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'own', namespace: 'kube-public' } };
+      await mkdir(folder, { recursive: true });
+      await writeFile(
+        join(folder, 'own.json'),
+        JSON.stringify({ ...pod, spec: { containers: [{ name: 'c', image: 'web' }] } }),
       );
-      await lab.kubectlOk(['delete', ...mirror, '--timeout=20s']);
-    }
-    await rm(join(folder, 'own.json'));
-    await lab.kubectlOk(['delete', 'node', 'node-3']);
-    // A kubelet registers when it starts.
-    await lab.ok(['kill', 'node-3']);
-    await lab.ok(['start', 'node-3']);
-    const isWorker = async () => /worker/.test((await lab.kubectl(['get', 'node', 'node-3'])).stdout);
-    await eventually('the node has its role again', isWorker, 60_000);
-  });
+      const mirror = ['pod', '-n', 'kube-public', 'own-node-1'];
+      for (let round = 0; round < 3; round++) {
+        await eventually(
+          'the mirror is there',
+          async () => (await lab.kubectl(['get', ...mirror])).code === 0,
+          30_000,
+        );
+        await lab.kubectlOk(['delete', ...mirror, '--timeout=20s']);
+      }
+      await rm(join(folder, 'own.json'));
+      await lab.kubectlOk(['delete', 'node', 'node-3']);
+      // A kubelet registers when it starts.
+      await lab.ok(['kill', 'node-3']);
+      await lab.ok(['start', 'node-3']);
+      const isWorker = async () => /worker/.test((await lab.kubectl(['get', 'node', 'node-3'])).stdout);
+      await eventually('the node has its role again', isWorker, 60_000);
+    });
 
   test('a killed node is replaced by the others, and takes its kubelet along', {
     skip: kubectl === undefined ? 'no kubectl is installed' : false,

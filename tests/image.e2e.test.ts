@@ -46,7 +46,7 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
     assert.equal(await inImage('find /kubelab /root /tmp /machine -maxdepth 2 -name "*npmrc" || true'), '');
   });
 
-  for (const builder of ['BuildKit', 'the classic builder'])
+  for (const builder of isThorough ? ['BuildKit', 'the classic builder'] : ['BuildKit'])
     test(`${builder} asks the company's mirror of npm through its proxy, with its authority and login`, async () => {
       const clone = join(folder, builder);
       await writeFreshClone(clone, '\r\n');
@@ -106,7 +106,7 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
       assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
     });
 
-  for (const runtime of ['docker', 'containerd'])
+  for (const runtime of isThorough ? ['docker', 'containerd'] : ['docker'])
     test(`${runtime} pulls over TLS with a login, by the machine's proxy and private authority`, async (t) => {
       const lab = new TestLab('pulltest');
       t.after(() => lab.remove());

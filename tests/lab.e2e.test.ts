@@ -511,39 +511,48 @@ spec:
     assert.ok(await nodeReady('node-4'));
   });
 
-  test('stop and start bring the same cluster back', async (t) => {
-    const uids = new Set(
-      (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),
-    );
-    const podUids = (await allReady(6)).map(({ metadata }) => metadata.uid);
-    await lab.ok(['stop'], { timeoutMs: 120_000 });
-    assert.ok((await lab.status()).members.every(({ state }) => state === 'down'));
-    await delay(5000);
-    const startMs = performance.now();
-    await lab.ok(['start'], { timeoutMs: 240_000 });
-    const after = await allReady(6, 90_000);
-    seconds(t, 'whole lab back', startMs);
-    assert.deepEqual(
-      new Set(
+  if (isThorough)
+    test('stop and start bring the same cluster back', async (t) => {
+      const uids = new Set(
         (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),
-      ),
-      uids,
-    );
-    assert.deepEqual(
-      after.map(({ metadata }) => metadata.uid).toSorted(),
-      podUids.toSorted(),
-      'nothing was evicted',
-    );
-    const events = await lab.json<EventList>(['get', 'events', '-A']);
-    t.diagnostic(`${events.items.length} events kept`);
-    const [pod] = after;
-    await eventually(
-      'the Service answers again',
-      async () =>
-        (await inPod(pod?.metadata.name ?? '', 'timeout', '3', 'wget', '-qO-', 'http://web/cgi-bin/who')) !==
-        '',
-    );
-  });
+      );
+      const podUids = (await allReady(6)).map(({ metadata }) => metadata.uid);
+      await lab.ok(['stop'], { timeoutMs: 120_000 });
+      assert.ok((await lab.status()).members.every(({ state }) => state === 'down'));
+      await delay(5000);
+      const startMs = performance.now();
+      await lab.ok(['start'], { timeoutMs: 240_000 });
+      const after = await allReady(6, 90_000);
+      seconds(t, 'whole lab back', startMs);
+      assert.deepEqual(
+        new Set(
+          (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(
+            ({ metadata }) => metadata.uid,
+          ),
+        ),
+        uids,
+      );
+      assert.deepEqual(
+        after.map(({ metadata }) => metadata.uid).toSorted(),
+        podUids.toSorted(),
+        'nothing was evicted',
+      );
+      const events = await lab.json<EventList>(['get', 'events', '-A']);
+      t.diagnostic(`${events.items.length} events kept`);
+      const [pod] = after;
+      await eventually(
+        'the Service answers again',
+        async () =>
+          (await inPod(
+            pod?.metadata.name ?? '',
+            'timeout',
+            '3',
+            'wget',
+            '-qO-',
+            'http://web/cgi-bin/who',
+          )) !== '',
+      );
+    });
 
   test('kubelab down leaves nothing behind', async () => {
     assert.notDeepEqual(await labTraces(lab.name), []);

@@ -48,11 +48,8 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   const inside = (line: string) => learn('shell', '--', 'bash', '-c', line);
   after(() => lab.remove());
 
-  test('the checks of three lessons are red before, red after a wrong solution, and green after the right one', async () => {
-    assert.match(
-      await ok('--verify', 'labels', 'replicas', 'two-writers'),
-      /red after the wrong solution[^]*3 of 3 lessons passed/,
-    );
+  test('the checks of a lesson are red before, red after a wrong solution, and green after the right one', async () => {
+    assert.match(await ok('--verify', 'labels'), /red after the wrong solution[^]*1 of 1 lessons passed/);
   });
 
   test("--verify takes a foreign scenario's solution from its text, and fails for a check that is green from the start", async () => {

@@ -5,14 +5,14 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { KubeConfig, type KubernetesObject, makeInformer } from '@kubernetes/client-node';
 import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from './support/damage.ts';
 import { ROOT, TestLab } from './support/lab.ts';
 import { APPS, CORE, DEFINITIONS, definitionOf, SavedLab, TABS, WAIT_MS } from './support/saved-lab.ts';
 
 const DAMAGE = { ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS } satisfies Record<string, Damage>;
-/** Each kind of damage occurs once. `reset.long.test.ts` mixes them by chance. */
+/** Each kind of damage occurs once, and the quick run takes every third round. `reset.long.test.ts` mixes them by chance. */
 const ROUNDS: readonly (readonly (keyof typeof DAMAGE)[])[] = [
   ['scaled', 'ConfigMap replaced', 'Secret changed', 'pod labelled'],
   ['Deployment deleted', 'owner deleted', 'pod failed', 'member paused'],
@@ -63,7 +63,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after the restart of all pods');
   });
 
-  test("the JavaScript client's informers go through ten resets after damage, and end each with the right cache", async (t) => {
+  test("the JavaScript client's informers go through resets after damage, and end each with the right cache", async (t) => {
     const config = new KubeConfig();
     config.loadFromFile(lab.kubeconfig);
     let isOver = false;
@@ -89,6 +89,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
       return Promise.all(informers.map(({ informer }) => informer.stop()));
     });
     for (const [round, names] of ROUNDS.entries()) {
+      if (!isThorough && round % 3 !== 0) continue;
       for (const name of names) await DAMAGE[name](lab, (things) => things[round % things.length] as never);
       const said = await reset(`after ${names.join(', ')}`);
       assert.equal(said.includes('rebuilding etcd'), /store/.test(names.join()), said);
@@ -172,23 +173,24 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after the undo was undone');
   });
 
-  test('saves go into a backup, and a reset without a name brings a stopped lab back to how it was when first ready', async (t) => {
-    const copy = new TestLab('resetcopy');
-    t.after(() => copy.remove());
-    await lab.ok(['reset']);
-    await lab.ok(['backup', join(lab.home, 'backup')]);
-    await copy.ok(['restore', join(lab.home, 'backup')]);
-    assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods recreated/);
-    await lab.ok(['reset', 'shop']);
-    await lab.ok(['stop']);
-    assert.match(
-      await lab.ok(['saves']),
-      /^NAME .*\nfirst-ready .*\n(before-reset-2 .*\n)?shop .* 1 +2 +\d+ kB\nbefore-reset .*\n$/,
-    );
-    assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
-    await lab.ok(['reset']);
-    await lab.assertContents(firstReady, 'as when first ready');
-  });
+  if (isThorough)
+    test('saves go into a backup, and a reset without a name brings a stopped lab back to how it was when first ready', async (t) => {
+      const copy = new TestLab('resetcopy');
+      t.after(() => copy.remove());
+      await lab.ok(['reset']);
+      await lab.ok(['backup', join(lab.home, 'backup')]);
+      await copy.ok(['restore', join(lab.home, 'backup')]);
+      assert.match(await copy.ok(['reset', 'shop']), /1 volume differed, 10 pods recreated/);
+      await lab.ok(['reset', 'shop']);
+      await lab.ok(['stop']);
+      assert.match(
+        await lab.ok(['saves']),
+        /^NAME .*\nfirst-ready .*\n(before-reset-2 .*\n)?shop .* 1 +2 +\d+ kB\nbefore-reset .*\n$/,
+      );
+      assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
+      await lab.ok(['reset']);
+      await lab.assertContents(firstReady, 'as when first ready');
+    });
 
   test('a save that is missing or has an impossible name is refused in a sentence', async () => {
     const refusal = async (...words: string[]) => {

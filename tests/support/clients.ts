@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { execute, must, type TestLab } from './lab.ts';
 
 /**
@@ -159,20 +159,22 @@ export function testClientPrograms(lab: TestLab): void {
     assert.equal(must('ruby', run), 'seen 2, nodes\n');
   });
 
-  test('a playbook with kubernetes.core brings a Deployment up, waits, and takes it away', {
-    skip: isMissing('ansible (kubernetes.core)', 'ansible-doc', ['kubernetes.core.k8s']),
-  }, async () => {
-    const playbook = join(lab.home, 'playbook.json');
-    await writeFile(playbook, PLAYBOOK);
-    const run = await execute('ansible-playbook', ['-i', 'localhost,', playbook], { env: env() });
-    must('ansible-playbook', run);
-  });
+  if (isThorough)
+    test('a playbook with kubernetes.core brings a Deployment up, waits, and takes it away', {
+      skip: isMissing('ansible (kubernetes.core)', 'ansible-doc', ['kubernetes.core.k8s']),
+    }, async () => {
+      const playbook = join(lab.home, 'playbook.json');
+      await writeFile(playbook, PLAYBOOK);
+      const run = await execute('ansible-playbook', ['-i', 'localhost,', playbook], { env: env() });
+      must('ansible-playbook', run);
+    });
 
-  test('kpt applies a package, waits for it, and prunes what has left it', {
-    skip: isMissing('kpt, which neither Debian nor npm has,', 'kpt', ['version']),
-  }, async () => {
-    const folder = join(lab.home, 'package');
-    const script = `
+  if (isThorough)
+    test('kpt applies a package, waits for it, and prunes what has left it', {
+      skip: isMissing('kpt, which neither Debian nor npm has,', 'kpt', ['version']),
+    }, async () => {
+      const folder = join(lab.home, 'package');
+      const script = `
 set -e
 mkdir -p ${folder}; cd ${folder}
 printf 'apiVersion: kpt.dev/v1\\nkind: Kptfile\\nmetadata: {name: package}\\n' > Kptfile
@@ -185,10 +187,10 @@ rm two.yaml
 kpt live apply --reconcile-timeout=60s
 kubectl get configmap -n default -o name | grep kpt-
 kpt live destroy`;
-    const said = must('kpt', await execute('sh', ['-c', `${script} 2>&1`], { env: env() }));
-    assert.match(said, /^configmap\/kpt-one$/m);
-    assert.doesNotMatch(said, /^configmap\/kpt-two$/m);
-  });
+      const said = must('kpt', await execute('sh', ['-c', `${script} 2>&1`], { env: env() }));
+      assert.match(said, /^configmap\/kpt-one$/m);
+      assert.doesNotMatch(said, /^configmap\/kpt-two$/m);
+    });
 }
 
 /** An operator with two instances, and a custom resource that it reconciles. */

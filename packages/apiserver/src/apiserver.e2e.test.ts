@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { ConfigMap, isStatus, Pod } from '@kubelab/api';
 import { createClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { foreignCertificate, kubectlVersions, type Lab, startLab } from './testing/lab.ts';
 
 let lab: Lab;
@@ -23,7 +23,7 @@ function client(server: string) {
 }
 
 const versions = await kubectlVersions(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33']);
-for (const version of versions) {
+for (const version of isThorough ? versions : versions.slice(-2)) {
   test(`kubectl ${version} does an object's whole life`, async () => {
     const ns = `v${version.replace('.', '-')}`;
     const run = async (...args: string[]): Promise<string> => {
@@ -140,14 +140,16 @@ test('kubectl get -w shows each change as it happens', async () => {
   assert.equal(stdout.split('\n').filter((line) => line.startsWith('seen')).length, 2, stdout);
 });
 
-test('A1 eight writers make 800 increments over both listeners, and none is lost', async () => {
+const INCREMENTS = isThorough ? 100 : 15;
+
+test('A1 eight writers increment a counter over both listeners, and no increment is lost', async () => {
   const clients = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];
   const ref = { name: 'counter', namespace: 'default' };
   await clients[0]?.create(ConfigMap, { metadata: ref, data: { n: '0' } });
   const writer = async (index: number): Promise<void> => {
     const mine = clients[index % clients.length];
     if (mine === undefined) throw new Error('no client');
-    for (let done = 0; done < 100; ) {
+    for (let done = 0; done < INCREMENTS; ) {
       const found = await mine.get(ConfigMap, ref);
       try {
         await mine.update(ConfigMap, { ...found, data: { n: String(Number(found.data?.['n']) + 1) } });
@@ -158,7 +160,7 @@ test('A1 eight writers make 800 increments over both listeners, and none is lost
     }
   };
   await Promise.all(Array.from({ length: 8 }, (_, index) => writer(index)));
-  assert.equal((await clients[1]?.get(ConfigMap, ref))?.data?.['n'], '800');
+  assert.equal((await clients[1]?.get(ConfigMap, ref))?.data?.['n'], String(8 * INCREMENTS));
   for (const one of clients) one.close();
 });
 

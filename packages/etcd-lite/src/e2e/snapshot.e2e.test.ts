@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { ProcessCluster } from '../testing/processes.ts';
 import {
   answering,
@@ -42,7 +42,7 @@ describe('snapshots', { skip }, () => {
     ['etcd-lite', 'etcd-lite', 3],
     ['etcd-lite', 'etcd', 3],
   ];
-  for (const [at, [from, to, size]] of directions.entries()) {
+  for (const [at, [from, to, size]] of directions.slice(0, isThorough ? undefined : 2).entries()) {
     test(`of ${from} start ${size} × ${to} with the same keys, revisions, versions and leases`, async () => {
       const file = join(folder, `${at}.db`);
       const source = await ProcessCluster.startWith(1, { program: PROGRAMS[from].serve });

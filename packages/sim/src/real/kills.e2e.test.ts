@@ -4,7 +4,7 @@ import { ANSWERS_MIN, etcd, ours, report } from '../testing/fault-targets.ts';
 import { killOften } from './faults.ts';
 
 /** Number of kills on every run of the tests; `soak.ts` makes a thousand. */
-const KILLS = Number(process.env['KILLS'] ?? (isThorough ? 50 : 10));
+const KILLS = Number(process.env['KILLS'] ?? (isThorough ? 50 : 5));
 const KILLS_OF_ETCD = isThorough ? 6 : 3;
 
 for (const [target, kills] of [

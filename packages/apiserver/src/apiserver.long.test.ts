@@ -1,0 +1,1 @@
+await import('./apiserver.e2e.test.ts');

@@ -1,0 +1,1 @@
+await import('./failover.e2e.test.ts');

@@ -1,0 +1,1 @@
+await import('./snapshot.e2e.test.ts');

@@ -1,0 +1,1 @@
+await import('./kubelet.e2e.test.ts');

@@ -1,0 +1,1 @@
+await import('./compose.e2e.test.ts');

@@ -1,0 +1,1 @@
+await import('./dashboard.e2e.test.ts');

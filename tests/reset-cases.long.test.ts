@@ -1,0 +1,1 @@
+await import('./reset.e2e.test.ts');
