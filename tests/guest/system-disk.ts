@@ -26,6 +26,10 @@ const RECIPE = {
     'docker-buildx',
     'docker-compose',
     'podman',
+    // podman only recommends these: its usual runtime, DNS between containers, and its rootless network.
+    'crun',
+    'aardvark-dns',
+    'passt',
     'rootlesskit',
     'slirp4netns',
     'uidmap',
