@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { isLoopbackUrl, proxiesOf, proxyVariables } from '../packages/lab/src/core/proxies.ts';
-import { usesPodman } from '../packages/lab/src/drivers/docker/probe.ts';
+import { engineKind } from '../packages/lab/src/drivers/docker/probe.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 
 export interface ImageBuild {
@@ -19,7 +19,7 @@ export async function buildImage(context: string, build: ImageBuild): Promise<bo
   const hasBuildKit =
     process.env['DOCKER_BUILDKIT'] !== '0' &&
     (await tryRun(['docker', 'buildx', 'version'])) !== undefined &&
-    !(await usesPodman());
+    !(await engineKind()).isPodman;
   const { words, env } = buildCommand(build, hasBuildKit, process.env);
   return new Promise((done, reject) => {
     const child = spawn('docker', words, { cwd: context, env: { ...process.env, ...env } });

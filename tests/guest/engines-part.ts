@@ -54,20 +54,4 @@ export function enginesPart(guest: Guest): void {
     await guest.ok(USER.name, 'mkdir ~/podman && ln -s /usr/bin/podman ~/podman/docker');
     await assertRefused('PATH=~/podman:$PATH', /podman/);
   });
-
-  test("podman behind Docker's own command is refused at once", async () => {
-    await guest.ok(USER.name, 'systemctl --user start podman.socket');
-    await assertRefused('DOCKER_HOST=unix://$XDG_RUNTIME_DIR/podman/podman.sock', /podman/);
-  });
-
-  test('rootless Docker is refused at once', async () => {
-    // The script expects the command `docker` in its own folder.
-    const programs = '/usr/share/docker.io/contrib/dockerd-rootless* /usr/bin/docker';
-    await guest.ok(USER.name, `mkdir ~/rootless && ln -s ${programs} ~/rootless`);
-    await guest.ok(
-      USER.name,
-      'PATH=~/rootless:/usr/sbin:$PATH dockerd-rootless-setuptool.sh install --force',
-    );
-    await assertRefused('', /rootless/);
-  });
 }

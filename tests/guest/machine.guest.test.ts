@@ -8,10 +8,11 @@ import { enginesPart } from './engines-part.ts';
 import { Guest } from './guest.ts';
 import { ipvsPart } from './ipvs-part.ts';
 import { lessonPart } from './lesson-part.ts';
+import { otherEnginePart } from './other-engine-part.ts';
 import { steps } from './steps.ts';
 import { USER } from './system-disk.ts';
 
-/** The parts share one guest, because a boot takes minutes. The last one leaves other engines behind. */
+/** The parts share one guest, because a boot takes minutes. The last two take the user out of the group `docker`. */
 const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   docker: (guest) => driverPart(guest, 'docker', USER.name),
   commands: commandsPart,
@@ -20,6 +21,9 @@ const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   netns: (guest) => driverPart(guest, 'netns', 'root'),
   ipvs: ipvsPart,
   engines: enginesPart,
+  podman: (guest) => otherEnginePart(guest, 'podman'),
+  'rootless-podman': (guest) => otherEnginePart(guest, 'rootless-podman'),
+  'rootless-docker': (guest) => otherEnginePart(guest, 'rootless-docker'),
 };
 
 /** This part has a guest of its own, and only runs if it is named. */
@@ -33,7 +37,7 @@ for (const name of named)
   );
 const chosen = Object.entries(PARTS).filter(([name]) => named.length === 0 || named.includes(name));
 
-const NEED_IMAGE = new Set(['docker', 'commands', 'lesson', 'compose']);
+const NEED_IMAGE = new Set(['docker', 'commands', 'lesson', 'compose', 'podman', 'rootless-podman', 'rootless-docker']);
 const guest = new Guest({ hasImage: chosen.some(([name]) => NEED_IMAGE.has(name)) });
 after(() => guest.remove());
 

@@ -17,6 +17,7 @@ import {
   ANY_ENGINE,
   COMPOSE_PORTS,
   type DriverName,
+  type Engine,
   type LabPlan,
   PROXY_VARIABLES,
   type RunningEngine,
@@ -25,6 +26,7 @@ import { run, tryRun } from '@kubelab/lab/processes';
 import { nameFlag } from '../core/name-flag.ts';
 import type { Facts, FirewallFacts } from './core/facts.ts';
 import { engineKernel, ownKernel } from './kernel.ts';
+import { subordinateIds } from './subordinate-ids.ts';
 
 const ANSWER_MS = 15_000;
 
@@ -77,6 +79,8 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     takenPorts,
     firewall,
     wayOut,
+    // A container's user may have no name.
+    subordinateIds: mayBeRootless(engine) ? await subordinateIds().catch(() => undefined) : undefined,
     nameFlag: plan && nameFlag(plan),
     isFallback: plan?.isFallback,
     triesAnyEngine: process.env[ANY_ENGINE] === '1',
@@ -90,6 +94,11 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     engineMtu: used && (await networkMtu('bridge')),
     labMtu: used && plan && plan.compose === undefined ? await networkMtu(networkName(plan)) : undefined,
   };
+}
+
+function mayBeRootless(engine: Engine): boolean {
+  if (THIS_HOST.platform !== 'linux' || process.getuid?.() === 0) return false;
+  return engine.state !== 'running' || (engine.mode === 'rootless' && engine.isHere);
 }
 
 async function readText(path: string): Promise<string> {

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { release } from 'node:os';
 import { test } from 'node:test';
 import { DockerDriver, findEngine } from '@kubelab/lab/docker';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { dockerScript, onlyPrograms } from '@kubelab/lab/testing';
-import { answers, ENGINES } from '../doctor/testing/machines.ts';
+import { answers, ENGINES, rootless } from '../doctor/testing/machines.ts';
 import { chooseDriver, requireDriver } from './choose-driver.ts';
 import { hollowNotice } from './hollow-notice.ts';
 
@@ -15,7 +16,7 @@ function listener() {
   return { mayInstall: false, tell: (line: string) => void lines.push(line), said: () => lines.join('\n') };
 }
 
-for (const name of ['rootless', 'podmanScript', 'podmanRootless', 'podman3', 'remote'] as const) {
+for (const name of ['remapped', 'podmanScript', 'podman3', 'remote'] as const) {
   test(`an engine that cannot run nodes is refused with the ways out, unless it is to be tried: ${name}`, async (t) => {
     onlyPrograms(t, { docker: dockerScript(ENGINES[name]) });
     const ways = /does not work on this machine: the .*engine.*\nTo fix that, .*\n.*--driver hollow/;
@@ -34,6 +35,24 @@ test('rootful podman is used through the Docker CLI', {
   const heard = listener();
   assert.equal(await chooseDriver(heard), 'docker');
   assert.match(heard.said(), /a podman engine is running/);
+});
+
+test("a user without access to the system's Docker gets their rootless engine, or learns what it lacks", {
+  skip: process.platform !== 'linux' && 'needs Linux',
+}, async (t) => {
+  const system = dockerScript({ client: 'Docker', endpoint: 'unix:///var/run/docker.sock' });
+  const own = (CgroupVersion: string) => dockerScript(rootless({ KernelVersion: release(), CgroupVersion }));
+  const folder = onlyPrograms(t, {
+    docker: `if [ -e v2 ] && [ "$DOCKER_HOST" ]; then ${own('2')}
+      elif [ "$DOCKER_HOST" = "unix://$XDG_RUNTIME_DIR/docker.sock" ]; then ${own('1')}
+      elif [ "$1" = version ]; then echo permission denied >&2; exit 1; else ${system}; fi`,
+  });
+  process.env.XDG_RUNTIME_DIR = folder;
+  writeFileSync(`${folder}/docker.sock`, '');
+  await assert.rejects(chooseDriver(listener()), /rootless, which requires cgroup v2/);
+  writeFileSync(`${folder}/v2`, '');
+  assert.equal(await chooseDriver(listener()), 'docker');
+  assert.equal(process.env.DOCKER_HOST, `unix://${folder}/docker.sock`);
 });
 
 test('an engine that is starting is waited for', async (t) => {

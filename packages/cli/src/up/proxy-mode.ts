@@ -55,6 +55,8 @@ export async function requireProxyMode(
   // The kernel of an engine's virtual machine cannot be asked from here. There kube-proxy itself tells what is missing.
   if (engine?.state === 'running' && !engine.isHere) return;
   const wayOut = 'use "kubelab up --proxy-mode nftables" instead';
+  if (engine?.state === 'running' && engine.mode === 'rootless')
+    throw new Error(`ipvs mode needs root, but the engine is rootless; ${wayOut}`);
   if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${wayOut}`);
   const lacksTool = async () => driver === 'netns' && (await missingTools(['ipvsadm'])).length > 0;
   if ((await lacksTool()) && (await maySetUp(choice, ['ipvsadm'], ['ipvsadm'])))

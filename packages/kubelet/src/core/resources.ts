@@ -46,7 +46,7 @@ export function containerResources(
     ...(memoryLimit === undefined || bytesOf(memoryLimit) === 0
       ? {}
       : { memoryBytes: Math.max(MEMORY_BYTES_MIN, bytesOf(memoryLimit)) }),
-    oomScoreAdj: oomScore(pod, container, node),
+    oomScoreAdj: Math.max(oomScore(pod, container, node), node.oomScoreMin ?? 0),
   };
 }
 
@@ -61,8 +61,7 @@ export function cpuQuota(limitMillis: number): number {
 /** Determines which containers are killed first when the node runs out of memory. Upstream: `qos/policy.go`. */
 function oomScore(pod: PodObject, container: ContainerSpec, node: NodeSize): number {
   const qos = podQosClass(pod);
-  if (qos === 'Guaranteed' || pod.spec.priority === NODE_CRITICAL_PRIORITY)
-    return Math.max(OOM_GUARANTEED, node.oomScoreMin ?? 0);
+  if (qos === 'Guaranteed' || pod.spec.priority === NODE_CRITICAL_PRIORITY) return OOM_GUARANTEED;
   if (qos === 'BestEffort') return OOM_BEST_EFFORT;
   const requestOf = ({ resources }: ContainerSpec) =>
     bytesOf(resources?.requests?.['memory'] ?? resources?.limits?.['memory'] ?? 0);

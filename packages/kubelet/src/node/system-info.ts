@@ -6,6 +6,7 @@ import type { SystemInfo } from '../core/node-status.ts';
 import { textOrEmpty } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { ARCH, type DnsConfig } from '../runtime/types.ts';
+import { lowestOomScore } from '../user-namespace.ts';
 
 /** What the kubelet learns from the machine when it starts. */
 export interface Machine {
@@ -58,14 +59,6 @@ async function machineCapacity(rootDir: string): Promise<Record<string, string>>
     memory: `${Math.floor(totalmem() / 1024)}Ki`,
     pods: '110',
   };
-}
-
-const CAP_SYS_RESOURCE = 24n;
-
-/** The lowest OOM score that processes of this node may get: less than their parent's needs a capability. */
-async function lowestOomScore(): Promise<number> {
-  const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await textOrEmpty('/proc/self/status')) ?? [];
-  return ((BigInt(`0x${mask}`) >> CAP_SYS_RESOURCE) & 1n) === 1n ? -1000 : 0;
 }
 
 /** Size of the disk with the nearest existing parent folder, because the kubelet's own may not exist yet. */

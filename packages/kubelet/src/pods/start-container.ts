@@ -20,6 +20,7 @@ import { expandAll } from '../core/expand.ts';
 import { containerHash } from '../core/names.ts';
 import type { StartAction } from '../core/plan-pod.ts';
 import { addressesOf } from '../core/pod-status.ts';
+import { unmappedIdProblem } from '../user-namespace.ts';
 import {
   containerResources,
   containerSecurity,
@@ -104,17 +105,27 @@ export async function startContainer(deps: PodDeps, input: StartInput): Promise<
   try {
     id = await deps.runtime.createContainer(sandboxOf(input).id, config);
   } catch (error) {
-    throw failed({ deps, pod, container: spec.name }, 'CreateContainerError', errorMessage(error));
+    throw failed(
+      { deps, pod, container: spec.name },
+      'CreateContainerError',
+      await withIdProblem(pod, error),
+    );
   }
   deps.event(pod, 'Normal', 'Created', 'Container created', spec.name);
   try {
     await deps.runtime.startContainer(id);
   } catch (error) {
-    throw failed({ deps, pod, container: spec.name }, 'RunContainerError', errorMessage(error));
+    const message = await withIdProblem(pod, error);
+    throw failed({ deps, pod, container: spec.name }, 'RunContainerError', message);
   }
   const record = await deps.runtime.containerStatus(id);
   deps.event(pod, 'Normal', 'Started', 'Container started', spec.name);
   return record;
+}
+
+async function withIdProblem(pod: PodObject, error: unknown): Promise<string> {
+  const problem = await unmappedIdProblem(pod);
+  return problem === undefined ? errorMessage(error) : `${problem}: ${errorMessage(error)}`;
 }
 
 function sandboxOf({ runtime }: StartInput): PodSandbox {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
 import { runCommand } from '../network/commands.ts';
+import { isInUserNamespace } from '../user-namespace.ts';
 import { VolumeError } from './volume-error.ts';
 
 const LOOP_MAJOR = 7;
@@ -25,6 +26,8 @@ export async function loopDevice(file: string): Promise<string> {
       }
     }
   } catch (error) {
+    if (await isInUserNamespace())
+      throw new VolumeError('block volumes need loop devices, which are not available on a rootless engine');
     throw new VolumeError(`this node can make no block device of a file: ${errorMessage(error)}`);
   }
 }

@@ -1,5 +1,6 @@
 import { errorMessage } from '@kubelab/component-base';
 import { runCommand } from '../network/commands.ts';
+import { isInUserNamespace } from '../user-namespace.ts';
 import { PodMounts } from './pod-mounts.ts';
 import { VolumeError } from './volume-error.ts';
 
@@ -43,6 +44,8 @@ export async function mountShare(
   try {
     await runCommand('mount.nfs', [source, folder, ...flags]);
   } catch (error) {
+    if (await isInUserNamespace())
+      throw new VolumeError(`cannot mount ${source}: NFS mounts are not available on a rootless engine`);
     if ((error as NodeJS.ErrnoException).code === 'ENOENT')
       throw new VolumeError(
         `this node has no mount.nfs, which mounts ${source}: install the package nfs-common (nfs-utils) on it`,

@@ -8,6 +8,7 @@ import { errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
 import { untilItWorks } from '../loops.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
+import { unmappedIdProblem } from '../user-namespace.ts';
 import { writeAtomically } from './atomic-writer.ts';
 import type { BlockDevices } from './block-devices.ts';
 import { ClaimedVolumes } from './claimed-volumes.ts';
@@ -91,7 +92,9 @@ export class VolumeManager {
         try {
           return [volume.name, await this.#setUpOne(pod, volume)] as const;
         } catch (error) {
-          throw new SetUpError(volume.name, error);
+          const isInvalid = (error as NodeJS.ErrnoException).code === 'EINVAL';
+          const problem = isInvalid ? await unmappedIdProblem(pod) : undefined;
+          throw new SetUpError(volume.name, problem === undefined ? error : new VolumeError(problem));
         }
       }),
     );

@@ -15,7 +15,7 @@ export function refusalInside({ hasContainerEnv, uidMap }: Inside): string | und
   if (hasContainerEnv) return `${PODMAN_REFUSED}: ${USE_DOCKER}`;
   const isRootsOwn = uidMap.trim() === '' || /^\s*0\s+0\s/.test(uidMap);
   if (isRootsOwn) return undefined;
-  return `the Docker engine is rootless or remaps users, but kubelab's nodes need real root privileges: ${USE_ROOTFUL}`;
+  return `Compose is not supported on an engine that is rootless or remaps users: use "./kubelab up" if it is rootless, or ${USE_ROOTFUL}`;
 }
 
 /** The same for the container in which this process runs, unless the user wants to try any engine. */

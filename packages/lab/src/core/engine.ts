@@ -1,4 +1,5 @@
 /** What kind of engine stands behind the command `docker`, and whether nodes can run in it. Pure. */
+import { rootlessRefusal } from './rootless.ts';
 
 /** The size of packets on a network for which none is given. */
 export const USUAL_MTU = 1500;
@@ -17,6 +18,8 @@ export interface EngineAnswers {
   readonly info?: string | undefined;
   /** Whether the command `podman` is installed. */
   readonly hasPodman?: boolean | undefined;
+  /** The cgroup controllers that systemd has delegated to this user, separated by spaces. */
+  readonly delegated?: string | undefined;
 }
 
 /** The machine on which kubelab itself runs. */
@@ -52,6 +55,8 @@ export interface RunningEngine {
   /** Whether its containers run on the kernel and in the network of this machine. */
   readonly isHere: boolean;
   readonly oldestApi: string | undefined;
+  /** The cgroup controllers that systemd has delegated to this user, if that is known. */
+  readonly delegated?: readonly string[] | undefined;
   readonly info: EngineInfo;
 }
 
@@ -67,6 +72,7 @@ export interface EngineInfo {
   readonly KernelVersion?: string;
   readonly SecurityOptions?: readonly string[] | null;
   readonly CgroupVersion?: string;
+  readonly CgroupDriver?: string;
   readonly MemoryLimit?: boolean;
   readonly CpuCfsQuota?: boolean;
   readonly PidsLimit?: boolean;
@@ -101,10 +107,9 @@ export const PODMAN_REFUSED = 'the engine is podman, which is not supported with
 export const PODMAN_SOCKET = '/run/podman/podman.sock';
 /** The oldest podman that was tested. */
 const PODMAN_MIN = '4.3';
-const START_PODMAN = 'run "sudo systemctl enable --now podman.socket", and run kubelab as root';
-const USE_PODMAN = `install the Docker CLI (often packaged as docker-cli), ${START_PODMAN}`;
-export const ROOTLESS_REFUSED =
-  "the Docker engine is rootless, and kubelab's nodes need one that runs as root";
+const START_PODMAN = 'run "systemctl --user enable --now podman.socket"';
+const SET_UP_ROOTLESS = 'set up rootless Docker with "dockerd-rootless-setuptool.sh install"';
+const USE_PODMAN = `install the Docker CLI (often packaged as docker-cli) and ${START_PODMAN}`;
 
 /** Something listens on the socket, but has no engine behind it yet. */
 const IS_STARTING =
@@ -142,6 +147,7 @@ export function readEngine(answers: EngineAnswers, host: Host): Engine {
     endpoint: hidePassword(endpoint),
     isHere,
     oldestApi: server.MinAPIVersion,
+    delegated: answers.delegated?.trim().split(' '),
     info,
   };
 }
@@ -177,10 +183,14 @@ function absent({ hasPodman }: EngineAnswers, host: Host): Engine {
 
 function silent({ failure, hasPodman }: EngineAnswers, endpoint: string, host: Host): Engine {
   const { stderr = '', isTimeout = false } = failure ?? {};
+  const orPodman =
+    hasPodman === true && host.platform === 'linux' && !endpoint.includes('podman')
+      ? `; or, to use podman, ${START_PODMAN}`
+      : '';
   if (stderr.includes('permission denied')) {
     const mend = endpoint.includes('podman')
-      ? 'run kubelab as root'
-      : 'run "sudo usermod -aG docker $USER" and log in again';
+      ? `run kubelab as root, or unset DOCKER_HOST and ${START_PODMAN}`
+      : `run "sudo usermod -aG docker $USER" and log in again; or ${SET_UP_ROOTLESS}${orPodman}`;
     return { state: 'denied', why: 'this user does not have permission to use the Docker engine', mend };
   }
   if (stderr.includes('manually paused'))
@@ -195,10 +205,6 @@ function silent({ failure, hasPodman }: EngineAnswers, endpoint: string, host: H
       why: 'the Docker engine is still starting or is not responding',
       mend: engineCommand('restart', endpoint, host),
     };
-  const orPodman =
-    hasPodman === true && host.platform === 'linux' && !endpoint.includes('podman')
-      ? `; or, to use podman, ${START_PODMAN}`
-      : '';
   const place = endpoint === `unix://${USUAL_SOCKET}` ? '' : ` at ${hidePassword(endpoint)}`;
   return {
     state: 'stopped',
@@ -209,6 +215,9 @@ function silent({ failure, hasPodman }: EngineAnswers, endpoint: string, host: H
 
 function engineCommand(verb: 'start' | 'restart', endpoint: string, host: Host): string {
   if (endpoint === `unix://${PODMAN_SOCKET}`) return `run "sudo systemctl ${verb} podman.socket"`;
+  const ofUser = /^unix:\/\/\/run\/user\/\d+\/(docker|podman\/podman)\.sock$/.exec(endpoint)?.[1];
+  if (ofUser !== undefined)
+    return `run "systemctl --user ${verb} ${ofUser === 'docker' ? 'docker' : 'podman.socket'}"`;
   if (endpoint.includes('colima')) return `run "colima ${verb}"`;
   if (/\/\.docker\/(desktop|run)\//.test(endpoint)) return `${verb} Docker Desktop`;
   if (endpoint !== `unix://${USUAL_SOCKET}`)
@@ -223,7 +232,12 @@ export function refusalOf(engine: Engine): Obstacle | undefined {
   if (engine.isPodman === true) return podmanRefusal(engine);
   switch (engine.mode) {
     case 'rootless':
-      return { why: ROOTLESS_REFUSED, mend: USE_ROOTFUL };
+      return isOnLocalSocket(engine)
+        ? rootlessRefusal(engine)
+        : {
+            why: 'the Docker engine is rootless, which kubelab supports only through a local socket on Linux',
+            mend: USE_ROOTFUL,
+          };
     case 'remapped':
       return {
         why: "the Docker engine remaps users, so its containers cannot read the lab's files or run nodes",
@@ -244,24 +258,24 @@ export function refusalOf(engine: Engine): Obstacle | undefined {
   }
 }
 
-function podmanRefusal({ mode, version, endpoint }: RunningEngine): Obstacle | undefined {
-  if (mode === 'rootless')
-    return {
-      why: "the podman engine is rootless, and kubelab's nodes need one that runs as root",
-      mend: `unset DOCKER_HOST, run "docker context use default", ${START_PODMAN}`,
-    };
-  if (mode !== 'rootful' || !endpoint.startsWith('unix://'))
+function isOnLocalSocket({ isHere, endpoint }: RunningEngine): boolean {
+  return isHere && endpoint.startsWith('unix://');
+}
+
+function podmanRefusal(engine: RunningEngine): Obstacle | undefined {
+  if (!isOnLocalSocket(engine))
     return {
       why: 'the podman engine is remote or in a virtual machine, and kubelab supports only a local socket on Linux',
       mend: USE_DOCKER,
     };
-  if (version.localeCompare(PODMAN_MIN, 'en', { numeric: true }) >= 0) return undefined;
-  return { why: `the podman engine is older than ${PODMAN_MIN}`, mend: 'update podman' };
+  if (engine.version.localeCompare(PODMAN_MIN, 'en', { numeric: true }) < 0)
+    return { why: `the podman engine is older than ${PODMAN_MIN}`, mend: 'update podman' };
+  return engine.mode === 'rootless' ? rootlessRefusal(engine) : undefined;
 }
 
 /** The path of the engine's socket on the engine's own machine. In a virtual machine it is the usual one, whatever leads there. */
 export function socketOf(engine: Engine): string {
-  const isOwn = engine.state === 'running' && engine.isHere && engine.endpoint.startsWith('unix://');
+  const isOwn = engine.state === 'running' && isOnLocalSocket(engine);
   return isOwn ? engine.endpoint.slice('unix://'.length) : USUAL_SOCKET;
 }
 

@@ -6,7 +6,7 @@ import type { Driver } from './driver.ts';
 export async function driverOf(name: DriverName, folder?: LabFolder): Promise<Driver> {
   switch (name) {
     case 'docker':
-      if (folder !== undefined) await (await import('./docker/podman.ts')).useEngineOf(folder);
+      if (folder !== undefined) await (await import('./docker/lab-engine.ts')).useEngineOf(folder);
       return new (await import('./docker/driver.ts')).DockerDriver();
     case 'netns':
       return new (await import('./netns/driver.ts')).NetnsDriver();

@@ -14,9 +14,9 @@ export { DockerDriver } from '../drivers/docker/driver.ts';
 export { docker, inspectContainers, tryDocker } from '../drivers/docker/engine.ts';
 export { hostedProcesses, moveManifest, signalHosted } from '../drivers/docker/hosted-processes.ts';
 export { ensureImage, removeImages } from '../drivers/docker/image.ts';
+export { useEngineOf } from '../drivers/docker/lab-engine.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
 export { COMPOSE_LABELS, imageInUse, LABELS, labLabels, removeObjects } from '../drivers/docker/objects.ts';
-export { useEngineOf } from '../drivers/docker/podman.ts';
 export {
   discoverEngine,
   findEngine,

@@ -20,6 +20,7 @@ export {
   USUAL_MTU,
 } from '../core/engine.ts';
 export { HIDDEN_LOGIN, nodeRegistries, OF_DESKTOP, type ProxyFiles } from '../core/engine-registries.ts';
+export { CONTROLLERS } from '../core/rootless.ts';
 export { IP_FAMILIES, labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
 export {
   type BootstrapToken,

@@ -4,7 +4,14 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { EngineAnswers } from '../core/engine.ts';
 
-const VARIABLES = ['PATH', 'DOCKER_HOST', 'DOCKER_SOCKET', 'KUBELAB_ANY_ENGINE'];
+const VARIABLES = [
+  'PATH',
+  'DOCKER_HOST',
+  'DOCKER_SOCKET',
+  'KUBELAB_ANY_ENGINE',
+  'XDG_RUNTIME_DIR',
+  'CONTAINER_HOST',
+];
 
 /** For the time of the test, this process finds no other programs than these shell scripts. They may keep files in the returned folder. */
 export function onlyPrograms(t: TestContext, scripts: Readonly<Record<string, string>>): string {

@@ -25,6 +25,8 @@ export interface Facts {
   /** The ports of the Compose lab that other programs than labs listen on. */
   readonly takenPorts: readonly number[];
   readonly firewall: FirewallFacts;
+  /** Present if the engine is rootless, or if a user without root has no engine that runs. */
+  readonly subordinateIds?: SubordinateIds | undefined;
   readonly selinux?: 'enforcing' | 'permissive' | undefined;
   /** The shell's variables for proxies, as they are. */
   readonly proxies: Readonly<Record<string, string>>;
@@ -52,6 +54,15 @@ export interface KernelFacts {
   readonly filtersBridges?: boolean | undefined;
   /** Those of `MODULES` that are neither part of the kernel nor installed. */
   readonly missingModules?: readonly string[] | undefined;
+}
+
+export interface SubordinateIds {
+  /** How many user ids or group ids the user has, whichever is less. */
+  readonly count: number;
+  /** The first id above the ranges of all users. */
+  readonly firstFree: number;
+  /** Whether newuidmap and newgidmap are installed. */
+  readonly hasTools: boolean;
 }
 
 export interface FirewallFacts {

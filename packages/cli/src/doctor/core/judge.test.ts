@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { type EngineAnswers, hidePassword, type Host, readEngine, socketOf } from '@kubelab/lab/plan';
-import { answers, ENGINES, FEDORA, failing, GIB, MAC, UBUNTU, WSL2 } from '../testing/machines.ts';
+import { answers, ENGINES, FEDORA, failing, GIB, MAC, rootless, UBUNTU, WSL2 } from '../testing/machines.ts';
 import type { Facts, KernelFacts, Level } from './facts.ts';
 import { judge } from './judge.ts';
 import { renderRows } from './render.ts';
@@ -42,6 +42,8 @@ const daysLeft = (leaves: number, authorities: number) => ({
 const STOPPED =
   'Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?';
 const NO_ENGINE = { nodes: 'wrong', engine: 'wrong' } as const;
+const ROOTLESS = { rootless: 'note', routes: 'note' } as const;
+const ids = (count: number, hasTools = true) => ({ subordinateIds: { count, hasTools, firstFree: 165_536 } });
 
 /** The machine, all its rows that are not `ok`, and what has to be said. */
 const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>, RegExp])[] = [
@@ -112,16 +114,52 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
     /firewalld.*enforcing.*label=disable/s,
   ],
   [
-    'rootless Docker is refused',
-    machine(ENGINES.rootless),
-    NO_ENGINE,
-    /rootless.*docker context use default/s,
+    'rootless Docker works, within limits',
+    machine(ENGINES.rootless, UBUNTU, ids(65_536)),
+    ROOTLESS,
+    /65536 subordinate.*block volumes/s,
   ],
   [
-    'rootless Docker is tried on request',
-    machine(ENGINES.rootless, UBUNTU, { triesAnyEngine: true }),
-    { engine: 'warning' },
+    'a rootless engine needs cgroup v2',
+    machine(rootless({ CgroupVersion: '1', CgroupDriver: 'none' })),
+    { ...NO_ENGINE, ...ROOTLESS },
+    /systemd\.unified_cgroup_hierarchy=1/,
+  ],
+  [
+    "a rootless engine needs systemd's user session",
+    machine(rootless({ CgroupDriver: 'none' })),
+    { ...NO_ENGINE, ...ROOTLESS },
+    /dbus-user-session.*systemctl --user restart docker/s,
+  ],
+  [
+    'a rootless engine needs delegated controllers',
+    machine(ENGINES.undelegated),
+    { ...NO_ENGINE, ...ROOTLESS },
+    /not delegated to this user: cpu\n.*Delegate=cpu/s,
+  ],
+  [
+    'a rootless engine without them is tried on request',
+    machine(ENGINES.undelegated, UBUNTU, { triesAnyEngine: true }),
+    { engine: 'warning', ...ROOTLESS },
     /rootless/,
+  ],
+  [
+    'a rootless engine in a virtual machine is rejected',
+    machine(ENGINES.rootless, MAC),
+    { ...NO_ENGINE, ...ROOTLESS },
+    /local socket on Linux/,
+  ],
+  [
+    'a rootless engine needs subordinate ids',
+    machine(ENGINES.podmanRootless, UBUNTU, ids(0)),
+    { subids: 'wrong', ...ROOTLESS },
+    /usermod --add-subuids 165536-231071 --add-subgids 165536-231071/,
+  ],
+  [
+    'a stopped rootless engine is started without sudo, and may lack newuidmap',
+    machine(failing(STOPPED, 'unix:///run/user/1000/docker.sock'), UBUNTU, ids(65_536, false)),
+    { ...NO_ENGINE, subids: 'note' },
+    /systemctl --user start docker.*install uidmap/s,
   ],
   ['remapped users are refused', machine(ENGINES.remapped), NO_ENGINE, /userns-remap/],
   [
@@ -154,7 +192,7 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
     {},
     /podman 5\.2\.5, rootful/,
   ],
-  ['rootless podman is refused', machine(ENGINES.podmanRootless), NO_ENGINE, /podman engine is rootless/],
+  ['rootless podman works', machine(ENGINES.podmanRootless), ROOTLESS, /podman 5\.2\.5, rootless/],
   ['an old podman is refused', machine(ENGINES.podman3), NO_ENGINE, /older than 4\.3/],
   [
     'podman alone gives hollow nodes',

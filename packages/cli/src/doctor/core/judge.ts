@@ -3,6 +3,7 @@ import { certificates } from './certificate-row.ts';
 import { type Facts, fine, type Row, type Verdict } from './facts.ts';
 import { cgroups, disk, inotify, memory, modules, selinux, wsl } from './kernel-rows.ts';
 import { firewall, mtu, ports, proxy, routes } from './network-rows.ts';
+import { rootless, subids } from './rootless-rows.ts';
 import { buildx, clock, compose, engine, kubectl } from './tool-rows.ts';
 
 /** A check returns nothing if its subject does not concern this machine. */
@@ -19,6 +20,8 @@ const FOR_ALL: Readonly<Record<string, Check>> = {
 };
 const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
   cgroups,
+  subids,
+  rootless,
   memory,
   disk,
   inotify,

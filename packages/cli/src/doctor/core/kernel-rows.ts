@@ -1,5 +1,5 @@
 /** The rows about the kernel on which nodes run, which may be that of the engine's virtual machine. Pure. */
-import { type DriverName, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
+import { CONTROLLERS, type DriverName, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
 import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;
@@ -12,7 +12,6 @@ const DISK_GOOD_BYTES = 6 * GIB;
 const INOTIFY_INSTANCES_MIN = 128;
 const INOTIFY_WATCHES_MIN = 8192;
 const INOTIFY_INSTANCES_GOOD = 512;
-const CONTROLLERS = ['cpu', 'memory', 'pids'];
 
 function gib(bytes: number): string {
   return `${(bytes / GIB).toFixed(1)} GiB`;

@@ -13,6 +13,7 @@ import {
 } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 import { vmOf } from './kernel-rows.ts';
+import { isRootless } from './rootless-rows.ts';
 
 export function ports({ takenPorts }: Facts): Verdict {
   const taken = COMPOSE_PORTS.filter(({ port }) => takenPorts.includes(port));
@@ -39,8 +40,8 @@ export function firewall(facts: Facts, driver: DriverName): Verdict | undefined 
   const policy = /^-P FORWARD (\w+)/m.exec(forward)?.[1];
   const programs = active.length === 0 ? 'neither ufw nor firewalld' : active.join(' and ');
   const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is unknown' : `FORWARD policy ${policy}`}`;
-  // The netns driver adds the rules that it needs.
-  if (driver !== 'docker' || engine.state !== 'running') return fine(found);
+  // The netns driver adds the rules that it needs, and a rootless engine has its own network namespace.
+  if (driver !== 'docker' || engine.state !== 'running' || isRootless(facts, driver)) return fine(found);
   if (policy === 'DROP' && !/-j (DOCKER|ACCEPT)/.test(forward)) {
     return {
       level: 'wrong',
@@ -128,7 +129,7 @@ export function mtu(
 }
 
 export function routes(facts: Facts, driver: DriverName): Verdict | undefined {
-  if (vmOf(facts, driver) === undefined) return undefined;
+  if (vmOf(facts, driver) === undefined && !isRootless(facts, driver)) return undefined;
   return {
     level: 'note',
     found: "the engine's networks are separate from this machine's",

@@ -42,6 +42,11 @@ export function failing(stderr: string, endpoint = 'unix:///var/run/docker.sock'
   return { client: CLIENT, endpoint, failure: { stderr, isTimeout: false } };
 }
 
+export function rootless(info: EngineInfo = {}, socket = 'docker.sock', server = {}): EngineAnswers {
+  const all = { SecurityOptions: [...SECURITY, 'name=rootless'], CgroupDriver: 'systemd', ...info };
+  return { ...answers(all, `unix:///run/user/1000/${socket}`, server), delegated: 'cpu memory pids\n' };
+}
+
 const DESKTOP = {
   Name: 'docker-desktop',
   OperatingSystem: 'Docker Desktop',
@@ -58,7 +63,8 @@ export const ENGINES = {
   desktopInWsl: answers({ ...DESKTOP, KernelVersion: WSL2.release }),
   colima: answers({ Name: 'colima' }, 'unix:///Users/me/.colima/default/docker.sock'),
   fedora: answers({ KernelVersion: FEDORA.release, SecurityOptions: [...SECURITY, 'name=selinux'] }),
-  rootless: answers({ SecurityOptions: [...SECURITY, 'name=rootless'] }, 'unix:///run/user/1000/docker.sock'),
+  rootless: rootless(),
+  undelegated: { ...rootless(), delegated: 'memory pids\n' },
   remapped: answers({ SecurityOptions: [...SECURITY, 'name=userns'] }),
   remote: answers({}, 'ssh://me:secret@build.example'),
   podmanScript: { client: 'podman version 5.2.5\n', version: '{"Client":{"Version":"5.2.5"}}' },
@@ -67,14 +73,10 @@ export const ENGINES = {
     Version: '5.2.5',
     Components: [{ Name: 'Podman Engine' }],
   }),
-  podmanRootless: answers(
-    { SecurityOptions: ['name=rootless'] },
-    'unix:///run/user/1000/podman/podman.sock',
-    {
-      Version: '5.2.5',
-      Components: [{ Name: 'Podman Engine' }],
-    },
-  ),
+  podmanRootless: rootless({}, 'podman/podman.sock', {
+    Version: '5.2.5',
+    Components: [{ Name: 'Podman Engine' }],
+  }),
   podman3: answers({}, 'unix:///run/podman/podman.sock', {
     Version: '3.4.4',
     Components: [{ Name: 'Podman Engine' }],

@@ -11,6 +11,8 @@ export function sandboxOptions(
   config: PodSandboxConfig,
   image: string,
   node: string,
+  /** The engine's default is 0, which is lower than a rootless node may set. */
+  oomScoreMin = 0,
 ): ContainerCreateOptions {
   const { pod, namespaces, dns, domainname } = config;
   const onHostNetwork = namespaces.hostNetwork;
@@ -29,6 +31,7 @@ export function sandboxOptions(
       ...(namespaces.hostPid ? { PidMode: 'host' } : {}),
       ...(config.runtimeHandler === undefined ? {} : { Runtime: config.runtimeHandler }),
       CpuShares: PAUSE_CPU_SHARES,
+      ...(oomScoreMin > 0 ? { OomScoreAdj: oomScoreMin } : {}),
       ...(config.cgroupParent === undefined ? {} : { CgroupParent: config.cgroupParent }),
       LogConfig: { Type: 'none', Config: {} },
       // One line per address with all of its names, the usual form of /etc/hosts.

@@ -35,6 +35,7 @@ import {
   pullImage,
   removeImage,
 } from './images.ts';
+import { lowestOomScore } from '../../user-namespace.ts';
 import { privilegedReplacement, withPrivileges } from './privileged.ts';
 import { PodPorts, type SandboxPlace } from './port-forward.ts';
 import { addressesOf, containerRecord, isSandbox, sandboxRecord } from './records.ts';
@@ -64,6 +65,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
   /** The pids of containers whose counters were read, because asking the engine each time would take longer than reading them. */
   const pids = new Map<string, number>();
   const pauseImage = untilItWorks(() => ensurePauseImage(engine));
+  const oomScoreMin = await lowestOomScore();
   let privileges: ReturnType<typeof privilegedReplacement> | undefined;
   const features = untilItWorks(() => featuresOf(engine));
 
@@ -74,7 +76,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
 
     features,
     async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-      const id = await createFresh(engine, sandboxOptions(config, await pauseImage(), nodeName));
+      const id = await createFresh(engine, sandboxOptions(config, await pauseImage(), nodeName, oomScoreMin));
       const container = engine.getContainer(id);
       await call(container.start());
       const info = await call(container.inspect());

@@ -41,6 +41,7 @@ export interface ContainerContext {
   /** The socket of the machine's engine. */
   readonly socket: string;
   readonly isPodman?: boolean;
+  readonly isRootless?: boolean;
 }
 
 export function containerName(plan: LabPlan, member: MemberPlan): string {
@@ -65,8 +66,12 @@ export const NODE_PRIVILEGES = {
   securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
 } as const;
 
-/** podman's Docker API ignores device rules, without which no pod starts, and limits a container to 2,048 processes. */
-const PODMAN_NODE_WORDS = ['--privileged', '--pids-limit=-1'];
+function deviceWords({ isPodman = false, isRootless = false }: ContainerContext): string[] {
+  // podman's Docker API ignores device rules, without which no pod starts, and limits a container to 2,048 processes.
+  if (isPodman) return ['--privileged', '--pids-limit=-1'];
+  // In a user namespace, a read-only /sys cannot be remounted for privileged pods. The flag grants no more than the user's own rights.
+  return isRootless ? ['--privileged'] : ['--device-cgroup-rule', 'a *:* rwm'];
+}
 
 /**
  * With SELinux a container may use neither the machine's folders nor the engine's socket. Relabelling would change the user's files, and
@@ -120,8 +125,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
       words.push(
         ...dataVolume(plan, member, context),
         ...volume(sharedVolumeName(plan), SHARED_VOLUMES, context),
-        ...nodeWords(plan, member),
-        ...(context.isPodman === true ? PODMAN_NODE_WORDS : []),
+        ...nodeWords(plan, member, context),
         ...hostedWords(plan, member, context),
         ...extras(member),
       );
@@ -226,13 +230,13 @@ function extras({ node }: MemberPlan): string[] {
   return [...mounts, ...ports];
 }
 
-function nodeWords(plan: LabPlan, member: MemberPlan): string[] {
+function nodeWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   const { cpuPeriodUs, cpuQuotaUs, memoryBytes } = nodeLimits(plan, member);
   return [
     ['--tmpfs', '/run:mode=755,exec'],
     NODE_PRIVILEGES.capabilities.flatMap((name) => ['--cap-add', name]),
     NODE_PRIVILEGES.securityOptions.flatMap((option) => ['--security-opt', option]),
-    ['--device-cgroup-rule', 'a *:* rwm'],
+    deviceWords(context),
     hasIpv6(plan)
       ? Object.entries(IPV6_SYSCTLS).flatMap(([name, value]) => ['--sysctl', `${name}=${value}`])
       : [],

@@ -43,6 +43,15 @@ function spec(name: string, change: Partial<ContainerContext> = {}, lab = plan) 
 }
 
 suite('containers of a lab', () => {
+  test('only nodes are privileged on podman and rootless engines, and have no device rules there', () => {
+    for (const engine of [{ isRootless: true }, { isPodman: true }]) {
+      const { words } = spec('node-1', engine);
+      assert.ok(words.includes('--privileged') && !words.includes('--device-cgroup-rule'));
+      assert.ok(!spec('etcd-1', engine).words.includes('--privileged'));
+    }
+    assert.ok(!spec('node-1').words.includes('--privileged'));
+  });
+
   test("a light lab's control plane is one container, without the engine's socket and with no port twice", () => {
     const light = planLab({ ...request, light: true }, allocator);
     const shared = light.members.filter(({ process }) => process !== undefined);

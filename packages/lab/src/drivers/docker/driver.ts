@@ -29,10 +29,10 @@ import { docker, inspectContainers, tryDocker } from './engine.ts';
 import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
 import { hostedLog, placeManifest, prepareHosts } from './hosted.ts';
 import { ensureImage, removeImages } from './image.ts';
+import { prepareEngine } from './lab-engine.ts';
 import { ensureNetwork } from './network.ts';
 import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
-import { preparePodman } from './podman.ts';
-import { engineSocket, findEngine, obstacleOf, usesPodman, WAKING_MS } from './probe.ts';
+import { engineKind, engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
 import { takeFilesBack } from './take-back.ts';
 
@@ -56,10 +56,10 @@ export class DockerDriver implements Driver {
 
   async prepare(lab: DriverLab, tell: (line: string) => void): Promise<void> {
     await refuseOtherLabs(lab);
+    await prepareEngine(lab);
     await ensureImage(tell);
     await prepareHosts(lab);
     await ensureNetwork(lab);
-    if (await usesPodman()) await preparePodman(lab);
   }
 
   async wake(tell: (line: string) => void): Promise<number> {
@@ -92,7 +92,7 @@ export class DockerDriver implements Driver {
       manifests: (node) => nodeConfigFolder(lab, node),
       images: folder.images,
       socket: await engineSocket(),
-      isPodman: await usesPodman(),
+      ...(await engineKind()),
     };
     const containers = await containersOf(plan);
     const onePerContainer = new Map(members.map((member) => [containerName(plan, member), member])).values();

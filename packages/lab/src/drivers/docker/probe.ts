@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
@@ -13,6 +14,7 @@ import {
   socketOf,
   USUAL_SOCKET,
 } from '../../core/engine.ts';
+import { delegationFile } from '../../core/rootless.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
 import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';
@@ -30,7 +32,8 @@ export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => vo
   const client = await tryRun(['docker', '--version']);
   const hasPodman = (await missingTools(['podman'])).length === 0;
   if (client === undefined) return readEngine({ hasPodman }, THIS_HOST);
-  const known = { client, hasPodman, endpoint: await engineEndpoint() };
+  const delegated = await readFile(delegationFile(process.getuid?.() ?? 0), 'utf8').catch(() => undefined);
+  const known = { client, hasPodman, delegated, endpoint: await engineEndpoint() };
   const endMs = performance.now() + waitMs;
   const notice = setTimeout(
     () => tell?.(`Waiting up to ${waitMs / 1000} s for the Docker engine to wake up`),
@@ -48,25 +51,49 @@ export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => vo
 }
 
 /**
- * Finds the engine for a new lab. If Docker is not running and the user has chosen no other engine, this is rootful podman, provided that
- * it works. DOCKER_HOST then points to it for the rest of this process.
+ * Finds the engine for a new lab. If the system's Docker is stopped or denies access, and the user has chosen no other engine, it tries
+ * rootless Docker, rootless podman and rootful podman. DOCKER_HOST points to the first that works for the rest of this process.
  */
 export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
   const engine = await findEngine(waitMs, tell);
-  if (engine.state !== 'stopped' || process.env.DOCKER_HOST) return engine;
-  const socket = /^unix:\/\/(.+)/.exec(process.env.CONTAINER_HOST ?? '')?.[1] ?? PODMAN_SOCKET;
-  if (!existsSync(socket) || (await engineEndpoint()) !== `unix://${USUAL_SOCKET}`) return engine;
-  process.env.DOCKER_HOST = `unix://${socket}`;
-  const podman = await findEngine(waitMs, tell);
-  if (obstacleOf(podman) === undefined) return podman;
+  if ((engine.state !== 'stopped' && engine.state !== 'denied') || process.env.DOCKER_HOST) return engine;
+  const sockets = otherSockets().filter((socket) => existsSync(socket));
+  if (sockets.length === 0 || (await engineEndpoint()) !== `unix://${USUAL_SOCKET}`) return engine;
+  let rejected: Engine | undefined;
+  for (const socket of sockets) {
+    process.env.DOCKER_HOST = `unix://${socket}`;
+    const other = await findEngine(waitMs, tell);
+    if (obstacleOf(other) === undefined) return other;
+    // The user has started this engine, and so needs to know what it lacks.
+    if (other.state === 'running' && other.mode === 'rootless') rejected ??= other;
+  }
   delete process.env.DOCKER_HOST;
-  return engine;
+  return rejected ?? engine;
 }
 
-export async function usesPodman(): Promise<boolean> {
-  const version = await tryRun(['docker', 'version', ...AS_JSON]);
-  const engine = readEngine({ client: '', version }, THIS_HOST);
-  return engine.state === 'running' && engine.isPodman === true;
+function otherSockets(): string[] {
+  const { CONTAINER_HOST = '', XDG_RUNTIME_DIR: folder } = process.env;
+  const chosen = /^unix:\/\/(.+)/.exec(CONTAINER_HOST)?.[1];
+  if (chosen !== undefined) return [chosen];
+  return [...(folder ? [`${folder}/docker.sock`, `${folder}/podman/podman.sock`] : []), PODMAN_SOCKET];
+}
+
+/** The properties of the engine that determine how a lab's containers are created. */
+export interface EngineKind {
+  readonly isPodman: boolean;
+  readonly isRootless: boolean;
+}
+
+export async function engineKind(): Promise<EngineKind> {
+  const [version, info] = await Promise.all(
+    ['version', 'info'].map((command) => tryRun(['docker', command, ...AS_JSON])),
+  );
+  const engine = readEngine({ client: '', version, info }, THIS_HOST);
+  const isRunning = engine.state === 'running';
+  return {
+    isPodman: isRunning && engine.isPodman === true,
+    isRootless: isRunning && engine.mode === 'rootless',
+  };
 }
 
 async function askEngine(endMs: number): Promise<EngineAnswers> {

@@ -1,4 +1,4 @@
-/** What the `docker` driver does differently on podman's Docker-compatible API. */
+/** What the `docker` driver does differently on podman and on rootless engines. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { USUAL_SOCKET } from '../../core/engine.ts';
@@ -8,20 +8,27 @@ import type { DriverLab } from '../driver.ts';
 import { dataVolumeName, sharedVolumeName } from './containers.ts';
 import { docker } from './engine.ts';
 import { labLabels } from './objects.ts';
-import { engineEndpoint } from './probe.ts';
+import { engineEndpoint, engineKind } from './probe.ts';
 
 /** The value that DOCKER_HOST had in this process before a lab replaced it. */
 let replaced: { readonly host: string | undefined } | undefined;
 
 function endpointFile(folder: LabFolder): string {
-  return folder.data('podman-endpoint');
+  return folder.data('engine-endpoint');
 }
 
-/** Records that the lab is in podman, and creates its volumes, because podman drops the labels of those that a container creates. */
-export async function preparePodman(lab: DriverLab): Promise<void> {
+/** Records the lab's engine, unless it is rootful Docker. */
+export async function prepareEngine(lab: DriverLab): Promise<void> {
+  const { isPodman, isRootless } = await engineKind();
+  if (!isPodman && !isRootless) return;
   const file = endpointFile(lab.folder);
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, (await engineEndpoint()) ?? `unix://${USUAL_SOCKET}`);
+  if (isPodman) await createVolumes(lab);
+}
+
+/** podman drops the labels of volumes that are created together with a container. */
+async function createVolumes(lab: DriverLab): Promise<void> {
   const labels = (await labLabels(lab)).flatMap((label) => ['--label', label]);
   const present = (await docker('volume', 'ls', '--quiet')).split('\n');
   for (const name of volumesOf(lab.plan))
@@ -33,7 +40,7 @@ function volumesOf(plan: LabPlan): string[] {
   return [sharedVolumeName(plan), ...withData.map((member) => dataVolumeName(plan, member))];
 }
 
-/** Points the `docker` command at podman if the lab is there, whichever engine is the user's default by now. */
+/** Points the `docker` command at the engine that the lab has recorded, whichever is the user's default by now. */
 export async function useEngineOf(folder: LabFolder): Promise<void> {
   const endpoint = await readFile(endpointFile(folder), 'utf8').catch(() => undefined);
   if (endpoint !== undefined) {

@@ -1,0 +1,57 @@
+/** What a node may not do in a user namespace, which is where a rootless engine runs it. */
+import type { PodObject } from './core/types.ts';
+import { textOrEmpty } from './files.ts';
+
+const CAP_SYS_RESOURCE = 24n;
+/** The number of ids that the host's own namespace has. */
+const ALL_IDS = 2 ** 32 - 1;
+
+type Reader = (path: string) => Promise<string>;
+
+/** The ranges of user or group ids that exist for this process. Undefined if all do. */
+async function mappedIds(kind: 'uid' | 'gid', read: Reader) {
+  const ranges = [...(await read(`/proc/self/${kind}_map`)).matchAll(/(\d+) +\d+ +(\d+)/g)].map(
+    ([, first, count]) => ({ first: Number(first), end: Number(first) + Number(count) }),
+  );
+  return ranges.length === 0 || ranges[0]?.end === ALL_IDS ? undefined : ranges;
+}
+
+export async function isInUserNamespace(read: Reader = textOrEmpty): Promise<boolean> {
+  return (await mappedIds('uid', read)) !== undefined;
+}
+
+/** The lowest OOM score that processes of this node may get: less than their parent's needs a capability in the host's namespace. */
+export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number> {
+  const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await read('/proc/self/status')) ?? [];
+  const hasCapability = ((BigInt(`0x${mask}`) >> CAP_SYS_RESOURCE) & 1n) === 1n;
+  if (hasCapability && !(await isInUserNamespace(read))) return -1000;
+  return Math.max(0, Number(await read('/proc/self/oom_score_adj')));
+}
+
+/** Names an id of the pod that does not exist on this node. The kernel only reports "invalid argument" for it. */
+export async function unmappedIdProblem(
+  { spec }: PodObject,
+  read: Reader = textOrEmpty,
+): Promise<string | undefined> {
+  const { fsGroup, supplementalGroups = [] } = spec.securityContext ?? {};
+  const contexts = [spec, ...spec.containers, ...(spec.initContainers ?? [])].map(
+    ({ securityContext }) => securityContext,
+  );
+  const fields = [
+    ['runAsUser', 'uid', contexts.map((context) => context?.runAsUser)],
+    ['runAsGroup', 'gid', contexts.map((context) => context?.runAsGroup)],
+    ['fsGroup', 'gid', [fsGroup]],
+    ['supplementalGroups', 'gid', supplementalGroups],
+  ] as const;
+  for (const [field, kind, ids] of fields) {
+    const ranges = await mappedIds(kind, read);
+    if (ranges === undefined) continue;
+    const id = ids.find(
+      (id) => id !== undefined && !ranges.some(({ first, end }) => id >= first && id < end),
+    );
+    const last = Math.max(...ranges.map(({ end }) => end - 1));
+    if (id !== undefined)
+      return `${field} ${id} is out of range: this node's rootless engine has ids up to ${last} (see /etc/sub${kind} on the host)`;
+  }
+  return undefined;
+}

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { labOf } from './driver-part.ts';
+import type { Guest } from './guest.ts';
+import { ARCHIVES, MEMBERS_ARCHIVE } from './home-disk.ts';
+import { checkKill, checkUp, onlyPod, webAnswers } from './lab-checks.ts';
+import { step } from './steps.ts';
+import { USER } from './system-disk.ts';
+import { KEEPER, WEB } from './workloads.ts';
+
+/** Who uses each engine, and how it is started and stopped. kubelab has to find its socket without DOCKER_HOST or a context. */
+const ENGINES = {
+  podman: {
+    login: 'root',
+    start: 'systemctl stop docker.socket docker && systemctl start podman.socket',
+    stop: 'systemctl stop podman.socket podman && systemctl start docker',
+    socket: '/run/podman/podman.sock',
+  },
+  'rootless-podman': {
+    login: USER.name,
+    start: 'systemctl --user start podman.socket',
+    stop: 'systemctl --user stop podman.socket podman',
+    socket: '$XDG_RUNTIME_DIR/podman/podman.sock',
+  },
+  'rootless-docker': {
+    login: USER.name,
+    // The script expects the command `docker` in its own folder.
+    start: [
+      'mkdir ~/rootless',
+      'ln -s /usr/share/docker.io/contrib/dockerd-rootless* /usr/bin/docker ~/rootless',
+      'PATH=~/rootless:/usr/sbin:$PATH dockerd-rootless-setuptool.sh install --force',
+      'docker context use default',
+    ].join(' && '),
+    stop: 'systemctl --user disable --now docker',
+    socket: '$XDG_RUNTIME_DIR/docker.sock',
+  },
+} as const;
+
+const SIZE = '--light --nodes 2 --node-memory 2Gi --timings light --wait 15m';
+
+/** A lab on an engine other than rootful Docker. The user of a rootless one has neither sudo nor the group `docker`. */
+export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void {
+  const { login, start, stop, socket } = ENGINES[name];
+  const lab = { ...labOf(guest, 'docker', login), up: `./kubelab up --driver docker ${SIZE}` };
+  const docker = `docker --host unix://${socket}`;
+
+  step('the engine starts, and doctor accepts it', async () => {
+    if (login !== 'root') {
+      const leave = `gpasswd --delete ${login} docker && loginctl terminate-user ${login}`;
+      // Only rootful Docker loads br_netfilter.
+      await guest.run('root', `${leave}; modprobe --remove br_netfilter`);
+      assert.equal(await guest.ok(login, 'id --name --groups'), `${login}\n`);
+    }
+    await guest.ok(login, `${start} && ${docker} load --quiet --input ${MEMBERS_ARCHIVE}`);
+    const found = new RegExp(`^ok +engine .*, ${login === 'root' ? 'rootful' : 'rootless'}, at `, 'm');
+    assert.match(await guest.ok(login, './kubelab doctor'), found);
+  });
+
+  checkUp(lab);
+
+  step('pods of a loaded image run, and are reached through DNS, a Service and an Ingress', async () => {
+    await guest.ok(login, `./kubelab load ${ARCHIVES.web.path}`);
+    await lab.cluster.create(...WEB, ...KEEPER);
+    await webAnswers(lab);
+  });
+
+  step('a container has its limits, and can write to its claim', async () => {
+    const limits = 'cd /sys/fs/cgroup; cat memory.max cpu.max';
+    assert.equal(await lab.cluster.exec(await onlyPod(lab, 'web'), limits), `${2 ** 26}\n50000 100000\n`);
+    const write = 'echo kept >/data/file; cat /data/file';
+    assert.equal(await lab.cluster.exec(await onlyPod(lab, 'keeper'), write), 'kept\n');
+  });
+
+  checkKill(lab);
+
+  step('the lab is removed, including files of subordinate ids', async () => {
+    const foreign = `~${login}/.kubelab/lab/images/foreign`;
+    await guest.ok('root', `mkdir -p ${foreign}/folder && chown -R 100999:100999 ${foreign}`);
+    await guest.ok(login, lab.down);
+    const traces = `${docker} ps --all --quiet && ${docker} volume ls --quiet && test ! -e ~/.kubelab/lab`;
+    assert.equal(await guest.ok(login, traces), '');
+    await guest.ok(login, stop);
+  });
+}
