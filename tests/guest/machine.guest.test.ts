@@ -37,7 +37,15 @@ for (const name of named)
   );
 const chosen = Object.entries(PARTS).filter(([name]) => named.length === 0 || named.includes(name));
 
-const NEED_IMAGE = new Set(['docker', 'commands', 'lesson', 'compose', 'podman', 'rootless-podman', 'rootless-docker']);
+const NEED_IMAGE = new Set([
+  'docker',
+  'commands',
+  'lesson',
+  'compose',
+  'podman',
+  'rootless-podman',
+  'rootless-docker',
+]);
 const guest = new Guest({ hasImage: chosen.some(([name]) => NEED_IMAGE.has(name)) });
 after(() => guest.remove());
 

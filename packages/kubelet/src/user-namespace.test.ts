@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodObject } from './core/types.ts';
 import { isInUserNamespace, lowestOomScore, unmappedIdProblem } from './user-namespace.ts';
 
 const HOST = '0          0 4294967295';
@@ -28,7 +27,7 @@ test('an id outside the user namespace is named', async () => {
       securityContext: { fsGroup },
       containers: [{ name: 'c', securityContext: { runAsUser } }],
     };
-    return unmappedIdProblem({ spec } as PodObject, proc(map));
+    return unmappedIdProblem({ spec }, proc(map));
   };
   assert.equal(await problem(HOST, 1_000_680_000, 70_000), undefined);
   assert.equal(await problem(ROOTLESS, 0, 65_536), undefined);

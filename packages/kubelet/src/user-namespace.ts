@@ -30,7 +30,7 @@ export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number
 
 /** Names an id of the pod that does not exist on this node. The kernel only reports "invalid argument" for it. */
 export async function unmappedIdProblem(
-  { spec }: PodObject,
+  { spec }: Pick<PodObject, 'spec'>,
   read: Reader = textOrEmpty,
 ): Promise<string | undefined> {
   const { fsGroup, supplementalGroups = [] } = spec.securityContext ?? {};

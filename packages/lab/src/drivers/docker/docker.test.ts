@@ -132,6 +132,11 @@ suite('what the engine says', () => {
       /^port 6443 on 127\.0\.0\.1 is in use/,
       false,
     ],
+    [
+      'cannot expose privileged port 80, or choose a larger port number: listen tcp4 127.0.0.1:80: bind: permission denied',
+      /^a rootless engine cannot publish ports below 1024/,
+      false,
+    ],
     ['listen tcp4 127.0.0.1:12379: bind: address already in use', /^port 12379/, false],
     [
       'could not find an available, non-overlapping IPv4 address pool among the defaults',

@@ -74,7 +74,7 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
     `the lab's network is still in use: disconnect your own containers from it, or restart Docker if there are none, ${AGAIN}`,
   ],
   [
-    /cannot expose privileged port|rootlessport.*permission denied/,
+    /cannot expose privileged port/,
     'a rootless engine cannot publish ports below 1024: choose a higher port, ' +
       `or run "sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80", ${AGAIN}`,
   ],
