@@ -26,7 +26,8 @@ export const MACHINES = {
     cacheName: 'arm64-qemu',
     package: 'qemu-system-arm',
     program: 'qemu-system-aarch64',
-    hardware: ['-machine', 'virt', '-cpu', ARM64_CPU],
+    // The package has no ROM for booting from the network.
+    hardware: ['-machine', 'virt', '-cpu', ARM64_CPU, '-global', 'virtio-net-pci.romfile='],
     // Like Docker Desktop's virtual machine, it has no AppArmor.
     kernelWords: 'console=ttyAMA0 apparmor=0 nokaslr systemd.mount-extra=/dev/vdd:/var/lib/docker:ext4',
     disks: [...DISKS, ENGINE_DISK],
