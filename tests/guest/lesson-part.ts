@@ -38,5 +38,7 @@ export function checkLesson(guest: Guest): void {
     assert.equal(await learn('shell -- kubectl get pods --output=name'), '');
   });
 
-  checkDown({ ...labOf(guest, 'docker', USER.name), down: './kubelab down --name learn' });
+  // The lesson's background process checks once a second whether its lab still exists.
+  const tutorExits = `timeout 10 sh -c 'while pgrep --full "learn --[t]utor"; do sleep 1; done'`;
+  checkDown({ ...labOf(guest, 'docker', USER.name), down: `./kubelab down --name learn && ${tutorExits}` });
 }
