@@ -37,7 +37,7 @@ async function until(
   let last = '';
   let failure: string | undefined;
   while (performance.now() < startMs + waitMs) {
-    let missing = await check().catch(errorMessage);
+    let missing = await check().catch(reasonOf);
     if (missing === undefined) return;
     if (performance.now() - lookedMs > FAILING_MS) {
       failure = await failing.describe();
@@ -49,6 +49,12 @@ async function until(
     await delay(Math.min(POLL.maxMs, Math.max(POLL.minMs, POLL.share * (performance.now() - startMs))));
   }
   throw new Error(`timed out after ${waitMs / 1000} s waiting for ${what}: ${last}`);
+}
+
+/** The load balancer closes connections until an API server is ready. Node reports that in two ways, which would alternate in the output. */
+function reasonOf(error: unknown): string {
+  const isClosed = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
+  return isClosed ? 'the API server is not responding yet' : errorMessage(error);
 }
 
 /** The system's own words within gRPC's message about a failed connection. */
