@@ -11,7 +11,7 @@ export type { Lab, LabMember, LabOptions, LabStatus } from './types.ts';
 
 /**
  * Labs for tests and scripts. The module runs the `kubelab` command, which finds the Node version that it needs. The module itself has to
- * work with the Node version of the importing process, from 20 on.
+ * work with the Node version of the importing process, from 18 on.
  */
 const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 
@@ -31,7 +31,8 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
   const name = options.name ?? `test-${randomBytes(4).toString('hex')}`;
   const home = options.home ?? (await mkdtemp(join(tmpdir(), 'kubelab-')));
   const env = { KUBELAB_HOME: home };
-  const kubelab = (...words: readonly string[]) => run(words.toSpliced(1, 0, '--name', name), env);
+  const kubelab = (...words: readonly string[]) =>
+    run([...words.slice(0, 1), '--name', name, ...words.slice(1)], env);
   const entry = { env, record: options.record && resolvePath(options.record) };
   let isEnding = false;
   const down = async (): Promise<void> => {
