@@ -51,7 +51,7 @@ async function until(
   throw new Error(`timed out after ${waitMs / 1000} s waiting for ${what}: ${last}`);
 }
 
-/** The load balancer closes connections until an API server is ready. Node reports that in two ways, which would alternate in the output. */
+/** The load balancer closes connections until an API server is ready. Node has two messages for that, which would alternate. */
 function reasonOf(error: unknown): string {
   const isClosed = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
   return isClosed ? 'the API server is not responding yet' : errorMessage(error);
