@@ -243,11 +243,11 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   });
 
   if (isThorough)
-    test('a save has the files of claims, the command and the page go back, and a full store is made anew', () =>
+    test('the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt', () =>
       checkReset({ kubelab, kubectl }, folder));
 
   if (isThorough)
-    test('commands cause faults in this lab and mend them', async () => {
+    test('commands inject faults into this lab and undo them', async () => {
       await kubelab('pause', 'scheduler-2');
       assert.equal((await member('scheduler-2'))?.state, 'paused');
       await kubelab('resume', 'scheduler-2');

@@ -151,7 +151,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
       );
     assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
   });
-  test('a save has the files of claims, the command and the page go back, and a full store is made anew', () =>
+  test('the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt', () =>
     checkReset(
       { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
       lab.home,
