@@ -5,27 +5,23 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
-import { Readable } from 'node:stream';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { run } from 'node:test';
-import { spec, type TestEvent } from 'node:test/reporters';
 import { parseArgs } from 'node:util';
 import { batchesOf, filesOf, type Lane, ROOT, runsAlone, usesEngine } from './test-runner/lanes.ts';
+import { runProcess } from './test-runner/run-process.ts';
 import { Summary } from './test-runner/summary.ts';
 
 /** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
 const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
-  unit: 15,
+  unit: 5,
   e2e: 15,
   long: 60,
   beside: 60,
   guest: 300,
 };
-const BATCH = join(import.meta.dirname, 'test-runner/batch.ts');
-/** Node's totals, which `Summary` replaces. */
-const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 
 const { values: flags, positionals } = parseArgs({
   options: { case: { type: 'string' }, jobs: { type: 'string' } },
@@ -34,38 +30,9 @@ const { values: flags, positionals } = parseArgs({
 const [wanted = 'all', ...words] = positionals;
 const summary = new Summary(process.env);
 
-const abbreviate = (message: string) => message.replace(/\s+/g, ' ').slice(0, 400);
-
-async function* count(name: string, events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
-  for await (const event of events) {
-    const { type, data } = event;
-    const declaredIn = data !== undefined && 'file' in data ? relative(ROOT, data.file ?? ROOT) : '';
-    const file = declaredIn.endsWith('.test.ts') ? declaredIn : name;
-    if (type === 'test:diagnostic' && TOTAL.test(data.message)) continue;
-    if (type === 'test:summary' && declaredIn !== '') summary.time(name, data.duration_ms);
-    // A suite whose hook fails has no failed test of its own.
-    if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
-      summary.fail(file, `${data.name}: ${abbreviate(data.details.error.message)}`);
-    if (type === 'test:pass' && data.skip !== undefined)
-      summary.skip(file, data.name, data.skip === true ? 'no reason given' : String(data.skip));
-    // Node reports a file in which no test was selected as a test that has passed.
-    else if (type === 'test:pass' && data.details.type !== 'suite' && !/(\.test|batch)\.ts$/.test(data.name))
-      summary.pass();
-    yield event;
-  }
-}
-
-/** Runs some test files in one process, and returns the text that reports their results. */
 function report(lane: Lane, files: readonly string[]): Readable {
-  const paths = files.map((file) => join(ROOT, file));
-  const events = run({
-    ...(paths.length === 1 ? { files: paths } : { files: [BATCH], argv: paths }),
-    ...(flags.case === undefined ? {} : { testNamePatterns: [new RegExp(flags.case)] }),
-    cwd: ROOT,
-    timeout: FILE_MINUTES_MAX[lane] * 60_000,
-  });
-  const name = files.length === 1 ? files.join() : `${files[0]} and ${files.length - 1} more`;
-  return Readable.from(count(name, events)).pipe(new spec());
+  const limitMs = FILE_MINUTES_MAX[lane] * 60_000;
+  return runProcess(files, summary, { limitMs, isBatch: lane === 'unit', pattern: flags.case });
 }
 
 /** Prints the results while the tests run. */

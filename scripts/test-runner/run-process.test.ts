@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { describe, type TestContext, test } from 'node:test';
+import { runProcess } from './run-process.ts';
+import { Summary } from './summary.ts';
+
+// With this variable, Node refuses to run test files from a test.
+delete process.env['NODE_TEST_CONTEXT'];
+
+async function runFile(t: TestContext, source: string, limitMs = 60_000) {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-runner-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'example.test.ts');
+  writeFileSync(file, `import { test } from 'node:test';\n${source}`);
+  const summary = new Summary({});
+  const output = await text(runProcess([file], summary, { limitMs, isBatch: true }));
+  return { output, hasPassed: summary.hasPassed, lines: summary.lines().join('\n') };
+}
+
+describe('a test process that does not end', { concurrency: true }, () => {
+  test('is stopped at its limit, and the summary names the test that was running', async (t) => {
+    const source = `test('waits', () => new Promise((resolve) => setTimeout(resolve, 50_000)));`;
+    const { hasPassed, lines } = await runFile(t, source, 6000);
+    assert.equal(hasPassed, false);
+    assert.match(lines, /stopped after 6 s \(running: waits\)/);
+  });
+
+  test('reports a failed test that left something open', async (t) => {
+    const source = `test('leaks', () => { setTimeout(() => {}, 50_000); throw new Error('the cause'); });`;
+    const { output, lines } = await runFile(t, source);
+    assert.match(lines, /leaks: the cause/);
+    assert.match(output, /still open after the last test: .*Timeout/);
+  });
+
+  test('keeps its results if it blocks while it exits', async (t) => {
+    const block = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10_000)`;
+    const source = `test('passes', () => {}); process.on('exit', () => { ${block}; process.exitCode = 1; });`;
+    assert.match((await runFile(t, source)).lines, /1 passed, 0 failed/);
+  });
+});

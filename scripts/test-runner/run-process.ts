@@ -1,0 +1,80 @@
+import { join, relative, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { run } from 'node:test';
+import { spec, type TestEvent } from 'node:test/reporters';
+import { ROOT } from './lanes.ts';
+import type { Summary } from './summary.ts';
+
+export interface ProcessOptions {
+  /** The process is stopped after this time, and has failed. */
+  readonly limitMs: number;
+  /** Whether the files are loaded by `batch.ts`. Otherwise there is only one. */
+  readonly isBatch: boolean;
+  /** Selects tests by their titles. */
+  readonly pattern?: string | undefined;
+}
+
+const BATCH = join(import.meta.dirname, 'batch.ts');
+/** Node's totals, which `Summary` replaces. */
+const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
+/** How long a process may take to exit after it has sent all its results. Node.js can deadlock there (nodejs/node#54918). */
+const EXIT_MS = { batch: 3000, file: 60_000 };
+
+const abbreviate = (message: string) => message.replace(/\s+/g, ' ').slice(0, 400);
+
+/** Runs test files in one process, adds their results to the summary, and returns the text that reports them. */
+export function runProcess(files: readonly string[], summary: Summary, options: ProcessOptions): Readable {
+  const name = files.length === 1 ? files.join() : `${files[0]} and ${files.length - 1} more`;
+  return Readable.from(count(name, summary, eventsOf(files, options))).pipe(new spec());
+}
+
+async function* eventsOf(files: readonly string[], { limitMs, isBatch, pattern }: ProcessOptions) {
+  const paths = files.map((file) => resolve(ROOT, file));
+  const stopping = new AbortController();
+  const running = new Set<string>();
+  let hasReported = false;
+  // The `timeout` option of `run` limits each test, but not the process.
+  let timer = setTimeout(() => {
+    const doing = running.size === 0 ? 'no test was running' : `running: ${[...running].join(' > ')}`;
+    stopping.abort(new Error(`the process was stopped after ${limitMs / 1000} s (${doing})`));
+  }, limitMs);
+  const events: AsyncIterable<TestEvent> = run({
+    ...(isBatch ? { files: [BATCH], argv: paths } : { files: paths }),
+    ...(pattern === undefined ? {} : { testNamePatterns: [new RegExp(pattern)] }),
+    cwd: ROOT,
+    signal: stopping.signal,
+  });
+  for await (const event of events) {
+    const { type, data } = event;
+    if (hasReported && stopping.signal.aborted) continue;
+    if (type === 'test:dequeue' && !isFile(data.name)) running.add(data.name);
+    if (type === 'test:complete') running.delete(data.name);
+    if (type === 'test:summary' && data.file !== undefined && !stopping.signal.aborted) {
+      hasReported = true;
+      clearTimeout(timer);
+      timer = setTimeout(() => stopping.abort(), EXIT_MS[isBatch ? 'batch' : 'file']);
+    }
+    yield event;
+  }
+  clearTimeout(timer);
+}
+
+const isFile = (testName: string) => /(\.test|batch)\.ts$/.test(testName);
+
+async function* count(name: string, summary: Summary, events: AsyncIterable<TestEvent>) {
+  for await (const event of events) {
+    const { type, data } = event;
+    const declaredIn = data !== undefined && 'file' in data ? relative(ROOT, data.file ?? ROOT) : '';
+    const file = declaredIn.endsWith('.test.ts') ? declaredIn : name;
+    if (type === 'test:diagnostic' && TOTAL.test(data.message)) continue;
+    if (type === 'test:summary' && declaredIn !== '') summary.time(name, data.duration_ms);
+    // A suite whose hook fails has no failed test of its own.
+    if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
+      summary.fail(file, `${data.name}: ${abbreviate(data.details.error.message)}`);
+    if (type === 'test:pass' && data.skip !== undefined)
+      summary.skip(file, data.name, data.skip === true ? 'no reason given' : String(data.skip));
+    // Node reports a file in which no test was selected as a test that has passed.
+    else if (type === 'test:pass' && data.details.type !== 'suite' && !isFile(data.name)) summary.pass();
+    yield event;
+  }
+}
