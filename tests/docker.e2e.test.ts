@@ -151,11 +151,12 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
       );
     assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
   });
-  test('the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt', () =>
-    checkReset(
-      { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
-      lab.home,
-    ));
+  if (isThorough)
+    test('the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt', () =>
+      checkReset(
+        { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
+        lab.home,
+      ));
 
   test('a paused member stands still until it is resumed', async () => {
     await lab.ok(['pause', 'scheduler-1']);

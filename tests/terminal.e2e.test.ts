@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, isThorough } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
@@ -181,6 +181,9 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
 /** Later steps use what these leave behind. */
 const PREREQUISITES = new Set(['up', 'load', 'demo', 'open', 'token', 'join', 'save', 'backup', 'down']);
 
+/** These start labs of their own, which other files of `npm test` do too. */
+const THOROUGH = new Set(['learn', 'restore']);
+
 test('every command has a step at a terminal', () => {
   assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
 });
@@ -204,5 +207,6 @@ suite('commands at the terminal of a user who is not root', { skip, timeout: 900
   });
 
   for (const [command, step] of Object.entries(STEPS))
-    (PREREQUISITES.has(command) ? prerequisite : test)(command, step);
+    if (isThorough || !THOROUGH.has(command))
+      (PREREQUISITES.has(command) ? prerequisite : test)(command, step);
 });

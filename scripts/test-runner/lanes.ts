@@ -21,7 +21,7 @@ export function filesOf(lane: Lane, words: readonly string[]): string[] {
 }
 
 /** These compare times, or load the machine on purpose. */
-const RUN_ALONE = /\/(calm\.e2e|flood\.e2e|many-nodes\.long)\.test\.ts$/;
+const RUN_ALONE = /\/(flood\.e2e|many-nodes\.long)\.test\.ts$/;
 
 export function runsAlone(file: string): boolean {
   return RUN_ALONE.test(file);

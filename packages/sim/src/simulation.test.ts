@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { isThorough } from '@kubelab/component-base/testing';
 import { simulate } from './simulation.ts';
 import { guardGlobals } from './world/guard.ts';
 import { Timeline } from './world/timeline.ts';
 
 /** Set `SIM_SEEDS=20000` to run for a whole night. */
-const SEEDS = Number(process.env['SIM_SEEDS'] ?? 30);
+const SEEDS = Number(process.env['SIM_SEEDS'] ?? (isThorough ? 30 : 10));
 const FIRST_SEED = Number(process.env['SIM_FIRST_SEED'] ?? 1);
 const EVENTS = Number(process.env['SIM_EVENTS'] ?? 6000);
 

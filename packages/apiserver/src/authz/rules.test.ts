@@ -112,9 +112,9 @@ test(`S2 who covers a role's rules can do all that the role can (seed ${SEED}, R
     if (uncovered(held, wanted).length > 0) continue;
     covered++;
     for (const request of REQUESTS) {
-      const gets = wanted.some((one) => ruleAllows(one, request));
-      const has = held.some((one) => ruleAllows(one, request));
-      assert.ok(!gets || has, `${i}: ${JSON.stringify({ held, wanted, request })}`);
+      const allows = (one: (typeof held)[number]) => ruleAllows(one, request);
+      if (wanted.some(allows) && !held.some(allows))
+        assert.fail(`${i}: ${JSON.stringify({ held, wanted, request })}`);
     }
   }
   assert.ok(covered > 100, `only ${covered} cases said anything`);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, describe, test } from 'node:test';
+import { isThorough } from '@kubelab/component-base/testing';
 import { must } from '@kubelab/component-base';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import { readWal } from './recovery.ts';
@@ -60,11 +61,12 @@ describe('every damage of a log of one segment is noticed', () => {
     disk.files.set(FIRST, good);
   });
 
-  test(`WAL-3 any of its ${SEGMENT_BYTES * 8} bits, changed, is damage, or belongs to nothing that was written`, async () => {
+  test(`WAL-3 ${isThorough ? 'any' : 'every seventh'} of its ${SEGMENT_BYTES * 8} bits, changed, is damage, or belongs to nothing that was written`, async () => {
     const file = Buffer.from(good);
     disk.files.set(FIRST, file);
     const counts = { damage: 0, same: 0, different: 0 };
-    for (let bit = 0; bit < SEGMENT_BYTES * 8; bit++) {
+    const step = isThorough ? 1 : 7;
+    for (let bit = 0; bit < SEGMENT_BYTES * 8; bit += step) {
       const at = bit >> 3;
       file[at] = must(good[at]) ^ (1 << (bit & 7));
       const seen = await outcome();
@@ -75,7 +77,7 @@ describe('every damage of a log of one segment is noticed', () => {
     disk.files.set(FIRST, good);
     const writtenBits = 8 * good.findLastIndex((byte) => byte !== 0);
     assert.ok(
-      counts.damage > writtenBits * 0.99,
+      counts.damage * step > writtenBits * 0.99,
       `${counts.damage} of ${writtenBits} bits that were written`,
     );
   });

@@ -1,0 +1,1 @@
+await import('./damage.test.ts');

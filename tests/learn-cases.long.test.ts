@@ -1,0 +1,1 @@
+await import('./learn.e2e.test.ts');

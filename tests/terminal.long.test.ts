@@ -1,0 +1,1 @@
+await import('./terminal.e2e.test.ts');
