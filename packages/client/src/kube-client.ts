@@ -22,6 +22,7 @@ const CALL_TIMEOUT_MS = 10_000;
 const LIST_TIMEOUT_MS = 30_000;
 /** A server that takes longer to say that it is ready is too busy for more clients. */
 const READY_TIMEOUT_MS = 2_000;
+const CLOSED = 'the client was closed';
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
 /** API servers keep no steps for Events and Leases, and none for tokens, which are not stored. */
@@ -45,6 +46,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
   const servers = new Servers(config.servers, clock, deps.random);
   const transports = new Map<string, Promise<Transport>>();
   let closings = 0;
+  let hasEnded = false;
   const fieldManager = config.userAgent.split('/')[0]?.slice(0, FIELD_MANAGER_MAX);
   const spreading = new AbortController();
   if (config.spreads === true && servers.count > 1) void keepSpread(servers, isReady, deps, spreading.signal);
@@ -103,8 +105,9 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       const [path = '', query = ''] = pathAndQuery.split('?');
       return call(verb, path, { rawQuery: query, body });
     },
-    close() {
+    close({ isFinal = false } = {}) {
       closings++;
+      hasEnded ||= isFinal;
       spreading.abort();
       for (const transport of transports.values()) void transport.then((open) => open.close());
       transports.clear();
@@ -118,7 +121,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     const closedBefore = closings;
     // A call that is tried again after `close` would open a connection that nobody closes.
     const unlessClosed: typeof transportTo = (server) =>
-      closings === closedBefore ? transportTo(server) : Promise.reject(new Error('the client was closed'));
+      closings === closedBefore ? transportTo(server) : Promise.reject(new Error(CLOSED));
     const send = (trace?: string) =>
       callServers(
         { servers, clock, transportTo: unlessClosed },
@@ -175,6 +178,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
   }
 
   function transportTo(server: Server): Promise<Transport> {
+    if (hasEnded) return Promise.reject(new Error(CLOSED));
     let transport = transports.get(server.url);
     if (transport === undefined) {
       transport = openTransport(server.url, config);

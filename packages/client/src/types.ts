@@ -97,7 +97,8 @@ export interface KubeClient {
   watch<T extends KubeObject>(type: ResourceType<T>, options?: WatchOptions): AsyncIterable<WatchEvent<T>>;
   /** Any other request: `GET /version`, `POST …/tokenreviews`. */
   raw<R>(verb: 'get' | 'create', path: string, body?: unknown): Promise<R>;
-  close(): void;
+  /** Closes the connections and ends pending calls. A later call connects again, unless `isFinal` is set. */
+  close(options?: { readonly isFinal?: boolean }): void;
 }
 
 export interface Handlers<T> {

@@ -56,7 +56,7 @@ async function start(context: Context): Promise<void> {
   const servers = flags.master.length > 0 ? { servers: flags.master } : {};
   const config = await loadKubeconfig(flags.kubeconfig, { ...servers, userAgent: NAME });
   const client = createClient(config, runtime);
-  onStop(() => client.close());
+  onStop(() => client.close({ isFinal: true }));
   const closed = new AbortController();
   onStop(() => closed.abort());
 

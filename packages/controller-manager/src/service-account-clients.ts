@@ -47,7 +47,7 @@ export class ServiceAccountClients {
   }
 
   close(): void {
-    for (const client of this.#clients.values()) client.close();
+    for (const client of this.#clients.values()) client.close({ isFinal: true });
   }
 
   /** Asks for a token when one is needed and the last one is old. Requests at the same time wait for the same token. */

@@ -25,7 +25,7 @@ export const ingress: ComponentOptions<typeof flags> = {
     // 1. Connect to the API server, and create the default IngressClass.
     const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'ingress' });
     const client = createClient({ ...config, spreads: true }, { clock, log, random });
-    onStop(() => client.close());
+    onStop(() => client.close({ isFinal: true }));
     await ensureClass(client, flags['ingress-class']);
 
     // 2. Compile routes from Ingresses, with Services and their endpoints.

@@ -47,7 +47,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     // 2. Connect to the API server.
     const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'kube-proxy' });
     const client = createClient({ ...config, spreads: true }, { clock, log, random });
-    onStop(() => client.close());
+    onStop(() => client.close({ isFinal: true }));
     const createInformers = () => createInformerFactory(client, { clock, log, random });
     const informers = createInformers();
     const deps = { informers, createInformers, nodeName: flags['hostname-override'], clock, log };

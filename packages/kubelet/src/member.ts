@@ -72,7 +72,7 @@ async function start(
 
   // 2. The API server, which may also become available later.
   const client = await connectAsNode(context, facts);
-  onStop(() => client.close());
+  onStop(() => client.close({ isFinal: true }));
 
   // 3. The parts that run pods, and the port for logs, exec and metrics.
   const imageSources = await findImageSources(flags);

@@ -46,7 +46,7 @@ async function start(context: Context): Promise<void> {
     await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent }),
     runtime,
   );
-  onStop(() => client.close());
+  onStop(() => client.close({ isFinal: true }));
   const closed = new AbortController();
   onStop(() => closed.abort());
   const component = profiles[0]?.schedulerName ?? DEFAULT_SCHEDULER_NAME;

@@ -34,7 +34,7 @@ export async function reviewClients(context: Context): Promise<ReviewClients> {
       random,
       log,
     });
-    onStop(() => client.close());
+    onStop(() => client.close({ isFinal: true }));
     return client;
   };
   return {

@@ -289,6 +289,17 @@ for (const [name, open] of [
       await Promise.all([first.stop(), second.stop()]);
     });
 
+    test('a closed client connects again, unless it was closed for the last time', async () => {
+      const server = await open();
+      const own = createClient({ servers: [server.url], userAgent: 'tester/1' }, deps);
+      own.close();
+      await own.list(ConfigMap);
+      own.close({ isFinal: true });
+      await assert.rejects(own.list(ConfigMap), /the client was closed/);
+      assert.equal(server.seen.length, 1);
+      await server.stop();
+    });
+
     test('a read that is under way when the client is closed is not tried again', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);

@@ -20,7 +20,7 @@ export function renewingClient(first: KubeClient): RenewingClient {
     createSubresource: (...words) => current.createSubresource(...words),
     watch: (...words) => current.watch(...words),
     raw: (...words) => current.raw(...words),
-    close: () => current.close(),
+    close: (...words) => current.close(...words),
     replace(client) {
       const before = current;
       current = client;
