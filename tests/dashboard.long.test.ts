@@ -53,6 +53,26 @@ suite('the dashboard at length', {
     await lab.remove();
   });
 
+  test('the editor appears although its requests fail at first', async (t) => {
+    t.after(async () => {
+      await page.unrouteAll();
+      await page.evaluate(`location.hash = '#/board'`);
+    });
+    const seen = new Map<string, number>();
+    await page.route(/\/k8s\/apis\/apps\/v1(\/namespaces\/default\/deployments\/web)?$/, async (route) => {
+      const key = `${route.request().url()} ${route.request().headers()['accept']}`;
+      const count = (seen.get(key) ?? 0) + 1;
+      seen.set(key, count);
+      if (count === 1) await route.abort();
+      else if (count === 2) await route.fulfill({ status: 503, body: 'unavailable' });
+      else await route.continue();
+    });
+    await page.evaluate(`location.hash = '#/objects/apps/v1/deployments/default/web?tab=yaml'`);
+    assert.match(await page.getByLabel('YAML').inputValue(), /replicas: 4/);
+    assert.equal(await page.locator('.objects .notice').count(), 0);
+    assert.equal(seen.size, 3, 'discovery, the object and its YAML');
+  });
+
   test('by keyboard alone a node is cordoned, drained and opened again', async () => {
     const choose = async (entry: string) => {
       await page.getByLabel('More actions for node-1').focus();

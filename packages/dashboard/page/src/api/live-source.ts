@@ -1,8 +1,9 @@
 import { decodeEvent, type PageMessage } from '@kubelab/ui-common/channel';
 import { CONNECTION_LOST } from './channel.ts';
-import type { Source, Stream, StreamHandlers } from './source.ts';
+import type { Answer, Ask, Source, Stream, StreamHandlers } from './source.ts';
 
 const RETRY_MS = [250, 500, 1000, 2000];
+const READ_ATTEMPTS_MAX = 3;
 
 /** The page's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was lost. */
 class Channel {
@@ -71,20 +72,33 @@ class Channel {
 
 const channel = new Channel();
 
+async function askOnce(path: string, { method = 'GET', body, type, accept, signal }: Ask): Promise<Answer> {
+  const response = await fetch(path, {
+    method,
+    headers: {
+      accept: accept ?? 'application/json',
+      ...(body === undefined ? {} : { 'content-type': type ?? 'application/json' }),
+    },
+    ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
+    ...(signal === undefined ? {} : { signal }),
+  });
+  return { code: response.status, text: await response.text() };
+}
+
 /** A running lab, reached through the dashboard's server. */
 export const liveSource: Source = {
   isReadOnly: false,
-  async ask(path, { method = 'GET', body, type, accept, signal }) {
-    const response = await fetch(path, {
-      method,
-      headers: {
-        accept: accept ?? 'application/json',
-        ...(body === undefined ? {} : { 'content-type': type ?? 'application/json' }),
-      },
-      ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
-      ...(signal === undefined ? {} : { signal }),
-    });
-    return { code: response.status, text: await response.text() };
+  // Chromium cancels all requests when an address of the machine changes, as it can when a node starts. Reads are repeated.
+  async ask(path, ask) {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await askOnce(path, ask);
+      } catch (error) {
+        const isRead = (ask.method ?? 'GET') === 'GET';
+        if (!isRead || ask.signal?.aborted === true || attempt === READ_ATTEMPTS_MAX) throw error;
+        await new Promise((resolve) => setTimeout(resolve, RETRY_MS[0]));
+      }
+    }
   },
   open: (...words) => channel.open(...words),
 };

@@ -3,6 +3,7 @@ import { plainText } from '@kubelab/inspect/plain-text';
 import { sentenceOf } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
+import { useRetry } from '../api/use-retry.ts';
 import { link, route } from '../shell/route.ts';
 import {
   collectionPath,
@@ -25,12 +26,13 @@ export function ObjectsPage() {
   const list = useStore(kinds);
   const problem = useStore(kindsProblem);
   const [error, setError] = useState<string | undefined>();
+  const retries = useRetry((error ?? problem) !== undefined);
   useEffect(() => {
     readKinds().then(
       () => setError(undefined),
       (why: unknown) => setError(sentenceOf(why)),
     );
-  }, [parts[1]]);
+  }, [parts[1], retries]);
   const kind = kindOfParts(list, parts.length > 3 ? parts : ['objects', '-', 'v1', 'pods']);
   const object = objectOfParts(parts);
   return (

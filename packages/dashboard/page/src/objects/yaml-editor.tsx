@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
 import { ApiError, sentenceOf, type Status } from '../api/http.ts';
+import { useRetry } from '../api/use-retry.ts';
 import type { AnyObject } from './kinds.ts';
 import { type Clash, readText, saveEdit } from './save-edit.ts';
 
@@ -26,6 +27,7 @@ export function YamlEditor({ path, object, onSaved }: Props) {
   const area = useRef<HTMLTextAreaElement>(null);
   const gutter = useRef<HTMLDivElement>(null);
   const { resourceVersion } = object.metadata;
+  const retries = useRetry(!isChanged && problems.length > 0);
 
   // A live update must not replace text that is being edited.
   useEffect(() => {
@@ -36,13 +38,14 @@ export function YamlEditor({ path, object, onSaved }: Props) {
         if (isStale) return;
         base.current = yaml;
         setText(yaml);
+        setProblems([]);
       },
       (error: unknown) => isStale || setProblems([{ line: undefined, text: sentenceOf(error) }]),
     );
     return () => {
       isStale = true;
     };
-  }, [path, resourceVersion, isChanged]);
+  }, [path, resourceVersion, isChanged, retries]);
 
   const clear = () => {
     setProblems([]);

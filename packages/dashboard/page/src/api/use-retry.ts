@@ -1,0 +1,14 @@
+import { useEffect, useState } from 'preact/hooks';
+
+const RETRY_MS = 2000;
+
+/** Returns a number that grows at intervals while something has failed. An effect that depends on it runs again. */
+export function useRetry(hasFailed: boolean): number {
+  const [count, setCount] = useState(0);
+  useEffect(() => {
+    if (!hasFailed) return undefined;
+    const timer = setInterval(() => setCount((before) => before + 1), RETRY_MS);
+    return () => clearInterval(timer);
+  }, [hasFailed]);
+  return count;
+}
