@@ -60,7 +60,8 @@ export const controllers: readonly Registration[] = [
     name: 'node-lifecycle-controller',
     component: 'node-controller',
     account: 'node-controller',
-    make: (deps, { flags, cacheClient }) => nodeLifecycleController(deps, flags, cacheClient),
+    make: (deps, { flags, cacheClient, processStartMs }) =>
+      nodeLifecycleController(deps, flags, cacheClient, processStartMs),
   },
   { name: 'taint-eviction-controller', account: 'node-controller', make: taintEvictionController },
   {

@@ -42,6 +42,7 @@ export const controllerManager: ComponentOptions<typeof flagSpecs> = {
 async function start(context: Context): Promise<void> {
   const { flags, log, clock, random, onStop, fatal } = context;
   const runtime = { clock, random, log };
+  const processStartMs = clock.now();
   // 1. The files that flags name, and the choice of controllers.
   const options = readOptions(flags);
   const { selected, unknown, leftOut } = selectControllers(flags.controllers);
@@ -94,7 +95,7 @@ async function start(context: Context): Promise<void> {
       const events = createEventRecorder(own, { component, signal: closed.signal, ...runtime });
       const spec = make(
         { client: own, informers, events, ...runtime },
-        { ...options, cacheClient: client, signal },
+        { ...options, cacheClient: client, processStartMs, signal },
       );
       if (spec !== undefined)
         controllers.push(createController(waitingForOwnRole(name, spec, clock), runtime));

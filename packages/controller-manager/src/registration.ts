@@ -12,6 +12,8 @@ export interface ControllerManagerOptions {
   readonly clusterSigning?: { readonly cert: string; readonly key: string } | undefined;
   /** The client of the process, which fills the shared caches and may list everything. */
   readonly cacheClient?: KubeClient | undefined;
+  /** The wall-clock time at which the process started. */
+  readonly processStartMs?: number | undefined;
   /** Aborted when the leadership ends. */
   readonly signal: AbortSignal;
 }

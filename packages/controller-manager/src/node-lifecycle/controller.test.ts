@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { getCondition, Lease, type NewObject, Node, Pod, ReplicaSet, type Toleration } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { rfc3339, rfc3339Micro } from '@kubelab/component-base';
+import { FakeClock } from '@kubelab/component-base/testing';
 import { replicaSetController } from '../replica-set/controller.ts';
 import { taintEvictionController } from '../taint-eviction/controller.ts';
 import { type Harness, makeReady, podSpec, startHarness } from '../testing/harness.ts';
@@ -41,10 +42,11 @@ async function start(
   nodeNames: readonly string[],
   options = lab,
   more?: (client: FakeKubeClient) => void,
+  processStartMs?: number,
 ): Promise<Lab> {
   const harness = await startHarness(
     (deps) => [
-      nodeLifecycleController(deps, options),
+      nodeLifecycleController(deps, options, deps.client, processStartMs),
       taintEvictionController(deps),
       replicaSetController(deps),
     ],
@@ -130,6 +132,26 @@ test('NL-1 after a restart of ours a node has the start-up grace until it first 
   assert.equal(ready(client, 'node-2')?.status, 'True');
   await live(4_000, 'node-1');
   assert.equal(ready(client, 'node-2')?.status, 'Unknown');
+});
+
+test('NL-1 a new leader gives no start-up grace to a node that renewed its lease while the leader was a standby', async (t) => {
+  const nowMs = new FakeClock().now();
+  const renewals = { died: nowMs - 5_000, starting: nowMs - 15_000, 'clock-ahead': nowMs + 60_000 };
+  const prepare = (client: FakeKubeClient) => {
+    for (const [name, ms] of Object.entries(renewals)) {
+      client.mutate(Lease, `kube-node-lease/${name}`, (lease) => {
+        lease.spec.renewTime = rfc3339Micro(ms);
+      });
+    }
+  };
+  const names = Object.keys(renewals);
+  const { client, live, stop } = await start(['alive', ...names], lab, prepare, nowMs - 10_000);
+  t.after(stop);
+  const statuses = () => names.map((name) => ready(client, name)?.status);
+  await live(3_000, 'alive');
+  assert.deepEqual(statuses(), ['True', 'True', 'True']);
+  await live(2_000, 'alive');
+  assert.deepEqual(statuses(), ['Unknown', 'True', 'True']);
 });
 
 test('NL-2 a time in which we saw nothing at all evicts nobody', async (t) => {

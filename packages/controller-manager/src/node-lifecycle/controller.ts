@@ -2,7 +2,7 @@
  * Node lifecycle controller — detects nodes that no longer show signs of life, taints them, and takes their pods out of Services.
  * Reads: nodes, leases, pods (cache). Writes: nodes/status, nodes (taints), pods/status.
  * Invariants
- *   NL-1  until this process has seen a first sign of life of a node, the node has the start-up grace period
+ *   NL-1  until a node has shown a sign of life since this process started, it has the start-up grace period
  *   NL-2  if this process saw no signs of life at all for some time, every node's deadline is extended by that time
  *   NL-3  no node is judged before the API server has answered a recent request
  *   NL-4  a node only counts as silent after several times the longest recent pause of live nodes and of own requests
@@ -44,11 +44,15 @@ export type NodeLifecycleFlags = EvictionLimits &
 const LEASE_NAMESPACE = 'kube-node-lease';
 const WORKERS = 8;
 
-/** `cacheClient` reads leases, for which upstream's role of this controller has no right. */
+/**
+ * `cacheClient` reads leases, for which upstream's role of this controller has no right. `processStartMs` is the wall-clock time at which
+ * this process started, which can be long before it became the leader.
+ */
 export function nodeLifecycleController(
   deps: ControllerDeps,
   flags: NodeLifecycleFlags,
   cacheClient: KubeClient = deps.client,
+  processStartMs = Number.POSITIVE_INFINITY,
 ): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const nodes = informers.of(Node);
@@ -117,6 +121,7 @@ export function nodeLifecycleController(
     if (!lastReadiness.has(name)) {
       lastReadiness.set(name, readiness(seen));
       tell(seen, 'RegisteredNode', `Node ${name} event: Registered Node ${name} in Controller`);
+      if (hasRenewedSinceProcessStart(name)) heartbeats.record(name, clock.monotonic(), true);
     }
     let nowMs = clock.monotonic();
     const isSuspect = heartbeats.isSuspect(name, nowMs);
@@ -139,6 +144,13 @@ export function nodeLifecycleController(
     // #endregion
     const nextMs = leftMs > 0 ? msUntilNextCheck(leftMs, isSuspect) : flags['node-monitor-period'];
     return { requeueAfterMs: Math.max(1, Math.min(nextMs, waitMs ?? Number.POSITIVE_INFINITY)) };
+  }
+
+  /** Such a node has finished starting, so a new leader need not give it the start-up grace period (NL-1). */
+  function hasRenewedSinceProcessStart(name: string): boolean {
+    const renewedMs = Date.parse(leases.get(`${LEASE_NAMESPACE}/${name}`)?.spec.renewTime ?? '');
+    // A time in the future comes from a clock that is ahead, and proves nothing.
+    return renewedMs > processStartMs && renewedMs <= clock.now();
   }
 
   /** After half of its grace period, a node is checked more often, so that the information is recent when it is judged. */

@@ -3,7 +3,7 @@
  * which it saw nothing at all (a stopped lab, an unreachable API server, a pause of this process) does not count against any node. On a
  * slow machine every node has more time.
  * Invariants
- *   NL-1  until this process has seen a first sign of life of a node, also after a restart, the node has the
+ *   NL-1  until a node has shown a sign of life since this process started, also after a restart, it has the
  *         start-up grace period, so that a stopped lab can start again slowly and loses nothing
  *   NL-2  if this process saw no signs of life at all for some time, every node's deadline is extended by that time
  *   NL-4  a node only counts as silent after several times the longest recent pause of live nodes and of own requests

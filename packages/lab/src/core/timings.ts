@@ -14,7 +14,7 @@ export interface Clocks {
   readonly nodeStatusUpdate: number;
   readonly nodeMonitorPeriodMs: number;
   readonly nodeMonitorGraceMs: number;
-  /** The grace period of nodes that the controller manager has not yet seen alive itself. After its own start these are all nodes. */
+  /** The grace period of nodes that have not renewed their Lease since the controller manager started. */
   readonly nodeStartupGraceMs: number;
   /** How long a pod stays on a node that does not answer. */
   readonly unreachableToleration: number;
