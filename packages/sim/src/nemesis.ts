@@ -73,14 +73,8 @@ export class Nemesis {
     }
     onCrashed(node);
     // A member that is refused would be refused again at once, so it waits.
-    if (this.#isOver) return this.#restart(node, node.hasData ? 0 : 300);
-    this.#restart(node, 10 + random.int(random.float() < 0.2 ? 1500 : 300));
-  }
-
-  #restart(node: SimNode, delayMs: number): void {
-    this.#world.timeline.at(delayMs, undefined, { event: 'restart', note: node.name }, () => {
-      this.#world.operator.start(node);
-    });
+    if (this.#isOver) return operator.startAfter(node, node.hasData ? 0 : 300);
+    operator.startAfter(node, 10 + random.int(random.float() < 0.2 ? 1500 : 300));
   }
 
   /** Crashes the machine at a disk operation: before it takes effect, or right after. */
@@ -165,7 +159,7 @@ export class Nemesis {
 
   /** Ends a process regularly. */
   #stop(node: SimNode): void {
-    const { timeline, onFault, onCrashed } = this.#world;
+    const { timeline, onFault, onCrashed, operator } = this.#world;
     if (node.running === undefined) return;
     const { run } = node;
     onFault(node, 'is stopped');
@@ -174,7 +168,7 @@ export class Nemesis {
       const ended = (): void => {
         if (node.isUp && node.run === run) node.crash('none-lost');
         onCrashed(node);
-        this.#restart(node, 50);
+        operator.startAfter(node, 50);
       };
       node.stop().then(ended, ended);
     });
@@ -200,12 +194,7 @@ export class Nemesis {
     hidden.add(node.name);
     onFault(node, 'is reached by no client');
     onHidden(node);
-    timeline.at(
-      random.int(1500),
-      undefined,
-      { event: 'partition-ends' },
-      () => void hidden.delete(node.name),
-    );
+    timeline.at(random.int(1500), undefined, { event: 'partition-ends' }, () => hidden.delete(node.name));
   }
 
   /** Replaces a disk by an empty one; first that of a machine that must not return with its old data. */
@@ -255,8 +244,6 @@ export class Nemesis {
       }
     }
     onFault(undefined, `cut ${cut.join(' ')}`);
-    timeline.at(50 + random.int(1500), undefined, { event: 'partition-ends' }, () => {
-      blocked.clear();
-    });
+    timeline.at(50 + random.int(1500), undefined, { event: 'partition-ends' }, () => blocked.clear());
   }
 }

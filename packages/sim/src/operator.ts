@@ -109,7 +109,8 @@ export class Operator {
     if (machine === undefined || lost === undefined) return;
     crash(lost);
     onAct(machine, `replaces ${lost.name}`);
-    this.#discard(lost);
+    lost.isOut = true;
+    lost.wipe();
     const replaces = Number.parseInt(lost.id, 16);
     this.#change(({ cluster }) =>
       cluster.add({ peerURLs: [machine.url], isLearner: true, autoPromote: true, replaces }),
@@ -177,11 +178,6 @@ export class Operator {
     this.promote();
   }
 
-  #discard(node: SimNode): void {
-    node.isOut = true;
-    node.wipe();
-  }
-
   #isBusy(): boolean {
     return this.#world.timeline.nowMs < this.#busyUntilMs;
   }
@@ -241,10 +237,12 @@ export class Operator {
   }
 
   #rejoin(machine: SimNode): void {
-    const { timeline, random } = this.#world;
-    timeline.at(RETRY_MS * random.float(), undefined, { event: 'restart', note: machine.name }, () => {
-      this.start(machine);
-    });
+    this.startAfter(machine, RETRY_MS * this.#world.random.float());
+  }
+
+  startAfter(machine: SimNode, delayMs: number): void {
+    const { timeline } = this.#world;
+    timeline.at(delayMs, undefined, { event: 'restart', note: machine.name }, () => this.start(machine));
   }
 
   /** Does nothing if the machine is running or must stay down. */

@@ -112,16 +112,11 @@ class Simulation {
       onFault: (node, note) => this.#say(node?.name ?? '', 'FAULT', note),
       onCrashed: (node) => this.#crashed(node),
     });
-    this.#clients = Array.from(
-      { length: settings.clientCount },
-      (_, i) => new KvClient(i + 1, this.#clientWorld()),
-    );
+    const clientWorld = this.#clientWorld();
+    this.#clients = Array.from({ length: settings.clientCount }, (_, i) => new KvClient(i + 1, clientWorld));
     const watchWorld = {
-      timeline,
-      random,
+      ...clientWorld,
       revisions: this.#revisions,
-      nodes,
-      network: network.behaviour,
       compactedMax: () => this.#shared.compactedMax,
     };
     this.#watches = Array.from(
@@ -275,7 +270,8 @@ class Simulation {
 
   /** Checks all answers that clients got against each other. Returns the number of keys that the second check could search. */
   #accounts(): number {
-    KvClient.giveUp(this.#operations);
+    for (const operation of this.#operations)
+      if (operation.outcome === 'pending') operation.outcome = 'unknown';
     checkByRevision(this.#operations, this.#revisions);
     checkLeaseEnds(this.#operations, this.#revisions);
     return checkKeys(this.#operations);

@@ -1,13 +1,11 @@
 import { createHash } from 'node:crypto';
+import type { Happening } from './world/timeline.ts';
 
-export interface TraceLine {
+export interface TraceLine extends Happening {
   readonly timeMs: number;
-  readonly node: string;
-  readonly event: string;
   readonly role: string;
   readonly term: number;
   readonly commit: number;
-  readonly note: string;
 }
 
 export const TRACE_HEADER = columns('time ms', 'node', 'event', 'role', 'term', 'commit', 'note');

@@ -1,5 +1,5 @@
 import { describeRequest, type Operation } from '../clients/operation.ts';
-import { type Keys, type PutSpec, type TxnSpec, writesOf } from '../clients/rich-request.ts';
+import { type Keys, type TxnSpec, writesOf } from '../clients/rich-request.ts';
 import { runRange, runTxn } from './model.ts';
 import { describeChanges, type Revisions } from './revisions.ts';
 import { require } from './violation.ts';
@@ -83,11 +83,8 @@ export function checkEchoes(operations: readonly Operation[], revisions: Revisio
   const keepers = operations.flatMap(({ request, outcome, answer }): Keeper[] => {
     if (request.type !== 'txn' || outcome === 'refused') return [];
     if (outcome === 'ok' && answer?.hasWritten !== true) return [];
-    const keys = new Set(
-      writesOf(request.txn)
-        .filter(isKeeper)
-        .map(({ key }) => key),
-    );
+    const puts = writesOf(request.txn).filter((spec) => spec.op === 'put');
+    const keys = new Set(puts.filter(({ keepsValue }) => keepsValue).map(({ key }) => key));
     return [{ keys, revision: outcome === 'ok' ? answer?.revision : undefined }];
   });
   const unanswered = keepers.filter(({ revision }) => revision === undefined);
@@ -134,8 +131,4 @@ function findCause(
     return true;
   }
   return false;
-}
-
-function isKeeper(spec: ReturnType<typeof writesOf>[number]): spec is PutSpec {
-  return spec.op === 'put' && spec.keepsValue;
 }

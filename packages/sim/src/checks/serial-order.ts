@@ -10,8 +10,7 @@ import { require } from './violation.ts';
  * without an answer count if their effect is there, and every effect must have a cause.
  */
 export function checkByRevision(operations: readonly Operation[], revisions: Revisions): void {
-  const answered = operations.filter(({ outcome, answer }) => outcome === 'ok' && answer !== undefined);
-  for (const operation of answered) checkAnswer(operation, revisions);
+  for (const operation of operations) checkAnswer(operation, revisions);
   for (const operation of operations) checkRefused(operation, revisions);
   checkRealTime(operations, revisions);
   checkCauses(operations, revisions);
@@ -20,9 +19,8 @@ export function checkByRevision(operations: readonly Operation[], revisions: Rev
 }
 
 /** The answer must be that of a store without faults at this revision. */
-function checkAnswer(operation: Operation, revisions: Revisions): void {
-  const { request, answer } = operation;
-  if (answer === undefined) return;
+function checkAnswer({ request, outcome, answer }: Operation, revisions: Revisions): void {
+  if (outcome !== 'ok' || answer === undefined) return;
   const { revision } = answer;
   const wrong = (what: string) => () =>
     `${describeRequest(request)} was answered at revision ${revision}: ${what}`;
@@ -97,16 +95,14 @@ function checkRealTime(operations: readonly Operation[], revisions: Revisions): 
 
 /** Every revision must be caused by an operation or by a lease that has expired. */
 function checkCauses(operations: readonly Operation[], revisions: Revisions): void {
-  const written = new Set<string>();
-  for (const { request } of operations) for (const value of valuesOf(request)) written.add(value);
+  const written = new Set(operations.flatMap(({ request }) => valuesOf(request)));
   const deletions = operations.flatMap((operation) =>
     operation.outcome === 'refused'
       ? []
       : deletionsOf(operation.request).map((range) => ({ ...operation, range })),
   );
   for (let revision = 2; revision <= revisions.last; revision++) {
-    for (const change of revisions.at(revision)) {
-      const { key, value, previous } = change;
+    for (const { key, value, previous } of revisions.at(revision)) {
       const isCaused =
         value !== undefined
           ? written.has(value)

@@ -20,7 +20,6 @@ import {
   type PutResponse,
   type RangeRequest,
   type RangeResponse,
-  type ResponseHeader,
   type TxnRequest,
   type TxnResponse,
 } from '@kubelab/rpc/etcd';
@@ -162,11 +161,7 @@ function rangeRequest(key: string, end: string | undefined, serializable: boolea
   );
 }
 
-export function revisionOf({
-  header,
-}: {
-  readonly header?: Init<ResponseHeader> | null | undefined;
-}): number {
+export function revisionOf({ header }: Pick<Init<PutResponse>, 'header'>): number {
   return header?.revision ?? 0;
 }
 

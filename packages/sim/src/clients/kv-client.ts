@@ -55,11 +55,6 @@ export class KvClient {
     return this.ask(node, this.#requests.probe());
   }
 
-  /** Marks the operations that can get no answer any more. */
-  static giveUp(operations: readonly Operation[]): void {
-    for (const operation of operations) if (operation.outcome === 'pending') operation.outcome = 'unknown';
-  }
-
   #think(): void {
     const { timeline, random, nodes, isOver, richShare } = this.#world;
     timeline.at(REQUEST_PAUSE_MS * 2 * random.float(), undefined, { event: 'think' }, () => {

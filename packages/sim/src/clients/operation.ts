@@ -1,15 +1,10 @@
-import { describeKeys, describeRich, type RichRequest } from './rich-request.ts';
+import { describeKeys, describeRich, type Keys, type RichRequest } from './rich-request.ts';
 
 /** A request of a client. Keys and values are text, and every value is written by one request only. */
 export type Request =
   | { readonly type: 'put'; readonly key: string; readonly value: string; readonly lease: number }
-  | { readonly type: 'delete'; readonly key: string; readonly end: string | undefined }
-  | {
-      readonly type: 'get';
-      readonly key: string;
-      readonly end: string | undefined;
-      readonly serializable: boolean;
-    }
+  | ({ readonly type: 'delete' } & Keys)
+  | ({ readonly type: 'get'; readonly serializable: boolean } & Keys)
   /** Puts the value if the key's mod revision is as expected (0 means that the key does not exist), and reads the key otherwise. */
   | { readonly type: 'cas'; readonly key: string; readonly expected: number; readonly value: string }
   | { readonly type: 'grant'; readonly lease: number; readonly ttlSeconds: number }

@@ -36,23 +36,17 @@ export interface PutSpec {
   readonly keepsLease: boolean;
 }
 
-export interface DeleteSpec {
+export interface DeleteSpec extends Keys {
   readonly op: 'delete';
-  readonly key: string;
-  readonly end: string | undefined;
 }
 
-export type SortTargetName = 'key' | 'version' | 'create' | 'mod' | 'value';
-
-export interface RangeSpec {
+export interface RangeSpec extends Keys {
   readonly op: 'range';
-  readonly key: string;
-  readonly end: string | undefined;
   /** 0 for the newest. */
   readonly revision: number;
   readonly limit: number;
   readonly order: 'none' | 'ascend' | 'descend';
-  readonly target: SortTargetName;
+  readonly target: 'key' | 'version' | 'create' | 'mod' | 'value';
   readonly isSerializable: boolean;
   readonly isKeysOnly: boolean;
   readonly isCountOnly: boolean;
@@ -63,9 +57,7 @@ export interface RangeSpec {
   readonly maxCreate: number;
 }
 
-export interface CompareSpec {
-  readonly key: string;
-  readonly end: string | undefined;
+export interface CompareSpec extends Keys {
   readonly target: 'version' | 'create' | 'mod' | 'value' | 'lease';
   readonly result: '=' | '!=' | '>' | '<';
   readonly operand: number | string;

@@ -1,14 +1,6 @@
 import type { Random } from '@kubelab/component-base';
 import type { Request, Shared } from './operation.ts';
-import type {
-  CompareSpec,
-  DeleteSpec,
-  OpSpec,
-  PutSpec,
-  RangeSpec,
-  RichRequest,
-  TxnSpec,
-} from './rich-request.ts';
+import type { CompareSpec, OpSpec, PutSpec, RangeSpec, RichRequest, TxnSpec } from './rich-request.ts';
 
 /** These keys are only written by transactions, because the plain register checks do not understand their effects. */
 const KEYS = ['t0', 't1', 't2', 't3', 't4', 't5'];
@@ -59,7 +51,7 @@ export class RichRequests {
   #op(depth: number, key: string): OpSpec {
     const dice = this.#random.float();
     if (dice < 0.5) return this.#put(key);
-    if (dice < 0.65) return this.#delete(key);
+    if (dice < 0.65) return { op: 'delete', key, end: this.#chance(0.1) ? END : undefined };
     if (dice < 0.85 || depth === DEPTH_MAX) return this.#range(true);
     return this.#txn(depth + 1);
   }
@@ -69,10 +61,6 @@ export class RichRequests {
     const keepsLease = this.#chance(0.15);
     const lease = !keepsLease && this.#chance(0.2) ? this.#lease() : 0;
     return { op: 'put', key, value: keepsValue ? '' : this.#value(), lease, keepsValue, keepsLease };
-  }
-
-  #delete(key: string): DeleteSpec {
-    return { op: 'delete', key, end: this.#chance(0.1) ? END : undefined };
   }
 
   #range(isInTxn: boolean): RangeSpec {

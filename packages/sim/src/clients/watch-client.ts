@@ -1,21 +1,15 @@
-import type { Random } from '@kubelab/component-base';
 import { WatchSession } from '@kubelab/etcd-lite';
 import type { Init } from '@kubelab/rpc';
 import type { WatchResponse } from '@kubelab/rpc/etcd';
 import type { Revisions } from '../checks/revisions.ts';
 import { require } from '../checks/violation.ts';
-import type { NetworkBehaviour } from '../world/sim-network.ts';
 import type { SimNode } from '../world/sim-node.ts';
-import type { Timeline } from '../world/timeline.ts';
+import type { ClientWorld } from './kv-client.ts';
 import { OneWatch } from './one-watch.ts';
-import { receivedFrom } from './received.ts';
+import { type Received, receivedFrom } from './received.ts';
 
-export interface WatchWorld {
-  readonly timeline: Timeline;
-  readonly random: Random;
+export interface WatchWorld extends Pick<ClientWorld, 'timeline' | 'random' | 'nodes' | 'network'> {
   readonly revisions: Revisions;
-  readonly nodes: readonly SimNode[];
-  readonly network: Pick<NetworkBehaviour, 'hidden'>;
   /** The largest revision for which a compaction was requested. */
   readonly compactedMax: () => number;
 }
@@ -159,12 +153,7 @@ export class WatchClient {
   }
 
   /** With `watchId` -1 the response is for all watches that the stream has when it arrives. */
-  #received(
-    stream: Stream,
-    watchId: number,
-    received: ReturnType<typeof receivedFrom>,
-    isFragment: boolean,
-  ): void {
+  #received(stream: Stream, watchId: number, received: Received, isFragment: boolean): void {
     const meant = this.#watches.filter(
       ({ id, isCreated }) => id === watchId || (watchId === -1 && id !== undefined && isCreated),
     );

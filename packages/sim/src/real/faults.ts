@@ -8,11 +8,7 @@ const LOAD_MS = 350;
 const DOWN_MS = 300;
 
 /** Kills members `count` times without warning, as a power failure would, and restarts them. Returns how often each was killed. */
-export async function killOften(
-  trial: Trial,
-  count: number,
-  onKill: (done: number) => void = () => undefined,
-): Promise<Map<string, number>> {
+export async function killOften(trial: Trial, count: number): Promise<Map<string, number>> {
   const { random, cluster, names } = trial;
   const deaths = new Map(names.map((name) => [name, 0]));
   let done = 0;
@@ -27,7 +23,6 @@ export async function killOften(
     for (const name of victims) cluster.startMember(name);
     // The next kill mostly waits until the members are up. Sometimes it happens while they read their logs.
     if (random.float() < 0.8) for (const name of victims) await trial.answers(name);
-    onKill(done);
   }
   return deaths;
 }

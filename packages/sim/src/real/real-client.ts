@@ -17,8 +17,6 @@ export interface RealClientOptions {
   readonly operations: Operation[];
   readonly shared: Shared;
   readonly requestSettings: RequestSettings;
-  /** Mean pause between two requests. */
-  readonly thinkMs: number;
   /** Share of requests that may have any shape: nested transactions, sorted and filtered ranges. */
   readonly richShare: number;
   /** The revision at which this chapter's history begins. */
@@ -30,6 +28,8 @@ const PATIENCE_MS = 2000;
 const PATIENCE = { timeoutMs: PATIENCE_MS };
 const LEASES_KNOWN_MAX = 12;
 const PINNED_RATE = 0.1;
+/** Mean pause between two requests. */
+const THINK_MS = 12;
 /** Pause after a failure, so that a member that is down does not get too many requests. */
 const FAILED_MS = 60;
 
@@ -58,11 +58,11 @@ export class RealClient {
   }
 
   async #live(): Promise<void> {
-    const { clock, random, own, pinned, thinkMs } = this.#options;
+    const { clock, random, own, pinned } = this.#options;
     while (!this.#isStopped) {
       const member = random.float() < PINNED_RATE ? pinned[random.int(pinned.length)] : own;
       const { outcome } = await this.ask(member ?? own, this.#next());
-      await clock.sleep((outcome === 'unknown' ? FAILED_MS : thinkMs) * 2 * random.float());
+      await clock.sleep((outcome === 'unknown' ? FAILED_MS : THINK_MS) * 2 * random.float());
     }
     own.close();
   }

@@ -2,14 +2,10 @@ import type { Clock, Random, Timer } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import { bytesOf, etcdServices, type WatchRequest, type WatchResponse } from '@kubelab/rpc/etcd';
+import type { WatchCheckOptions } from '../checks/watch-check.ts';
 import { nextAfter, type Received, receivedFrom } from '../clients/received.ts';
 
-export interface WatchedRange {
-  readonly name: string;
-  readonly start: string;
-  /** `undefined` for a watch of the one key. */
-  readonly end: string | undefined;
-  readonly hasPrevKv: boolean;
+export interface WatchedRange extends Pick<WatchCheckOptions, 'name' | 'start' | 'end' | 'hasPrevKv'> {
   /** The first revision wanted. */
   readonly from: number;
 }

@@ -28,9 +28,7 @@ export class ReportedHistory {
     for (const { previous: _, ...reported } of events) {
       const { revision } = reported;
       if (this.#partial.has(`${member}/${revision}`)) continue;
-      const list = revisions.get(revision);
-      if (list === undefined) revisions.set(revision, [reported]);
-      else list.push(reported);
+      revisions.set(revision, [...(revisions.get(revision) ?? []), reported]);
       if (!this.#heardMs.has(revision)) this.#heardMs.set(revision, nowMs);
     }
   }

@@ -2,7 +2,7 @@ import type { EtcdClient } from '@kubelab/rpc/client';
 import { textOf } from '@kubelab/rpc/etcd';
 import type { Answer, Operation } from '../clients/operation.ts';
 import { hasWritten, rangeOf, textOfRange, textOfTxn, txnOf } from '../clients/rich-call.ts';
-import type { OpSpec, RichRequest, TxnSpec } from '../clients/rich-request.ts';
+import type { OpSpec, RichRequest } from '../clients/rich-request.ts';
 
 /** The requests of any shape that a client can make (none for operators, and none that need a user). */
 export type RichAsked = Extract<RichRequest, { type: 'txn' | 'range' | 'time-to-live' | 'leases' }>;
@@ -42,12 +42,9 @@ export async function callRich(
 
 /** Whether the request reads a state from before `revision`, which is not part of the observed history. */
 export function readsBefore(request: RichAsked, revision: number): boolean {
-  const isBefore = (asked: number): boolean => asked > 0 && asked < revision;
-  const opReads = (op: OpSpec): boolean => {
-    if (op.op === 'range') return isBefore(op.revision);
-    return op.op === 'txn' && txnReads(op);
+  const reads = (op: OpSpec): boolean => {
+    if (op.op === 'range') return op.revision > 0 && op.revision < revision;
+    return op.op === 'txn' && [...op.success, ...op.failure].some(reads);
   };
-  const txnReads = ({ success, failure }: TxnSpec): boolean => [...success, ...failure].some(opReads);
-  if (request.type === 'range') return isBefore(request.range.revision);
-  return request.type === 'txn' && txnReads(request.txn);
+  return request.type === 'range' ? reads(request.range) : request.type === 'txn' && reads(request.txn);
 }

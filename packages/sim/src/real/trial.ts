@@ -9,20 +9,16 @@ import { accountsOf, type Sums } from './accounts.ts';
 import { ReportedHistory } from './reported-history.ts';
 import { ProxiedNetwork } from './network.ts';
 import { RealClient } from './real-client.ts';
-import { RealWatch, type WatchedRange } from './real-watch.ts';
+import { RealWatch } from './real-watch.ts';
 
 export interface TrialOptions {
   readonly seed: number;
-  readonly size?: number;
   readonly flags?: readonly string[];
   /** Default: etcd-lite. */
   readonly program?: ProcessClusterOptions['program'];
   readonly dataDir?: ProcessClusterOptions['dataDir'];
   /** Whether all connections go through proxies, so that network failures can be simulated. */
   readonly isProxied?: boolean;
-  readonly clientCount?: number;
-  /** Mean pause of a client between two requests. */
-  readonly thinkMs?: number;
   /** Number of newest revisions that compactions keep. Infinity turns them off. */
   readonly compactLag?: number;
   /** Share of requests that may have any shape; default 0.3. Use 0 for a store that orders equal values differently from etcd-lite. */
@@ -33,6 +29,8 @@ export interface TrialOptions {
   readonly keepsLeases?: boolean;
 }
 
+const MEMBER_COUNT = 3;
+const CLIENT_COUNT = 6;
 /** The range of all keys that clients write. */
 const EVERYTHING = { start: 'a', end: 'z' } as const;
 /** Short, so that leases expire during a trial; only its clients renew them. */
@@ -56,7 +54,7 @@ export class Trial {
     const members: { cluster?: ProcessCluster } = {};
     const network = new ProxiedNetwork(() => pidsOf(members.cluster));
     const { program, dataDir, flags = [] } = options;
-    const cluster = await ProcessCluster.startWith(options.size ?? 3, {
+    const cluster = await ProcessCluster.startWith(MEMBER_COUNT, {
       flags,
       ...(program && { program }),
       ...(dataDir && { dataDir }),
@@ -178,9 +176,9 @@ export class Trial {
   }
 
   #startClients(base: number): RealClient[] {
-    const { clientCount = 6, compactLag = 300, thinkMs = 12, richShare = 0.3 } = this.#options;
+    const { compactLag = 300, richShare = 0.3 } = this.#options;
     return Array.from(
-      { length: clientCount },
+      { length: CLIENT_COUNT },
       () =>
         new RealClient({
           number: ++this.#clientCount,
@@ -191,7 +189,6 @@ export class Trial {
           operations: this.operations,
           shared: this.#shared,
           requestSettings: { leaseSeconds: LEASE_SECONDS, compactLag },
-          thinkMs,
           richShare,
           base,
         }),
@@ -212,14 +209,13 @@ export class Trial {
         }),
     );
     const urls = this.cluster.endpoints;
-    const range = (
-      name: string,
-      start: string,
-      end: string | undefined,
-      hasPrevKv: boolean,
-    ): WatchedRange => {
-      return { name, start, end, hasPrevKv, from };
-    };
+    const range = (name: string, start: string, end: string | undefined, hasPrevKv: boolean) => ({
+      name,
+      start,
+      end,
+      hasPrevKv,
+      from,
+    });
     const shared = ['k1', 'k2', 'k3', 'k4'].map((key) =>
       range(`${key}, shared stream`, key, undefined, true),
     );
@@ -264,14 +260,10 @@ export class Trial {
     if (client === undefined) throw new Error('no clients');
     for (const name of this.names) await this.answers(name);
     await eventually('leases that end', () => this.#revokeLeases(client), SETTLE_MS);
-    for (const name of this.names)
-      await eventually(
-        `${name} takes writes`,
-        async () => {
-          return (await client.probe(this.client(name))).outcome === 'ok';
-        },
-        SETTLE_MS,
-      );
+    for (const name of this.names) {
+      const takesWrites = async () => (await client.probe(this.client(name))).outcome === 'ok';
+      await eventually(`${name} takes writes`, takesWrites, SETTLE_MS);
+    }
     const { header } = await this.client(this.names[0] ?? '').range({ key: bytesOf('k') });
     const last = header.revision;
     const reporters = watches.slice(0, this.names.length);

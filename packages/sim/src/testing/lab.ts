@@ -90,8 +90,7 @@ export class Lab {
     await this.ask(this.leader, ({ cluster }) => cluster.add(request));
     this.nodes.push(node);
     node.start();
-    const isVoter = (): boolean | undefined => node.running?.member.clusterView.self?.isLearner === false;
-    await this.until(`${name} is a voter`, () => isVoter() === true);
+    await this.until(`${name} is a voter`, () => node.running?.member.clusterView.self?.isLearner === false);
     return node;
   }
 

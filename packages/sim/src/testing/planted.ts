@@ -54,11 +54,12 @@ export class SourceCopy {
 
   /** Runs the seeds `1..seedMax` with the bug. Returns undefined if none of them finds it. */
   find(bug: PlantedBug | undefined, seedMax: number, timeoutMs: number): Finding | undefined {
-    if (bug === undefined) return this.#search(seedMax, timeoutMs);
     return this.#with(bug, () => this.#search(seedMax, timeoutMs));
   }
 
-  #with<T>({ file, from, to }: Omit<PlantedBug, 'name'>, fn: () => T): T {
+  #with<T>(bug: Omit<PlantedBug, 'name'> | undefined, fn: () => T): T {
+    if (bug === undefined) return fn();
+    const { file, from, to } = bug;
     const path = join(this.#folder, 'packages', file);
     const source = readFileSync(path, 'utf8');
     const pieces = source.split(from);
@@ -74,15 +75,14 @@ export class SourceCopy {
   /** Runs the tests of a file whose titles match, with the bug. Returns whether any of them fails. */
   fails(bug: Omit<PlantedBug, 'name'> | undefined, file: string, titles: string): boolean {
     const path = join(this.#folder, 'packages/sim/src', file);
-    const run = (): boolean => {
+    return this.#with(bug, () => {
       const args = ['--test', '--test-reporter=tap', `--test-name-pattern=${titles}`, path];
       // With this variable the test runner would take the process for one of its own, and run nothing.
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
       const { stdout, status } = spawnSync(process.execPath, args, { encoding: 'utf8', env });
       if (!/^# tests [1-9]/m.test(stdout)) throw new Error(`no test ran: ${stdout.slice(-1000)}`);
       return status !== 0;
-    };
-    return bug === undefined ? run() : this.#with(bug, run);
+    });
   }
 
   [Symbol.dispose](): void {

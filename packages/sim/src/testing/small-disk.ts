@@ -25,13 +25,8 @@ export class SmallDisk {
 
   /** Uses up all remaining space. */
   fill(): void {
-    writeFileSync(this.#filler, Buffer.alloc(this.freeBytes, 1));
-  }
-
-  /** The remaining space. */
-  get freeBytes(): number {
     const { bavail, bsize } = statfsSync(this.folder);
-    return bavail * bsize;
+    writeFileSync(this.#filler, Buffer.alloc(bavail * bsize, 1));
   }
 
   free(): void {

@@ -21,8 +21,8 @@ export interface DiskBehaviour {
 type Later = <T>(
   operation: DiskOperation,
   ms: number,
-  finish: () => T,
   path: string,
+  finish: () => T,
   splits?: boolean,
 ) => Promise<T>;
 
@@ -66,12 +66,7 @@ export class SimDisk {
       inode?.crash(this.#random, tearing);
     for (const folder of new Set(this.#pending.map((change) => change.folder))) {
       const changes = this.#pending.filter((change) => change.folder === folder);
-      const kept = {
-        'all-lost': 0,
-        'some-lost': undefined,
-        'first-lost': undefined,
-        'none-lost': changes.length,
-      }[tearing];
+      const kept = tearing === 'all-lost' ? 0 : tearing === 'none-lost' ? changes.length : undefined;
       for (const change of changes.slice(0, kept ?? this.#random.int(changes.length + 1)))
         change.apply(this.#durableNames);
     }
@@ -104,7 +99,7 @@ export class SimDisk {
 
   /** The disk for one run of a process. No operation completes after that run has ended. */
   as(run: ProcessRun): Disk {
-    const later: Later = (operation, ms, finish, path, splits = false) => {
+    const later: Later = (operation, ms, path, finish, splits = false) => {
       if (!run.isAlive) return new Promise(() => undefined);
       this.behaviour.onOperation(operation, splits);
       return new Promise((resolve, reject) => {
@@ -120,47 +115,32 @@ export class SimDisk {
     };
     return {
       open: (path, options = {}) =>
-        later(
-          'open',
-          0.02,
-          () => {
-            const isNew = options.create === true && !this.#names.has(path);
-            if (isNew) this.#change(dirname(path), (names) => names.set(path, inode));
-            const inode = isNew ? new Inode() : this.#names.get(path);
-            if (isNew) this.#names.set(path, inode);
-            if (inode === undefined) throw failure('ENOENT', path);
-            if (options.truncate === true) inode.resize(0);
-            return this.#file(inode, path, run, later);
-          },
-          path,
-        ),
+        later('open', 0.02, path, () => {
+          const isNew = options.create === true && !this.#names.has(path);
+          if (isNew) this.#change(dirname(path), (names) => names.set(path, inode));
+          const inode = isNew ? new Inode() : this.#names.get(path);
+          if (isNew) this.#names.set(path, inode);
+          if (inode === undefined) throw failure('ENOENT', path);
+          if (options.truncate === true) inode.resize(0);
+          return this.#file(inode, path, run, later);
+        }),
       readFile: (path) =>
-        later(
-          'read',
-          0.02,
-          () => {
-            const inode = this.#names.get(path);
-            return inode?.read(0, inode.size);
-          },
-          path,
-        ),
-      list: (path) => later('read', 0.02, () => this.#list(path), path),
-      makeFolder: (path) => later('open', 0.02, () => this.#makeFolder(path), path),
-      rename: (from, to) => later('rename', 0.05, () => this.#rename(from, to), to),
-      remove: (path) => later('remove', 0.05, () => this.#remove(path), path),
+        later('read', 0.02, path, () => {
+          const inode = this.#names.get(path);
+          return inode?.read(0, inode.size);
+        }),
+      list: (path) => later('read', 0.02, path, () => this.#list(path)),
+      makeFolder: (path) => later('open', 0.02, path, () => this.#makeFolder(path)),
+      rename: (from, to) => later('rename', 0.05, to, () => this.#rename(from, to)),
+      remove: (path) => later('remove', 0.05, path, () => this.#remove(path)),
       syncFolder: (path) => {
         const isIncluded = new Set(this.#pending.filter(({ folder }) => folder === path));
-        return later(
-          'sync-folder',
-          0.3,
-          () => {
-            if (path !== '/' && !this.#names.has(path)) throw failure('ENOENT', path);
-            this.#failIfDue(path);
-            for (const change of isIncluded) change.apply(this.#durableNames);
-            this.#pending = this.#pending.filter((change) => !isIncluded.has(change));
-          },
-          path,
-        );
+        return later('sync-folder', 0.3, path, () => {
+          if (path !== '/' && !this.#names.has(path)) throw failure('ENOENT', path);
+          this.#failIfDue(path);
+          for (const change of isIncluded) change.apply(this.#durableNames);
+          this.#pending = this.#pending.filter((change) => !isIncluded.has(change));
+        });
       },
     };
   }
@@ -179,9 +159,9 @@ export class SimDisk {
       };
     };
     return {
-      size: () => later('read', 0.01, () => inode.size, path),
-      read: (position, length) => later('read', 0.02, () => inode.read(position, length), path),
-      write: (position, data) => later('write', 0.03, writeNow(position, data), path),
+      size: () => later('read', 0.01, path, () => inode.size),
+      read: (position, length) => later('read', 0.02, path, () => inode.read(position, length)),
+      write: (position, data) => later('write', 0.03, path, writeNow(position, data)),
       writeSynced: (position, data, mayBlock) => {
         // On a quick disk about half of the writes block the caller, so that both ways are tested.
         const isAtOnce =
@@ -196,35 +176,25 @@ export class SimDisk {
           };
         };
         const splits = SECTOR_BYTES - (position % SECTOR_BYTES) <= SPLIT_BYTES;
-        if (!isAtOnce) return later('sync', 0.5, begin(), path, splits);
+        if (!isAtOnce) return later('sync', 0.5, path, begin(), splits);
         this.behaviour.onOperation('sync', splits);
         begin()();
         return undefined;
       },
       preallocate: (length) =>
-        later(
-          'write',
-          0.05,
-          () => {
-            requireSpace();
-            if (length > inode.size) inode.resize(length);
-          },
-          path,
-        ),
-      truncate: (length) => later('write', 0.03, () => inode.resize(length), path),
+        later('write', 0.05, path, () => {
+          requireSpace();
+          if (length > inode.size) inode.resize(length);
+        }),
+      truncate: (length) => later('write', 0.03, path, () => inode.resize(length)),
       sync: () => {
         const makeDurable = inode.beginSync();
-        return later(
-          'sync',
-          0.5,
-          () => {
-            this.#failIfDue(path);
-            makeDurable();
-          },
-          path,
-        );
+        return later('sync', 0.5, path, () => {
+          this.#failIfDue(path);
+          makeDurable();
+        });
       },
-      close: () => later('read', 0.01, () => undefined, path),
+      close: () => later('read', 0.01, path, () => undefined),
     };
   }
 

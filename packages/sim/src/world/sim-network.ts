@@ -95,15 +95,13 @@ export class SimNetwork {
   transportOf(run: ProcessRun, options: PeersOptions): PeerTransport {
     const stream = ++this.#streamCount;
     const { incarnations, self: raftId, selfUrls } = options;
-    const senderTo = (id: string): Sender => {
-      return {
-        raftId,
-        stream,
-        incarnation: incarnations.own,
-        incarnationTo: incarnations.of(id),
-        urls: selfUrls(),
-      };
-    };
+    const senderTo = (id: string): Sender => ({
+      raftId,
+      stream,
+      incarnation: incarnations.own,
+      incarnationTo: incarnations.of(id),
+      urls: selfUrls(),
+    });
     let { peers } = options;
     // A link tries the addresses one after the other until it finds its member.
     const urlTo = (to: string): string | undefined => {
@@ -259,11 +257,12 @@ export class SimNetwork {
       };
       const refuse = (err: unknown): void => reply(() => reject(wireError(err)));
       // gRPC detects a broken connection by itself: soon if the port is closed, later if packets are lost.
+      const breakOff = (): void => {
+        timer.cancel();
+        reject(new RpcError(StatusCode.UNAVAILABLE, 'connection broken'));
+      };
       const broken = (delayMs: number): void => {
-        this.#timeline.at(delayMs, run, { event: 'call-breaks', note: what }, () => {
-          timer.cancel();
-          reject(new RpcError(StatusCode.UNAVAILABLE, 'connection broken'));
-        });
+        this.#timeline.at(delayMs, run, { event: 'call-breaks', note: what }, breakOff);
       };
       const callee = this.#at(url)?.run;
       if (callee?.isAlive !== true) return broken(LATENCY_MS);
@@ -271,9 +270,8 @@ export class SimNetwork {
       const watchCallee = (): void => {
         this.#timeline.at(KEEPALIVE_MS / 10, run, { event: 'call-checks', note: what }, () => {
           if (isOver) return;
-          if (callee.isAlive) return watchCallee();
-          timer.cancel();
-          reject(new RpcError(StatusCode.UNAVAILABLE, 'connection broken'));
+          if (callee.isAlive) watchCallee();
+          else breakOff();
         });
       };
       watchCallee();

@@ -61,6 +61,8 @@ export interface Running {
 /** The answers to other members' calls, by RPC. */
 type Answers = Readonly<Record<string, (request: never) => Promise<object>>>;
 
+const CLUSTER_TOKEN = 'sim';
+
 /** One machine: a disk that stays, and a process that is started and stopped. */
 export class SimNode implements Endpoint {
   readonly name: string;
@@ -78,6 +80,8 @@ export class SimNode implements Endpoint {
   hasData = false;
   /** Its last known Raft id. A member that lost its data gets another one. */
   id: string;
+  /** Whether it still has the flags of a founding member. */
+  isFounding = true;
   readonly #settings: NodeSettings;
   readonly #timeline: Timeline;
   readonly #network: SimNetwork;
@@ -85,7 +89,6 @@ export class SimNode implements Endpoint {
   readonly #seed: number;
   readonly #skewMs: number;
   #cluster: ReturnType<typeof parseInitialCluster>;
-  #isFounder = true;
   #isStopping = false;
   #run: ProcessRun;
   #lifeCount = 0;
@@ -114,10 +117,8 @@ export class SimNode implements Endpoint {
     this.#run = { node: name, isAlive: false, pausedUntilMs: 0 };
     const founders = Array.from({ length: settings.nodeCount }, (_, i) => `n${i + 1}`);
     const first = founders.includes(name) ? founders : [name];
-    this.#cluster = clusterOf(
-      first.map((each) => `${each}=${urlOf(each)}`),
-      name,
-    );
+    const peers = first.map((each) => `${each}=${urlOf(each)}`);
+    this.#cluster = parseInitialCluster(peers, name, CLUSTER_TOKEN);
     this.id = this.#cluster.self.raftId;
   }
 
@@ -188,13 +189,8 @@ export class SimNode implements Endpoint {
 
   /** From now on its flags say that it joins an existing cluster with these members (`--initial-cluster`). */
   joins(initialCluster: readonly string[]): void {
-    this.#cluster = clusterOf(initialCluster, this.name);
-    this.#isFounder = false;
-  }
-
-  /** Whether it still has the flags of a founding member. */
-  get isFounding(): boolean {
-    return this.#isFounder;
+    this.#cluster = parseInitialCluster(initialCluster, this.name, CLUSTER_TOKEN);
+    this.isFounding = false;
   }
 
   // ---- Endpoint ----
@@ -271,7 +267,7 @@ export class SimNode implements Endpoint {
       },
       makePeers: (options) => this.#network.transportOf(run, options),
       join: makeJoin({
-        isNew: this.#isFounder,
+        isNew: this.isFounding,
         cluster,
         call: this.#network.callsOf(run),
         clock,
@@ -316,8 +312,4 @@ export class SimNode implements Endpoint {
 
 function urlOf(name: string): string {
   return `http://${name}:2380`;
-}
-
-function clusterOf(initialCluster: readonly string[], name: string): ReturnType<typeof parseInitialCluster> {
-  return parseInitialCluster(initialCluster, name, 'sim');
 }
