@@ -24,12 +24,11 @@ const ONE: CallCost = { cost: 1 };
 
 type Formula = (sizes: readonly number[]) => CallCost;
 
-const first = ([size = 0]: readonly number[]): number => size;
-const readOnce: Formula = (sizes) => ({ cost: traversal(first(sizes)) });
-const readOnceSameSize: Formula = (sizes) => ({ cost: traversal(first(sizes)), size: first(sizes) });
-const readTwice: Formula = (sizes) => ({ cost: traversal(first(sizes) * 2) });
+const readOnce: Formula = ([size = 0]) => ({ cost: traversal(size) });
+const readOnceSameSize: Formula = ([size = 0]) => ({ cost: traversal(size), size });
+const readTwice: Formula = ([size = 0]) => ({ cost: traversal(size * 2) });
 const readSmaller: Formula = ([a = 0, b = 0]) => ({ cost: traversal(Math.min(a, b)) });
-const perItem: Formula = (sizes) => ({ cost: first(sizes) });
+const perItem: Formula = ([size = 0]) => ({ cost: size });
 const joined: Formula = ([a = 0, b = 0]) => ({ cost: traversal(a + b), size: a + b });
 const pattern: Formula = ([text = 0, regex = 0]) => ({
   cost: traversal(text + 1) * Math.ceil(regex * PER_PATTERN_CHARACTER),
@@ -79,7 +78,7 @@ const BY_FUNCTION: Readonly<Record<string, Formula>> = {
     size: replacement <= search ? text : text * Math.max(1, replacement),
   }),
   semver: readOnce,
-  split: (sizes) => ({ cost: traversal(first(sizes) * 2), size: first(sizes) }),
+  split: ([size = 0]) => ({ cost: traversal(size * 2), size }),
   substring: readOnceSameSize,
   sum: perItem,
   trim: readOnceSameSize,
@@ -108,7 +107,7 @@ interface Estimate {
   /** The size of each item or value inside. */
   readonly itemSize?: number;
   /** The schema's type, if the value comes directly from a variable. It has the maximum size. */
-  readonly declared?: CelType;
+  readonly declared?: CelType | undefined;
 }
 
 /**
@@ -130,16 +129,12 @@ function estimate(node: Expression, locals: Locals): Estimate {
     case 'identifier':
       return { ...(locals.get(node.name) ?? { declared: node.type ?? DYN }), cost: COST.name };
     case 'select': {
-      if (node.qualifiedName !== undefined)
-        return { cost: COST.name, ...(node.type && { declared: node.type }) };
+      if (node.qualifiedName !== undefined) return { cost: COST.name, declared: node.type };
       const operand = estimate(node.operand, locals);
       if (node.isTest) return { cost: operand.cost, size: 1 };
       const isFree = !['map', 'struct', 'param'].includes(node.operand.type?.kind ?? '');
       const declared = operand.declared === undefined ? undefined : fieldType(operand.declared, node.field);
-      return {
-        cost: operand.cost + (isFree ? 0 : COST.name),
-        ...(declared === undefined ? {} : { declared }),
-      };
+      return { cost: operand.cost + (isFree ? 0 : COST.name), declared };
     }
     case 'call':
       return estimateCall(node, locals);
@@ -185,7 +180,7 @@ function estimateCall(node: CallNode, locals: Locals): Estimate {
     ...(known.length === 0 ? {} : { size: Math.max(...known) }),
     ...(node.name === '_[_]' && a?.itemSize !== undefined ? { size: a.itemSize } : {}),
     ...(Number.isFinite(itemSize) ? { itemSize } : {}),
-    ...(declared === undefined ? {} : { declared }),
+    declared,
   };
 }
 

@@ -7,6 +7,7 @@ import type {
   CallNode,
   ComprehensionNode,
   Expression,
+  Item,
   ListNode,
   MapNode,
   SelectNode,
@@ -220,32 +221,32 @@ function notStrictlyFalse(condition: Step): Step {
   };
 }
 
-function makeList({ items }: ListNode, places: Places): Step {
-  const steps = items.map(({ value, isOptional }) => ({ step: toSteps(value, places), isOptional }));
+/** An item of a list, map or struct. Its step returns undefined if it is optional and has no value. */
+function itemStep(node: Item, places: Places): (run: Run) => CelValue | undefined {
+  const step = toSteps(node.value, places);
+  if (!node.isOptional) return step;
   return (run) => {
-    const list: CelValue[] = [];
-    for (const { step, isOptional } of steps) {
-      const value = step(run);
-      if (!isOptional) list.push(value);
-      else if (value instanceof Optional && value.value !== undefined) list.push(value.value);
-    }
+    const value = step(run);
+    return value instanceof Optional ? value.value : undefined;
+  };
+}
+
+function makeList({ items }: ListNode, places: Places): Step {
+  const steps = items.map((each) => itemStep(each, places));
+  return (run) => {
+    const list = steps.map((step) => step(run)).filter((value) => value !== undefined);
     run.spend(COST.list);
     return list;
   };
 }
 
 function makeMap({ entries }: MapNode, places: Places): Step {
-  const steps = entries.map(({ key, value, isOptional }) => ({
-    key: toSteps(key, places),
-    value: toSteps(value, places),
-    isOptional,
-  }));
+  const steps = entries.map((entry) => ({ key: toSteps(entry.key, places), step: itemStep(entry, places) }));
   return (run) => {
     const map = new LiteralMap();
-    for (const { key, value, isOptional } of steps) {
-      const found = value(run);
-      if (!isOptional) map.set(key(run), found);
-      else if (found instanceof Optional && found.value !== undefined) map.set(key(run), found.value);
+    for (const { key, step } of steps) {
+      const value = step(run);
+      if (value !== undefined) map.set(key(run), value);
     }
     run.spend(COST.map);
     return map;
@@ -253,17 +254,12 @@ function makeMap({ entries }: MapNode, places: Places): Step {
 }
 
 function makeStruct({ fields, type }: StructNode, places: Places): Step {
-  const steps = fields.map(({ name, value, isOptional }) => ({
-    name,
-    step: toSteps(value, places),
-    isOptional,
-  }));
+  const steps = fields.map((field) => ({ name: field.name, step: itemStep(field, places) }));
   return (run) => {
     const values = new Map<string, CelValue>();
-    for (const { name, step, isOptional } of steps) {
+    for (const { name, step } of steps) {
       const value = step(run);
-      if (!isOptional) values.set(name, value);
-      else if (value instanceof Optional && value.value !== undefined) values.set(name, value.value);
+      if (value !== undefined) values.set(name, value);
     }
     run.spend(COST.struct);
     if (type === undefined) throw new Error('a struct was evaluated before it was checked');

@@ -67,38 +67,9 @@ export function formatTimestamp({ nanos }: Timestamp): string {
   return `${seconds}${digits === '' ? '' : `.${digits}`}Z`;
 }
 
-export interface DateParts {
-  readonly year: number;
-  /** Counted from 0. */
-  readonly month: number;
-  /** Counted from 1. */
-  readonly day: number;
-  readonly hours: number;
-  readonly minutes: number;
-  readonly seconds: number;
-  readonly milliseconds: number;
-  /** 0 is Sunday. */
-  readonly weekday: number;
-  /** Counted from 0. */
-  readonly dayOfYear: number;
-}
-
-/** The calendar date in a time zone: a name (`Europe/Berlin`) or an offset (`+02:00`). */
-export function datePartsOf({ nanos }: Timestamp, zone = 'UTC'): DateParts {
-  const milliseconds = Number(nanos / 1_000_000n) + zoneOffset(nanos, zone);
-  const date = new Date(milliseconds);
-  const newYear = Date.UTC(date.getUTCFullYear(), 0, 1);
-  return {
-    year: date.getUTCFullYear(),
-    month: date.getUTCMonth(),
-    day: date.getUTCDate(),
-    hours: date.getUTCHours(),
-    minutes: date.getUTCMinutes(),
-    seconds: date.getUTCSeconds(),
-    milliseconds: date.getUTCMilliseconds(),
-    weekday: date.getUTCDay(),
-    dayOfYear: Math.floor((milliseconds - newYear) / 86_400_000),
-  };
+/** A date whose UTC fields are those of the time in a zone: a name (`Europe/Berlin`) or an offset (`+02:00`). */
+export function dateIn({ nanos }: Timestamp, zone = 'UTC'): Date {
+  return new Date(Number(nanos / 1_000_000n) + zoneOffset(nanos, zone));
 }
 
 function zoneOffset(nanos: bigint, zone: string): number {

@@ -158,18 +158,12 @@ class Checker {
       node.isNamespaced = true;
       return this.#resolve(node, node.name, argTypes);
     }
-    const targetType = this.check(target);
-    return this.#resolve(node, node.name, [targetType, ...argTypes], true);
+    return this.#resolve(node, node.name, [this.check(target), ...argTypes], true);
   }
 
   #logical(node: CallNode, argTypes: readonly CelType[]): CelType {
-    for (const [i, type] of argTypes.entries()) {
-      if (this.#bindings.isAssignable(type, BOOL)) continue;
-      this.#fail(
-        node.args[i] ?? node,
-        `expected type 'bool' but found '${formatType(this.#bindings.resolve(type, true))}'`,
-      );
-    }
+    for (const [i, type] of argTypes.entries())
+      if (!this.#bindings.isAssignable(type, BOOL)) this.#mismatch(node.args[i] ?? node, BOOL, type);
     return BOOL;
   }
 
@@ -298,12 +292,7 @@ class Checker {
 const undeclared = (name: string): string => `undeclared reference to '${name}' (in container '')`;
 
 const TYPE_NAMES: ReadonlyMap<string, CelType> = new Map<string, CelType>([
-  ['int', INT],
-  ['uint', UINT],
-  ['double', DOUBLE],
-  ['bool', BOOL],
-  ['string', STRING],
-  ['bytes', BYTES],
+  ...[INT, UINT, DOUBLE, BOOL, STRING, BYTES].map((type) => [type.name, type] as const),
   ['null_type', NULL],
   ['list', listOf(DYN)],
   ['map', mapOf(DYN, DYN)],

@@ -101,7 +101,7 @@ export const LISTS: readonly Overload[] = [
   declare('lists.range(int) list(int)', range),
 ];
 
-const includes = (list: List, item: CelValue): boolean => list.some((other) => isEqual(item, other));
+export const includes = (list: List, item: CelValue): boolean => list.some((other) => isEqual(item, other));
 const containsAll = (a: List, b: List): boolean => b.every((item) => includes(a, item));
 
 export const SETS: readonly Overload[] = [

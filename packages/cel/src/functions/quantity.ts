@@ -1,7 +1,7 @@
 import { isQuantity, parseQuantity } from '@kubelab/api';
 import { EvaluationError } from '../errors.ts';
 import { opaque } from '../types.ts';
-import { Opaque } from '../values.ts';
+import { compareValues, Opaque } from '../values.ts';
 import { declare, declareMember, type Overload } from './declare.ts';
 
 const NANOS = 1_000_000_000n;
@@ -35,10 +35,7 @@ function asInteger(quantity: Quantity): bigint {
   return quantity.nanos / NANOS;
 }
 
-const compare = (a: Quantity, b: Quantity): bigint => {
-  if (a.nanos === b.nanos) return 0n;
-  return a.nanos > b.nanos ? 1n : -1n;
-};
+const compare = (a: Quantity, b: Quantity): bigint => BigInt(compareValues(a.nanos, b.nanos));
 
 const Q = 'kubernetes.Quantity';
 

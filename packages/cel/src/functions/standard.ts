@@ -1,7 +1,6 @@
 import { EvaluationError } from '../errors.ts';
 import {
-  datePartsOf,
-  type DateParts,
+  dateIn,
   formatDuration,
   formatTimestamp,
   parseDuration,
@@ -24,6 +23,7 @@ import {
   Uint,
 } from '../values.ts';
 import { declare, declareMember, type Overload } from './declare.ts';
+import { includes } from './lists.ts';
 import { matches } from './regex.ts';
 
 const INT_MIN = -(1n << 63n);
@@ -51,6 +51,8 @@ function divisor(value: bigint, message = 'division by zero'): bigint {
   return value;
 }
 
+const later = (at: Timestamp, by: Duration): Timestamp => timestampOf(at.nanos + by.nanos);
+
 const arithmetic: readonly Overload[] = [
   declare('_+_(int, int) int', (a: bigint, b: bigint) => int(a + b)),
   declare('_-_(int, int) int', (a: bigint, b: bigint) => int(a - b)),
@@ -75,12 +77,8 @@ const arithmetic: readonly Overload[] = [
     'add_bytes',
   ),
   declare('_+_(list(A), list(A)) list(A)', joinLists, 'add_list'),
-  declare('_+_(timestamp, duration) timestamp', (a: Timestamp, b: Duration) =>
-    timestampOf(a.nanos + b.nanos),
-  ),
-  declare('_+_(duration, timestamp) timestamp', (a: Duration, b: Timestamp) =>
-    timestampOf(a.nanos + b.nanos),
-  ),
+  declare('_+_(timestamp, duration) timestamp', later),
+  declare('_+_(duration, timestamp) timestamp', (a: Duration, b: Timestamp) => later(b, a)),
   declare('_+_(duration, duration) duration', (a: Duration, b: Duration) => duration(a.nanos + b.nanos)),
   declare('_-_(timestamp, duration) timestamp', (a: Timestamp, b: Duration) =>
     timestampOf(a.nanos - b.nanos),
@@ -113,11 +111,7 @@ const comparison: readonly Overload[] = [
   ),
   declare('!_(bool) bool', (value: boolean) => !value),
   declare('@not_strictly_false(bool) bool', (value: boolean) => value),
-  declare(
-    '@in(A, list(A)) bool',
-    (item: CelValue, list: readonly CelValue[]) => list.some((other) => isEqual(item, other)),
-    'in_list',
-  ),
+  declare('@in(A, list(A)) bool', (item: CelValue, list: CelValue[]) => includes(list, item), 'in_list'),
   declare('@in(A, map(A, B)) bool', (key: CelValue, map: CelMap) => map.has(key)),
 ];
 
@@ -228,17 +222,18 @@ const text: readonly Overload[] = [
   declareMember('matches(string, string) bool', matches, 'matches_string'),
 ];
 
-const DATE_PARTS: Readonly<Record<string, (parts: DateParts) => number>> = {
-  getFullYear: ({ year }) => year,
-  getMonth: ({ month }) => month,
-  getDayOfYear: ({ dayOfYear }) => dayOfYear,
-  getDayOfMonth: ({ day }) => day - 1,
-  getDate: ({ day }) => day,
-  getDayOfWeek: ({ weekday }) => weekday,
-  getHours: ({ hours }) => hours,
-  getMinutes: ({ minutes }) => minutes,
-  getSeconds: ({ seconds }) => seconds,
-  getMilliseconds: ({ milliseconds }) => milliseconds,
+/** All parts are counted from 0, except the year and `getDate`. The week begins on Sunday. */
+const DATE_PARTS: Readonly<Record<string, (date: Date) => number>> = {
+  getFullYear: (date) => date.getUTCFullYear(),
+  getMonth: (date) => date.getUTCMonth(),
+  getDayOfYear: (date) => Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear(), 0, 1)) / 86_400_000),
+  getDayOfMonth: (date) => date.getUTCDate() - 1,
+  getDate: (date) => date.getUTCDate(),
+  getDayOfWeek: (date) => date.getUTCDay(),
+  getHours: (date) => date.getUTCHours(),
+  getMinutes: (date) => date.getUTCMinutes(),
+  getSeconds: (date) => date.getUTCSeconds(),
+  getMilliseconds: (date) => date.getUTCMilliseconds(),
 };
 const DURATION_UNITS: Readonly<Record<string, bigint>> = {
   getHours: 3600n * NANOS_PER_SECOND,
@@ -249,9 +244,9 @@ const DURATION_UNITS: Readonly<Record<string, bigint>> = {
 
 const time: readonly Overload[] = [
   ...Object.entries(DATE_PARTS).flatMap(([name, part]) => [
-    declareMember(`${name}(timestamp) int`, (at: Timestamp) => BigInt(part(datePartsOf(at)))),
+    declareMember(`${name}(timestamp) int`, (at: Timestamp) => BigInt(part(dateIn(at)))),
     declareMember(`${name}(timestamp, string) int`, (at: Timestamp, zone: string) =>
-      BigInt(part(datePartsOf(at, zone))),
+      BigInt(part(dateIn(at, zone))),
     ),
   ]),
   ...Object.entries(DURATION_UNITS).map(([name, unit]) =>

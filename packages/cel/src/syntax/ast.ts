@@ -42,29 +42,26 @@ export interface CallNode extends Node {
   overloads?: readonly Overload[];
 }
 
+/** A value in a list, map or struct. */
+export interface Item {
+  readonly value: Expression;
+  readonly isOptional: boolean;
+}
+
 export interface ListNode extends Node {
   readonly kind: 'list';
-  readonly items: readonly { readonly value: Expression; readonly isOptional: boolean }[];
+  readonly items: readonly Item[];
 }
 
 export interface MapNode extends Node {
   readonly kind: 'map';
-  readonly entries: readonly {
-    readonly key: Expression;
-    readonly value: Expression;
-    readonly isOptional: boolean;
-  }[];
+  readonly entries: readonly (Item & { readonly key: Expression })[];
 }
 
 export interface StructNode extends Node {
   readonly kind: 'struct';
   readonly name: string;
-  readonly fields: readonly {
-    readonly position: number;
-    readonly name: string;
-    readonly value: Expression;
-    readonly isOptional: boolean;
-  }[];
+  readonly fields: readonly (Item & { readonly position: number; readonly name: string })[];
 }
 
 /** The expansion of all macros over lists and maps. */

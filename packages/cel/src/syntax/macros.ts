@@ -1,4 +1,4 @@
-import type { CallNode, Expression, IdentifierNode } from './ast.ts';
+import type { CallNode, Expression, IdentifierNode, Literal } from './ast.ts';
 import { SyntaxIssue } from './lexer.ts';
 
 /** This name cannot be written in an expression, so it cannot shadow a user's variable. */
@@ -8,9 +8,8 @@ const ACCUMULATOR = '@result';
 export function expandMacro(node: CallNode): Expression {
   const { name, target, args, position } = node;
   if (target === undefined) return name === 'has' && args.length === 1 ? presenceTest(node) : node;
-  if (name === 'bind' && target.kind === 'identifier' && target.name === 'cel' && args.length === 3) {
-    return bind(node);
-  }
+  if (name === 'bind' && target.kind === 'identifier' && target.name === 'cel' && args.length === 3)
+    return bind(args, position);
   if (name === 'optMap' && args.length === 2)
     return optionalMap(node, (value) => call('optional.of', position, value));
   if (name === 'optFlatMap' && args.length === 2) return optionalMap(node, (value) => value);
@@ -19,7 +18,7 @@ export function expandMacro(node: CallNode): Expression {
     return { kind: 'call', position, name: '@sortByAssociatedKeys', target, args: [keys] };
   }
   const make = MACROS[`${name}/${args.length}`];
-  if (make === undefined || !Object.hasOwn(MACROS, `${name}/${args.length}`)) return node;
+  if (make === undefined) return node;
   const two = /^(all|exists|exists_one|existsOne)$/.test(name)
     ? args.length === 3
     : name.startsWith('transform');
@@ -99,11 +98,7 @@ const toMapEntry = collect('map', (transform, _args, at) =>
   call('cel.@mapInsert', at, accumulated(at), transform),
 );
 
-const filter: Make = ([predicate], args, at) => ({
-  start: { kind: 'list', position: at, items: [] },
-  condition: literal(true, at),
-  step: onlyIf(predicate, add(single(given(args[0]), at), at), at),
-});
+const filter: Make = ([predicate], args, at) => toList([given(predicate), given(args[0])], args, at);
 
 const MACROS: Readonly<Record<string, Make>> = {
   'all/2': all,
@@ -132,7 +127,7 @@ function presenceTest({ args: [field] }: CallNode): Expression {
 }
 
 /** A comprehension over an empty list whose initial value is the bound one, which is how cel-go binds a name. */
-function bind({ args: [variable, value, result], position }: CallNode): Expression {
+function bind([variable, value, result]: readonly (Expression | undefined)[], position: number): Expression {
   return {
     kind: 'comprehension',
     position,
@@ -153,12 +148,7 @@ function optionalMap(
 ): Expression {
   const optional = given(target);
   const method = (name: string): Expression => ({ kind: 'call', position, target: optional, name, args: [] });
-  const value = bind({
-    kind: 'call',
-    position,
-    name: 'bind',
-    args: [given(variable), method('value'), given(transform)],
-  });
+  const value = bind([variable, method('value'), transform], position);
   return call('_?_:_', position, method('hasValue'), wrap(value), call('optional.none', position));
 }
 
@@ -178,7 +168,7 @@ const identifier = (name: string, position: number): IdentifierNode => ({
   name,
 });
 const accumulated = (position: number): IdentifierNode => identifier(ACCUMULATOR, position);
-const literal = (value: boolean | bigint, position: number): Expression => ({
+export const literal = (value: Literal, position: number): Expression => ({
   kind: 'literal',
   position,
   value,

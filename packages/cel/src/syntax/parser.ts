@@ -1,6 +1,6 @@
-import type { Expression, ListNode, MapNode, StructNode } from './ast.ts';
+import type { CallNode, Expression, ListNode, MapNode, StructNode } from './ast.ts';
 import { isReserved, SyntaxIssue, type Token, tokenize } from './lexer.ts';
-import { call, expandMacro } from './macros.ts';
+import { call, expandMacro, literal } from './macros.ts';
 
 /** Limit for the nesting of expressions (cel-go's default). */
 const DEPTH_MAX = 250;
@@ -109,7 +109,7 @@ class Parser {
       operand.kind === 'literal' &&
       ['bigint', 'number'].includes(typeof operand.value)
     ) {
-      return { kind: 'literal', position: operator.position, value: -(operand.value as bigint) };
+      return literal(-(operand.value as bigint), operator.position);
     }
     return call(operator.text === '!' ? '!_' : '-_', operator.position, operand);
   }
@@ -132,42 +132,33 @@ class Parser {
         throw new SyntaxIssue(name.position, `no viable alternative at input '.${name.text}'`);
       }
       if (text === '.?') {
-        operand = call('_?._', position, operand, {
-          kind: 'literal',
-          position: name.position,
-          value: name.text,
-        });
+        operand = call('_?._', position, operand, literal(name.text, name.position));
         continue;
       }
       const open = this.#takeIf('(');
       if (open === undefined) {
         operand = { kind: 'select', position, operand, field: name.text, isTest: false };
       } else {
-        const args = this.#arguments(')');
-        operand = expandMacro({
-          kind: 'call',
-          position: open.position,
-          target: operand,
-          name: name.text,
-          args,
-        });
+        operand = expandMacro({ ...this.#call(name, open), target: operand });
       }
     }
   }
 
-  #arguments(closing: string): Expression[] {
+  /** Reads the arguments after the opening parenthesis. */
+  #call(name: Token, open: Token): CallNode {
     const args: Expression[] = [];
-    if (this.#takeIf(closing) !== undefined) return args;
-    do args.push(this.#expression());
-    while (this.#takeIf(',') !== undefined);
-    this.#expect(closing);
-    return args;
+    if (this.#takeIf(')') === undefined) {
+      do args.push(this.#expression());
+      while (this.#takeIf(',') !== undefined);
+      this.#expect(')');
+    }
+    return { kind: 'call', position: open.position, name: name.text, args };
   }
 
   #primary(): Expression {
     const token = this.#take();
     const { position } = token;
-    if (token.kind === 'literal') return { kind: 'literal', position, value: token.value ?? null };
+    if (token.kind === 'literal') return literal(token.value ?? null, position);
     if (token.kind === 'operator') {
       if (token.text === '(') {
         const inner = this.#expression();
@@ -186,14 +177,7 @@ class Parser {
     }
     if (isReserved(token.text)) throw new SyntaxIssue(position, `reserved identifier: ${token.text}`);
     const open = this.#takeIf('(');
-    if (open !== undefined) {
-      return expandMacro({
-        kind: 'call',
-        position: open.position,
-        name: token.text,
-        args: this.#arguments(')'),
-      });
-    }
+    if (open !== undefined) return expandMacro(this.#call(token, open));
     const name = this.#structName(token.text);
     if (name !== undefined) return this.#struct(name, position);
     return { kind: 'identifier', position, name: token.text };
