@@ -108,10 +108,8 @@ export class DnsServer {
     const fromHosts = answerFromHosts((name) => upstream.hosts(name), query);
     if (fromHosts !== undefined) return fromHosts;
     const response = respond(view, this.#options.respond, query);
-    if (response.kind === 'forward') {
-      return (await upstream.ask(query, message, transport)) ?? serverFailure(query);
-    }
-    return this.#followAliases(query, response.packet);
+    if (response !== undefined) return this.#followAliases(query, response);
+    return (await upstream.ask(query, message, transport)) ?? serverFailure(query);
   }
 
   /**
@@ -138,13 +136,13 @@ export class DnsServer {
         questions: [{ type: question.type, name: alias.data, class: 'IN' }],
       };
       const response = respond(this.#options.view, this.#options.respond, next);
-      if (response.kind === 'forward') {
+      if (response === undefined) {
         // An upstream server has already followed its own aliases.
         const reply = await this.#upstream.ask(next, encode(next), 'udp');
         const found = reply === undefined ? [] : (decode(Buffer.from(reply)).answers ?? []);
         return { ...packet, answers: [...aliases, ...found] };
       }
-      answers = response.packet.answers ?? [];
+      answers = response.answers ?? [];
     }
   }
 }

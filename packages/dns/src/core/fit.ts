@@ -1,11 +1,10 @@
-import { encode, type OptAnswer, type Packet } from 'dns-packet';
+import { encode, type OptAnswer, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
 import { compressNames } from './compress.ts';
 
 /** The size of a datagram without EDNS (RFC 1035 §4.2.1). */
 const UDP_BYTES = 512;
 /** The largest datagram that this server accepts and sends. It fits every link without fragmentation. */
 const EDNS_BYTES = 1232;
-const TRUNCATED = 1 << 9;
 
 /**
  * Encodes an answer. If it does not fit into a datagram, its additional records are left out, then its last answers. The flag "truncated"
@@ -24,7 +23,7 @@ export function encodeAnswer(packet: Packet, query: Packet, transport: 'udp' | '
   const encodeFirst = (count: number) => {
     const answers = (packet.answers ?? []).slice(0, count);
     const isWhole = answers.length === packet.answers?.length;
-    const part = { ...bare, answers, flags: (packet.flags ?? 0) | (isWhole ? 0 : TRUNCATED) };
+    const part = { ...bare, answers, flags: (packet.flags ?? 0) | (isWhole ? 0 : TRUNCATED_RESPONSE) };
     return compressNames(encode(edns === undefined ? part : withEdns(part)));
   };
   // A binary search finds the greatest number of records that fits, whatever their sizes.

@@ -1,4 +1,4 @@
-import type { Packet } from 'dns-packet';
+import { AUTHORITATIVE_ANSWER, type Packet, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
 import {
   addressRecords,
   answerFromZone,
@@ -16,40 +16,33 @@ const SERVFAIL = 2;
 /** The bits of the query's opcode. Zero is a standard query. */
 const OPCODE = 0x7800;
 
-/** The result of a question: an answer of this server, or a query for the upstream servers. */
-export type Response = { readonly kind: 'packet'; readonly packet: Packet } | { readonly kind: 'forward' };
-
 export interface RespondOptions extends ZoneOptions {
   /** The cluster's name for an address, if it has one. */
   reverse(address: string): string | undefined;
 }
 
-export function respond(view: ClusterView, options: RespondOptions, query: Packet): Response {
+/** The answer of this server, or undefined if the query is for the upstream servers. */
+export function respond(view: ClusterView, options: RespondOptions, query: Packet): Packet | undefined {
   const question = query.questions?.[0];
-  if (question === undefined || ((query.flags ?? 0) & OPCODE) !== 0) return packet(reply(query, NOTIMP));
+  if (question === undefined || ((query.flags ?? 0) & OPCODE) !== 0) return reply(query, NOTIMP);
   const { name, type } = question;
   const address = type === 'PTR' ? reverseName(name) : undefined;
   if (address !== undefined) {
     const known = options.reverse(address);
-    if (known !== undefined)
-      return packet(reply(query, 0, [{ type: 'PTR', name, ttl: options.ttl, data: known }]));
-    return { kind: 'forward' };
+    if (known === undefined) return undefined;
+    return reply(query, 0, [{ type: 'PTR', name, ttl: options.ttl, data: known }]);
   }
   const answer = answerFromZone(view, options, name, type);
   switch (answer.kind) {
     case 'elsewhere':
-      return { kind: 'forward' };
+      return undefined;
     case 'unknown':
-      return packet({ ...reply(query, NXDOMAIN), authorities: [startOfAuthority(options)] });
+      return { ...reply(query, NXDOMAIN), authorities: [startOfAuthority(options)] };
     case 'answer': {
       // Resolvers expect the spelling of the question in the answer.
       const answers = answer.records.map((record) => ({ ...record, name }));
       const authorities = answers.length === 0 ? [startOfAuthority(options)] : [];
-      return packet({
-        ...reply(query, 0, answers),
-        additionals: answer.additionals as Packet['additionals'] & object,
-        authorities,
-      });
+      return { ...reply(query, 0, answers), additionals: [...answer.additionals], authorities };
     }
   }
 }
@@ -81,22 +74,14 @@ export function formatError(message: Uint8Array): Uint8Array {
   return header.fill(0, 4);
 }
 
-function packet(content: Packet): Response {
-  return { kind: 'packet', packet: content };
-}
-
-const AUTHORITATIVE = 1 << 10;
-const RECURSION_DESIRED = 1 << 8;
-const RECURSION_AVAILABLE = 1 << 7;
-
 function reply(query: Packet, code: number, answers: readonly DnsRecord[] = []): Packet {
   const asked = (query.flags ?? 0) & RECURSION_DESIRED;
   return {
     type: 'response',
     id: query.id ?? 0,
-    flags: AUTHORITATIVE | RECURSION_AVAILABLE | asked | code,
+    flags: AUTHORITATIVE_ANSWER | RECURSION_AVAILABLE | asked | code,
     questions: query.questions ?? [],
-    answers: [...answers] as NonNullable<Packet['answers']>,
+    answers: [...answers],
   };
 }
 

@@ -1,6 +1,7 @@
 import { type EndpointSlice, isEndpointReady, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { formatIp, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
+import type { SrvData } from 'dns-packet';
 
 /** The names of the cluster's objects. They are looked up for each question, so nothing is stored twice. */
 export interface ClusterView {
@@ -16,21 +17,10 @@ export interface ZoneOptions {
   readonly ttl: number;
 }
 
-export type DnsRecord =
-  | { readonly type: 'A' | 'AAAA'; readonly name: string; readonly ttl: number; readonly data: string }
-  | { readonly type: 'CNAME' | 'PTR'; readonly name: string; readonly ttl: number; readonly data: string }
-  | { readonly type: 'TXT'; readonly name: string; readonly ttl: number; readonly data: string }
-  | {
-      readonly type: 'SRV';
-      readonly name: string;
-      readonly ttl: number;
-      readonly data: {
-        readonly priority: number;
-        readonly weight: number;
-        readonly port: number;
-        readonly target: string;
-      };
-    };
+export type DnsRecord = { readonly name: string; readonly ttl: number } & (
+  | { readonly type: 'A' | 'AAAA' | 'CNAME' | 'PTR' | 'TXT'; readonly data: string }
+  | { readonly type: 'SRV'; readonly data: Readonly<Required<SrvData>> }
+);
 
 /**
  * `unknown` is NXDOMAIN. An empty list of records means that the name exists without records of this type. `elsewhere` means that the name
@@ -65,11 +55,12 @@ export function answerFromZone(
   if (labels.length === 1 && labels[0] === 'dns-version') {
     return records(type === 'TXT' ? [{ type: 'TXT', name, ttl, data: '1.1.0' }] : []);
   }
+  const context = { view, domain, ttl, name, type };
   switch (labels.at(-1)) {
     case 'svc':
-      return answerService(view, { domain, ttl }, labels.slice(0, -1), name, type);
+      return answerService(context, labels.slice(0, -1));
     case 'pod':
-      return answerPod(view, ttl, labels.slice(0, -1), name, type);
+      return answerPod(context, labels.slice(0, -1));
     default:
       return UNKNOWN;
   }
@@ -79,13 +70,8 @@ function records(list: readonly DnsRecord[], additionals: readonly DnsRecord[] =
   return { kind: 'answer', records: list, additionals };
 }
 
-function answerService(
-  view: ClusterView,
-  options: ZoneOptions,
-  labels: readonly string[],
-  name: string,
-  type: string,
-): ZoneAnswer {
+function answerService(question: Question, labels: readonly string[]): ZoneAnswer {
+  const { view, domain, ttl, name } = question;
   const namespace = labels.at(-1);
   if (namespace === undefined) return records([]);
   const serviceName = labels.at(-2);
@@ -95,16 +81,9 @@ function answerService(
   const rest = labels.slice(0, -2);
   if (service.spec.type === 'ExternalName') {
     if (rest.length > 0) return UNKNOWN;
-    return records([{ type: 'CNAME', name, ttl: options.ttl, data: service.spec.externalName ?? '' }]);
+    return records([{ type: 'CNAME', name, ttl, data: service.spec.externalName ?? '' }]);
   }
-  const context: ServiceContext = {
-    view,
-    options,
-    service,
-    name,
-    type,
-    base: `${serviceName}.${namespace}.svc.${options.domain}`,
-  };
+  const context = { ...question, service, base: `${serviceName}.${namespace}.svc.${domain}` };
   if (rest.length === 0) return answerAddresses(context);
   if (rest.length === 2 && rest[0]?.startsWith('_') === true && rest[1]?.startsWith('_') === true) {
     // The SRV record of a named port: `_http._tcp.web.default.svc…`.
@@ -116,20 +95,22 @@ function answerService(
   return answerEndpoints(context, named);
 }
 
-interface ServiceContext {
+interface Question extends ZoneOptions {
   readonly view: ClusterView;
-  readonly options: ZoneOptions;
-  readonly service: DeepReadonly<Service>;
   readonly name: string;
   readonly type: string;
+}
+
+interface ServiceContext extends Question {
+  readonly service: DeepReadonly<Service>;
   readonly base: string;
 }
 
 function answerAddresses(context: ServiceContext): ZoneAnswer {
-  const { service, name, type, options } = context;
+  const { service, name, type, ttl } = context;
   if (type === 'SRV') return answerPorts(context);
   if (isHeadless(service)) return answerEndpoints(context, endpointsOf(context));
-  return records(addressRecords(clusterAddresses(service), name, type, options.ttl));
+  return records(addressRecords(clusterAddresses(service), name, type, ttl));
 }
 
 /** Of one family: `A` asks for IPv4, `AAAA` for IPv6. */
@@ -158,8 +139,7 @@ function answerPorts(
   context: ServiceContext,
   isAsked: (port: NamedPort) => boolean = () => true,
 ): ZoneAnswer {
-  const { service, name, type, base, options } = context;
-  const { ttl } = options;
+  const { service, name, type, base, ttl } = context;
   const targets = isHeadless(service)
     ? endpointsOf(context)
         .filter(({ port }) => port > 0 && port <= 65_535)
@@ -197,20 +177,13 @@ function answerPorts(
 }
 
 /** A name without a ready endpoint does not exist. */
-function answerEndpoints(context: ServiceContext, endpoints: readonly NamedEndpoint[]): ZoneAnswer {
-  const { name, type, options } = context;
+function answerEndpoints({ name, type, ttl }: Question, endpoints: readonly NamedEndpoint[]): ZoneAnswer {
   const addresses = [...new Set(endpoints.map(({ address }) => address))];
-  return addresses.length === 0 ? UNKNOWN : records(addressRecords(addresses, name, type, options.ttl));
+  return addresses.length === 0 ? UNKNOWN : records(addressRecords(addresses, name, type, ttl));
 }
 
 /** `10-244-1-3.default.pod…` resolves to that address, as with CoreDNS' option `pods insecure`. */
-function answerPod(
-  view: ClusterView,
-  ttl: number,
-  labels: readonly string[],
-  name: string,
-  type: string,
-): ZoneAnswer {
+function answerPod({ view, ttl, name, type }: Question, labels: readonly string[]): ZoneAnswer {
   const [dashed = '', namespace = ''] = labels;
   const isIPv4 = /^\d{1,3}(-\d{1,3}){3}$/.test(dashed);
   const ip = parseIp(dashed.replaceAll('-', isIPv4 ? '.' : ':'));
