@@ -98,22 +98,20 @@ export async function serveChannelPortForward(
     const number = Buffer.alloc(2);
     number.writeUInt16LE(port);
     for (const channel of [2 * index, 2 * index + 1]) socket.send(encodeFrame(channel, number));
-    return new ChannelDuplex(socket, 2 * index);
+    return { port, connection: new ChannelDuplex(socket, 2 * index) };
   });
   socket.on('message', (data: Buffer) => {
     const frame = decodeFrame(data);
     if (frame === undefined || frame.channel % 2 === 1) return;
-    connections[frame.channel / 2]?.push(frame.payload);
+    connections[frame.channel / 2]?.connection.push(frame.payload);
   });
   const end = () => {
-    for (const connection of connections) connection.destroy();
+    for (const { connection } of connections) connection.destroy();
   };
   socket.on('close', end);
   socket.on('error', end);
   await Promise.all(
-    ports.map(async (port, index) => {
-      const connection = connections[index];
-      if (connection === undefined) return;
+    connections.map(async ({ port, connection }, index) => {
       try {
         await relay(connection, await dial(port));
       } catch (reason) {

@@ -30,13 +30,8 @@ export async function spdySession(
 ): Promise<RemoteCommandSession | undefined> {
   const hasStatus = protocol.startsWith('v4') || protocol.startsWith('v5');
   const hasSizes = options.tty && (hasStatus || protocol.startsWith('v3'));
-  const expected = [
-    'error',
-    ...(options.stdin ? ['stdin'] : []),
-    ...(options.stdout ? ['stdout'] : []),
-    ...(options.stderr ? ['stderr'] : []),
-    ...(hasSizes ? ['resize'] : []),
-  ];
+  const requested = (['stdin', 'stdout', 'stderr'] as const).filter((type) => options[type]);
+  const expected = ['error', ...requested, ...(hasSizes ? ['resize'] : [])];
   const streams = new Map<string, SpdyStream>();
   const complete = Promise.withResolvers<boolean>();
   const spdy = connection((stream) => {
@@ -77,7 +72,7 @@ async function finish(
   error: SpdyStream | undefined,
   status: string,
 ): Promise<void> {
-  await Promise.all([...outputs.map((stream) => ended(stream)), Promise.resolve()]);
+  await Promise.all(outputs.map((stream) => ended(stream)));
   await ended(error, status);
   await connection.close();
 }

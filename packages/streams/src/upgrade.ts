@@ -50,15 +50,9 @@ export function refuseUpgrade(
   message: string,
   contentType = 'text/plain',
 ): void {
-  const body = Buffer.from(message);
   socket.end(
-    Buffer.concat([
-      Buffer.from(
-        `HTTP/1.1 ${code} ${REASONS[code] ?? 'Error'}\r\nContent-Type: ${contentType}\r\n` +
-          `Content-Length: ${body.length}\r\nConnection: close\r\n\r\n`,
-      ),
-      body,
-    ]),
+    `HTTP/1.1 ${code} ${REASONS[code] ?? 'Error'}\r\nContent-Type: ${contentType}\r\n` +
+      `Content-Length: ${Buffer.byteLength(message)}\r\nConnection: close\r\n\r\n${message}`,
   );
 }
 

@@ -193,7 +193,9 @@ export class SpdyConnection {
       send: (payload) => this.#sendData(stream, payload),
       finish: () => this.#send(dataFrame(id, Buffer.alloc(0), true)),
       cancel: () => this.#post(rstStreamFrame(id, RST.cancel)),
-      consumed: (bytes) => this.#update(id, bytes),
+      consumed: (bytes) => {
+        if (!this.#isOver) this.#post(windowUpdateFrame(id, bytes));
+      },
     });
     this.#streams.set(id, stream);
     stream.once('close', () => {
@@ -235,14 +237,9 @@ export class SpdyConnection {
     }
   }
 
-  #update(id: number, bytes: number): void {
-    if (!this.#isOver) this.#post(windowUpdateFrame(id, bytes));
-  }
-
   #wake(): void {
-    const waiting = [...this.#waiting];
+    for (const resolve of this.#waiting) resolve();
     this.#waiting.clear();
-    for (const go of waiting) go();
   }
 
   #post(frame: Buffer): void {
