@@ -1,4 +1,5 @@
 import { BlockList, isIP } from 'node:net';
+import { oncePer } from '@kubelab/component-base';
 import type { Access, BasicAuthentication, Rate } from './core/routes.ts';
 import { credentialsOf } from './core/access.ts';
 import { BcryptChecks } from './bcrypt-checks.ts';
@@ -16,7 +17,6 @@ export interface Refusal {
 /** Lets requests in by the rules of their route, and counts them. */
 export class AccessGuard {
   readonly #now: () => number;
-  readonly #ranges = new WeakMap<readonly string[], BlockList>();
   /** Route and address → when all that came would have been served at the allowed rate. */
   readonly #served = new Map<string, number>();
   readonly #open = new Map<string, number>();
@@ -34,7 +34,7 @@ export class AccessGuard {
   ): Promise<Refusal | undefined> {
     const { allowed, denied, basic, unlimited, rates, connectionsMax } = access;
     if (access.isClosed === true) return { code: 503 };
-    if (!this.#isIn(unlimited, address)) {
+    if (!isIn(unlimited, address)) {
       const key = `${route} ${address}`;
       if (rates.some((rate) => !this.#take(`${key} ${rate.periodMs}`, rate))) return { code: 503 };
       const count = this.#open.get(key) ?? 0;
@@ -48,8 +48,8 @@ export class AccessGuard {
         });
       }
     }
-    if (denied !== undefined && this.#isIn(denied, address)) return { code: 403 };
-    if (allowed !== undefined && !this.#isIn(allowed, address)) return { code: 403 };
+    if (denied !== undefined && isIn(denied, address)) return { code: 403 };
+    if (allowed !== undefined && !isIn(allowed, address)) return { code: 403 };
     if (basic === undefined) return undefined;
     const isRight = await this.#isAuthenticated(basic, authorization);
     if (isRight === undefined) return { code: 503 };
@@ -86,22 +86,21 @@ export class AccessGuard {
     const [first] = this.#served.keys();
     if (this.#served.size >= ADDRESSES_MAX && first !== undefined) this.#served.delete(first);
   }
+}
 
-  #isIn(ranges: readonly string[], address: string): boolean {
-    if (ranges.length === 0) return false;
-    let list = this.#ranges.get(ranges);
-    if (list === undefined) {
-      list = new BlockList();
-      for (const range of ranges) add(list, range);
-      this.#ranges.set(ranges, list);
-    }
-    return isIP(address) !== 0 && list.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4');
+function isIn(ranges: readonly string[], address: string): boolean {
+  if (ranges.length === 0) return false;
+  const list = blockListOf(ranges);
+  return isIP(address) !== 0 && list.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4');
+}
+
+const blockListOf = oncePer((ranges: readonly string[]) => {
+  const list = new BlockList();
+  for (const range of ranges) {
+    const [address = '', prefix] = range.split('/');
+    if (isIP(address) === 0) continue;
+    const isSix = isIP(address) === 6;
+    list.addSubnet(address, Number(prefix ?? (isSix ? 128 : 32)), isSix ? 'ipv6' : 'ipv4');
   }
-}
-
-function add(list: BlockList, range: string): void {
-  const [address = '', prefix] = range.split('/');
-  const isSix = isIP(address) === 6;
-  if (isIP(address) === 0) return;
-  list.addSubnet(address, Number(prefix ?? (isSix ? 128 : 32)), isSix ? 'ipv6' : 'ipv4');
-}
+  return list;
+});

@@ -50,14 +50,7 @@ export class Backends {
 
   /** Whether the caches are filled, so that a missing object really does not exist. */
   get isComplete(): boolean {
-    const informers = this.#watched?.informers;
-    return (
-      informers !== undefined &&
-      informers.of(Service).hasSynced() &&
-      informers.of(EndpointSlice).hasSynced() &&
-      informers.of(Secret).hasSynced() &&
-      this.#configMaps?.informers.of(ConfigMap).hasSynced() !== false
-    );
+    return this.#watched?.hasSynced() === true && this.#configMaps?.hasSynced() !== false;
   }
 
   /** What the compilers of routes look up, by `namespace/name`. */

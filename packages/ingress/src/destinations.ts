@@ -61,14 +61,13 @@ export class Destinations {
   /** The endpoints in the order in which they are tried, and the cookie that keeps the client with the first one. */
   endpoints(route: Route, upstream: Upstream, facts: RequestFacts): { targets: Target[]; cookie?: string } {
     const rotated = this.#turns.next(upstream);
-    if (rotated.length === 0) return { targets: [] };
+    const [first] = rotated;
     const name = route.options.affinityCookie;
-    if (name === undefined) return { targets: rotated };
+    if (first === undefined || name === undefined) return { targets: rotated };
     const given = facts.cookie(name);
     const known = rotated.findIndex((target) => targetKey(target) === given);
     if (known >= 0) return { targets: [...rotated.slice(known), ...rotated.slice(0, known)] };
-    const cookie = `${name}=${rotated[0] === undefined ? '' : targetKey(rotated[0])}; Path=/; HttpOnly`;
-    return { targets: rotated, cookie };
+    return { targets: rotated, cookie: `${name}=${targetKey(first)}; Path=/; HttpOnly` };
   }
 }
 

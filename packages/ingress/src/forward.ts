@@ -24,7 +24,6 @@ export interface Outgoing {
 }
 
 export interface Answer {
-  readonly target: Target;
   readonly response: IncomingMessage;
   /** Only set for a protocol switch: the client's connection, and the data that was already received. */
   readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer } | undefined;
@@ -112,10 +111,10 @@ export class Forwarder {
         if (socket.connecting) socket.once(isTls ? 'secureConnect' : 'connect', connected);
         else connected();
       });
-      request.once('response', (response) => resolve({ target, response }));
+      request.once('response', (response) => resolve({ response }));
       request.once('upgrade', (response, socket, head) => {
         socket.setTimeout(0);
-        resolve({ target, response, upgraded: { socket, head } });
+        resolve({ response, upgraded: { socket, head } });
       });
       request.once('error', (error: NodeJS.ErrnoException) => {
         clearTimeout(timer);

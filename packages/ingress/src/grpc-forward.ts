@@ -16,6 +16,8 @@ const CONNECTION_HEADERS = new Set(['connection', 'host', 'keep-alive', 'transfe
 /** The status after which clients try again. */
 const UNAVAILABLE = { 'grpc-status': '14', 'grpc-message': 'the backend cannot be reached' } as const;
 
+type Backend = { readonly target: Target; readonly isTls: boolean; readonly tls?: BackendTls | undefined };
+
 /** HTTP/2 connections to gRPC backends, one for each backend, shared by all calls. */
 export class GrpcForwarder {
   readonly #sessions = new Map<string, ClientHttp2Session>();
@@ -29,10 +31,10 @@ export class GrpcForwarder {
     headers: IncomingHttpHeaders,
     request: Http2ServerRequest,
     response: Http2ServerResponse,
-    place: { readonly target: Target; readonly isTls: boolean; readonly tls?: BackendTls | undefined },
-    change: (headers: OutgoingHttpHeaders) => OutgoingHttpHeaders = (headers) => headers,
+    backend: Backend,
+    change: (headers: OutgoingHttpHeaders) => OutgoingHttpHeaders,
   ): void {
-    const call = this.#session(place).request(
+    const call = this.#session(backend).request(
       Object.fromEntries(Object.entries(headers).filter(([name]) => !CONNECTION_HEADERS.has(name))),
     );
     // The stream is used itself, because Node's response cannot end with its headers.
@@ -79,11 +81,7 @@ export class GrpcForwarder {
     response.once('close', () => call.close(constants.NGHTTP2_CANCEL));
   }
 
-  #session({
-    target: { host, port, localAddress },
-    isTls,
-    tls,
-  }: Parameters<this['forward']>[3]): ClientHttp2Session {
+  #session({ target: { host, port, localAddress }, isTls, tls }: Backend): ClientHttp2Session {
     const isSecure = isTls || tls !== undefined;
     const url = `${isSecure ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}`;
     const key = tls === undefined ? url : `${url} ${JSON.stringify(tls)}`;

@@ -24,12 +24,13 @@ export const ingress: ComponentOptions<typeof flags> = {
   async start({ flags, log, clock, random, signal, onStop }) {
     // 1. Connect to the API server, and create the default IngressClass.
     const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'ingress' });
-    const client = createClient({ ...config, spreads: true }, { clock, log, random });
+    const base = { clock, log, random };
+    const client = createClient({ ...config, spreads: true }, base);
     onStop(() => client.close({ isFinal: true }));
     await ensureClass(client, flags['ingress-class']);
 
     // 2. Compile routes from Ingresses, with Services and their endpoints.
-    const createInformers = () => createInformerFactory(client, { clock, log, random });
+    const createInformers = () => createInformerFactory(client, base);
     const backends = new Backends(createInformers);
     onStop(() => backends.stop());
     const certificates = new Certificates(log);
@@ -37,18 +38,7 @@ export const ingress: ComponentOptions<typeof flags> = {
       clusterDomain: flags['cluster-domain'],
       nodeIps: splitList(flags['node-ip']).filter((ip) => !/^[0.:]+$/.test(ip)),
     };
-    const deps = {
-      flags,
-      client,
-      createInformers,
-      backends,
-      certificates,
-      place,
-      clock,
-      random,
-      log,
-      signal,
-    };
+    const deps = { ...base, flags, client, createInformers, backends, certificates, place, signal };
     const routes = new RoutesWatcher(deps);
 
     // 3. Serve requests.

@@ -1,5 +1,5 @@
 import { Ingress, IngressClass } from '@kubelab/api';
-import type { InformerFactory } from '@kubelab/client';
+import type { Informer, InformerFactory } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { customHeadersFrom } from './core/annotations.ts';
 import { compileRoutes, isOurs, missingClassOf } from './core/compile.ts';
@@ -13,45 +13,47 @@ const STATUS_DELAY_MS = 2000;
 /** Maintains the table of Ingress routes. */
 export class RoutesWatcher {
   readonly #deps: IngressDeps;
-  readonly #ingresses: InformerFactory;
+  readonly #informers: InformerFactory;
+  readonly #ingresses: Informer<Ingress>;
+  readonly #classes: Informer<IngressClass>;
   readonly #events: IngressEvents;
   #table: RouteTable | undefined;
 
   constructor(deps: IngressDeps) {
     this.#deps = deps;
-    this.#ingresses = deps.createInformers();
+    this.#informers = deps.createInformers();
+    this.#ingresses = this.#informers.of(Ingress);
+    this.#classes = this.#informers.of(IngressClass);
     this.#events = new IngressEvents(deps);
     deps.backends.addListener(() => (this.#table = undefined));
     const changed = () => this.#ingressesChanged();
-    this.#ingresses.of(Ingress).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
-    this.#ingresses.of(IngressClass).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
+    for (const informer of [this.#ingresses, this.#classes])
+      informer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
   }
 
   async start(): Promise<void> {
     const { signal } = this.#deps;
-    this.#ingresses.start(signal);
-    await this.#ingresses.waitForSync(signal);
+    this.#informers.start(signal);
+    await this.#informers.waitForSync(signal);
     this.#ingressesChanged();
   }
 
   /** The table is compiled on the first access after a change, not for each of many changes. */
   get table(): RouteTable {
-    this.#table ??= this.#compile();
+    this.#table ??= compileRoutes({
+      place: this.#deps.place,
+      ingresses: this.#ingresses.list(),
+      classes: this.#classes.list(),
+      ...this.#deps.backends.sources,
+    });
     return this.#table;
   }
 
-  #ours() {
-    const classes = this.#ingresses.of(IngressClass).list();
-    return this.#ingresses
-      .of(Ingress)
-      .list()
-      .filter((ingress) => isOurs(ingress, classes));
-  }
-
   #ingressesChanged(): void {
-    if (!this.#ingresses.of(Ingress).hasSynced() || !this.#ingresses.of(IngressClass).hasSynced()) return;
+    if (!this.#ingresses.hasSynced() || !this.#classes.hasSynced()) return;
     this.#table = undefined;
-    const ours = this.#ours();
+    const classes = this.#classes.list();
+    const ours = this.#ingresses.list().filter((ingress) => isOurs(ingress, classes));
     this.#deps.certificates.followIngresses(
       ours.toSorted((a, b) =>
         (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''),
@@ -63,8 +65,7 @@ export class RoutesWatcher {
       ours.some(({ metadata }) => customHeadersFrom(metadata.annotations ?? {}) !== undefined),
     );
     for (const ingress of ours) this.#events.tell(ingress, noticesOf(ingress));
-    const classes = this.#ingresses.of(IngressClass).list();
-    for (const ingress of this.#ingresses.of(Ingress).list()) {
+    for (const ingress of this.#ingresses.list()) {
       const missing = missingClassOf(ingress, classes);
       if (missing !== undefined && !isOurs(ingress, classes))
         this.#events.tell(ingress, [missingClassNotice(missing, this.#deps.flags['ingress-class'])]);
@@ -72,15 +73,6 @@ export class RoutesWatcher {
     for (const { metadata, status } of ours) {
       if (!this.#isPublished(status)) this.#publishSoon(`${metadata.namespace}/${metadata.name}`);
     }
-  }
-
-  #compile(): RouteTable {
-    return compileRoutes({
-      place: this.#deps.place,
-      ingresses: this.#ingresses.of(Ingress).list(),
-      classes: this.#ingresses.of(IngressClass).list(),
-      ...this.#deps.backends.sources,
-    });
   }
 
   #isPublished(status: { readonly loadBalancer?: unknown } | undefined): boolean {
@@ -97,9 +89,9 @@ export class RoutesWatcher {
     const { client, clock, random, log, signal } = this.#deps;
     if (this.#deps.flags['publish-status-address'].length === 0) return;
     clock.setTimer(random.int(STATUS_DELAY_MS), () => {
-      const ingress = this.#ingresses.of(Ingress).get(key);
+      const ingress = this.#ingresses.get(key);
       if (signal.aborted || ingress === undefined || this.#isPublished(ingress.status)) return;
-      if (!isOurs(ingress, this.#ingresses.of(IngressClass).list())) return;
+      if (!isOurs(ingress, this.#classes.list())) return;
       const { name, namespace } = ingress.metadata;
       const patch = { status: { loadBalancer: { ingress: this.#wantedStatus() } } };
       client

@@ -5,6 +5,8 @@ import type { InformerFactory } from '@kubelab/client';
 export interface Watched {
   readonly informers: InformerFactory;
   readonly stop: AbortController;
+  /** Whether the caches of all types are filled. */
+  hasSynced(): boolean;
 }
 
 export function watch(
@@ -18,5 +20,5 @@ export function watch(
   informers.start(stop.signal);
   // An empty list causes no event, but it may be the last one that somebody waits for.
   informers.waitForSync(stop.signal).then(onChange, () => undefined);
-  return { informers, stop };
+  return { informers, stop, hasSynced: () => types.every((type) => informers.of(type).hasSynced()) };
 }

@@ -81,11 +81,6 @@ export function customHeadersFrom(annotations: Annotations): string | undefined 
   return value(annotations, 'custom-headers');
 }
 
-/** The Service that answers while the others have no pod. */
-export function defaultBackendOf(annotations: Annotations): string | undefined {
-  return value(annotations, 'default-backend');
-}
-
 export function canaryRule(annotations: Annotations): Omit<Canary, 'upstream'> {
   const pattern = value(annotations, 'canary-by-header-pattern');
   return {

@@ -5,11 +5,11 @@ import {
   canaryRule,
   corsOf,
   customHeadersFrom,
-  defaultBackendOf,
   isCanary,
   pathPattern,
   routeOptions,
   usesRegex,
+  value,
 } from './annotations.ts';
 import type { Canary, PathMatch, Route, RouteOptions, RouteTable, Upstream } from './routes.ts';
 import { type ServiceSources, targetsOf } from './services.ts';
@@ -56,7 +56,8 @@ export function compileRoutes(sources: RouteSources): RouteTable {
     });
     const reachable = (backend: Backend) => {
       const upstream = upstreamOf(sources, namespace, backend);
-      const other = defaultBackendOf(annotations);
+      // This Service answers while the backend has no pod.
+      const other = value(annotations, 'default-backend');
       return upstream.targets.length > 0 || other === undefined
         ? upstream
         : firstPortOf(sources, `${namespace}/${other}`);

@@ -28,9 +28,8 @@ export function targetsOf(
   sources: ServiceSources,
   key: string,
   wanted: string | number | undefined,
-  { aliasCount, hostname }: { readonly aliasCount: number; readonly hostname?: string | undefined } = {
-    aliasCount: 0,
-  },
+  aliasCount = 0,
+  hostname?: string,
 ): Target[] {
   const spec = sources.service(key)?.spec;
   const port = spec?.ports?.find(({ name, port: number }) => name === wanted || number === wanted);
@@ -53,7 +52,7 @@ export function targetsOf(
   const short = whole.endsWith(domain) ? whole.slice(0, -domain.length) : whole;
   const [, pod, name, namespace] = /^(?:([^.]+)\.)?([^.]+)\.([^.]+)\.svc$/.exec(short) ?? [];
   if (name === undefined) return [{ host, port: number }];
-  return targetsOf(sources, `${namespace}/${name}`, number, { aliasCount: aliasCount + 1, hostname: pod });
+  return targetsOf(sources, `${namespace}/${name}`, number, aliasCount + 1, pod);
 }
 
 /** The ready endpoints. If none is ready, the terminating ones that still serve. */

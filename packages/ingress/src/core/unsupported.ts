@@ -57,27 +57,20 @@ export function unsupportedIn(annotations: Annotations): Unsupported[] {
     const text = given.trim();
     if (!CONTROLLERS.test(name) || text === '') return [];
     const short = name.slice(name.indexOf('/') + 1);
+    const report = (problem: string, closes: Unsupported['closes']) => [{ name, problem, closes }];
     if (name.startsWith(PREFIX)) {
       const isUnderstood = ACCESS.get(short)?.(text, annotations);
       if (isUnderstood === false)
-        return [
-          { name, problem: `cannot be followed as ${JSON.stringify(text.slice(0, 100))}`, closes: 'paths' },
-        ];
+        return report(`cannot be followed as ${JSON.stringify(text.slice(0, 100))}`, 'paths');
       if (CANARY.has(short)) return [];
       if (isUnderstood === true || SUPPORTED.has(short))
         return isCanary(annotations)
-          ? [
-              {
-                name,
-                problem: 'has no effect on a canary, which has the settings of the main Ingress',
-                closes: 'nothing',
-              },
-            ]
+          ? report('has no effect on a canary, which has the settings of the main Ingress', 'nothing')
           : [];
     }
     if (!isGuard(short, text, annotations))
-      return [{ name, problem: "has no effect here: this lab's ingress is not nginx", closes: 'nothing' }];
-    return [{ name, problem: 'is not supported here', closes: OF_HOSTS.test(short) ? 'hosts' : 'paths' }];
+      return report("has no effect here: this lab's ingress is not nginx", 'nothing');
+    return report('is not supported here', OF_HOSTS.test(short) ? 'hosts' : 'paths');
   });
 }
 

@@ -50,7 +50,7 @@ export class OptionalKind<T extends KubeObject> {
   /** Whether what is missing is really not there. */
   get isComplete(): boolean {
     if (this.#definition?.hasSynced() !== true) return false;
-    return this.#watched === undefined || this.#watched.informers.of(this.#watched.type).hasSynced();
+    return this.#watched?.hasSynced() ?? true;
   }
 
   #follow(served: readonly string[] = []): void {

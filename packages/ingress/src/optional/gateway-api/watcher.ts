@@ -5,7 +5,7 @@ import { keyOf } from '../../core/compile.ts';
 import type { IngressDeps } from '../../deps.ts';
 import { watch, type Watched } from '../../watch.ts';
 import { compileGateways, type GatewayPlan, type ServedListener } from './core/compile.ts';
-import { GATEWAY_CONTROLLER, isOurClass } from './core/sources.ts';
+import { GATEWAY_CONTROLLER, isOurClass, ourGateways } from './core/sources.ts';
 import { followDefinition, OptionalKind } from './optional-kind.ts';
 import { classStatus, isSame, keepTimes } from './core/status.ts';
 import {
@@ -116,17 +116,8 @@ export class GatewayWatcher {
   #hasGateway(): boolean {
     const informers = this.#gateways?.informers;
     if (informers === undefined) return false;
-    const ours = new Set(
-      informers
-        .of(GatewayClass)
-        .list()
-        .filter(isOurClass)
-        .map(({ metadata }) => metadata.name),
-    );
-    return informers
-      .of(Gateway)
-      .list()
-      .some(({ spec }) => ours.has(spec.gatewayClassName));
+    const classes = informers.of(GatewayClass).list();
+    return ourGateways({ classes, gateways: informers.of(Gateway).list() }).length > 0;
   }
 
   #current(): GatewayPlan {
@@ -197,18 +188,16 @@ export class GatewayWatcher {
     for (const each of gateways.of(GatewayClass).list()) {
       if (isOurClass(each)) await this.#write(GatewayClass, each, classStatus(each));
     }
-    const routes = this.#routes?.informers;
+    const routes = this.#routes;
     // With incomplete caches, a route's status would say that its Service does not exist.
-    if (routes === undefined || !this.#deps.backends.isComplete) return;
-    if (![HttpRoute, ReferenceGrant, Namespace].every((type) => routes.of<KubeObject>(type).hasSynced()))
-      return;
+    if (routes?.hasSynced() !== true || !this.#deps.backends.isComplete) return;
     if (!this.#optionalKinds().every((kind) => kind.isComplete)) return;
     const plan = this.#current();
     for (const gateway of gateways.of(Gateway).list()) {
       const status = plan.gatewayStatus.get(keyOf(gateway));
       if (status !== undefined) await this.#write(Gateway, gateway, status);
     }
-    await this.#writeRoutes(HttpRoute, routes.of(HttpRoute).list(), plan);
+    await this.#writeRoutes(HttpRoute, routes.informers.of(HttpRoute).list(), plan);
     const { grpc, streams, policies, listenerSets } = this.#kinds;
     for (const set of listenerSets.list()) {
       const status = plan.listenerSetStatus.get(keyOf(set));

@@ -8,10 +8,12 @@ import {
   type BackendTlsPolicy,
   type Condition,
   GROUP,
+  notAccepted,
   observed,
   type ParentReference,
   type PolicyAncestorStatus,
   resolvedCondition,
+  unresolved,
 } from './types.ts';
 
 /** The settings of a BackendTLSPolicy, and the errors in it. */
@@ -86,10 +88,7 @@ export class BackendTlsPolicies {
     const refuse = (reason: string, message: string): JudgedPolicy => ({
       policy,
       tls: undefined,
-      conditions: [
-        condition('Accepted', false, 'NoValidCACertificate', message),
-        condition('ResolvedRefs', false, reason, message),
-      ],
+      conditions: [notAccepted('NoValidCACertificate', message), unresolved(reason, message)],
     });
     const authorities: string[] = [];
     for (const { group = '', kind = '', name } of caCertificateRefs) {

@@ -9,7 +9,7 @@ import { asHttpRoute } from './grpc-route.ts';
 import { type JudgedListener, judgeListeners, type ListenerOwner, ownerKind } from './listeners.ts';
 import { setConditions } from './listener-sets.ts';
 import { type CompiledRoute, compileRoute, compileStream } from './routes.ts';
-import { GATEWAY_CONTROLLER, type GatewaySources, isOurClass, takesFrom } from './sources.ts';
+import { GATEWAY_CONTROLLER, type GatewaySources, ourGateways, takesFrom } from './sources.ts';
 import {
   condition,
   isPassthrough,
@@ -19,6 +19,7 @@ import {
   type HttpRoute,
   type ListenerSet,
   type ListenerStatus,
+  notAccepted,
   observed,
   type ParentReference,
   type PolicyAncestorStatus,
@@ -103,8 +104,7 @@ function allRoutes(sources: BackendSources): AnyRoute[] {
 export function compileGateways(objects: GatewaySources): GatewayPlan {
   const policies = new BackendTlsPolicies(objects);
   const sources = { ...objects, policies };
-  const classes = new Set(sources.classes.filter(isOurClass).map(({ metadata }) => metadata.name));
-  const gateways = sources.gateways.filter(({ spec }) => classes.has(spec.gatewayClassName)).toSorted(byAge);
+  const gateways = ourGateways(sources).toSorted(byAge);
   const sets = (sources.listenerSets ?? []).toSorted(byAge);
   const setsOf = new Map(
     gateways.map((gateway) => {
@@ -202,7 +202,7 @@ function attach(
   sources: GatewaySources,
 ) {
   const refuse = (reason: string, message: string) => ({
-    accepted: condition('Accepted', false, reason, message),
+    accepted: notAccepted(reason, message),
     places: [],
   });
   const named = listeners.filter(
@@ -305,12 +305,7 @@ function statusOf(
   const asked = (gateway.spec.addresses ?? []).filter(({ value }) => value !== undefined && value !== '');
   const foreign = asked.some(({ value }) => !addresses.includes(value ?? ''));
   const accepted = foreign
-    ? condition(
-        'Accepted',
-        false,
-        'UnsupportedAddress',
-        "The Gateway asks for an address that is not the lab's",
-      )
+    ? notAccepted('UnsupportedAddress', "The Gateway asks for an address that is not the lab's")
     : condition(
         'Accepted',
         isServed,

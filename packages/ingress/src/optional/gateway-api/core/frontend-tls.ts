@@ -1,7 +1,15 @@
 /** What a Gateway's `spec.tls` demands of clients. */
 import type { DeepReadonly } from '@kubelab/client';
 import { authoritiesIn, type GatewaySources, isGranted } from './sources.ts';
-import { type Condition, condition, type Gateway, isPassthrough, type Listener } from './types.ts';
+import {
+  type Condition,
+  condition,
+  type Gateway,
+  isPassthrough,
+  type Listener,
+  notAccepted,
+  unresolved,
+} from './types.ts';
 
 const INSECURE_MODE = 'AllowInsecureFallback';
 
@@ -21,22 +29,24 @@ export function clientCheckOf(
   sources: GatewaySources,
 ): ClientCheck {
   if ((listener.protocol !== 'HTTPS' && listener.protocol !== 'TLS') || isPassthrough(listener)) return {};
-  const refuse = (reason: string, message: string) => condition('Accepted', false, reason, message);
   if (listener.tls?.frontendValidation !== undefined)
-    return { refusal: refuse('UnsupportedValue', "Clients are checked by the Gateway's tls.frontend only") };
+    return {
+      refusal: notAccepted('UnsupportedValue', "Clients are checked by the Gateway's tls.frontend only"),
+    };
   const frontend = spec.tls?.frontend;
   const { validation } =
     frontend?.perPort?.find(({ port }) => port === listener.port)?.tls ?? frontend?.default ?? {};
   if (validation === undefined) return {};
   const isDemanded = validation.mode !== INSECURE_MODE;
   if (isDemanded && listener.protocol === 'TLS')
-    return { refusal: refuse('UnsupportedValue', 'Only listeners for HTTPS check certificates of clients') };
+    return {
+      refusal: notAccepted('UnsupportedValue', 'Only listeners for HTTPS check certificates of clients'),
+    };
 
   const own = metadata.namespace ?? '';
   const authorities: string[] = [];
   let failure: Condition | undefined;
-  const fail = (reason: string, message: string) =>
-    (failure ??= condition('ResolvedRefs', false, reason, message));
+  const fail = (reason: string, message: string) => (failure ??= unresolved(reason, message));
   for (const { group = '', kind = '', name, namespace = own } of validation.caCertificateRefs ?? []) {
     const text = authoritiesIn(sources, `${namespace}/${name}`);
     if (group !== '' || kind !== 'ConfigMap')
@@ -56,7 +66,10 @@ export function clientCheckOf(
     else authorities.push(text);
   }
   if (authorities.length === 0)
-    return { failure, refusal: refuse('NoValidCACertificate', 'There is no authority to check clients by') };
+    return {
+      failure,
+      refusal: notAccepted('NoValidCACertificate', 'There is no authority to check clients by'),
+    };
   return { failure, authorities: isDemanded ? authorities.join('\n') : undefined };
 }
 
@@ -74,13 +87,6 @@ export function tlsConditions({ spec: { tls } }: DeepReadonly<Gateway>): Conditi
       ),
     );
   if (tls?.backend?.clientCertificateRef !== undefined)
-    conditions.push(
-      condition(
-        'ResolvedRefs',
-        false,
-        'InvalidClientCertificateRef',
-        'No certificate is shown to backends here',
-      ),
-    );
+    conditions.push(unresolved('InvalidClientCertificateRef', 'No certificate is shown to backends here'));
   return conditions;
 }

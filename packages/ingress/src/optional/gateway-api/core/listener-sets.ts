@@ -1,7 +1,7 @@
 import type { DeepReadonly } from '@kubelab/client';
 import { keyOf } from '../../../core/compile.ts';
 import type { JudgedListener } from './listeners.ts';
-import { condition, type Condition, type ListenerSet } from './types.ts';
+import { condition, type Condition, type ListenerSet, notAccepted } from './types.ts';
 
 export function setConditions(
   set: DeepReadonly<ListenerSet>,
@@ -10,17 +10,16 @@ export function setConditions(
 ): Condition[] {
   if (!isTaken)
     return [
-      condition('Accepted', false, 'NotAllowed', `The Gateway takes no listeners of "${keyOf(set)}"`),
+      notAccepted('NotAllowed', `The Gateway takes no listeners of "${keyOf(set)}"`),
       condition('Programmed', false, 'Invalid', 'No listener takes connections'),
     ];
   const isValid = listeners.every(({ isServed }) => isServed);
   const isServed = listeners.some((listener) => listener.isServed);
-  const reason = isValid ? undefined : 'ListenersNotValid';
   return [
     condition(
       'Accepted',
       isServed,
-      reason ?? 'Accepted',
+      isValid ? 'Accepted' : 'ListenersNotValid',
       isValid ? 'The listeners belong to the Gateway' : 'Not all listeners are valid',
     ),
     condition(

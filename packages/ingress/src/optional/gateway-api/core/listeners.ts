@@ -11,8 +11,10 @@ import {
   GROUP,
   type Listener,
   type ListenerSet,
+  notAccepted,
   resolvedCondition,
   type RouteKind,
+  unresolved,
 } from './types.ts';
 
 /** A validated listener of a Gateway, with its errors and the routes that it can serve. */
@@ -62,13 +64,10 @@ export function judgeListeners(
     const isTls = listener.protocol === 'HTTPS' || listener.protocol === 'TLS';
     const clients = clientCheckOf(gateway, listener, sources);
     const accepted = clients.refusal ?? judgeProtocol(listener, sources);
-    const inTheWay = all.filter(
-      (other, i) => other.listener !== listener && (other.owner === owner || i < index),
-    );
-    const conflict = conflictOf(
-      listener,
-      inTheWay.map((other) => other.listener),
-    );
+    const inTheWay = all
+      .filter((other, i) => other.listener !== listener && (other.owner === owner || i < index))
+      .map((other) => other.listener);
+    const conflict = conflictOf(listener, inTheWay);
     const { supportedKinds, resolved, certificates } = judgeReferences(owner, listener, sources);
     const isServed =
       accepted.status === 'True' &&
@@ -99,25 +98,20 @@ export function judgeListeners(
 
 function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources: GatewaySources): Condition {
   if (KINDS[protocol] === undefined)
-    return condition(
-      'Accepted',
-      false,
+    return notAccepted(
       'UnsupportedProtocol',
       `Protocol ${protocol} is not served, only ${Object.keys(KINDS).join(', ')}`,
     );
   if (protocol === 'HTTPS' && tls?.mode === 'Passthrough')
-    return condition(
-      'Accepted',
-      false,
+    return notAccepted(
       'UnsupportedProtocol',
       'HTTPS is always terminated: use a listener of the protocol TLS',
     );
   const reserved = { [HTTP_PORT]: 'plain HTTP', [HTTPS_PORT]: 'TLS' }[port];
   const spoken = { HTTP: 'plain HTTP', HTTPS: 'TLS', TLS: 'TLS', UDP: reserved }[protocol];
   if (reserved !== undefined && reserved !== spoken)
-    return condition('Accepted', false, 'PortUnavailable', `Port ${port} is for ${reserved}`);
-  if (sources.isTaken(port))
-    return condition('Accepted', false, 'PortUnavailable', `The nodes use port ${port} themselves`);
+    return notAccepted('PortUnavailable', `Port ${port} is for ${reserved}`);
+  if (sources.isTaken(port)) return notAccepted('PortUnavailable', `The nodes use port ${port} themselves`);
   return condition('Accepted', true, 'Accepted', 'The listener is valid');
 }
 
@@ -135,20 +129,12 @@ function conflictOf(
   );
   // TLS connections are distinguished by their host name, whether they are decrypted here or by the backend.
   const family = ({ protocol }: DeepReadonly<Listener>) => (protocol === 'TLS' ? 'HTTPS' : protocol);
+  const conflict = (reason: string, what: string) =>
+    condition('Conflicted', true, reason, `Another listener has the port for ${what}`);
   if (others.some((other) => family(other) !== family(listener)))
-    return condition(
-      'Conflicted',
-      true,
-      'ProtocolConflict',
-      'Another listener has the port for another protocol',
-    );
+    return conflict('ProtocolConflict', 'another protocol');
   if (others.some(({ hostname }) => (hostname ?? '') === (listener.hostname ?? '')))
-    return condition(
-      'Conflicted',
-      true,
-      'HostnameConflict',
-      'Another listener has the port for the same host name',
-    );
+    return conflict('HostnameConflict', 'the same host name');
   return condition('Conflicted', false, 'NoConflicts', 'No other listener is in the way');
 }
 
@@ -164,8 +150,7 @@ function judgeReferences(
   const supportedKinds = possible.filter(isWanted).map((kind) => ({ group: GROUP, kind }));
   const certificates: string[] = [];
   const failures: Condition[] = [];
-  const fail = (reason: string, message: string) =>
-    failures.push(condition('ResolvedRefs', false, reason, message));
+  const fail = (reason: string, message: string) => failures.push(unresolved(reason, message));
   if (wanted.some(({ group = GROUP, kind }) => group !== GROUP || !possible.some((name) => name === kind)))
     fail('InvalidRouteKinds', `Only routes of the kind ${possible.join(' or ')} can be attached`);
   const isTerminated =
@@ -173,14 +158,9 @@ function judgeReferences(
   const references = isTerminated ? (listener.tls?.certificateRefs ?? []) : [];
   if (isTerminated && references.length === 0)
     fail('InvalidCertificateRef', 'The listener names no certificate');
-  for (const {
-    group = '',
-    kind = 'Secret',
-    name,
-    namespace = owner.metadata.namespace ?? '',
-  } of references) {
+  const from = { kind: ownerKind(owner), namespace: owner.metadata.namespace ?? '' };
+  for (const { group = '', kind = 'Secret', name, namespace = from.namespace } of references) {
     const key = `${namespace}/${name}`;
-    const from = { kind: ownerKind(owner), namespace: owner.metadata.namespace ?? '' };
     if (group !== '' || kind !== 'Secret') fail('InvalidCertificateRef', `${kind} "${name}" is not a Secret`);
     else if (!isGranted(sources.grants, from, { group, kind, namespace, name }))
       fail(

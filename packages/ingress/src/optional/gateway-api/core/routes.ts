@@ -17,7 +17,6 @@ import { targetsOf } from '../../../core/services.ts';
 import type { BackendSources } from './backend-tls.ts';
 import { isGranted } from './sources.ts';
 import {
-  condition,
   type BackendReference,
   type Condition,
   type HeaderModifier,
@@ -31,6 +30,7 @@ import {
   type RouteKind,
   type StreamRoute,
   type TextMatch,
+  unresolved,
 } from './types.ts';
 
 /** The compiled rules of one HTTPRoute, and the errors in its references. */
@@ -57,12 +57,7 @@ export function compileRoute(
   sources: BackendSources,
 ): CompiledRoute {
   const failures: Condition[] = [];
-  const upstream = (reference: DeepReadonly<BackendReference>) => {
-    const found = findUpstream(kind, route, reference, sources);
-    if ('upstream' in found) return found.upstream;
-    failures.push(found.failure);
-    return undefined;
-  };
+  const upstream: FindUpstream = (reference) => findUpstream(kind, route, reference, sources, failures);
   let unsupported: string | undefined;
   const routes = (route.spec.rules ?? [{}]).flatMap((rule) => {
     const filters = [
@@ -73,19 +68,13 @@ export function compileRoute(
     const shared = rulesOf(rule, upstream);
     return (rule.matches ?? [{}]).flatMap((match) => {
       const path = pathMatch(match);
-      const conditions = { ...shared, ...matchRules(match) };
-      if (path === undefined) unsupported ??= `the path ${match.path?.value}`;
-      return path === undefined
-        ? []
-        : [
-            {
-              ingress: keyOf(route),
-              path,
-              upstream: NOWHERE,
-              options: optionsOf(rule, kind === 'GRPCRoute'),
-              http: conditions,
-            },
-          ];
+      if (path === undefined) {
+        unsupported ??= `the path ${match.path?.value}`;
+        return [];
+      }
+      const options = optionsOf(rule, kind === 'GRPCRoute');
+      const http = { ...shared, ...matchRules(match) };
+      return [{ ingress: keyOf(route), path, upstream: NOWHERE, options, http }];
     });
   });
   const nowhere = { backends: [], mirrors: [], redirect: undefined };
@@ -109,16 +98,12 @@ export function compileStream(
   sources: BackendSources,
 ): { backends: WeightedBackend[]; resolved: Condition } {
   const failures: Condition[] = [];
-  const backends = (route.spec.rules[0]?.backendRefs ?? []).map((reference): WeightedBackend => {
-    const found = findUpstream(kind, route, reference, sources);
-    if ('failure' in found) failures.push(found.failure);
-    return {
-      upstream: 'upstream' in found ? found.upstream : undefined,
-      weight: reference.weight ?? 1,
-      requestHeaders: [],
-      responseHeaders: [],
-    };
-  });
+  const backends = (route.spec.rules[0]?.backendRefs ?? []).map((reference) => ({
+    upstream: findUpstream(kind, route, reference, sources, failures),
+    weight: reference.weight ?? 1,
+    requestHeaders: [],
+    responseHeaders: [],
+  }));
   return { backends, resolved: resolvedCondition(failures) };
 }
 
@@ -242,18 +227,18 @@ function headerChanges(filters: DeepReadonly<readonly HttpFilter[]>) {
   };
 }
 
-export function findUpstream(
+/** Returns undefined for an invalid reference, and adds the reason to `failures`. */
+function findUpstream(
   from: RouteKind,
   route: DeepReadonly<KubeObject & { spec: { parentRefs?: ParentReference[] } }>,
   { group = '', kind = 'Service', name, namespace, port }: DeepReadonly<BackendReference>,
   sources: BackendSources,
-): { readonly upstream: Upstream } | { readonly failure: Condition } {
+  failures: Condition[],
+): Upstream | undefined {
   const own = route.metadata.namespace ?? '';
   const place = { group, kind, name, namespace: namespace ?? own };
   const key = `${place.namespace}/${name}`;
-  const fail = (reason: string, message: string) => ({
-    failure: condition('ResolvedRefs', false, reason, message),
-  });
+  const fail = (reason: string, message: string) => void failures.push(unresolved(reason, message));
   if (group !== '' || kind !== 'Service') return fail('InvalidKind', `${kind} "${name}" is not a Service`);
   if (!isGranted(sources.grants, { kind: from, namespace: own }, place))
     return fail(
@@ -268,9 +253,9 @@ export function findUpstream(
   const { appProtocol } = found;
   const tls = sources.policies.of(key, found.name ?? '', route);
   // Nothing is sent if it is unknown which certificates to trust.
-  if (tls === 'broken') return { upstream: { id, targets: [] } };
+  if (tls === 'broken') return { id, targets: [] };
   const shared = { id, tls, ...(appProtocol === 'kubernetes.io/h2c' ? { speaksHttp2: true } : {}) };
-  return { upstream: { ...shared, targets: targetsOf(sources, key, found.port) } };
+  return { ...shared, targets: targetsOf(sources, key, found.port) };
 }
 
 const UNITS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
@@ -278,9 +263,6 @@ const UNITS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 10
 /** Parses a duration such as `1m30s`. Zero means no limit. */
 export function milliseconds(text: string | undefined): number | undefined {
   const parts = text?.matchAll(/(\d+)(ms|h|m|s)/g) ?? [];
-  const sum = Array.from(parts, ([, count, unit = '']) => Number(count) * (UNITS[unit] ?? 0)).reduce(
-    (a, b) => a + b,
-    0,
-  );
+  const sum = [...parts].reduce((ms, [, count, unit = '']) => ms + Number(count) * (UNITS[unit] ?? 0), 0);
   return sum === 0 ? undefined : sum;
 }

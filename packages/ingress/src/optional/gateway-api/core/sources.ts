@@ -12,6 +12,7 @@ import {
   type GrpcRoute,
   type HttpRoute,
   type ListenerSet,
+  type ObjectReference,
   type ReferenceGrant,
   type RouteKind,
   type StreamRoute,
@@ -44,18 +45,16 @@ export function isOurClass(gatewayClass: DeepReadonly<GatewayClass>): boolean {
   return gatewayClass.spec.controllerName === GATEWAY_CONTROLLER;
 }
 
-export interface Reference {
-  readonly group: string;
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
+export function ourGateways({ classes, gateways }: Pick<GatewaySources, 'classes' | 'gateways'>) {
+  const names = new Set(classes.filter(isOurClass).map(({ metadata }) => metadata.name));
+  return gateways.filter(({ spec }) => names.has(spec.gatewayClassName));
 }
 
 /** Whether an object may refer to another one. In its own namespace it always may, elsewhere a ReferenceGrant has to allow it. */
 export function isGranted(
   grants: GatewaySources['grants'],
   from: { readonly kind: string; readonly namespace: string },
-  to: Reference,
+  to: Required<ObjectReference>,
 ): boolean {
   if (from.namespace === to.namespace) return true;
   return grants.some(

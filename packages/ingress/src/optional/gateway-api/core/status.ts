@@ -1,6 +1,6 @@
 import { transitionTime } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { condition, type Condition, type GatewayClass } from './types.ts';
+import { condition, type Condition, type GatewayClass, notAccepted } from './types.ts';
 
 /** The names of supported features, as defined by upstream's conformance tests. */
 const FEATURES = [
@@ -50,7 +50,7 @@ export function classStatus({ metadata, spec }: DeepReadonly<GatewayClass>): obj
   const accepted =
     spec.parametersRef === undefined
       ? condition('Accepted', true, 'Accepted', 'Gateways of this class are served')
-      : condition('Accepted', false, 'InvalidParameters', 'The class takes no parameters');
+      : notAccepted('InvalidParameters', 'The class takes no parameters');
   return {
     conditions: [{ ...accepted, observedGeneration: metadata.generation ?? 0 }],
     supportedFeatures: FEATURES.map((name) => ({ name })),
@@ -58,21 +58,17 @@ export function classStatus({ metadata, spec }: DeepReadonly<GatewayClass>): obj
 }
 
 /** Whether the object already has this status. The transition times of conditions are ignored. */
-export function isSame(before: unknown, after: object): boolean {
-  return isPart(after, before);
-}
-
-function isPart(wanted: unknown, found: unknown): boolean {
+export function isSame(found: unknown, wanted: unknown): boolean {
   if (Array.isArray(wanted))
     return (
       Array.isArray(found) &&
       wanted.length === found.length &&
-      wanted.every((each, i) => isPart(each, found[i]))
+      wanted.every((each, i) => isSame(found[i], each))
     );
   if (typeof wanted !== 'object' || wanted === null) return wanted === found;
   if (typeof found !== 'object' || found === null) return false;
   return Object.entries(wanted).every(([key, value]) =>
-    isPart(value, (found as Record<string, unknown>)[key]),
+    isSame((found as Record<string, unknown>)[key], value),
   );
 }
 
@@ -80,13 +76,8 @@ function isPart(wanted: unknown, found: unknown): boolean {
 export function keepTimes(before: unknown, after: unknown, now: string): unknown {
   if (Array.isArray(after)) {
     const known = Array.isArray(before) ? (before as unknown[]) : [];
-    return after.map((each: unknown) =>
-      keepTimes(
-        known.find((other) => isSameItem(other, each)),
-        each,
-        now,
-      ),
-    );
+    const oldOf = (item: unknown) => known.find((other) => identityOf(other) === identityOf(item));
+    return after.map((each: unknown) => keepTimes(oldOf(each), each, now));
   }
   if (typeof after !== 'object' || after === null) return after;
   const old = (typeof before === 'object' && before !== null ? before : {}) as Record<string, unknown>;
@@ -102,10 +93,7 @@ function isCondition(value: object): value is Condition {
 }
 
 /** Conditions are identified by type, listeners by name, and parents by their reference. */
-function isSameItem(a: unknown, b: unknown): boolean {
-  const identity = (item: unknown) => {
-    const { type, name, parentRef } = (item ?? {}) as { type?: unknown; name?: unknown; parentRef?: unknown };
-    return JSON.stringify([type, name, parentRef]);
-  };
-  return identity(a) === identity(b);
+function identityOf(item: unknown): string {
+  const { type, name, parentRef } = (item ?? {}) as { type?: unknown; name?: unknown; parentRef?: unknown };
+  return JSON.stringify([type, name, parentRef]);
 }

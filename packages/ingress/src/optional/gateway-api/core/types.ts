@@ -225,6 +225,14 @@ export function condition(type: string, isTrue: boolean, reason: string, message
   return { type, status: isTrue ? 'True' : 'False', reason, message };
 }
 
+export function notAccepted(reason: string, message: string): Condition {
+  return condition('Accepted', false, reason, message);
+}
+
+export function unresolved(reason: string, message: string): Condition {
+  return condition('ResolvedRefs', false, reason, message);
+}
+
 export function resolvedCondition(failures: readonly Condition[]): Condition {
   return failures[0] ?? condition('ResolvedRefs', true, 'ResolvedRefs', 'All references are resolved');
 }
