@@ -64,6 +64,7 @@ const TRUE = [
   '[[1, 2], [3]].all(a, a.all(b, b > 0 && a.size() > 0))', 'self.tags.map(x, self.tags.map(y, x + y))[1][0] == "ba"',
   // Optionals
   'object.?spec.?nothing.orValue(4) == 4', 'object.?spec.replicas.value() == 2', 'optional.none().or(optional.of(1)).hasValue()',
+  'optional.of(dyn(null)).orValue(1) == null',
   '[1, ?optional.none(), 2].size() == 2', '{?"a": optional.of(1)}.a == 1', 'self.labels[?"app"].optMap(v, v + "!").orValue("") == "shop!"',
   // Strings, lists, sets
   '"a,b,c".split(",", 2) == ["a", "b,c"]', '"hello".substring(1, 3) == "el"', '"tacocat".indexOf("c", 3) == 4', '["a", "b"].join("-") == "a-b"',

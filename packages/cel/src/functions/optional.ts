@@ -50,7 +50,9 @@ export const OPTIONALS: readonly Overload[] = [
   declareMember('or(optional(A), optional(A)) optional(A)', (a: Optional, b: Optional) =>
     a.value === undefined ? b : a,
   ),
-  declareMember('orValue(optional(A), A) A', (a: Optional, b: CelValue) => a.value ?? b),
+  declareMember('orValue(optional(A), A) A', (a: Optional, b: CelValue) =>
+    a.value === undefined ? b : a.value,
+  ),
   declare('_[?_](list(A), int) optional(A)', findOptional),
   declare('_[?_](optional(list(A)), int) optional(A)', findOptional),
   declare('_[?_](map(A, B), A) optional(B)', findOptional),
