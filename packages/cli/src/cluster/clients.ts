@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { KubeClient } from '@kubelab/client';
+import type { ClientConfig, KubeClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
 import { storeAccess } from '@kubelab/lab/folder';
@@ -15,18 +15,21 @@ export function adminKubeconfig({ folder, plan }: DriverLab): string {
 
 /** A client of the API as the lab's administrator. With `using`, it is closed at the end of the block. */
 export async function adminClient(lab: DriverLab): Promise<KubeClient & Disposable> {
-  const { createClient, loadKubeconfig } = await import('@kubelab/client');
-  const config = await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' });
-  const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
-  return Object.assign(client, { [Symbol.dispose]: () => client.close() });
+  const { loadKubeconfig } = await import('@kubelab/client');
+  return apiClient(await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' }));
+}
+
+export async function apiClient(config: ClientConfig): Promise<KubeClient & Disposable> {
+  const { createClient } = await import('@kubelab/client');
+  return disposable(createClient(config, { clock: realClock, random: realRandom, log: silentLogger }));
 }
 
 /** A client of the store as its administrator. */
-export function storeClient(lab: DriverLab): Promise<EtcdClient> {
+export function storeClient(lab: DriverLab): Promise<EtcdClient & Disposable> {
   return clientOfStore(storeAccess(lab));
 }
 
-export async function clientOfStore({ urls, caFile, certFile, keyFile }: OutsideStore): Promise<EtcdClient> {
+export async function clientOfStore({ urls, caFile, certFile, keyFile }: OutsideStore) {
   const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file));
   const [{ EtcdClient }, ca, cert, key] = await Promise.all([
     import('@kubelab/rpc/client'),
@@ -36,5 +39,9 @@ export async function clientOfStore({ urls, caFile, certFile, keyFile }: Outside
   ]);
   const identity = cert === undefined || key === undefined ? {} : { cert, key };
   const tls = ca === undefined ? {} : { tls: { ca, ...identity } };
-  return new EtcdClient({ endpoints: urls, ...tls, log: silentLogger, clock: realClock });
+  return disposable(new EtcdClient({ endpoints: urls, ...tls, log: silentLogger, clock: realClock }));
+}
+
+function disposable<T extends { close(): void }>(client: T): T & Disposable {
+  return Object.assign(client, { [Symbol.dispose]: () => client.close() });
 }

@@ -27,7 +27,7 @@ done`;
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
   // For a node that joined there are no administrator's credentials on this machine.
   if (lab.plan.joined !== undefined) return;
-  const client = await adminClient(lab);
+  using client = await adminClient(lab);
   try {
     const node = await client.get(Node, { name }, { timeoutMs: API_MS });
     const before = node.spec.taints ?? [];
@@ -37,8 +37,6 @@ export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping
     await client.patch(Node, { name }, { spec: { taints } }, { type: 'merge' });
   } catch {
     // The scheduler works without the taint.
-  } finally {
-    client.close();
   }
 }
 

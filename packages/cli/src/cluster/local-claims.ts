@@ -1,12 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ignoring, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
+import {
+  ignoring,
+  Node,
+  type NodeSelectorTerm,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { DriverLab } from '@kubelab/lab';
 import { adminClient } from './clients.ts';
-
-type NodeSelectorTerm = NonNullable<
-  NonNullable<NonNullable<PersistentVolume['spec']>['nodeAffinity']>['required']
->['nodeSelectorTerms'][number];
 
 const HOSTNAME = 'kubernetes.io/hostname';
 /** What the names of the lab's own provisioners end with. */
@@ -46,10 +49,8 @@ function isNamedBy(
   { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
   { metadata }: Node,
 ): boolean {
-  const labels = { [HOSTNAME]: metadata.name, ...metadata.labels, 'metadata.name': metadata.name } as Record<
-    string,
-    string
-  >;
+  const { name, labels: own } = metadata;
+  const labels: Record<string, string> = { [HOSTNAME]: name, ...own, 'metadata.name': name };
   const lists = [...matchExpressions, ...matchFields].filter(({ operator }) => operator === 'In');
   return lists.length > 0 && lists.every(({ key, values = [] }) => values.includes(labels[key] ?? ''));
 }
@@ -64,20 +65,13 @@ const ANSWER_MS = 1500;
 
 /** The claims whose data goes with the lab, as `namespace/name`: those with a volume that the lab made itself. */
 export async function claimsWithData(lab: DriverLab): Promise<string[]> {
-  let client: KubeClient | undefined;
-  const timer = new AbortController();
   try {
-    client = await adminClient(lab);
-    const listing = client.list(PersistentVolume);
-    // The answer may come after the time is up.
-    listing.catch(() => undefined);
-    const found = await Promise.race([listing, delay(ANSWER_MS, undefined, { signal: timer.signal })]);
+    using client = await adminClient(lab);
+    const timeUp = delay(ANSWER_MS, undefined, { ref: false });
+    const found = await Promise.race([client.list(PersistentVolume), timeUp]);
     return (found?.items ?? []).filter(isOfLab).map(claimNameOf).toSorted();
   } catch {
     return [];
-  } finally {
-    timer.abort();
-    client?.close();
   }
 }
 

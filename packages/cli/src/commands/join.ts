@@ -1,14 +1,13 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConfigMap, getCondition, lacksCniPlugin, Node } from '@kubelab/api';
-import { createClient, type KubeClient } from '@kubelab/client';
-import { errorMessage, realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
+import type { KubeClient } from '@kubelab/client';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import { driverOf, LabFolder } from '@kubelab/lab';
 import { claimOf, freePort, otherClaims, withOwnName, writeClaim, writeNodeFiles } from '@kubelab/lab/folder';
 import { networkNames, probeNetns } from '@kubelab/lab/netns';
 import {
   type DriverName,
-  freeNodeAddress,
   freeNodeName,
   JOIN_CONFIG,
   type JoinedLab,
@@ -17,9 +16,10 @@ import {
   planJoined,
 } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
+import { apiClient } from '../cluster/clients.ts';
 import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
-import { reserveLink } from '../join/reserve-link.ts';
+import { requireAddress, reserveLink } from '../join/reserve-link.ts';
 import { requireProxyMode } from '../up/proxy-mode.ts';
 import { COMMON, defineCommand } from './command.ts';
 
@@ -66,53 +66,49 @@ export const join = defineCommand({
     );
     const url = `https://${server}`;
     const config = { servers: [url], ca, token: flags.token, serverName: 'kubernetes', userAgent: 'kubelab' };
-    const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
-    try {
-      const info = await readJoinInfo(client);
-      const driver = usableDriver(flags.driver, info);
-      if (driver === 'netns') await requireNamespaces();
-      await requireProxyMode({ ...info, driver }, { mayInstall: false, tell: () => undefined });
-      const nodes = (await client.list(Node)).items;
-      const name = nodeName(flags['node-name'], new Set(nodes.map(({ metadata }) => metadata.name)));
-      const folderName = flags.name === COMMON.name.default ? name : flags.name;
-      const folder = new LabFolder(folderName);
-      if (existsSync(folder.path)) throw new UsageError(`${folder.path} already exists`, 'another --name');
-      const addresses = nodes.flatMap(({ status }) => (status?.addresses ?? []).map((each) => each.address));
-      const { memberCidr } = info;
-      const link =
-        driver === 'hollow' || (await hasNetworkOf(info))
-          ? undefined
-          : await reserveLink(client, { node: name, machine: ownAddress, memberCidr, taken: addresses });
-      const place =
-        driver === 'hollow'
-          ? { address: ownAddress, index: 1, kubeletPort: await freePort() }
-          : { ...(link ?? requireAddress(memberCidr, new Set(addresses))), kubeletPort: 10_250 };
-      const joined: JoinedLab = {
-        ...info,
-        // A node in namespaces has a loopback interface of its own, so it needs the internal address.
-        server: driver === 'hollow' ? url : info.internalServer,
-        ...(link === undefined ? {} : { link: { vni: link.vni, remote: labAddress } }),
-      };
-      const others = await otherClaims(folder.path);
-      const plan = withOwnName(planJoined(joined, { name, folderName, driver }, place), others);
-      const state = { version: 1, plan, down: [] } as const;
-      await folder.create(state);
-      await writeClaim(claimOf(folder.path, plan));
-      const isHollow = driver === 'hollow';
-      const files = { config: folder.config(name), server: joined.server, ca, token: flags.token, isHollow };
-      await writeJoinedFiles(client, files);
-      const lab = { folder, state, plan, driver: await driverOf(driver) };
-      await writeNodeFiles(lab);
-      await lab.driver.prepare(lab, () => undefined);
-      await lab.driver.start(lab, plan.members);
-      await untilReady(client, name, flags.timeout, folderName);
-      process.stdout.write(
-        `${name} has joined lab "${joined.lab}". Run "kubelab down --name ${folderName}" to stop it on this machine, ` +
-          `or "kubelab remove ${name}" to remove it from the lab.\n`,
-      );
-    } finally {
-      client.close();
-    }
+    using client = await apiClient(config);
+    const info = await readJoinInfo(client);
+    const driver = usableDriver(flags.driver, info);
+    if (driver === 'netns') await requireNamespaces();
+    await requireProxyMode({ ...info, driver }, { mayInstall: false, tell: () => undefined });
+    const nodes = (await client.list(Node)).items;
+    const name = nodeName(flags['node-name'], new Set(nodes.map(({ metadata }) => metadata.name)));
+    const folderName = flags.name === COMMON.name.default ? name : flags.name;
+    const folder = new LabFolder(folderName);
+    if (existsSync(folder.path)) throw new UsageError(`${folder.path} already exists`, 'another --name');
+    const addresses = nodes.flatMap(({ status }) => (status?.addresses ?? []).map((each) => each.address));
+    const { memberCidr } = info;
+    const link =
+      driver === 'hollow' || (await hasNetworkOf(info))
+        ? undefined
+        : await reserveLink(client, { node: name, machine: ownAddress, memberCidr, taken: addresses });
+    const place =
+      driver === 'hollow'
+        ? { address: ownAddress, index: 1, kubeletPort: await freePort() }
+        : { ...(link ?? requireAddress(memberCidr, new Set(addresses))), kubeletPort: 10_250 };
+    const joined: JoinedLab = {
+      ...info,
+      // A node in namespaces has a loopback interface of its own, so it needs the internal address.
+      server: driver === 'hollow' ? url : info.internalServer,
+      ...(link === undefined ? {} : { link: { vni: link.vni, remote: labAddress } }),
+    };
+    const others = await otherClaims(folder.path);
+    const plan = withOwnName(planJoined(joined, { name, folderName, driver }, place), others);
+    const state = { version: 1, plan, down: [] } as const;
+    await folder.create(state);
+    await writeClaim(claimOf(folder.path, plan));
+    const isHollow = driver === 'hollow';
+    const files = { config: folder.config(name), server: joined.server, ca, token: flags.token, isHollow };
+    await writeJoinedFiles(client, files);
+    const lab = { folder, state, plan, driver: await driverOf(driver) };
+    await writeNodeFiles(lab);
+    await lab.driver.prepare(lab, () => undefined);
+    await lab.driver.start(lab, plan.members);
+    await untilReady(client, name, flags.timeout, folderName);
+    process.stdout.write(
+      `${name} has joined lab "${joined.lab}". Run "kubelab down --name ${folderName}" to stop it on this machine, ` +
+        `or "kubelab remove ${name}" to remove it from the lab.\n`,
+    );
     return 0;
   },
 });
@@ -169,12 +165,6 @@ function nodeName(wanted: string | undefined, taken: ReadonlySet<string>): strin
   if (taken.has(wanted))
     throw new UsageError(`the lab already has a node named "${wanted}"`, 'choose another --node-name');
   return wanted;
-}
-
-function requireAddress(memberCidr: string, taken: ReadonlySet<string>) {
-  const free = freeNodeAddress(memberCidr, taken);
-  if (free === undefined) throw new Error(`no node addresses are left in ${memberCidr}`);
-  return free;
 }
 
 async function untilReady(

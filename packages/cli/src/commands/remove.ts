@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ignoring, Node, type PersistentVolume, Pod } from '@kubelab/api';
+import { ignoring, isMirrorPod, Node, type PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, refuseCompose, requireMember } from '@kubelab/lab';
@@ -34,14 +34,10 @@ export const remove = defineCommand({
   },
   words: [1, 1],
   suggest: [nodeNames],
-  async run({ flags, words }) {
+  async run({ flags, words: [wanted = ''] }) {
     const lab = await openLab(flags.name);
-    if (
-      findMember(lab.plan, words[0] ?? '') === undefined &&
-      (await removeJoined(lab, words[0] ?? '', flags))
-    )
-      return 0;
-    const node = requireMember(lab.plan, words[0] ?? '');
+    if (findMember(lab.plan, wanted) === undefined && (await removeJoined(lab, wanted, flags))) return 0;
+    const node = requireMember(lab.plan, wanted);
     refuseCompose(
       lab,
       'remove its members',
@@ -60,23 +56,19 @@ export const remove = defineCommand({
       );
     if (membersOf(lab.plan, 'node').length === 1)
       throw new UsageError(`${node.name} is the only node of lab "${lab.plan.name}"`);
-    const client = await adminClient(lab);
-    try {
-      const lost = await vacate(client, node.name, flags);
-      await lab.driver.discard(lab, node);
-      await deleteVolumes(client, lost);
-      const plan = { ...lab.plan, members: lab.plan.members.filter(({ name }) => name !== node.name) };
-      await lab.folder.write({
-        ...lab.state,
-        plan,
-        down: lab.state.down.filter((name) => name !== node.name),
-      });
-      await recordMarks({ folder: lab.folder, plan });
-      await writeClaim(claimOf(lab.folder.path, plan));
-      await client.delete(Node, { name: node.name }).catch(ignoring('NotFound'));
-    } finally {
-      client.close();
-    }
+    using client = await adminClient(lab);
+    const lost = await vacate(client, node.name, flags);
+    await lab.driver.discard(lab, node);
+    await deleteVolumes(client, lost);
+    const plan = { ...lab.plan, members: lab.plan.members.filter(({ name }) => name !== node.name) };
+    await lab.folder.write({
+      ...lab.state,
+      plan,
+      down: lab.state.down.filter((name) => name !== node.name),
+    });
+    await recordMarks({ folder: lab.folder, plan });
+    await writeClaim(claimOf(lab.folder.path, plan));
+    await client.delete(Node, { name: node.name }).catch(ignoring('NotFound'));
     process.stdout.write(`${node.name} removed\n`);
     return 0;
   },
@@ -110,16 +102,12 @@ export async function vacate(
 
 /** Takes out a node that joined from another folder or machine. Returns false if the cluster has no such node. */
 async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Promise<boolean> {
-  const client = await adminClient(lab);
-  try {
-    const nodes = (await client.list(Node)).items;
-    if (!nodes.some(({ metadata }) => metadata.name === name)) return false;
-    await deleteVolumes(client, await vacate(client, name, flags));
-    await releaseLink(client, name);
-    await client.delete(Node, { name }).catch(ignoring('NotFound'));
-  } finally {
-    client.close();
-  }
+  using client = await adminClient(lab);
+  const nodes = (await client.list(Node)).items;
+  if (!nodes.some(({ metadata }) => metadata.name === name)) return false;
+  await deleteVolumes(client, await vacate(client, name, flags));
+  await releaseLink(client, name);
+  await client.delete(Node, { name }).catch(ignoring('NotFound'));
   process.stdout.write(
     asCalled(`${name} removed; run "kubelab down" on its machine to stop its processes\n`),
   );
@@ -155,8 +143,6 @@ async function drain(client: KubeClient, node: string, timeoutMs: number): Promi
   }
 }
 
-function isMovable({ metadata }: Pod): boolean {
-  const owners = metadata.ownerReferences ?? [];
-  const isMirror = metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
-  return !isMirror && !owners.some(({ kind }) => kind === 'DaemonSet');
+function isMovable(pod: Pod): boolean {
+  return !isMirrorPod(pod) && !pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet');
 }

@@ -49,26 +49,22 @@ export const token = defineCommand({
 
 async function create(lab: OpenLab, ttlMs: number, description: string | undefined): Promise<string> {
   const [id, secret] = [randomText(6), randomText(16)];
-  const client = await adminClient(lab);
-  try {
-    await writeJoinObjects(client, lab);
-    if (lab.plan.driver === 'netns') await askSupervisor(lab.folder.socket, { op: 'links' });
-    await client.create(Secret, {
-      metadata: { name: `bootstrap-token-${id}`, namespace: NAMESPACE },
-      type: TYPE,
-      stringData: {
-        'token-id': id,
-        'token-secret': secret,
-        'usage-bootstrap-authentication': 'true',
-        'usage-bootstrap-signing': 'true',
-        'auth-extra-groups': JOIN_GROUP,
-        ...(description === undefined ? {} : { description }),
-        ...(ttlMs === 0 ? {} : { expiration: rfc3339(Date.now() + ttlMs) }),
-      },
-    });
-  } finally {
-    client.close();
-  }
+  using client = await adminClient(lab);
+  await writeJoinObjects(client, lab);
+  if (lab.plan.driver === 'netns') await askSupervisor(lab.folder.socket, { op: 'links' });
+  await client.create(Secret, {
+    metadata: { name: `bootstrap-token-${id}`, namespace: NAMESPACE },
+    type: TYPE,
+    stringData: {
+      'token-id': id,
+      'token-secret': secret,
+      'usage-bootstrap-authentication': 'true',
+      'usage-bootstrap-signing': 'true',
+      'auth-extra-groups': JOIN_GROUP,
+      ...(description === undefined ? {} : { description }),
+      ...(ttlMs === 0 ? {} : { expiration: rfc3339(Date.now() + ttlMs) }),
+    },
+  });
   const hash = caCertificateHash(await readFile(join(lab.folder.path, 'pki/ca.crt'), 'utf8'));
   return `${KUBELAB} join ${apiAddress(lab.plan)} --token ${id}.${secret} --discovery-token-ca-cert-hash ${hash}`;
 }

@@ -31,44 +31,34 @@ export async function watchFault(
   causeFault: () => Promise<void>,
 ): Promise<void> {
   const isNode = member.kind === 'node';
-  const observer = isNode ? await watchNode(lab, member.name) : await watchLeader(lab, member);
-  try {
-    let watch = startStopwatch(
-      { member: member.name, what, isNode },
-      await observer.look(),
-      performance.now(),
-    );
-    await causeFault();
-    process.stdout.write(`${member.name} ${what}\n`);
-    const told = new Set<string>();
-    let lastMs = performance.now();
-    let obstacle: string | undefined;
-    while (!watch.isOver && obstacle === undefined && performance.now() - watch.startMs < GIVE_UP_MS) {
-      await delay(LOOK_MS);
-      const state = await Promise.race([observer.look(), delay(ANSWER_MS, undefined, { ref: false })]);
-      if (state !== undefined) watch = advance(watch, state, performance.now());
-      for (const stage of watch.stages) {
-        if (told.has(stage.id) || (stage.tookMs === undefined && stage.isSkipped !== true)) continue;
-        told.add(stage.id);
-        lastMs = performance.now();
-        if (stage.isSkipped !== true) process.stdout.write(`  ${stageLine(stage)}\n`);
-      }
-      if (performance.now() - lastMs > STILL_MS) {
-        obstacle = await findObstacle(lab, member);
-        lastMs = performance.now();
-      }
+  using observer = isNode ? await watchNode(lab, member.name) : watchLeader(lab, member);
+  let watch = startStopwatch({ member: member.name, what, isNode }, await observer.look(), performance.now());
+  await causeFault();
+  process.stdout.write(`${member.name} ${what}\n`);
+  const told = new Set<string>();
+  let lastMs = performance.now();
+  let obstacle: string | undefined;
+  while (!watch.isOver && obstacle === undefined && performance.now() - watch.startMs < GIVE_UP_MS) {
+    await delay(LOOK_MS);
+    const state = await Promise.race([observer.look(), delay(ANSWER_MS, undefined, { ref: false })]);
+    if (state !== undefined) watch = advance(watch, state, performance.now());
+    for (const stage of watch.stages) {
+      if (told.has(stage.id) || (stage.tookMs === undefined && stage.isSkipped !== true)) continue;
+      told.add(stage.id);
+      lastMs = performance.now();
+      if (stage.isSkipped !== true) process.stdout.write(`  ${stageLine(stage)}\n`);
     }
-    if (watch.stages.every(({ isSkipped }) => isSkipped === true))
-      process.stdout.write('  no failover was needed: it was not the leader\n');
-    const missing = watch.stages.filter(
-      ({ tookMs, isSkipped }) => tookMs === undefined && isSkipped !== true,
-    );
-    for (const { title, detail } of missing)
-      process.stdout.write(`  ${title}: not yet${detail ? ` (${detail})` : ''}\n`);
-    if (obstacle !== undefined) process.stdout.write(`${obstacle}\n`);
-  } finally {
-    observer.end();
+    if (performance.now() - lastMs > STILL_MS) {
+      obstacle = await findObstacle(lab, member);
+      lastMs = performance.now();
+    }
   }
+  if (watch.stages.every(({ isSkipped }) => isSkipped === true))
+    process.stdout.write('  no failover was needed: it was not the leader\n');
+  const missing = watch.stages.filter(({ tookMs, isSkipped }) => tookMs === undefined && isSkipped !== true);
+  for (const { title, detail } of missing)
+    process.stdout.write(`  ${title}: not yet${detail ? ` (${detail})` : ''}\n`);
+  if (obstacle !== undefined) process.stdout.write(`${obstacle}\n`);
 }
 
 async function findObstacle(lab: OpenLab, { name }: MemberPlan): Promise<string | undefined> {
@@ -84,9 +74,8 @@ function stageLine({ title, tookMs = 0, detail }: Stage): string {
   return `${title.padEnd(22)}${formatTook(tookMs).padStart(8)}${detail === undefined ? '' : `   ${detail}`}`;
 }
 
-interface Observer {
+interface Observer extends Disposable {
   look(): Promise<ClusterState>;
-  end(): void;
 }
 
 async function watchNode(lab: OpenLab, name: string): Promise<Observer> {
@@ -118,7 +107,7 @@ async function watchNode(lab: OpenLab, name: string): Promise<Observer> {
           : {}),
       });
     },
-    end() {
+    [Symbol.dispose]() {
       stop.abort();
       client.close();
     },
@@ -126,13 +115,13 @@ async function watchNode(lab: OpenLab, name: string): Promise<Observer> {
 }
 
 /** Observes who the leader is, for members of the store, schedulers and controller managers. */
-function watchLeader(lab: OpenLab, member: MemberPlan): Promise<Observer> {
-  return Promise.resolve({
+function watchLeader(lab: OpenLab, member: MemberPlan): Observer {
+  return {
     async look() {
       const { status } = await gatherView(lab);
       const leader = status.members.find(({ kind, role }) => kind === member.kind && role === 'leader')?.name;
       return { nodes: [], pods: [], slices: [], ...(leader === undefined ? {} : { leader }) };
     },
-    end: () => undefined,
-  });
+    [Symbol.dispose]: () => undefined,
+  };
 }

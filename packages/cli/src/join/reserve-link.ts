@@ -24,8 +24,7 @@ export async function reserveLink(
     const links = await client.get(ConfigMap, PLACE);
     const { [node]: _, ...others } = links.data ?? {};
     const linked = parseLinks(others);
-    const free = freeNodeAddress(memberCidr, new Set([...taken, ...linked.map(({ address }) => address)]));
-    if (free === undefined) throw new Error(`no node addresses are left in ${memberCidr}`);
+    const free = requireAddress(memberCidr, new Set([...taken, ...linked.map(({ address }) => address)]));
     const link = { address: free.address, machine, vni: 1 + realRandom.int(VNI_MAX) };
     try {
       await client.update(ConfigMap, { ...links, data: { ...others, [node]: JSON.stringify(link) } });
@@ -35,6 +34,12 @@ export async function reserveLink(
       if (!isStatus(error, 'Conflict') || tries === TRIES_MAX) throw error;
     }
   }
+}
+
+export function requireAddress(memberCidr: string, taken: ReadonlySet<string>) {
+  const free = freeNodeAddress(memberCidr, taken);
+  if (free === undefined) throw new Error(`no node addresses are left in ${memberCidr}`);
+  return free;
 }
 
 /** Ends the lab's link to a node that leaves. */

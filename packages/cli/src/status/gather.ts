@@ -70,16 +70,7 @@ export async function gatherView(lab: OpenLab): Promise<LabView> {
     const { state, pid, container, isCut } = states.get(name) ?? { state: 'down' };
     const role = state === 'running' ? (stores.get(name) ?? api.roles.get(name)) : undefined;
     const program = upstreamProgram(lab.plan, kind);
-    return {
-      name,
-      kind,
-      state,
-      ...role,
-      ...(pid === undefined ? {} : { pid }),
-      ...(container === undefined ? {} : { container }),
-      ...(isCut === true ? { isCut } : {}),
-      ...(program === undefined ? {} : { program }),
-    };
+    return { name, kind, state, ...role, pid, container, isCut: isCut || undefined, program };
   });
   return {
     status: { name: lab.plan.name, driver: lab.plan.driver, members },
@@ -89,7 +80,7 @@ export async function gatherView(lab: OpenLab): Promise<LabView> {
 }
 
 async function storeRoles(lab: OpenLab): Promise<Map<string, Role>> {
-  const client = await storeClient(lab);
+  using client = await storeClient(lab);
   const roles = new Map<string, Role>();
   const ask = async (name: string, endpoint: string) => {
     const status = await client.status(endpoint);
@@ -97,15 +88,11 @@ async function storeRoles(lab: OpenLab): Promise<Map<string, Role>> {
     const role = status.isLearner ? 'learner' : leads ? 'leader' : 'follower';
     roles.set(name, { role, term: Number(status.raftTerm), index: Number(status.raftIndex) });
   };
-  try {
-    const members = membersOf(lab.plan, 'etcd');
-    await Promise.allSettled(
-      members.map((etcd) => ask(etcd.name, `https://${fromHost(lab.plan, etcd, 'client')}`)),
-    );
-    return roles;
-  } finally {
-    client.close();
-  }
+  const members = membersOf(lab.plan, 'etcd');
+  await Promise.allSettled(
+    members.map((etcd) => ask(etcd.name, `https://${fromHost(lab.plan, etcd, 'client')}`)),
+  );
+  return roles;
 }
 
 interface ApiReport {
@@ -115,7 +102,7 @@ interface ApiReport {
 }
 
 async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>): Promise<ApiReport> {
-  const client = await adminClient(lab);
+  using client = await adminClient(lab);
   try {
     const lists = Promise.all([
       client.list(Node),
@@ -137,8 +124,6 @@ async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>)
     return { roles: new Map(roles), nodes: reports };
   } catch (error) {
     return { roles: new Map(), nodes: [], error: errorMessage(error) };
-  } finally {
-    client.close();
   }
 }
 

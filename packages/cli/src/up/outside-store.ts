@@ -14,15 +14,11 @@ export async function requireUnusedStore(store: OutsideStore): Promise<void> {
   const refuse = (error: unknown): never => {
     throw new UsageError(`${where} cannot be used: ${errorMessage(error)}`);
   };
-  const client = await clientOfStore(store).catch(refuse);
-  try {
-    const { kvs } = await client.range(API_SERVERS).catch(refuse);
-    if (kvs.length > 0)
-      throw new UsageError(
-        `${where} is in use by the API servers of another cluster, whose objects this lab would change`,
-        'use an etcd cluster that no other Kubernetes cluster uses',
-      );
-  } finally {
-    client.close();
-  }
+  using client = await clientOfStore(store).catch(refuse);
+  const { kvs } = await client.range(API_SERVERS).catch(refuse);
+  if (kvs.length > 0)
+    throw new UsageError(
+      `${where} is in use by the API servers of another cluster, whose objects this lab would change`,
+      'use an etcd cluster that no other Kubernetes cluster uses',
+    );
 }

@@ -1,4 +1,4 @@
-import { ClusterRole, ClusterRoleBinding, isStatus, Role, RoleBinding } from '@kubelab/api';
+import { ClusterRole, ClusterRoleBinding, ignoring, Role, RoleBinding } from '@kubelab/api';
 import { additionsToUpstream } from '@kubelab/apiserver/lab-roles';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
@@ -13,21 +13,14 @@ export async function addLabRoles(lab: OpenLab): Promise<void> {
     const waiting = error.message.match(/(?<=\[-\])\S+/g);
     throw waiting === null ? error : new Error(`kube-apiserver is waiting for ${waiting.join(', ')}`);
   });
-  const client = await adminClient(lab);
-  const unlessThere = (created: Promise<unknown>) =>
-    created.catch((error: unknown) => {
-      if (!isStatus(error, 'AlreadyExists')) throw error;
-    });
-  try {
-    for (const { name, namespace, role = name, rules, subjects } of additionsToUpstream()) {
-      const metadata = namespace === undefined ? { name } : { name, namespace };
-      const [roles, bindings] =
-        namespace === undefined ? [ClusterRole, ClusterRoleBinding] : [Role, RoleBinding];
-      if (rules !== undefined) await unlessThere(client.create<Role>(roles, { metadata, rules: [...rules] }));
-      const roleRef = { apiGroup, kind: roles.kind, name: role };
-      await unlessThere(client.create<RoleBinding>(bindings, { metadata, roleRef, subjects: [...subjects] }));
-    }
-  } finally {
-    client.close();
+  using client = await adminClient(lab);
+  const unlessThere = (created: Promise<unknown>) => created.catch(ignoring('AlreadyExists'));
+  for (const { name, namespace, role = name, rules, subjects } of additionsToUpstream()) {
+    const metadata = namespace === undefined ? { name } : { name, namespace };
+    const [roles, bindings] =
+      namespace === undefined ? [ClusterRole, ClusterRoleBinding] : [Role, RoleBinding];
+    if (rules !== undefined) await unlessThere(client.create<Role>(roles, { metadata, rules: [...rules] }));
+    const roleRef = { apiGroup, kind: roles.kind, name: role };
+    await unlessThere(client.create<RoleBinding>(bindings, { metadata, roleRef, subjects: [...subjects] }));
   }
 }

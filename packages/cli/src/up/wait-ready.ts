@@ -64,18 +64,14 @@ function connectionError(text: string): string {
 
 /** Waits until the store has a leader. */
 export async function storeReady(waiter: Waiter): Promise<void> {
-  const client = await storeClient(waiter.lab);
+  using client = await storeClient(waiter.lab);
   waiter.failing.awaited = membersOf(waiter.lab.plan, 'etcd');
-  try {
-    await until('etcd to be ready', waiter, () =>
-      client.range({ key: Buffer.from('/registry/health') }).then(
-        () => undefined,
-        (error: unknown) => `etcd is not responding yet: ${connectionError(errorMessage(error))}`,
-      ),
-    );
-  } finally {
-    client.close();
-  }
+  await until('etcd to be ready', waiter, () =>
+    client.range({ key: Buffer.from('/registry/health') }).then(
+      () => undefined,
+      (error: unknown) => `etcd is not responding yet: ${connectionError(errorMessage(error))}`,
+    ),
+  );
 }
 
 /** Waits until upstream's API server is ready, and gives it the lab's roles. */
