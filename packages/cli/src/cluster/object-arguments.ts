@@ -3,6 +3,7 @@ import { discoverResources } from '@kubelab/api/discovery';
 import { type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
 import { kindNamed, type Read, type Subject } from '@kubelab/inspect/why';
 import type { DriverLab } from '@kubelab/lab';
+import { toggle } from '../commands/command.ts';
 import { contextNamespace } from '../kubeconfig/context-namespace.ts';
 import { adminKubeconfig } from './clients.ts';
 
@@ -11,7 +12,7 @@ export const OBJECT_FLAGS = {
     type: 'string',
     description: "the object's namespace (-n); by default that of the lab's kubectl context",
   },
-  json: { type: 'boolean', default: false, description: 'the same as --output json' },
+  json: toggle('the same as --output json'),
 } as const satisfies FlagSpecs;
 
 export interface ObjectWords {

@@ -50,6 +50,11 @@ export interface CommandInput<S extends FlagSpecs> {
   readonly rest: readonly string[];
 }
 
+/** A flag that is off unless it is given. */
+export function toggle(description: string) {
+  return { type: 'boolean', default: false, description } as const;
+}
+
 export const COMMON = {
   name: { type: 'string', default: 'lab', description: 'the name of the lab', suggest: [labs] },
 } as const satisfies CommandFlags;

@@ -12,7 +12,7 @@ import { DRIVERS } from '../completion/suggestions.ts';
 import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
 import { runCrashtest } from '../crashtest/run.ts';
 import { partFlags, programFor } from '../up/choose-parts.ts';
-import { COMMON, defineCommand } from './command.ts';
+import { COMMON, defineCommand, toggle } from './command.ts';
 
 const flags = {
   setup: {
@@ -51,7 +51,7 @@ const flags = {
     type: 'string',
     description: 'run one finding again from its replay.json; other arguments override those in the file',
   },
-  json: { type: 'boolean', default: false, description: 'print the result as JSON' },
+  json: toggle('print the result as JSON'),
   junit: { type: 'string', description: 'write the result to this file as JUnit XML' },
   upstream: {
     ...partFlags.upstream,

@@ -12,7 +12,7 @@ import { commandLines } from '../core/command-lines.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { applyDemo, demoPods, demoState, missingPods, removeDemo } from '../demo/objects.ts';
 import { failedVisit } from '../demo/visit.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 const POLL_MS = 500;
 /** What the command waits for is printed at most this often, so that a quick start prints nothing of it. */
@@ -24,12 +24,8 @@ export const demo = defineCommand({
   summary:
     'Deploys a small web application that needs no registry, waits until it responds, and prints its address.',
   flags: {
-    remove: {
-      type: 'boolean',
-      default: false,
-      description: `delete the namespace ${DEMO_NAMESPACE} and everything in it`,
-    },
-    print: { type: 'boolean', default: false, description: 'only print the manifests' },
+    remove: toggle(`delete the namespace ${DEMO_NAMESPACE} and everything in it`),
+    print: toggle('only print the manifests'),
     wait: {
       type: 'duration',
       description: 'how long to wait for the demo to respond, or to be deleted (default 5m)',

@@ -1,12 +1,12 @@
-import { UsageError } from '@kubelab/component-base';
 import { LabFolder, openCompose } from '@kubelab/lab';
 import { asCalled } from '../as-called.ts';
 import { DRIVERS } from '../completion/suggestions.ts';
+import { oneOf } from '../core/flag-values.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';
 import { driverName } from '../up/request.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 export const doctor = defineCommand({
   usage: 'doctor [flags]',
@@ -25,11 +25,10 @@ export const doctor = defineCommand({
       default: 'text',
       description: 'the output format: text, or json with {ok, rows: [{name, level, found, problem, mend}]}',
     },
-    json: { type: 'boolean', default: false, description: 'the same as --output json' },
+    json: toggle('the same as --output json'),
   },
   async run({ flags }) {
-    if (flags.output !== 'text' && flags.output !== 'json')
-      throw new UsageError(`invalid argument "${flags.output}" for "--output" flag`, 'use text or json');
+    const output = oneOf('output', flags.output, ['text', 'json'], 'use text or json');
     const driver = driverName(flags.driver);
     const folder = new LabFolder(flags.name);
     // The machine is checked even if the lab is damaged.
@@ -40,7 +39,7 @@ export const doctor = defineCommand({
     const wrong = rows.filter(({ level }) => level === 'wrong').map(({ name }) => name);
     const ok = wrong.length === 0;
     const summary = ok ? 'This machine can run a lab.' : `Problems to fix: ${wrong.join(', ')}.`;
-    const isJson = flags.json || flags.output === 'json';
+    const isJson = flags.json || output === 'json';
     process.stdout.write(
       asCalled(isJson ? `${JSON.stringify({ ok, rows })}\n` : `${renderRows(rows)}\n${summary}\n`),
     );

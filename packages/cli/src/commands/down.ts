@@ -5,17 +5,13 @@ import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
 import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { stopProxy } from '@kubelab/lab/processes';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 export const down = defineCommand({
   usage: 'down [--images]',
   summary: 'Stops a lab and deletes its containers, networks, volumes, namespaces, firewall rules and files.',
   flags: {
-    images: {
-      type: 'boolean',
-      default: false,
-      description: "also remove kubelab's images from the host's engine",
-    },
+    images: toggle("also remove kubelab's images from the host's engine"),
   },
   run({ flags }) {
     const onWait = (pid: number) =>

@@ -7,7 +7,7 @@ import { bundleMembers, findProgram } from '@kubelab/lab/processes';
 import { kubelabCommand } from '@kubelab/lab/self';
 import { shellQuote } from '../core/shell-quote.ts';
 import { keptKubectl, userCache } from '../kubectl/provide.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 const NODES_MAX = 100;
 /** The variables that `./kubelab` sets for Node. */
@@ -18,11 +18,7 @@ export const envtest = defineCommand({
   summary: `Prints the path of a folder with kubelab's etcd and kube-apiserver, for controller-runtime's envtest:
   export KUBEBUILDER_ASSETS="$(kubelab envtest)"`,
   flags: {
-    controllers: {
-      type: 'boolean',
-      default: false,
-      description: 'also run the controllers, the scheduler and hollow nodes',
-    },
+    controllers: toggle('also run the controllers, the scheduler and hollow nodes'),
     nodes: { type: 'number', description: 'the number of hollow nodes, with --controllers (default 1)' },
   },
   async run({ flags }) {

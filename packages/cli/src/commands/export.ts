@@ -12,7 +12,7 @@ import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup
 import { type FoundObject, readUsersObjects } from '../backup/read-objects.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { shellQuote } from '../core/shell-quote.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 
@@ -21,11 +21,7 @@ export const exportObjects = defineCommand({
   summary:
     'Writes the objects that you created as YAML manifests for any Kubernetes cluster, one file per object.',
   flags: {
-    secrets: {
-      type: 'boolean',
-      default: false,
-      description: 'include Secrets, in files that only you can read',
-    },
+    secrets: toggle('include Secrets, in files that only you can read'),
   },
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {

@@ -17,6 +17,7 @@ import {
 } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { apiClient } from '../cluster/clients.ts';
+import { invalidValue } from '../core/flag-values.ts';
 import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
 import { requireAddress, reserveLink } from '../join/reserve-link.ts';
@@ -121,8 +122,7 @@ async function readJoinInfo(client: KubeClient): Promise<JoinInfo> {
 function usableDriver(wanted: string | undefined, joined: JoinInfo): DriverName {
   const driver = wanted ?? joined.driver;
   if (driver === 'hollow') return driver;
-  if (driver !== 'netns' && driver !== 'docker')
-    throw new UsageError(`invalid argument "${driver}" for "--driver" flag`, 'use netns or hollow');
+  if (driver !== 'netns' && driver !== 'docker') throw invalidValue('driver', driver, 'use netns or hollow');
   if (driver === 'docker' && joined.driver !== 'docker')
     throw new UsageError(
       'a node cannot join with the docker driver, because a Docker container cannot reach the network of the lab',

@@ -6,7 +6,7 @@ import { findProgram } from '@kubelab/lab/processes';
 import { adminKubeconfig } from '../cluster/clients.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
 import { divideWords } from '../kubectl/words.ts';
-import { type Command, defineCommand } from './command.ts';
+import { type Command, defineCommand, toggle } from './command.ts';
 
 /** Names the machine's kubectl while it runs. That may be a script which calls this command, and must not be called by it again. */
 const CALLED = 'KUBELAB_KUBECTL_CALLED';
@@ -16,11 +16,7 @@ const command = defineCommand({
   summary:
     "Runs kubectl against the lab. If none is installed, it offers to download it, or else uses the one in the lab's image.",
   flags: {
-    yes: {
-      type: 'boolean',
-      default: false,
-      description: 'download the matching kubectl without asking if none is installed',
-    },
+    yes: toggle('download the matching kubectl without asking if none is installed'),
   },
   // `divideWords` passes them all on to kubectl.
   words: [0, Infinity],

@@ -1,7 +1,7 @@
 import { labNames, openCompose, type OpenLab, openLab } from '@kubelab/lab';
 import { COMPOSE_LAB, fromHost, membersOf } from '@kubelab/lab/plan';
 import { table } from '../core/table.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 interface LabRow {
   readonly name: string;
@@ -16,11 +16,7 @@ export const labs = defineCommand({
   usage: 'labs [--json]',
   summary: 'Lists the labs in $KUBELAB_HOME, and the Compose lab of the current folder.',
   flags: {
-    json: {
-      type: 'boolean',
-      default: false,
-      description: 'print JSON: [{name, driver, state, nodes, server, folder}]',
-    },
+    json: toggle('print JSON: [{name, driver, state, nodes, server, folder}]'),
   },
   async run({ flags }) {
     const names = await labNames();

@@ -30,6 +30,7 @@ import {
 } from '@kubelab/learn';
 import { pageAddress } from '../cluster/page-address.ts';
 import { DRIVERS, FILES, labs, TIMINGS } from '../completion/suggestions.ts';
+import { invalidValue } from '../core/flag-values.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { hasTerminal } from '../learn/consent.ts';
 import { findLessonLab, hostOf, type LabWish, runningLab } from '../learn/lesson-lab.ts';
@@ -43,7 +44,7 @@ import {
   showCourse,
   showPage,
 } from '../learn/show.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 interface Turn {
   readonly lab: OpenLab;
@@ -74,37 +75,21 @@ export const learn = defineCommand({
       suggest: TIMINGS,
       description: 'the timings of a new lab, as for "up"; on a slow machine, use light or kubernetes',
     },
-    skip: {
-      type: 'boolean',
-      default: false,
-      description: 'with next: continue even if the step is not done',
-    },
-    report: {
-      type: 'boolean',
-      default: false,
-      description: 'print the passed steps, hints used and time spent, for the course or the named lessons',
-    },
+    skip: toggle('with next: continue even if the step is not done'),
+    report: toggle('print the passed steps, hints used and time spent, for the course or the named lessons'),
     format: {
       type: 'string',
       suggest: Object.keys(REPORTS),
       default: 'table',
       description: 'with --report: table, json or junit',
     },
-    verify: {
-      type: 'boolean',
-      default: false,
-      description: 'test that each check of the named lessons fails before its solution and passes after it',
-    },
+    verify: toggle('test that each check of the named lessons fails before its solution and passes after it'),
     wait: {
       type: 'duration',
       default: 120_000,
       description: 'with --verify: how long a check may take to pass',
     },
-    yes: {
-      type: 'boolean',
-      default: false,
-      description: 'trust third-party lessons and install missing programs without asking (-y)',
-    },
+    yes: toggle('trust third-party lessons and install missing programs without asking (-y)'),
     tutor: {
       type: 'boolean',
       default: false,
@@ -233,8 +218,7 @@ async function openShell({ lab, rest }: Turn): Promise<number> {
 
 function report(words: readonly string[], format: string): number {
   const write = Object.hasOwn(REPORTS, format) ? REPORTS[format] : undefined;
-  if (write === undefined)
-    throw new UsageError(`invalid argument "${format}" for "--format" flag`, Object.keys(REPORTS).join(', '));
+  if (write === undefined) throw invalidValue('format', format, Object.keys(REPORTS).join(', '));
   const progress = readProgress();
   const folders = words.length === 0 ? lessonFolders() : words.flatMap(foldersNamed);
   print(write(folders.map((folder) => reportOf(readLesson(folder), progress))));

@@ -3,19 +3,15 @@ import { openLab, requireMember } from '@kubelab/lab';
 import { runHere } from '@kubelab/lab/processes';
 import { memberNames } from '../completion/suggestions.ts';
 import { endWithReader } from '../output.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 export const logs = defineCommand({
   usage: 'logs <member> [-f] | logs --all [-l app=web] [--since 10m] [-f]',
   summary:
     "Prints a member's log, one JSON object per line. With --all it prints the logs of pods on all nodes, sorted by time.",
   flags: {
-    follow: { type: 'boolean', default: false, description: 'keep printing new lines (-f)' },
-    all: {
-      type: 'boolean',
-      default: false,
-      description: 'print the logs of all pods, including deleted ones',
-    },
+    follow: toggle('keep printing new lines (-f)'),
+    all: toggle('print the logs of all pods, including deleted ones'),
     selector: { type: 'string', default: '', description: 'with --all: only pods with these labels (-l)' },
     namespace: { type: 'string', description: 'with --all: only pods in this namespace (-n)' },
     since: { type: 'duration', description: 'with --all: only lines newer than this, such as 10m' },

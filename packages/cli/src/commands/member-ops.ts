@@ -2,7 +2,7 @@ import { UsageError } from '@kubelab/component-base';
 import { openLab, operate, type Operation, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
 import { memberNames } from '../completion/suggestions.ts';
-import { type Command, defineCommand } from './command.ts';
+import { type Command, defineCommand, toggle } from './command.ts';
 
 const MANY = 'A range such as node-1..100 selects several members.';
 
@@ -45,11 +45,7 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
     usage: `${verb} <member>... [--watch]`,
     summary: `${summary} ${MANY}`,
     flags: {
-      watch: {
-        type: 'boolean',
-        default: false,
-        description: 'print how the cluster reacts, with the time of each stage (-w)',
-      },
+      watch: toggle('print how the cluster reacts, with the time of each stage (-w)'),
     },
     words: [1, Infinity],
     suggest: [memberNames],

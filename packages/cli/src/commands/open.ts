@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { openLab } from '@kubelab/lab';
 import { pageAddress } from '../cluster/page-address.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 import { openService } from './open-service.ts';
 
 export const open = defineCommand({
@@ -9,13 +9,9 @@ export const open = defineCommand({
   summary:
     'Prints the address of the dashboard with a new access key, or the address of a Service, and opens it if there is a browser.',
   flags: {
-    'no-browser': { type: 'boolean', default: false, description: 'only print the address' },
+    'no-browser': toggle('only print the address'),
     namespace: { type: 'string', default: 'default', description: 'the namespace of the Service (-n)' },
-    forward: {
-      type: 'boolean',
-      default: false,
-      description: 'forward a local port to the Service, even if this machine can reach it directly',
-    },
+    forward: toggle('forward a local port to the Service, even if this machine can reach it directly'),
     'local-port': {
       type: 'number',
       default: 0,

@@ -11,7 +11,7 @@ import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../clus
 import { nodeNames } from '../completion/suggestions.ts';
 import { releaseLink } from '../join/reserve-link.ts';
 import { recordMarks } from '../up/label-nodes.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 const DRAIN_POLL_MS = 250;
 
@@ -24,13 +24,10 @@ export const remove = defineCommand({
       default: 60_000,
       description: 'how long to wait for the pods of the node to terminate',
     },
-    'delete-data': {
-      type: 'boolean',
-      default: false,
-      description:
-        'delete the claims and volumes whose data is only on this node; otherwise such a node is not removed',
-    },
-    force: { type: 'boolean', default: false, description: 'remove the node without draining it' },
+    'delete-data': toggle(
+      'delete the claims and volumes whose data is only on this node; otherwise such a node is not removed',
+    ),
+    force: toggle('remove the node without draining it'),
   },
   words: [1, 1],
   suggest: [nodeNames],

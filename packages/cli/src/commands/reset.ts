@@ -7,7 +7,7 @@ import { nameFlag } from '../core/name-flag.ts';
 import { confirmLoss } from '../saves/confirm.ts';
 import { resetLab } from '../saves/reset-lab.ts';
 import { tellIfInterrupted } from '../up/interrupt.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 import { counted, saveNameOf, tellWaiting } from './save.ts';
 
 export const reset = defineCommand({
@@ -15,16 +15,8 @@ export const reset = defineCommand({
   summary:
     'Restores objects, volume data and nodes from a save, by default "first-ready". "kubelab reset before-reset" undoes it.',
   flags: {
-    'no-undo': {
-      type: 'boolean',
-      default: false,
-      description: 'do not save the current state as "before-reset" first',
-    },
-    'restart-pods': {
-      type: 'boolean',
-      default: false,
-      description: 'also recreate the pods that have not changed',
-    },
+    'no-undo': toggle('do not save the current state as "before-reset" first'),
+    'restart-pods': toggle('also recreate the pods that have not changed'),
     wait: {
       type: 'duration',
       default: 180_000,

@@ -14,13 +14,13 @@ import { saveNames } from '../completion/suggestions.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { table } from '../core/table.ts';
 import { confirmLoss } from '../saves/confirm.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 export const save = defineCommand({
   usage: 'save <name>',
   summary: 'Saves the objects, volume data and list of nodes for "kubelab reset".',
   flags: {
-    yes: { type: 'boolean', default: false, description: 'replace a save of the same name without asking' },
+    yes: toggle('replace a save of the same name without asking'),
   },
   words: [0, 1],
   suggest: [saveNames],
@@ -45,11 +45,7 @@ export const saves = defineCommand({
   usage: 'saves [--json] [--delete name]',
   summary: "Lists the lab's saves from oldest to newest, or deletes one.",
   flags: {
-    json: {
-      type: 'boolean',
-      default: false,
-      description: 'print JSON: [{name, madeAt, revision, objects, volumes, nodes, bytes}]',
-    },
+    json: toggle('print JSON: [{name, madeAt, revision, objects, volumes, nodes, bytes}]'),
     delete: { type: 'string', suggest: [saveNames], description: 'delete the save with this name' },
   },
   async run({ flags }) {

@@ -3,7 +3,7 @@ import { openLab } from '@kubelab/lab';
 import { endWithReader } from '../output.ts';
 import { gatherView } from '../status/gather.ts';
 import { COLOUR, PLAIN, renderView } from '../status/render.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 const REFRESH_MS = 500;
 const HOME_AND_CLEAR = '\x1b[H\x1b[J';
@@ -13,13 +13,10 @@ export const status = defineCommand({
   summary:
     'Shows the state of each member, the leaders, the Raft term and index of etcd, and the pods on each node.',
   flags: {
-    watch: { type: 'boolean', default: false, description: 'keep updating until interrupted (-w)' },
-    json: {
-      type: 'boolean',
-      default: false,
-      description:
-        'print JSON: {name, driver, members: [{name, kind, state, role, term, index, pid, container}]}',
-    },
+    watch: toggle('keep updating until interrupted (-w)'),
+    json: toggle(
+      'print JSON: {name, driver, members: [{name, kind, state, role, term, index, pid, container}]}',
+    ),
   },
   async run({ flags }) {
     const palette = process.stdout.isTTY && process.env.NO_COLOR === undefined ? COLOUR : PLAIN;

@@ -28,7 +28,7 @@ import { requireCniSupport } from '../up/cni.ts';
 import { proxyChoice, proxyFlags, requireProxyMode } from '../up/proxy-mode.ts';
 import { stopChangedParts } from '../up/renew-parts.ts';
 import { readConfigFile, requestOf, requireRoom } from '../up/request.ts';
-import { COMMON, type Command, type CommandInput, defineCommand } from './command.ts';
+import { type Command, type CommandInput, COMMON, defineCommand, toggle } from './command.ts';
 
 const flags = {
   config: {
@@ -93,11 +93,7 @@ const flags = {
     type: 'string',
     description: 'also serve the API to other machines on this address; 0.0.0.0 means all addresses',
   },
-  'merge-kubeconfig': {
-    type: 'boolean',
-    default: false,
-    description: 'add the lab to ~/.kube/config as its current context; "down" removes it again',
-  },
+  'merge-kubeconfig': toggle('add the lab to ~/.kube/config as its current context; "down" removes it again'),
   history: {
     type: 'duration',
     description:
@@ -129,7 +125,7 @@ const flags = {
     type: 'duration',
     description: 'how long to wait for each of etcd, the nodes and DNS to be ready (default 3m)',
   },
-  yes: { type: 'boolean', default: false, description: 'install missing programs without asking (-y)' },
+  yes: toggle('install missing programs without asking (-y)'),
 } as const;
 
 type UpInput = CommandInput<typeof flags>;

@@ -1,12 +1,12 @@
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { KUBELAB_VERSION } from '../kubelab-version.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, toggle } from './command.ts';
 
 export const version = defineCommand({
   usage: 'version [--json]',
   summary: 'Prints the versions of kubelab, of the Kubernetes that it implements, and of Node.',
   flags: {
-    json: { type: 'boolean', default: false, description: 'print JSON: {kubelab, kubernetes, node}' },
+    json: toggle('print JSON: {kubelab, kubernetes, node}'),
   },
   run({ flags }) {
     const versions = {

@@ -1,4 +1,4 @@
-import { parseFlags, UsageError } from '@kubelab/component-base';
+import { type FlagSpecs, parseFlags, UsageError } from '@kubelab/component-base';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
 import type { KubeletArgs } from '@kubelab/lab/plan';
 
@@ -14,21 +14,25 @@ const OWN: ReadonlySet<string> = new Set(
   ].flat(),
 );
 
-const OPTIONAL = Object.fromEntries(
-  Object.entries(kubeletFlags).map(([name, { type, description }]) => [name, { type, description }]),
-);
-
-/** Why the kubelet of a lab's node would not take this flag; undefined if it does. Pure. */
-export function kubeletArgProblem(name: string, value: string): UsageError | undefined {
-  if (OWN.has(name))
-    return new UsageError(`the kubelet flag --${name} is managed by kubelab and cannot be set`);
+/** Why a component with these flags would reject the arguments; undefined if it takes them. Only names and types are checked. */
+export function flagProblem(specs: FlagSpecs, argv: readonly string[]): UsageError | undefined {
+  const optional = Object.entries(specs).map(
+    ([name, { type, description }]) => [name, { type, description }] as const,
+  );
   try {
-    parseFlags(OPTIONAL, { argv: [`--${name}=${value}`] });
+    parseFlags(Object.fromEntries(optional), { argv });
     return undefined;
   } catch (error) {
     if (error instanceof UsageError) return error;
     throw error;
   }
+}
+
+/** Why the kubelet of a lab's node would not take this flag; undefined if it does. Pure. */
+export function kubeletArgProblem(name: string, value: string): UsageError | undefined {
+  if (OWN.has(name))
+    return new UsageError(`the kubelet flag --${name} is managed by kubelab and cannot be set`);
+  return flagProblem(kubeletFlags, [`--${name}=${value}`]);
 }
 
 /** The flags of another tool's file that the kubelet takes. The others are reported. */

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { RECORDING_HEAD } from '@kubelab/inspect/recording-file';
+import { invalidValue } from '../core/flag-values.ts';
 
 const BYTES_MIN = 500_000;
 const BYTES_MAX = 200_000_000;
@@ -16,10 +17,7 @@ export function parseSize(text: string): number {
   const prefix = binary === '' && /k/i.test(unit) ? 'k' : unit.toUpperCase() + binary.toLowerCase();
   const bytes = quantityValue(number === undefined ? text : number + prefix) ?? 0;
   if (bytes < BYTES_MIN || bytes > BYTES_MAX)
-    throw new UsageError(
-      `invalid argument "${text}" for "--max-size" flag`,
-      'use a size from 500kB to 200MB',
-    );
+    throw invalidValue('max-size', text, 'use a size from 500kB to 200MB');
   return bytes;
 }
 

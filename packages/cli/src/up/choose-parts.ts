@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { errorMessage, type FlagSpecs, type Flags, parseFlags, UsageError } from '@kubelab/component-base';
+import { errorMessage, type FlagSpecs, type Flags, UsageError } from '@kubelab/component-base';
 import type { CommandFlags } from '../commands/command.ts';
-import { splitKubeletArg } from '../core/kubelet-args.ts';
+import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
 import {
   isSetByLab,
   isUpstream,
@@ -250,17 +250,8 @@ async function checkArgs(
     });
     return { program, output: stdout };
   }
-  if (args !== undefined) {
-    const specs = Object.entries(await OWN_FLAGS[part]());
-    try {
-      parseFlags(
-        Object.fromEntries(specs.map(([name, { type, description }]) => [name, { type, description }])),
-        { argv },
-      );
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      throw new UsageError(`invalid argument for "--${part}-arg" flag: ${error.message}`, error.hint);
-    }
-  }
+  const problem = args && flagProblem(await OWN_FLAGS[part](), argv);
+  if (problem !== undefined)
+    throw new UsageError(`invalid argument for "--${part}-arg" flag: ${problem.message}`, problem.hint);
   return undefined;
 }

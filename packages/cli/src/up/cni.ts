@@ -1,14 +1,12 @@
 /** `up --cni none`: a lab whose pod network comes from a CNI plugin that the user installs. */
 import { UsageError } from '@kubelab/component-base';
 import { type LabCni, type LabPlan, type LabRequest, listNames } from '@kubelab/lab/plan';
+import { oneOf } from '../core/flag-values.ts';
 
 /** The plugin of a new lab, or of the existing one, which cannot change. Throws usage errors. */
-export function cniChoice(wanted: string | undefined, current: LabPlan | undefined): LabCni {
-  if (wanted !== undefined && wanted !== 'kubelab' && wanted !== 'none')
-    throw new UsageError(
-      `invalid argument "${wanted}" for "--cni" flag`,
-      'kubelab, or none to install a plugin such as Flannel or Calico yourself',
-    );
+export function cniChoice(text: string | undefined, current: LabPlan | undefined): LabCni {
+  const hint = 'kubelab, or none to install a plugin such as Flannel or Calico yourself';
+  const wanted = oneOf('cni', text, ['kubelab', 'none'], hint);
   if (current === undefined) return wanted ?? 'kubelab';
   const { name, cni = 'kubelab' } = current;
   if (wanted !== undefined && wanted !== cni)

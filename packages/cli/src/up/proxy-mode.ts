@@ -5,6 +5,7 @@ import { IPVS_SCHEDULERS, PROXY_MODES } from '@kubelab/kube-proxy/mode-names';
 import { findEngine } from '@kubelab/lab/docker';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
+import { oneOf } from '../core/flag-values.ts';
 import { missingModules } from '../doctor/kernel.ts';
 import { installPackages } from './apt.ts';
 import { type Choice, maySetUp } from './choose-driver.ts';
@@ -30,13 +31,8 @@ export function proxyChoice(
   flags: Readonly<Partial<Record<keyof typeof proxyFlags, string | undefined>>>,
   current: ProxyChoice | undefined,
 ): ProxyChoice {
-  const oneOf = (flag: keyof typeof proxyFlags, names: readonly string[]) => {
-    const text = flags[flag];
-    if (text === undefined || names.includes(text)) return text;
-    throw new UsageError(`invalid argument "${text}" for "--${flag}" flag`, `use one of ${names.join(', ')}`);
-  };
-  const proxyMode = oneOf('proxy-mode', PROXY_MODES) ?? current?.proxyMode;
-  const ipvsScheduler = oneOf('ipvs-scheduler', IPVS_SCHEDULERS);
+  const proxyMode = oneOf('proxy-mode', flags['proxy-mode'], PROXY_MODES) ?? current?.proxyMode;
+  const ipvsScheduler = oneOf('ipvs-scheduler', flags['ipvs-scheduler'], IPVS_SCHEDULERS);
   if (ipvsScheduler !== undefined && proxyMode !== 'ipvs')
     throw new UsageError('"--ipvs-scheduler" only has an effect in ipvs mode', 'add "--proxy-mode ipvs"');
   return { proxyMode, ipvsScheduler: ipvsScheduler ?? current?.ipvsScheduler };

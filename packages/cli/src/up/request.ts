@@ -9,16 +9,15 @@ import {
   HOLLOW_NODES_MAX,
   IP_FAMILIES,
   type LabConfig,
-  type LabIpFamily,
   type LabPlan,
   type LabRequest,
   type MemberKind,
   membersOf,
-  type NodeRuntime,
   NODES_MAX,
-  type Timings,
   workerCount,
 } from '@kubelab/lab/plan';
+import { DRIVERS, TIMINGS } from '../completion/suggestions.ts';
+import { invalidValue, oneOf } from '../core/flag-values.ts';
 import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readKubeletArgs } from '../core/kubelet-args.ts';
 import { readLabConfig } from '../core/lab-config.ts';
@@ -87,10 +86,7 @@ export async function configOfText(text: string, path: string): Promise<LabConfi
       ...node,
       mounts: node.mounts?.map((mount) => ({ ...mount, hostPath: absolute(mount.hostPath) })),
     })),
-    registries:
-      registries === undefined
-        ? undefined
-        : { ...registries, certificates: registries.certificates?.map(absolute) },
+    registries: registries && { ...registries, certificates: registries.certificates?.map(absolute) },
   };
 }
 
@@ -121,10 +117,11 @@ export function requestOf(
         '"up" cannot change the number of etcd members',
       );
   }
-  const runtime = runtimeName(flags.runtime) ?? config.runtime;
+  const runtime =
+    oneOf('runtime', flags.runtime, ['docker', 'containerd'], 'use docker or containerd') ?? config.runtime;
   if (current !== undefined && runtime !== undefined && runtime !== (current.runtime ?? 'docker'))
     throw new UsageError(`the nodes of lab "${name}" run ${current.runtime ?? 'docker'}`, 'another --name');
-  const ipFamily = ipFamilyName(flags['ip-family']) ?? config.ipFamily;
+  const ipFamily = oneOf('ip-family', flags['ip-family'], IP_FAMILIES) ?? config.ipFamily;
   if (current !== undefined && ipFamily !== undefined && ipFamily !== (current.ipFamily ?? 'ipv4'))
     throw new UsageError(`lab "${name}" has the IP family ${current.ipFamily ?? 'ipv4'}`, 'another --name');
   const cni = cniChoice(flags.cni ?? config.cni, current);
@@ -135,7 +132,10 @@ export function requestOf(
     cni,
     light,
     driver: current?.driver ?? driver ?? usual.driver,
-    timings: timingsName(flags.timings) ?? config.timings ?? usual.timings,
+    timings:
+      oneOf('timings', flags.timings, TIMINGS, 'use lab, light or kubernetes') ??
+      config.timings ??
+      usual.timings,
     nodes:
       count('nodes', flags.nodes ?? config.nodes?.length, HOLLOW_NODES_MAX) ??
       (current === undefined ? usual.nodes : workerCount(current)),
@@ -153,10 +153,7 @@ export function requestOf(
     apiPort: config.apiPort,
     listen: apiListener(flags.listen ?? config.apiAddress),
     nodeSettings: config.nodes,
-    kubeletExtraArgs: {
-      ...config.kubeletExtraArgs,
-      ...readKubeletArgs(flags['kubelet-arg'] ?? []),
-    },
+    kubeletExtraArgs: { ...config.kubeletExtraArgs, ...readKubeletArgs(flags['kubelet-arg'] ?? []) },
     network: config.network,
     registries: config.registries,
     featureGates: switches(config.featureGates, flags['feature-gates']),
@@ -201,8 +198,7 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
 
 /** Whether the control plane runs as pods. This cannot be changed for an existing lab. */
 function controlPlanePods(name: string, text: string | undefined, current: LabPlan | undefined): boolean {
-  if (text !== undefined && text !== 'pods' && text !== 'processes')
-    throw new UsageError(`invalid argument "${text}" for "--control-plane" flag`, 'use processes or pods');
+  oneOf('control-plane', text, ['processes', 'pods'], 'use processes or pods');
   if (current === undefined) return text === 'pods';
   const hasPods = controlPlaneNodes(current).size > 0;
   if (text !== undefined && (text === 'pods') !== hasPods)
@@ -223,41 +219,15 @@ export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): vo
 }
 
 export function driverName(text: string | undefined): DriverName | undefined {
-  if (text === undefined || text === 'docker' || text === 'netns' || text === 'hollow') return text;
-  throw new UsageError(`invalid argument "${text}" for "--driver" flag`, 'use docker, netns or hollow');
-}
-
-function runtimeName(text: string | undefined): NodeRuntime | undefined {
-  if (text === undefined || text === 'docker' || text === 'containerd') return text;
-  throw new UsageError(`invalid argument "${text}" for "--runtime" flag`, 'use docker or containerd');
-}
-
-function ipFamilyName(text: string | undefined): LabIpFamily | undefined {
-  const known = IP_FAMILIES.find((family) => family === text);
-  if (text === undefined || known !== undefined) return known;
-  throw new UsageError(
-    `invalid argument "${text}" for "--ip-family" flag`,
-    `use one of ${IP_FAMILIES.join(', ')}`,
-  );
-}
-
-function timingsName(text: string | undefined): Timings | undefined {
-  if (text === undefined || text === 'lab' || text === 'light' || text === 'kubernetes') return text;
-  throw new UsageError(`invalid argument "${text}" for "--timings" flag`, 'use lab, light or kubernetes');
+  return oneOf('driver', text, DRIVERS, 'use docker, netns or hollow');
 }
 
 function count(flag: string, value: number | undefined, most: number): number | undefined {
   if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= most)) return value;
-  throw new UsageError(
-    `invalid argument "${value}" for "--${flag}" flag`,
-    `use an integer from 1 to ${most}`,
-  );
+  throw invalidValue(flag, value, `use an integer from 1 to ${most}`);
 }
 
 function quantity(flag: string, text: string | undefined, least: string): string | undefined {
   if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
-  throw new UsageError(
-    `invalid argument "${text}" for "--${flag}" flag`,
-    `use a quantity such as 2, 500m or 4Gi, at least ${least}`,
-  );
+  throw invalidValue(flag, text, `use a quantity such as 2, 500m or 4Gi, at least ${least}`);
 }

@@ -1,0 +1,18 @@
+/** Checks the values of flags, with one wording for all of them. Pure. */
+import { UsageError } from '@kubelab/component-base';
+
+export function invalidValue(flag: string, value: string | number, hint: string): UsageError {
+  return new UsageError(`invalid argument "${value}" for "--${flag}" flag`, hint);
+}
+
+/** The value of a flag that takes one of `names`, or undefined if it was not given. */
+export function oneOf<const T extends string>(
+  flag: string,
+  text: string | undefined,
+  names: readonly T[],
+  hint = `use one of ${names.join(', ')}`,
+): T | undefined {
+  const known = names.find((name) => name === text);
+  if (text === undefined || known !== undefined) return known;
+  throw invalidValue(flag, text, hint);
+}
