@@ -6,3 +6,8 @@ export function asCalled(message: string): string {
   if (process.env.KUBELAB_WITHIN_LESSON !== undefined) return message;
   return message.replaceAll(/"kubelab (?=[a-z])/g, `"${KUBELAB} `);
 }
+
+/** Prints a line of a command's progress on stdout. */
+export function tell(line: string): void {
+  process.stdout.write(asCalled(`${line}\n`));
+}

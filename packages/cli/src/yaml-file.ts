@@ -2,7 +2,7 @@
  * Reads YAML that users wrote. Every value but null stays the text that was typed, so `1.10` is not shortened, and a file that is written
  * back means the same to readers of any version of YAML.
  */
-import { UsageError } from '@kubelab/component-base';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
 
 /** The parser's time and memory grow with these, and much faster than with the size of a file. */
@@ -44,7 +44,7 @@ export function contentOf(document: Document, file: string): unknown {
   try {
     return document.toJS() as unknown;
   } catch (error) {
-    throw new UsageError(`${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new UsageError(`${file}: ${errorMessage(error)}`);
   }
 }
 

@@ -1,9 +1,9 @@
 /** Watches every kind of a cluster directly, and logs all changes. */
-import { isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
+import { isStatus, type KubeObject, qualifiedResource, type ResourceType } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
 import { realClock } from '@kubelab/component-base';
-import { type Change, resourceName, revisionOf } from './core/run.ts';
+import { type Change, revisionOf } from './core/run.ts';
 
 /** These change all the time, and are no part of an operator's result. */
 const UNOBSERVED = /^(events(\.events\.k8s\.io)?|leases\.coordination\.k8s\.io)$/;
@@ -106,7 +106,7 @@ export class Observer implements Disposable {
     const discover = async () => {
       const { resources } = await discoverResources((path) => this.client.raw('get', path));
       const added = resources.filter((type) => {
-        const name = resourceName(type);
+        const name = qualifiedResource(type);
         return type.verbs.includes('watch') && !UNOBSERVED.test(name) && !this.#watched.has(name);
       });
       await Promise.all(
@@ -118,7 +118,7 @@ export class Observer implements Disposable {
 
   async #follow(type: ResourceType, onListed: () => void): Promise<void> {
     const { signal } = this.#stop;
-    const resource = resourceName(type);
+    const resource = qualifiedResource(type);
     const objects = new Map<string, KubeObject>();
     this.#watched.set(resource, { type, objects });
     const record = (object: KubeObject, isDeleted: boolean) => {

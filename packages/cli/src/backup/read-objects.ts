@@ -1,4 +1,4 @@
-import { type CustomResourceDefinition, qualifiedResource } from '@kubelab/api';
+import { type CustomResourceDefinition, isConditionTrue, qualifiedResource } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { discover, type ServedType } from '@kubelab/controller-manager/discovery';
 import { errorMessage } from '@kubelab/component-base';
@@ -74,9 +74,8 @@ function unreadDefinitions(objects: readonly Manifest[], read: ReadonlySet<strin
       ({ apiVersion, metadata }) => apiVersion === 'apiextensions.k8s.io/v1' && !read.has(metadata.name),
     )
     .filter(({ metadata, status }) => {
-      const { conditions = [] } = (status ?? {}) as NonNullable<CustomResourceDefinition['status']>;
-      const isEstablished = conditions.some((each) => each.type === 'Established' && each.status === 'True');
-      return isEstablished && metadata.deletionTimestamp === undefined;
+      const { conditions } = (status ?? {}) as NonNullable<CustomResourceDefinition['status']>;
+      return isConditionTrue(conditions, 'Established') && metadata.deletionTimestamp === undefined;
     })
     .map(({ metadata }) => `${metadata.name}: no version is served, so its objects cannot be read`);
 }

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ConfigMap, isStatus } from '@kubelab/api';
+import { ConfigMap, ignoring } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { type QuestionBoard, QUESTIONS_PATH } from '@kubelab/inspect/placement';
 
@@ -10,13 +10,8 @@ export function boardOf(client: KubeClient): QuestionBoard {
       return (await client.get(ConfigMap, QUESTIONS_PATH)).data ?? {};
     },
     async patch(data) {
-      try {
-        await client.patch(ConfigMap, QUESTIONS_PATH, { data }, { type: 'merge' });
-        return true;
-      } catch (error) {
-        if (isStatus(error, 'NotFound')) return false;
-        throw error;
-      }
+      const patching = client.patch(ConfigMap, QUESTIONS_PATH, { data }, { type: 'merge' });
+      return (await patching.then(() => true, ignoring('NotFound'))) ?? false;
     },
     async create(data) {
       await client.create(ConfigMap, { metadata: QUESTIONS_PATH, data });

@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline/promises';
+import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, Node, parseLabelSelector, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
@@ -59,28 +60,20 @@ interface Run {
 
 /** Containers that have started at least once. */
 async function runsOf(client: KubeClient, { selector, namespace }: AllLogsOptions): Promise<Run[]> {
-  const { items } = await client.list(Pod, {
-    labelSelector: selector,
-    ...(namespace === undefined ? {} : { namespace }),
-  });
+  const { items } = await client.list(Pod, { labelSelector: selector, namespace });
   // The logs of members are read by themselves.
   const placed = items.filter((pod) => pod.spec.nodeName !== undefined && !isMemberPod(pod));
   return placed.flatMap(({ metadata, status = {} }) =>
-    [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].flatMap(
-      ({ name, restartCount, containerID, lastState }) =>
-        containerID === undefined || containerID === ''
-          ? []
-          : [
-              {
-                namespace: metadata.namespace ?? '',
-                pod: metadata.name,
-                container: name,
-                restarts: restartCount,
-                id: containerID,
-                previousId: lastState?.terminated?.containerID,
-              },
-            ],
-    ),
+    [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
+      .filter(({ containerID }) => containerID)
+      .map(({ name, restartCount, containerID = '', lastState }) => ({
+        namespace: metadata.namespace ?? '',
+        pod: metadata.name,
+        container: name,
+        restarts: restartCount,
+        id: containerID,
+        previousId: lastState?.terminated?.containerID,
+      })),
   );
 }
 
@@ -117,8 +110,8 @@ async function removedLogs(
   const found = items.map(async ({ metadata: { name } }) => {
     const folder = `/api/v1/nodes/${name}/proxy/logs/`;
     try {
-      const text = await readAll(lab, `${folder}removed-pods.json`);
-      return (JSON.parse(text) as RemovedLog[])
+      const kept = (await json(await openApiStream(lab, `${folder}removed-pods.json`))) as RemovedLog[];
+      return kept
         .filter(({ pod }) => (namespace ?? pod.namespace) === pod.namespace && matcher.matches(pod.labels))
         .map((log) => keptLines(lab, `${folder}removed-pods/${encodeURI(log.path)}`, log, sinceMs));
     } catch (error) {
@@ -152,11 +145,8 @@ async function followAll(
   const start = (run: Run, id: string, query: Record<string, string>) => {
     if (followed.has(id)) return;
     followed.add(id);
-    void followRun(lab, run, {
-      startedAt,
-      query,
-      isThere: async () => (await runsOf(client, options)).some(sameAs(run)),
-    });
+    const isThere = async () => (await runsOf(client, options)).some((each) => each.id === run.id);
+    void followRun(lab, run, { startedAt, query, isThere });
   };
   for (;;) {
     for (const run of await runsOf(client, options).catch(() => [])) {
@@ -197,16 +187,6 @@ async function followRun(
       if (query['previous'] !== undefined || !(await isThere().catch(() => true))) return;
     }
   }
-}
-
-function sameAs({ id }: Run): (run: Run) => boolean {
-  return (run) => run.id === id;
-}
-
-async function readAll(lab: OpenLab, path: string): Promise<string> {
-  let text = '';
-  for await (const part of await openApiStream(lab, path)) text += String(part);
-  return text;
 }
 
 function print({ time, from, text }: PodLine): void {

@@ -7,7 +7,7 @@ import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, withdrawClaim } from '@kubelab/lab/folder';
 import { membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
-import { asCalled } from '../as-called.ts';
+import { tell } from '../as-called.ts';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, VOLUMES } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
@@ -45,7 +45,7 @@ export const restore = defineCommand({
         tell(
           `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
         );
-      return await bringUp(lab, { quiet: false });
+      return await bringUp(lab);
     } finally {
       await rm(scratch, { recursive: true, force: true });
     }
@@ -101,8 +101,4 @@ async function fillVolumes(lab: OpenLab, scratch: string): Promise<void> {
   await restoreStore(lab, join(scratch, SNAPSHOT), dataOf);
   for (const member of membersOf(lab.plan, 'etcd')) await loadStoreData(lab, member, dataOf(member.name));
   await loadClaims(lab, join(scratch, VOLUMES));
-}
-
-function tell(line: string): void {
-  process.stdout.write(asCalled(`${line}\n`));
 }

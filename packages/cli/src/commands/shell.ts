@@ -3,6 +3,7 @@ import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { runHere } from '@kubelab/lab/processes';
 import { memberNames } from '../completion/suggestions.ts';
+import { shellQuote } from '../core/shell-quote.ts';
 import { defineCommand } from './command.ts';
 
 export const shell = defineCommand({
@@ -39,7 +40,7 @@ export const copy = defineCommand({
     const read = ['sh', '-c', 'cd "$(dirname "$1")" && tar -cf - "$(basename "$1")"', 'sh', source.path];
     const write = ['sh', '-c', WRITE, 'sh', target.path];
     const words = [await commandOf(lab, source.member, read), await commandOf(lab, target.member, write)];
-    const quoted = words.map((list) => list.map(quote).join(' '));
+    const quoted = words.map((list) => list.map(shellQuote).join(' '));
     // `docker exec` would take what is typed meanwhile, or the rest of a script's input.
     return runHere(['sh', '-c', `${quoted[0]} </dev/null | ${quoted[1]}`]);
   },
@@ -75,8 +76,4 @@ async function commandOf(
   words: readonly string[],
 ): Promise<readonly string[]> {
   return member === undefined ? words : lab.driver.shellCommand(lab, requireMember(lab.plan, member), words);
-}
-
-function quote(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -20,7 +20,7 @@ export const start = defineCommand({
     if (words.length === 0) {
       const down = lab.plan.members.filter(({ name }) => lab.state.down.includes(name));
       await logFault(lab.folder.images, 'start', down, () => setDown(lab, () => []));
-      return bringUp(lab, { quiet: false });
+      return bringUp(lab);
     }
     const members = requireMembers(lab.plan, words);
     // A lab made by an earlier version lacks certificates that this version's processes read.

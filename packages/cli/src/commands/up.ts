@@ -17,7 +17,7 @@ import {
   planLab,
 } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
-import { asCalled } from '../as-called.ts';
+import { tell } from '../as-called.ts';
 import { DRIVERS, TIMINGS } from '../completion/suggestions.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { bringUp } from '../up/bring-up.ts';
@@ -189,9 +189,10 @@ const spec = {
       await renewBalancer(lab, state.plan);
       await renewListener(lab, state.plan);
     }
-    const code = await bringUp(lab, { quiet: false, waitMs: flags.wait, isPart: kind !== undefined });
+    const code = await bringUp(lab, { waitMs: flags.wait, isPart: kind !== undefined });
     if (plan.listen !== undefined && plan.listen.address !== '127.0.0.1') {
-      const places = plan.listen.names.map((name) => `${name}:${portOf(plan)}`).join(', ');
+      const port = apiAddress(plan).split(':').at(-1);
+      const places = plan.listen.names.map((name) => `${name}:${port}`).join(', ');
       tell(`The API is listening on ${places}: anyone who can reach it can try to log in.`);
       tell(
         'Run "kubelab token create" to let other machines join, or "kubelab up --listen 127.0.0.1" to turn remote access off.',
@@ -248,18 +249,10 @@ async function renewListener({ folder, plan, driver, ...lab }: OpenLab, before: 
   }
 }
 
-function portOf(plan: LabPlan): string | undefined {
-  return apiAddress(plan).split(':').at(-1);
-}
-
 const HISTORY_MIN_MS = 60_000;
 const HISTORY_MAX_MS = 24 * 3_600_000;
 
 function history(ms: number | undefined): number | undefined {
   if (ms === undefined || (ms >= HISTORY_MIN_MS && ms <= HISTORY_MAX_MS)) return ms;
   throw new UsageError('invalid argument for "--history" flag', 'use a duration from 1m to 24h');
-}
-
-function tell(line: string): void {
-  process.stdout.write(asCalled(`${line}\n`));
 }

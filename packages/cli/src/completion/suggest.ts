@@ -53,11 +53,9 @@ async function suggestFor(syntax: Syntax, typed: Typed, current: string): Promis
     const found = await matches(syntax.suggest, typed, current, '');
     return found.filter((word) => !typed.words.includes(word));
   }
-  return described(current, [
-    ...Object.entries({ ...syntax.flags, help: HELP })
-      .filter(([, { isHidden }]) => isHidden !== true)
-      .map(([name, { description }]) => [`--${name}`, description] as const),
-  ]);
+  const shown = Object.entries({ ...syntax.flags, help: HELP }).filter(([, flag]) => flag.isHidden !== true);
+  const rows = shown.map(([name, { description }]) => [`--${name}`, description] as const);
+  return described(current, rows);
 }
 
 function read(flags: CommandFlags, before: readonly string[]): Typed {

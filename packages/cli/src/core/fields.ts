@@ -16,9 +16,12 @@ export class Fields {
     this.#path = path;
   }
 
+  #pathOf(name: string): string {
+    return `${this.#path}${this.#path.includes(':') ? '.' : ': '}${name}`;
+  }
+
   fail(name: string, why: string, hint?: string): never {
-    const separator = this.#path.includes(':') ? '.' : ': ';
-    throw new UsageError(`${this.#path}${separator}${name}: ${why}`, hint);
+    throw new UsageError(`${this.#pathOf(name)}: ${why}`, hint);
   }
 
   raw(name: string): unknown {
@@ -63,7 +66,7 @@ export class Fields {
   list<T>(name: string, read: (value: unknown, path: string) => T): T[] | undefined {
     const value = this.raw(name);
     if (value === undefined) return undefined;
-    const path = `${this.#path}${this.#path.includes(':') ? '.' : ': '}${name}`;
+    const path = this.#pathOf(name);
     if (!Array.isArray(value)) return [read(value, path)];
     return value.map((item, i) => read(item, `${path}[${i}]`));
   }
@@ -94,8 +97,7 @@ export class Fields {
 
   fields(name: string): Fields | undefined {
     const value = this.raw(name);
-    const separator = this.#path.includes(':') ? '.' : ': ';
-    return value === undefined ? undefined : new Fields(value, `${this.#path}${separator}${name}`);
+    return value === undefined ? undefined : new Fields(value, this.#pathOf(name));
   }
 
   /** Throws an error if there is an unknown key. */

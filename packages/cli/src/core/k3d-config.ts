@@ -1,9 +1,9 @@
 import type { LabConfig, NodeSettings } from '@kubelab/lab/plan';
 import { Fields } from './fields.ts';
+import { CONTROL_PLANE } from './kind-config.ts';
 import { splitKubeletArg, usableKubeletArgs } from './kubelet-args.ts';
 import { readMount, readPort } from './node-settings.ts';
 
-const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 const KUBELET_ARG = '--kubelet-arg=';
 /** `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`, and the older `server[0]` and `agent[0:1]`. */
 const FILTER = /^(all|loadbalancer|server|agent)s?(?:[:[](\*|[\d,]+|\d*[-:]\d*)\]?)?(?::(?:direct|proxy))?$/;
@@ -156,13 +156,6 @@ function readVolume(text: string, path: string) {
 function readPublished(text: string, path: string) {
   const [places = '', protocol = 'tcp'] = text.split('/');
   const [containerPort, hostPort, listenAddress] = places.split(':').toReversed();
-  return readPort(
-    {
-      containerPort: Number(containerPort),
-      hostPort: Number(hostPort ?? 0),
-      ...(listenAddress === undefined ? {} : { listenAddress }),
-      protocol: protocol.toUpperCase(),
-    },
-    path,
-  );
+  const ports = { containerPort: Number(containerPort), hostPort: Number(hostPort ?? 0) };
+  return readPort({ ...ports, listenAddress, protocol: protocol.toUpperCase() }, path);
 }

@@ -1,4 +1,5 @@
 import type { Ingress, Node, Service } from '@kubelab/api';
+import { isConditionTrue } from '@kubelab/api/conditions';
 import type { DeepReadonly } from '@kubelab/client';
 
 type ServicePort = NonNullable<DeepReadonly<Service>['spec']['ports']>[number];
@@ -87,29 +88,23 @@ function ingressWays(
         if (!/(^|\.)localhost$/.test(host) || host.startsWith('*')) return [];
         const isTls = (spec.tls ?? []).some(({ hosts }) => hosts?.includes(host));
         const number = isTls ? webPorts.tls : webPorts.plain;
-        return (http?.paths ?? []).flatMap(({ path = '/', backend }) =>
-          isMeant(backend)
-            ? [
-                {
-                  address: `${isTls ? 'https' : 'http'}://${host}:${number}${/^[\w/.~-]*$/.test(path) ? path : '/'}`,
-                  by: `Ingress ${metadata.name}`,
-                  host: '127.0.0.1',
-                  port: number,
-                  protocol: 'TCP',
-                },
-              ]
-            : [],
-        );
+        return (http?.paths ?? [])
+          .filter(({ backend }) => isMeant(backend))
+          .map(({ path = '/' }) => ({
+            address: `${isTls ? 'https' : 'http'}://${host}:${number}${/^[\w/.~-]*$/.test(path) ? path : '/'}`,
+            by: `Ingress ${metadata.name}`,
+            host: '127.0.0.1',
+            port: number,
+            protocol: 'TCP',
+          }));
       }),
     );
 }
 
 function nodeAddresses(nodes: readonly DeepReadonly<Node>[]): { name: string; ip: string }[] {
   return nodes.flatMap(({ metadata, status }) => {
-    const isReady = status?.conditions?.some(
-      ({ type, status: value }) => type === 'Ready' && value === 'True',
-    );
+    const isReady = isConditionTrue(status?.conditions, 'Ready');
     const ip = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-    return isReady === true && ip !== undefined ? [{ name: metadata.name, ip }] : [];
+    return isReady && ip !== undefined ? [{ name: metadata.name, ip }] : [];
   });
 }

@@ -32,6 +32,13 @@ const RBAC = 'rbac.authorization.k8s.io';
 /** The label that API servers put on objects of every cluster. Exports leave such objects out. */
 const LABELS = { 'kubernetes.io/bootstrapping': 'true' };
 const group = (name: string) => ({ apiGroup: RBAC, kind: 'Group', name });
+const user = (name: string) => ({ apiGroup: RBAC, kind: 'User', name });
+
+type Metadata = { readonly name: string; readonly namespace: string; readonly labels: typeof LABELS };
+
+function onConfig(name: string, verbs: string[]) {
+  return { apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs };
+}
 
 /**
  * Writes the objects that a node needs to join: `cluster-info` as with kubeadm, the description of the lab, and the roles for reading them.
@@ -41,52 +48,31 @@ export async function writeJoinObjects(client: KubeClient, { folder, plan }: Dri
   const ca = await readFile(join(folder.path, 'pki/ca.crt'), 'utf8');
   const inSystem = (name: string) => ({ name, namespace: 'kube-system', labels: LABELS });
   const inPublic = (name: string) => ({ name, namespace: 'kube-public', labels: LABELS });
+  const grant = async (metadata: Metadata, subjects: RoleBinding['subjects'], rules: Role['rules']) => {
+    await ensure(client, Role, { metadata, rules });
+    const roleRef = { apiGroup: RBAC, kind: 'Role', name: metadata.name };
+    await ensure(client, RoleBinding, { metadata, roleRef, subjects });
+  };
   await ensureConfig(client, inPublic('cluster-info'), 'kubeconfig', clusterKubeconfig(apiAddress(plan), ca));
   await ensureConfig(client, inSystem(JOIN_CONFIG), 'lab.json', JSON.stringify(joinInfo(plan), undefined, 2));
-  for (const name of Object.values(NODE_ACCOUNTS))
-    await ensure(client, ServiceAccount, { metadata: inSystem(name) });
+  const accounts = Object.values(NODE_ACCOUNTS);
+  for (const name of accounts) await ensure(client, ServiceAccount, { metadata: inSystem(name) });
 
   // A new node has no certificate yet, so everybody may read the data that is signed with the token.
-  await ensure(client, Role, {
-    metadata: inPublic('kubelab:cluster-info'),
-    rules: [{ apiGroups: [''], resources: ['configmaps'], resourceNames: ['cluster-info'], verbs: ['get'] }],
-  });
-  await ensure(client, RoleBinding, {
-    metadata: inPublic('kubelab:cluster-info'),
-    roleRef: { apiGroup: RBAC, kind: 'Role', name: 'kubelab:cluster-info' },
-    subjects: [{ apiGroup: RBAC, kind: 'User', name: 'system:anonymous' }],
-  });
-  const accounts = Object.values(NODE_ACCOUNTS);
-  await ensure(client, Role, {
-    metadata: inSystem('kubelab:join'),
-    rules: [
-      { apiGroups: [''], resources: ['configmaps'], resourceNames: [JOIN_CONFIG], verbs: ['get'] },
-      { apiGroups: [''], resources: ['serviceaccounts/token'], resourceNames: accounts, verbs: ['create'] },
-    ],
-  });
-  await ensure(client, RoleBinding, {
-    metadata: inSystem('kubelab:join'),
-    roleRef: { apiGroup: RBAC, kind: 'Role', name: 'kubelab:join' },
-    subjects: [group(JOIN_GROUP)],
-  });
+  await grant(
+    inPublic('kubelab:cluster-info'),
+    [user('system:anonymous')],
+    [onConfig('cluster-info', ['get'])],
+  );
+  const joinRules = [
+    onConfig(JOIN_CONFIG, ['get']),
+    { apiGroups: [''], resources: ['serviceaccounts/token'], resourceNames: accounts, verbs: ['create'] },
+  ];
+  await grant(inSystem('kubelab:join'), [group(JOIN_GROUP)], joinRules);
   // Nodes on other machines write their ends of the links there, and the supervisor makes the lab's.
   await ensure(client, ConfigMap, { metadata: inSystem(JOIN_LINKS), data: {} });
-  await ensure(client, Role, {
-    metadata: inSystem('kubelab:links'),
-    rules: [
-      {
-        apiGroups: [''],
-        resources: ['configmaps'],
-        resourceNames: [JOIN_LINKS],
-        verbs: ['get', 'list', 'watch', 'update'],
-      },
-    ],
-  });
-  await ensure(client, RoleBinding, {
-    metadata: inSystem('kubelab:links'),
-    roleRef: { apiGroup: RBAC, kind: 'Role', name: 'kubelab:links' },
-    subjects: [group(JOIN_GROUP), { apiGroup: RBAC, kind: 'User', name: 'kubelab:members' }],
-  });
+  const linkRules = [onConfig(JOIN_LINKS, ['get', 'list', 'watch', 'update'])];
+  await grant(inSystem('kubelab:links'), [group(JOIN_GROUP), user('kubelab:members')], linkRules);
   await ensure(client, ClusterRole, {
     metadata: { name: 'kubelab:get-nodes', labels: LABELS },
     rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get', 'list'] }],
@@ -152,7 +138,7 @@ async function ensure<T extends KubeObject>(
 /** Other keys of the ConfigMap are kept, such as the signatures of the bootstrap signer. */
 async function ensureConfig(
   client: KubeClient,
-  metadata: { readonly name: string; readonly namespace: string; readonly labels: Record<string, string> },
+  metadata: Metadata,
   key: string,
   text: string,
 ): Promise<void> {

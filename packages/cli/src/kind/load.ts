@@ -15,11 +15,8 @@ export async function loadImages(
   for (const image of images)
     if ((await tryRun(['docker', 'image', 'inspect', '--format', '{{.Id}}', '--', image])) === undefined)
       throw new Error(`image: "${image}" not present locally`);
-  await load(
-    cluster,
-    [...new Set(images)].map((image) => ({ image })),
-    nodes,
-  );
+  const sources = [...new Set(images)].map((image) => ({ image }));
+  await load(cluster, sources, nodes);
 }
 
 export async function loadArchives(
@@ -30,11 +27,8 @@ export async function loadArchives(
   if (files.length === 0) throw new Error('name of image archive is required');
   const missing = files.find((file) => !existsSync(file));
   if (missing !== undefined) throw new Error(`stat ${missing}: no such file or directory`);
-  await load(
-    cluster,
-    files.map((file) => ({ file })),
-    nodes,
-  );
+  const sources = files.map((file) => ({ file }));
+  await load(cluster, sources, nodes);
 }
 
 async function load(

@@ -106,13 +106,8 @@ async function fetchRelease(url: string, target: string): Promise<string> {
 /** Asks on a terminal. Standard output is left alone, because it may be piped into a program that expects kubectl's. */
 async function agrees(question: string): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    return /^(y|yes|)$/i.test((await lines.question(question)).trim());
-  } catch {
-    // The user has pressed Ctrl+C or Ctrl+D.
-    return false;
-  } finally {
-    lines.close();
-  }
+  using lines = createInterface({ input: process.stdin, output: process.stderr });
+  // Ctrl+C and Ctrl+D reject the question.
+  const answer = await lines.question(question).catch(() => 'no');
+  return /^(y|yes|)$/i.test(answer.trim());
 }

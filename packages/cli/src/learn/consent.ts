@@ -40,7 +40,7 @@ export function hasTerminal(): boolean {
 async function agrees(notice: string): Promise<boolean> {
   const output = process.stderr.isTTY ? process.stderr : process.stdout;
   output.write(`${notice}\n\n`);
-  const lines = createInterface({ input: process.stdin, output });
+  using lines = createInterface({ input: process.stdin, output });
   try {
     return /^y(es)?$/i.test(
       (await lines.question('Do you trust the author and want to continue? [y/N] ')).trim(),
@@ -49,7 +49,5 @@ async function agrees(notice: string): Promise<boolean> {
     // The user has pressed Ctrl+C or Ctrl+D.
     output.write('\n');
     return false;
-  } finally {
-    lines.close();
   }
 }

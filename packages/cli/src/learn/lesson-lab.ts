@@ -64,7 +64,7 @@ export async function runningLab(wish: LabWish, lessons: readonly Lesson[] = [])
     return startNode(lab, node);
   tell(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.\n`);
   await setDown(lab, () => []);
-  await (await import('../up/bring-up.ts')).bringUp(lab, { quiet: false, isPart: true });
+  await (await import('../up/bring-up.ts')).bringUp(lab, { isPart: true });
   return openFolder(lab.folder);
 }
 

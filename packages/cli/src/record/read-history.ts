@@ -19,6 +19,7 @@ import type { KeyValue, StoreSource } from './store-source.ts';
 const REVISIONS_MAX = 200_000;
 /** Encrypted values are read from the API one by one, for this long. */
 const DECRYPTING_MS = 60_000;
+const DEFINITIONS = '/registry/apiextensions.k8s.io/customresourcedefinitions/';
 /** The cleaner recognizes a Secret by these fields, which a value that was written directly to etcd may lack. */
 export const SECRET_TYPE = { apiVersion: 'v1', kind: 'Secret' };
 
@@ -78,7 +79,12 @@ export async function readHistory(
     if (place === undefined) return;
     const { group, resource, key } = place;
     let kind = kinds.findIndex((each) => each.group === group && each.resource === resource);
-    if (kind < 0) kind = kinds.push(describeKind(group, resource, definitionOf(present, place)).kind) - 1;
+    if (kind < 0) {
+      const definition = present.get(`${DEFINITIONS}${resource}.${group}`) as
+        | CustomResourceDefinition
+        | undefined;
+      kind = kinds.push(describeKind(group, resource, definition).kind) - 1;
+    }
     const isSecret = group === '' && resource === 'secrets';
     const version = { revision: kv.modRevision, timeMs: 0, kind, key };
     if (kv.version === 0) {
@@ -137,15 +143,6 @@ export async function readHistory(
 function plainTextOf({ value, modRevision }: KeyValue): string | undefined {
   if (textOf(value.subarray(0, 8)) === 'k8s:enc:') return undefined;
   return textOf(inOwnForm({ key: '', value, modRevision }).value);
-}
-
-function definitionOf(
-  objects: ReadonlyMap<string, KubeObject>,
-  { group, resource }: { group: string; resource: string },
-) {
-  return objects.get(`/registry/apiextensions.k8s.io/customresourcedefinitions/${resource}.${group}`) as
-    | CustomResourceDefinition
-    | undefined;
 }
 
 /** Cleans the objects, and adds the time and the cells of each version. `knownMs` has the exact times of some revisions. */

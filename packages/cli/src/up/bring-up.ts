@@ -37,7 +37,6 @@ import {
 } from './wait-ready.ts';
 
 export interface BringUpOptions {
-  readonly quiet: boolean;
   /** True if the start is part of another command, which says itself what comes next. */
   readonly isPart?: boolean;
   /** How long each part of the lab may take to be ready. */
@@ -48,7 +47,7 @@ export interface BringUpOptions {
  * Starts every member of the lab that was not stopped on request, and waits until the lab can be used: nodes are Ready and DNS answers.
  * Members that only stand by start last. Running members are left alone, unless their certificates are renewed. Returns the exit code.
  */
-export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<number> {
+export async function bringUp(lab: OpenLab, options: BringUpOptions = {}): Promise<number> {
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
   // The claims of a machine are lost when it restarts.
@@ -144,21 +143,18 @@ export async function bringUp(lab: OpenLab, options: BringUpOptions): Promise<nu
         task: () => startProxy(open),
       },
     ],
-    { renderer: options.quiet ? 'silent' : process.stdout.isTTY ? 'default' : 'simple' },
+    { renderer: process.stdout.isTTY ? 'default' : 'simple' },
   );
   const flag = nameFlag(open.plan);
   const left = `the lab is partly started; run "kubelab up${flag}" to finish, or "kubelab down${flag}" to delete it`;
   await tellIfInterrupted(left, () => steps.run()).catch(async (error: unknown) => {
-    if (!options.quiet) process.stderr.write(await explainFailure(open, failing));
+    process.stderr.write(await explainFailure(open, failing));
     throw error;
   });
   await flushLab(open);
   if (options.isPart === true) return 0;
-  if (!options.quiet)
-    process.stdout.write(
-      nextSteps(open, performance.now() - startMs, await pageAddress(open), withoutPlugin),
-    );
-  if (!options.quiet) process.stdout.write(await hollowNotice(open.plan));
+  process.stdout.write(nextSteps(open, performance.now() - startMs, await pageAddress(open), withoutPlugin));
+  process.stdout.write(await hollowNotice(open.plan));
   return 0;
 }
 

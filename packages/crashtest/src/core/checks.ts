@@ -168,16 +168,8 @@ function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: 
       return [];
     const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);
     const [expected, actual] = [[...values][0], value].map((text) => (isSecret && text ? '<hidden>' : text));
-    return [
-      {
-        type: 'field',
-        object,
-        field,
-        expected,
-        actual,
-        message: fieldMessage(object, field, expected, actual),
-      },
-    ];
+    const message = fieldMessage(object, field, expected, actual);
+    return [{ type: 'field', object, field, expected, actual, message }];
   });
 }
 

@@ -75,10 +75,6 @@ export const FAULT_TYPES = [
   'old-view',
 ] as const satisfies readonly Fault['type'][];
 
-export function resourceName({ resource, group }: { resource: string; group: string }): string {
-  return group === '' ? resource : `${resource}.${group}`;
-}
-
 /** The number of the operator's writes, apart from those of its startup. */
 export function writeCount({ writes, workloadMs: [startMs] }: Pick<Run, 'writes' | 'workloadMs'>): number {
   return writes.filter(({ change }) => change.atMs >= startMs).length;

@@ -1,9 +1,8 @@
 /** Reads as much of the Kubernetes API's requests and responses as the faults need, in JSON and in protobuf. */
-import type { ObjectMeta } from '@kubelab/api';
+import { type ObjectMeta, qualifiedResource } from '@kubelab/api';
 import { objectOfProtobuf } from '@kubelab/api/server';
 import { attempt } from '@kubelab/component-base';
 import { parseApiPath } from '@kubelab/inspect/api-path';
-import { resourceName } from './run.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -40,7 +39,7 @@ export function parseRequest(method: string, url: string, userAgent = ''): ApiRe
   return {
     method,
     verb: verbOf(),
-    resource: parts === undefined ? '' : resourceName(parts),
+    resource: parts === undefined ? '' : qualifiedResource(parts),
     namespace: parts?.namespace,
     name: parts?.name,
     subresource,
