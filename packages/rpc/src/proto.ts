@@ -82,19 +82,17 @@ function serviceDefinition(service: protobuf.Service): ServiceDefinition {
     method.resolve();
     const request = codecFor(must(method.resolvedRequestType, `request type of ${method.fullName}`));
     const response = codecFor(must(method.resolvedResponseType, `response type of ${method.fullName}`));
-    return [
-      method.name,
-      {
-        path: `/${service.fullName.slice(1)}/${method.name}`,
-        requestStream: method.requestStream === true,
-        responseStream: method.responseStream === true,
-        requestSerialize: request.encode,
-        requestDeserialize: request.decode,
-        responseSerialize: response.encode,
-        responseFrame: response.encodeFrame,
-        responseDeserialize: response.decode,
-      } as MethodDefinition,
-    ] as const;
+    const definition = {
+      path: `/${service.fullName.slice(1)}/${method.name}`,
+      requestStream: method.requestStream === true,
+      responseStream: method.responseStream === true,
+      requestSerialize: request.encode,
+      requestDeserialize: request.decode,
+      responseSerialize: response.encode,
+      responseFrame: response.encodeFrame,
+      responseDeserialize: response.decode,
+    };
+    return [method.name, definition as MethodDefinition] as const;
   });
   return Object.fromEntries(methods);
 }

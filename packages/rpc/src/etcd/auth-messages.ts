@@ -1,4 +1,4 @@
-import type { ResponseHeader } from './messages.ts';
+import type { WithHeader } from './messages.ts';
 
 /** The messages of etcd's Auth service and of `authpb`, as the codecs give them. */
 export const PermissionType = { READ: 0, WRITE: 1, READWRITE: 2 } as const;
@@ -26,9 +26,7 @@ export interface AuthRole {
 }
 
 /** The response of requests that change something and return no data. */
-export interface AuthResponse {
-  readonly header: ResponseHeader;
-}
+export type AuthResponse = WithHeader;
 export interface AuthStatusResponse extends AuthResponse {
   readonly enabled: boolean;
   readonly authRevision: number;

@@ -119,9 +119,7 @@ const STATUS_TIMEOUT_MS = 5000;
 function isReadOnly(txn: Init<pb.TxnRequest>): boolean {
   const ops = [...(txn.success ?? []), ...(txn.failure ?? [])];
   return ops.every(
-    (op) =>
-      (op.requestPut ?? null) === null &&
-      (op.requestDeleteRange ?? null) === null &&
-      ((op.requestTxn ?? null) === null || isReadOnly(op.requestTxn ?? {})),
+    ({ requestPut, requestDeleteRange, requestTxn }) =>
+      !requestPut && !requestDeleteRange && (!requestTxn || isReadOnly(requestTxn)),
   );
 }

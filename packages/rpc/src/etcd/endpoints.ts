@@ -39,8 +39,7 @@ const CONNECT_ATTEMPT_MS = 2000;
 const BACKOFF_MIN_MS = 25;
 const BACKOFF_MAX_MS = 400;
 // etcd drops connections that ping more often than every 5 s.
-const KEEPALIVE_TIME_MS = 5_500;
-const KEEPALIVE_TIMEOUT_MS = 2_000;
+const KEEPALIVE = { keepaliveTimeMs: 5_500, keepaliveTimeoutMs: 2_000 };
 
 /** The members of one cluster, one of them current; moves on to the next when the current one fails. */
 export class Endpoints {
@@ -55,14 +54,7 @@ export class Endpoints {
   readonly #closeListeners = new Set<() => void>();
 
   constructor(options: EtcdClientOptions) {
-    this.#channels = options.endpoints.map(
-      (url) =>
-        new Channel(url, {
-          tls: options.tls,
-          keepaliveTimeMs: KEEPALIVE_TIME_MS,
-          keepaliveTimeoutMs: KEEPALIVE_TIMEOUT_MS,
-        }),
-    );
+    this.#channels = options.endpoints.map((url) => new Channel(url, { tls: options.tls, ...KEEPALIVE }));
     must(this.#channels[0], 'an endpoint');
     this.login = options.user && new Login(options.user);
     this.#log = options.log;

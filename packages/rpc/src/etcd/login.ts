@@ -60,13 +60,9 @@ export class Login {
 
   async #authenticate(channel: Channel): Promise<string> {
     try {
-      const timeoutMs = LOGIN_TIMEOUT_MS;
-      const answer = await channel.unary<AuthenticateResponse>(
-        etcdServices.Auth,
-        'Authenticate',
-        this.#user,
-        { timeoutMs },
-      );
+      const { Auth } = etcdServices;
+      const options = { timeoutMs: LOGIN_TIMEOUT_MS };
+      const answer = await channel.unary<AuthenticateResponse>(Auth, 'Authenticate', this.#user, options);
       return answer.token;
     } catch (error) {
       if (isRpcError(error, 'FAILED_PRECONDITION')) return '';

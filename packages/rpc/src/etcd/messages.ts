@@ -15,6 +15,11 @@ export interface ResponseHeader {
   readonly raftTerm: number;
 }
 
+/** The part that nearly all responses have in common. */
+export interface WithHeader {
+  readonly header: ResponseHeader;
+}
+
 export interface KeyValue {
   readonly key: Uint8Array;
   readonly createRevision: number;
@@ -49,8 +54,7 @@ export interface RangeRequest {
   readonly minCreateRevision: number;
   readonly maxCreateRevision: number;
 }
-export interface RangeResponse {
-  readonly header: ResponseHeader;
+export interface RangeResponse extends WithHeader {
   readonly kvs: readonly KeyValue[];
   readonly more: boolean;
   readonly count: number;
@@ -68,8 +72,7 @@ export interface PutRequest {
   readonly ignoreValue: boolean;
   readonly ignoreLease: boolean;
 }
-export interface PutResponse {
-  readonly header: ResponseHeader;
+export interface PutResponse extends WithHeader {
   readonly prevKv: KeyValue | null;
 }
 
@@ -78,8 +81,7 @@ export interface DeleteRangeRequest {
   readonly rangeEnd: Uint8Array;
   readonly prevKv: boolean;
 }
-export interface DeleteRangeResponse {
-  readonly header: ResponseHeader;
+export interface DeleteRangeResponse extends WithHeader {
   readonly deleted: number;
   readonly prevKvs: readonly KeyValue[];
 }
@@ -117,8 +119,7 @@ export interface TxnRequest {
   readonly success: readonly RequestOp[];
   readonly failure: readonly RequestOp[];
 }
-export interface TxnResponse {
-  readonly header: ResponseHeader;
+export interface TxnResponse extends WithHeader {
   readonly succeeded: boolean;
   readonly responses: readonly ResponseOp[];
 }
@@ -127,23 +128,19 @@ export interface CompactionRequest {
   readonly revision: number;
   readonly physical: boolean;
 }
-export interface CompactionResponse {
-  readonly header: ResponseHeader;
-}
+export type CompactionResponse = WithHeader;
 
 export interface HashKVRequest {
   readonly revision: number;
 }
-export interface HashKVResponse {
-  readonly header: ResponseHeader;
+export interface HashKVResponse extends WithHeader {
   readonly hash: number;
   readonly compactRevision: number;
   readonly hashRevision: number;
 }
 
 export type HashRequest = object;
-export interface HashResponse {
-  readonly header: ResponseHeader;
+export interface HashResponse extends WithHeader {
   readonly hash: number;
 }
 
@@ -162,8 +159,7 @@ export interface DowngradeRequest {
   readonly action: number;
   readonly version: string;
 }
-export interface DowngradeResponse {
-  readonly header: ResponseHeader;
+export interface DowngradeResponse extends WithHeader {
   readonly version: string;
 }
 
@@ -183,8 +179,7 @@ export interface WatchRequest {
   readonly cancelRequest: { readonly watchId: number } | null;
   readonly progressRequest: object | null;
 }
-export interface WatchResponse {
-  readonly header: ResponseHeader;
+export interface WatchResponse extends WithHeader {
   readonly watchId: number;
   readonly created: boolean;
   readonly canceled: boolean;
@@ -198,8 +193,7 @@ export interface LeaseGrantRequest {
   readonly TTL: number;
   readonly ID: LeaseId;
 }
-export interface LeaseGrantResponse {
-  readonly header: ResponseHeader;
+export interface LeaseGrantResponse extends WithHeader {
   readonly ID: LeaseId;
   readonly TTL: number;
   readonly error: string;
@@ -207,14 +201,9 @@ export interface LeaseGrantResponse {
 export interface LeaseRevokeRequest {
   readonly ID: LeaseId;
 }
-export interface LeaseRevokeResponse {
-  readonly header: ResponseHeader;
-}
-export interface LeaseKeepAliveRequest {
-  readonly ID: LeaseId;
-}
-export interface LeaseKeepAliveResponse {
-  readonly header: ResponseHeader;
+export type LeaseRevokeResponse = WithHeader;
+export type LeaseKeepAliveRequest = LeaseRevokeRequest;
+export interface LeaseKeepAliveResponse extends WithHeader {
   readonly ID: LeaseId;
   readonly TTL: number;
 }
@@ -222,15 +211,13 @@ export interface LeaseTimeToLiveRequest {
   readonly ID: LeaseId;
   readonly keys: boolean;
 }
-export interface LeaseTimeToLiveResponse {
-  readonly header: ResponseHeader;
+export interface LeaseTimeToLiveResponse extends WithHeader {
   readonly ID: LeaseId;
   readonly TTL: number;
   readonly grantedTTL: number;
   readonly keys: readonly Uint8Array[];
 }
-export interface LeaseLeasesResponse {
-  readonly header: ResponseHeader;
+export interface LeaseLeasesResponse extends WithHeader {
   readonly leases: readonly { readonly ID: LeaseId }[];
 }
 
@@ -255,9 +242,7 @@ export interface MemberAddResponse extends MemberListResponse {
 export interface MemberRemoveRequest {
   readonly ID: MemberId;
 }
-export interface MemberPromoteRequest {
-  readonly ID: MemberId;
-}
+export type MemberPromoteRequest = MemberRemoveRequest;
 export interface MemberUpdateRequest {
   readonly ID: MemberId;
   readonly peerURLs: readonly string[];
@@ -265,8 +250,7 @@ export interface MemberUpdateRequest {
 export interface MemberListRequest {
   readonly linearizable: boolean;
 }
-export interface MemberListResponse {
-  readonly header: ResponseHeader;
+export interface MemberListResponse extends WithHeader {
   readonly members: readonly Member[];
 }
 
@@ -279,13 +263,11 @@ export interface AlarmMember {
 export interface AlarmRequest extends AlarmMember {
   readonly action: number;
 }
-export interface AlarmResponse {
-  readonly header: ResponseHeader;
+export interface AlarmResponse extends WithHeader {
   readonly alarms: readonly AlarmMember[];
 }
 
-export interface StatusResponse {
-  readonly header: ResponseHeader;
+export interface StatusResponse extends WithHeader {
   readonly version: string;
   readonly dbSize: number;
   readonly leader: MemberId;
@@ -298,12 +280,8 @@ export interface StatusResponse {
   readonly storageVersion: string;
   readonly dbSizeQuota: number;
 }
-export interface DefragmentResponse {
-  readonly header: ResponseHeader;
-}
+export type DefragmentResponse = WithHeader;
 export interface MoveLeaderRequest {
   readonly targetID: MemberId;
 }
-export interface MoveLeaderResponse {
-  readonly header: ResponseHeader;
-}
+export type MoveLeaderResponse = WithHeader;

@@ -1,20 +1,17 @@
-import type { KeyValue, LeaseId, ResponseHeader } from './messages.ts';
+import type { KeyValue, LeaseId, WithHeader } from './messages.ts';
 
 /** The messages of etcd's Lock and Election services, and of gRPC's Health. */
 export interface LockRequest {
   readonly name: Uint8Array;
   readonly lease: LeaseId;
 }
-export interface LockResponse {
-  readonly header: ResponseHeader;
+export interface LockResponse extends WithHeader {
   readonly key: Uint8Array;
 }
 export interface UnlockRequest {
   readonly key: Uint8Array;
 }
-export interface UnlockResponse {
-  readonly header: ResponseHeader;
-}
+export type UnlockResponse = WithHeader;
 
 export interface CampaignRequest {
   readonly name: Uint8Array;
@@ -27,8 +24,7 @@ export interface LeaderKey {
   readonly rev: number;
   readonly lease: LeaseId;
 }
-export interface CampaignResponse {
-  readonly header: ResponseHeader;
+export interface CampaignResponse extends WithHeader {
   readonly leader: LeaderKey;
 }
 export interface ProclaimRequest {
@@ -38,17 +34,14 @@ export interface ProclaimRequest {
 export interface LeaderRequest {
   readonly name: Uint8Array;
 }
-export interface LeaderResponse {
-  readonly header: ResponseHeader;
+export interface LeaderResponse extends WithHeader {
   readonly kv: KeyValue;
 }
 export interface ResignRequest {
   readonly leader: LeaderKey | null;
 }
 /** The response of Proclaim and Resign. */
-export interface ElectionResponse {
-  readonly header: ResponseHeader;
-}
+export type ElectionResponse = WithHeader;
 
 export const ServingStatus = { UNKNOWN: 0, SERVING: 1, NOT_SERVING: 2, SERVICE_UNKNOWN: 3 } as const;
 export interface HealthCheckRequest {

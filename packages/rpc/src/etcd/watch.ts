@@ -144,15 +144,16 @@ export class WatchStream {
     if (fresh.length > 0) this.#handlers.onEvents(fresh, revision);
   }
 
-  #canceled(response: pb.WatchResponse): void {
-    if (response.compactRevision > 0) {
+  #canceled({ compactRevision, cancelReason }: pb.WatchResponse): void {
+    if (compactRevision > 0) {
       this.#end(new RpcError(StatusCode.OUT_OF_RANGE, EtcdText.compacted));
-    } else if (this.#endpoints.login?.forgetAfter(response.cancelReason) === true) {
-      this.#retry(this.#stream, new RpcError(StatusCode.UNAVAILABLE, response.cancelReason));
-    } else if (response.cancelReason === EtcdText.noLeader && this.#stream !== undefined) {
-      this.#retry(this.#stream, new RpcError(StatusCode.UNAVAILABLE, response.cancelReason));
+    } else if (
+      this.#endpoints.login?.forgetAfter(cancelReason) === true ||
+      cancelReason === EtcdText.noLeader
+    ) {
+      this.#retry(this.#stream, new RpcError(StatusCode.UNAVAILABLE, cancelReason));
     } else {
-      this.#end(new RpcError(StatusCode.CANCELLED, response.cancelReason || 'etcdserver: watch canceled'));
+      this.#end(new RpcError(StatusCode.CANCELLED, cancelReason || 'etcdserver: watch canceled'));
     }
   }
 

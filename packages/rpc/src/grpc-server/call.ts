@@ -13,9 +13,10 @@ import type { Method } from './methods.ts';
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** One RPC on its HTTP/2 stream: the part that is common to all kinds of calls. */
-export abstract class Call implements CallInfo, MessageReceiver {
+export abstract class Call<M extends Method> implements CallInfo, MessageReceiver {
   readonly path: string;
   readonly deadlineMs: number | undefined;
+  protected readonly method: M;
   protected readonly stream: ServerHttp2Stream;
   protected readonly answer: Answer;
   readonly #rawHeaders: readonly string[];
@@ -26,13 +27,9 @@ export abstract class Call implements CallInfo, MessageReceiver {
   #isClosed = false;
 
   /** Throws an `RpcError` if the headers are not acceptable. */
-  constructor(
-    connection: Connection,
-    stream: ServerHttp2Stream,
-    rawHeaders: readonly string[],
-    path: string,
-  ) {
-    this.path = path;
+  constructor(connection: Connection, stream: ServerHttp2Stream, rawHeaders: readonly string[], method: M) {
+    this.path = method.path;
+    this.method = method;
     this.stream = stream;
     this.#rawHeaders = rawHeaders;
     this.connection = connection;
@@ -45,7 +42,8 @@ export abstract class Call implements CallInfo, MessageReceiver {
     if (timeoutMs !== undefined) {
       if (timeoutMs <= 0) throw deadlineExceeded();
       this.deadlineMs = realClock.monotonic() + timeoutMs;
-      this.#deadlineTimer = setTimeout(() => this.#deadlineOver(), Math.min(timeoutMs, TIMER_MS_MAX));
+      const delayMs = Math.min(timeoutMs, TIMER_MS_MAX);
+      this.#deadlineTimer = setTimeout(() => this.#cutOff(deadlineExceeded()), delayMs);
     }
   }
 
@@ -106,7 +104,7 @@ export abstract class Call implements CallInfo, MessageReceiver {
   /** Called when the client has half-closed the stream. */
   protected abstract halfClosed(): void;
   /** Called when something other than its handler has ended the call. */
-  protected abstract cutOff(reason: Error): void;
+  protected cutOff(_reason: Error): void {}
   /** Called when the client has read more or has disconnected. */
   protected drainedNow(): void {}
 
@@ -140,10 +138,6 @@ export abstract class Call implements CallInfo, MessageReceiver {
     } catch (error) {
       this.#cutOff(rpcErrorFrom(error));
     }
-  }
-
-  #deadlineOver(): void {
-    this.#cutOff(deadlineExceeded());
   }
 
   #closed(): void {

@@ -98,18 +98,10 @@ export class GrpcServer {
     this.#http1.emit('listening');
     if (options.onUpgrade !== undefined) this.#upgradeBy(options.onUpgrade);
     this.#http2.on('session', (session) => this.#connected(session));
-    const each = (act: (connection: Connection) => void) => () => this.#connections.forEach(act);
     this.#timers = [
-      setInterval(
-        each((connection) => connection.ping()),
-        options.keepaliveTimeMs ?? KEEPALIVE_TIME_MS,
-      ),
-      setInterval(
-        each((connection) => connection.closeLingering()),
-        LINGER_MS,
-      ),
+      this.#every(options.keepaliveTimeMs ?? KEEPALIVE_TIME_MS, (connection) => connection.ping()),
+      this.#every(LINGER_MS, (connection) => connection.closeLingering()),
     ];
-    for (const timer of this.#timers) timer.unref();
   }
 
   addService(definition: ServiceDefinition, handlers: ServiceHandlers): void {
@@ -157,6 +149,10 @@ export class GrpcServer {
     }
     for (const connection of this.#connections) connection.destroy();
     this.#http1.closeAllConnections();
+  }
+
+  #every(intervalMs: number, act: (connection: Connection) => void): NodeJS.Timeout {
+    return setInterval(() => this.#connections.forEach(act), intervalMs).unref();
   }
 
   #upgradeBy(onUpgrade: (upgrade: Upgrade) => void): void {

@@ -1,8 +1,6 @@
-import type { ServerHttp2Stream } from 'node:http2';
 import type { ServerStream } from '../handlers.ts';
 import { RpcError, StatusCode } from '../status.ts';
 import { Call, decode } from './call.ts';
-import type { Connection } from './connection.ts';
 import type { Method } from './methods.ts';
 
 type StreamMethod = Exclude<Method, { kind: 'unary' }>;
@@ -11,32 +9,20 @@ type StreamMethod = Exclude<Method, { kind: 'unary' }>;
 const WAITING_MAX = 16;
 
 /** A call with any number of messages in at least one direction. */
-export class StreamCall extends Call implements ServerStream<unknown, unknown> {
-  readonly ended: Promise<void>;
-  readonly #method: StreamMethod;
+export class StreamCall extends Call<StreamMethod> implements ServerStream<unknown, unknown> {
+  readonly #ended = Promise.withResolvers<void>();
+  readonly ended = this.#ended.promise;
   readonly #waiting: unknown[] = [];
   #listener: ((request: unknown) => void) | undefined;
   #hasEnded = false;
   #cutOffBy: Error | undefined;
-  #resolveEnded!: () => void;
   /** Wakes an iteration that waits for the next request. */
   #wakeReader: (() => void) | undefined;
   #drained: PromiseWithResolvers<void> | undefined;
 
-  constructor(
-    connection: Connection,
-    stream: ServerHttp2Stream,
-    rawHeaders: readonly string[],
-    method: StreamMethod,
-  ) {
-    super(connection, stream, rawHeaders, method.path);
-    this.#method = method;
-    this.ended = new Promise((resolve) => (this.#resolveEnded = resolve));
-  }
-
   override begin(): void {
     super.begin();
-    const method = this.#method;
+    const method = this.method;
     if (method.kind === 'bidi') void this.#settle(() => method.handler(this));
   }
 
@@ -64,7 +50,7 @@ export class StreamCall extends Call implements ServerStream<unknown, unknown> {
 
   write(response: unknown): boolean {
     if (this.isOver) return true;
-    this.answer.write(this.#method.frame(response));
+    this.answer.write(this.method.frame(response));
     return this.answer.hasRoom;
   }
 
@@ -77,8 +63,8 @@ export class StreamCall extends Call implements ServerStream<unknown, unknown> {
   // ---- Call ----
 
   override message(bytes: Uint8Array): void {
-    const request = decode(this.#method, bytes, 'failed to unmarshal the received message');
-    const method = this.#method;
+    const request = decode(this.method, bytes, 'failed to unmarshal the received message');
+    const method = this.method;
     if (method.kind === 'serverStream') {
       if (this.#hasEnded) return;
       this.#end();
@@ -95,8 +81,7 @@ export class StreamCall extends Call implements ServerStream<unknown, unknown> {
   }
 
   protected override halfClosed(): void {
-    if (this.#method.kind === 'serverStream' && !this.#hasEnded)
-      throw new RpcError(StatusCode.UNKNOWN, 'EOF');
+    if (this.method.kind === 'serverStream' && !this.#hasEnded) throw new RpcError(StatusCode.UNKNOWN, 'EOF');
     this.#end();
   }
 
@@ -112,7 +97,7 @@ export class StreamCall extends Call implements ServerStream<unknown, unknown> {
 
   #end(): void {
     this.#hasEnded = true;
-    this.#resolveEnded();
+    this.#ended.resolve();
     this.#wake();
   }
 

@@ -1,7 +1,5 @@
-import type { ServerHttp2Stream } from 'node:http2';
 import { RpcError, StatusCode } from '../status.ts';
 import { Call, decode } from './call.ts';
-import type { Connection } from './connection.ts';
 import type { Method } from './methods.ts';
 
 type UnaryMethod = Extract<Method, { kind: 'unary' }>;
@@ -10,19 +8,8 @@ type UnaryMethod = Extract<Method, { kind: 'unary' }>;
  * One request, one answer. The handler starts with the request, even if the client has not half-closed the stream
  * yet.
  */
-export class UnaryCall extends Call {
-  readonly #method: UnaryMethod;
+export class UnaryCall extends Call<UnaryMethod> {
   #isStarted = false;
-
-  constructor(
-    connection: Connection,
-    stream: ServerHttp2Stream,
-    rawHeaders: readonly string[],
-    method: UnaryMethod,
-  ) {
-    super(connection, stream, rawHeaders, method.path);
-    this.#method = method;
-  }
 
   override message(bytes: Uint8Array): void {
     // Like grpc-go, ignores messages after the first.
@@ -35,16 +22,12 @@ export class UnaryCall extends Call {
     if (!this.#isStarted) throw new RpcError(StatusCode.UNKNOWN, 'EOF');
   }
 
-  protected override cutOff(): void {}
-
   async #run(bytes: Uint8Array): Promise<void> {
     if (this.isOver) return;
     try {
-      const response = await this.#method.handler(
-        decode(this.#method, bytes, 'error unmarshalling request:'),
-        this,
-      );
-      if (!this.isOver) this.answer.reply(this.#method.frame(response));
+      const request = decode(this.method, bytes, 'error unmarshalling request:');
+      const response = await this.method.handler(request, this);
+      if (!this.isOver) this.answer.reply(this.method.frame(response));
     } catch (error) {
       this.fail(error);
     }

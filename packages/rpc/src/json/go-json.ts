@@ -20,16 +20,6 @@ export class JsonSyntaxError extends Error {
 }
 
 const DEPTH_MAX = 100;
-const ESCAPES: Readonly<Record<string, string>> = {
-  '"': '"',
-  '\\': '\\',
-  '/': '/',
-  b: '\b',
-  f: '\f',
-  n: '\n',
-  r: '\r',
-  t: '\t',
-};
 
 /** The text ends in the middle of a value. */
 class Incomplete extends Error {}
@@ -82,64 +72,44 @@ class Reader {
   #object(depth: number): JsonObject {
     const fields = new Map<string, JsonValue>();
     this.#at++;
-    if (this.#peek() === '}') {
-      this.#at++;
-      return fields;
-    }
-    for (;;) {
+    if (this.#skip('}')) return fields;
+    do {
       if (this.#peek() !== '"') throw unexpected(this.#peek(), 'looking for beginning of object key string');
       const key = this.#string();
-      if (this.#peek() !== ':') throw unexpected(this.#peek(), 'after object key');
-      this.#at++;
+      if (!this.#skip(':')) throw unexpected(this.#peek(), 'after object key');
       fields.set(key, this.value(depth + 1));
-      const after = this.#peek();
-      if (after !== ',' && after !== '}') throw unexpected(after, 'after object key:value pair');
-      this.#at++;
-      if (after === '}') return fields;
-    }
+    } while (this.#skip(','));
+    if (!this.#skip('}')) throw unexpected(this.#peek(), 'after object key:value pair');
+    return fields;
   }
 
   #array(depth: number): JsonValue[] {
     const values: JsonValue[] = [];
     this.#at++;
-    if (this.#peek() === ']') {
-      this.#at++;
-      return values;
-    }
-    for (;;) {
-      values.push(this.value(depth + 1));
-      const after = this.#peek();
-      if (after !== ',' && after !== ']') throw unexpected(after, 'after array element');
-      this.#at++;
-      if (after === ']') return values;
-    }
+    if (this.#skip(']')) return values;
+    do values.push(this.value(depth + 1));
+    while (this.#skip(','));
+    if (!this.#skip(']')) throw unexpected(this.#peek(), 'after array element');
+    return values;
   }
 
   #string(): string {
-    let result = '';
-    let from = ++this.#at;
-    for (;;) {
-      const char = this.#take();
-      if (char === '"') return result + this.#text.slice(from, this.#at - 1);
+    const from = this.#at++;
+    for (let char = this.#take(); char !== '"'; char = this.#take()) {
       if (char < ' ') throw unexpected(char, 'in string literal');
-      if (char !== '\\') continue;
-      result += this.#text.slice(from, this.#at - 1) + this.#escape();
-      from = this.#at;
+      if (char === '\\') this.#checkEscape();
     }
+    return JSON.parse(this.#text.slice(from, this.#at)) as string;
   }
 
-  #escape(): string {
+  #checkEscape(): void {
     const char = this.#take();
-    const plain = ESCAPES[char];
-    if (plain !== undefined) return plain;
-    if (char !== 'u') throw unexpected(char, 'in string escape code');
-    let hex = '';
+    if (!'"\\/bfnrtu'.includes(char)) throw unexpected(char, 'in string escape code');
+    if (char !== 'u') return;
     for (let i = 0; i < 4; i++) {
       const digit = this.#take();
       if (!/[0-9a-f]/i.test(digit)) throw unexpected(digit, 'in \\u hexadecimal character escape');
-      hex += digit;
     }
-    return String.fromCharCode(Number.parseInt(hex, 16));
   }
 
   #literal<T extends boolean | null>(word: string, value: T): T {
@@ -170,6 +140,13 @@ class Reader {
   #digits(where: string): void {
     if (!isDigit(this.#now())) throw unexpected(this.#now(), where);
     while (isDigit(this.#now())) this.#at++;
+  }
+
+  /** Skips the next character that is not white space, if it is `char`. */
+  #skip(char: string): boolean {
+    const isNext = this.#peek() === char;
+    if (isNext) this.#at++;
+    return isNext;
   }
 
   /** The next character that is not white space. */

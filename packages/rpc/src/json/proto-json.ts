@@ -181,17 +181,13 @@ function isLong(field: protobuf.Field): boolean {
 }
 
 function mismatch(json: JsonValue, goType: string): Error {
-  const kind =
-    json === null
-      ? 'null'
-      : json instanceof JsonNumber
-        ? 'number'
-        : json instanceof Map
-          ? 'object'
-          : Array.isArray(json)
-            ? 'array'
-            : typeof json === 'boolean'
-              ? 'bool'
-              : 'string';
-  return new Error(`json: cannot unmarshal ${kind} into Go value of type ${goType}`);
+  return new Error(`json: cannot unmarshal ${kindOf(json)} into Go value of type ${goType}`);
+}
+
+function kindOf(json: JsonValue): string {
+  if (json === null) return 'null';
+  if (json instanceof JsonNumber) return 'number';
+  if (json instanceof Map) return 'object';
+  if (Array.isArray(json)) return 'array';
+  return typeof json === 'boolean' ? 'bool' : 'string';
 }
