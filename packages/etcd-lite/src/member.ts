@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type ComponentOptions, realDisk, stepBack } from '@kubelab/component-base';
 import { GrpcServer, hostPort } from '@kubelab/rpc';
 import { authOptions } from './auth/index.ts';
-import { ClientListeners } from './client-listeners.ts';
+import { clientListeners } from './client-listeners.ts';
 import { checkBootstrap } from './flags/bootstrap.ts';
 import { authFlagsOf, memberOptionsOf } from './flags/derived.ts';
 import { loggerOf, readEtcdArguments, SUMMARY } from './flags/index.ts';
@@ -16,7 +16,7 @@ import { takeDataFolder } from './shell/data-folder.ts';
 import { Member } from './shell/member.ts';
 import { parseInitialCluster } from './shell/membership/initial-cluster.ts';
 import { makeJoin } from './shell/membership/join.ts';
-import { clientListenerSecurity, peerListenerSecurity } from './tls/listener-security.ts';
+import { listenerSecurity } from './tls/listener-security.ts';
 import { peerCalls } from './transport/peer-calls.ts';
 import { PeerListener } from './transport/peer-listener.ts';
 import { addPeerService } from './transport/peer-service.ts';
@@ -36,8 +36,8 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
     const dataDir = flags['data-dir'] ?? `${flags.name}.etcd`;
     onStop(await takeDataFolder(dataDir));
-    const clientSecurity = await clientListenerSecurity(flags, { dataDir, nowMs: clock.now(), log });
-    const peerSecurity = await peerListenerSecurity(flags, { dataDir, nowMs: clock.now(), log });
+    const clientSecurity = await listenerSecurity('client', flags, { dataDir, nowMs: clock.now(), log });
+    const peerSecurity = await listenerSecurity('peer', flags, { dataDir, nowMs: clock.now(), log });
     // 2. The listener for the other members, by which members that start for the first time find each other.
     const peerListener = new PeerListener();
     const peerServer = new GrpcServer({
@@ -91,7 +91,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     onStop(await startCorruptionCheck(member, hashKv, flags));
     const isOneOfSeveral = (): boolean => member.clusterView.others().size > 0;
     member.leadership.findLeader(!isOneOfSeveral());
-    const clients = new ClientListeners(member, rpcs, flags, clientSecurity);
+    const clients = clientListeners(member, rpcs, flags, clientSecurity);
     // 5. The stop, in reverse order: hand over leadership, yield the cores to the other members, then close clients, peers and disk.
     onStop(() => peerServer.stop(STOP_GRACE_MS));
     onStop(() => clients.close(STOP_GRACE_MS));

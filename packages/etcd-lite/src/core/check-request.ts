@@ -17,11 +17,9 @@ export const TXN_OPS_MAX = 128;
 
 export function checkRange(request: RangeRequest): void {
   if (request.key.length === 0) throw new EtcdError('emptyKey');
-  if (!Object.values(SortOrder).some((order) => order === request.sortOrder))
-    throw new EtcdError('invalidSortOption');
-  if (!Object.values(SortTarget).some((target) => target === request.sortTarget)) {
-    throw new EtcdError('invalidSortOption');
-  }
+  const isOrder = Object.values<number>(SortOrder).includes(request.sortOrder);
+  const isTarget = Object.values<number>(SortTarget).includes(request.sortTarget);
+  if (!isOrder || !isTarget) throw new EtcdError('invalidSortOption');
 }
 
 export function checkPut(request: PutRequest): void {

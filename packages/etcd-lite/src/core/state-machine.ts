@@ -5,7 +5,6 @@ import {
   type AlarmMember,
   type AlarmRequest,
   AlarmType,
-  type MemberId,
   type TxnRequest,
 } from '@kubelab/rpc/etcd';
 import type { InternalRequest } from '../wire.ts';
@@ -118,7 +117,7 @@ export class StateMachine {
 
   #alarm({ action, memberID, alarm }: AlarmRequest): Init<object> {
     const { alarms } = this.state;
-    const key = alarmKey(memberID, alarm);
+    const key = `${memberID}/${alarm}`;
     if (action === AlarmAction.GET) {
       return {
         alarms: [...alarms.values()].filter((found) => alarm === AlarmType.NONE || found.alarm === alarm),
@@ -153,10 +152,6 @@ export function needsSpace({ put, leaseGrant, txn }: Init<InternalRequest>): boo
 
 function isGiven<T>(part: T | null | undefined): part is T {
   return part !== null && part !== undefined;
-}
-
-function alarmKey(memberId: MemberId, alarm: number): string {
-  return `${memberId}/${alarm}`;
 }
 
 export function hasPut({ success = [], failure = [] }: Init<TxnRequest>): boolean {

@@ -101,26 +101,20 @@ export const acceptedFlags: FlagSpecs = Object.fromEntries(
   ROWS.map(([name, type, reason]): [string, FlagSpec] => [name, { type, description: REASONS[reason] }]),
 );
 
+const NO_DISCOVERY = {
+  type: 'string',
+  harmless: '',
+  why: 'there is no discovery; list all members in --initial-cluster',
+} as const;
+
 /** Settings that cannot be provided. They are refused unless they have the value given here. */
 export const REFUSED: Readonly<
   Record<string, { readonly type: FlagType; readonly harmless: string; readonly why: string }>
 > = {
   proxy: { type: 'string', harmless: 'off', why: 'there is no v2 proxy; give clients all endpoints' },
-  discovery: {
-    type: 'string',
-    harmless: '',
-    why: 'there is no discovery; list all members in --initial-cluster',
-  },
-  'discovery-srv': {
-    type: 'string',
-    harmless: '',
-    why: 'there is no discovery; list all members in --initial-cluster',
-  },
-  'discovery-endpoints': {
-    type: 'string',
-    harmless: '',
-    why: 'there is no discovery; list all members in --initial-cluster',
-  },
+  discovery: NO_DISCOVERY,
+  'discovery-srv': NO_DISCOVERY,
+  'discovery-endpoints': NO_DISCOVERY,
 };
 
 /** Names of the same flags in other releases of etcd, mostly 3.6. */

@@ -25,8 +25,7 @@ export function checkFlags(flags: EtcdFlags): void {
       checkBindUrls(listen);
     checkHostUrls('initial-advertise-peer-urls', flags['initial-advertise-peer-urls']);
     checkHostUrls('advertise-client-urls', flags['advertise-client-urls']);
-    for (const part of flags['initial-cluster'])
-      wrapped('error setting up initial cluster', () => requireUrl(part.slice(part.indexOf('=') + 1)));
+    checkInitialCluster(flags['initial-cluster']);
     checkClocks(flags['heartbeat-interval'], flags['election-timeout']);
     if (flags['advertise-client-urls'].length === 0)
       throw new Error('--advertise-client-urls is required when --listen-client-urls is set explicitly');
@@ -43,11 +42,11 @@ export function checkFlags(flags: EtcdFlags): void {
   }
 }
 
-function wrapped(what: string, check: () => void): void {
+function checkInitialCluster(parts: readonly string[]): void {
   try {
-    check();
+    for (const part of parts) requireUrl(part.slice(part.indexOf('=') + 1));
   } catch (error) {
-    throw new Error(`${what}: ${(error as Error).message}`, { cause: error });
+    throw new Error(`error setting up initial cluster: ${(error as Error).message}`, { cause: error });
   }
 }
 

@@ -36,12 +36,17 @@ export async function readConfigFile(
 ): Promise<{ readonly given: Given; readonly notices: readonly Notice[] }> {
   // Loaded only if there is a file, because the parser takes half a megabyte.
   const { parseAllDocuments } = await import('yaml');
-  // Go's parser only reads the first document. A file that ends with "---" has a second, empty one.
-  const content = readYaml(path, () => {
+  let content: unknown;
+  try {
+    // Go's parser only reads the first document. A file that ends with "---" has a second, empty one.
     const document = parseAllDocuments(text)[0];
     if (document?.errors[0] !== undefined) throw document.errors[0];
-    return document?.toJS();
-  });
+    content = document?.toJS() ?? {};
+  } catch (error) {
+    throw new ConfigError(`${path}: ${(error as Error).message}`);
+  }
+  if (content === null || typeof content !== 'object' || Array.isArray(content))
+    throw new ConfigError(`${path}: expected keys and values`);
   const given: Given = new Map();
   const notices: Notice[] = [];
   for (const [key, value] of flatten(path, content)) {
@@ -58,18 +63,6 @@ export async function readConfigFile(
     }
   }
   return { given, notices };
-}
-
-function readYaml(path: string, parse: () => unknown): object {
-  let content: unknown;
-  try {
-    content = parse() ?? {};
-  } catch (error) {
-    throw new ConfigError(`${path}: ${(error as Error).message}`);
-  }
-  if (content === null || typeof content !== 'object' || Array.isArray(content))
-    throw new ConfigError(`${path}: expected keys and values`);
-  return content;
 }
 
 function* flatten(path: string, content: object): Generator<[string, unknown]> {

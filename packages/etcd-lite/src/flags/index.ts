@@ -30,17 +30,12 @@ export async function readEtcdArguments(
 /** Makes the logger for `--log-level` and `--log-outputs`. */
 export function loggerOf(flags: EtcdFlags): Logger {
   const outputs = flags['log-outputs'].map((output) => DESCRIPTORS[output] ?? output);
-  return createLogger('etcd-lite', LEVELS[flags['log-level']] ?? 'error', outputs);
+  return createLogger('etcd-lite', LEVELS.find((level) => level === flags['log-level']) ?? 'error', outputs);
 }
 
 const DESCRIPTORS: Readonly<Record<string, number>> = { default: 2, stderr: 2, stdout: 1 };
 /** zap's levels above error are treated as error. */
-const LEVELS: Readonly<Record<string, LogLevel>> = {
-  debug: 'debug',
-  info: 'info',
-  warn: 'warn',
-  error: 'error',
-};
+const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn'];
 
 /** The first line has etcd's format, because scripts read it. */
 function versionText(): string {

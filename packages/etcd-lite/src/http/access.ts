@@ -1,4 +1,4 @@
-import { type HttpHandler, type HttpRequest, plainError } from './message.ts';
+import { type HttpHandler, type HttpRequest, plainText } from './message.ts';
 
 export interface AccessOptions {
   /** `--cors`: origins, or `*`. */
@@ -15,7 +15,7 @@ export function withAccess({ cors, hosts }: AccessOptions, handler: HttpHandler)
   const anyHost = hosts.length === 0 || hosts.includes('*');
   return async (request) => {
     const host = hostNameOf(request);
-    if (!request.isSecure && !anyHost && !hosts.includes(host)) return plainError(421, unknownHost(host));
+    if (!request.isSecure && !anyHost && !hosts.includes(host)) return plainText(421, unknownHost(host));
     const origin = cors.length === 0 || cors.includes('*') ? '*' : request.headers['origin'];
     const headers: Record<string, string> =
       origin !== undefined && (origin === '*' || cors.includes(origin))

@@ -40,22 +40,13 @@ export class CallCounts {
     return message;
   }
 
-  /** Counts a message that has gRPC's prefix already. */
-  sendsFrame<T extends Uint8Array>(frame: T): T {
+  /** `prefixBytes` is the size of gRPC's flag and length, if the message has them already. */
+  sends<T extends Uint8Array>(message: T, prefixBytes = 0): T {
     this.sent++;
-    this.sentBytes += frame.length - FRAME_PREFIX_BYTES;
-    return frame;
-  }
-
-  sends<T extends Uint8Array>(message: T): T {
-    this.sent++;
-    this.sentBytes += message.length;
+    this.sentBytes += message.length - prefixBytes;
     return message;
   }
 }
-
-/** Size of the flag and the length before each gRPC message. */
-const FRAME_PREFIX_BYTES = 5;
 
 /** Wraps a handler so that its calls are counted. Its results are passed on unchanged. */
 export function counted<A extends unknown[], R>(
@@ -63,25 +54,16 @@ export function counted<A extends unknown[], R>(
   counts: CallCounts,
   clock: Clock,
 ): (...args: A) => R {
-  const succeeded = (): void => counts.ended(0);
-  const failed = (error: unknown): void => counts.ended(rpcErrorFrom(error).code);
-  const run = withOutcome(handler, succeeded, failed);
   const { seconds } = counts;
   return (...args) => {
     counts.started++;
-    if (seconds === undefined) return run(...args);
-    const startMs = clock.monotonic();
-    const observe = (): void => seconds.observe((clock.monotonic() - startMs) / 1000);
-    return withOutcome(run, observe, observe)(...args);
-  };
-}
-
-function withOutcome<A extends unknown[], R>(
-  handler: (...args: A) => R,
-  succeeded: () => void,
-  failed: (error: unknown) => void,
-): (...args: A) => R {
-  return (...args) => {
+    const startMs = seconds === undefined ? 0 : clock.monotonic();
+    const ended = (code: number): void => {
+      counts.ended(code);
+      seconds?.observe((clock.monotonic() - startMs) / 1000);
+    };
+    const succeeded = (): void => ended(0);
+    const failed = (error: unknown): void => ended(rpcErrorFrom(error).code);
     let answer: R;
     try {
       answer = handler(...args);

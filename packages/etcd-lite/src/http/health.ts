@@ -2,7 +2,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { AlarmType } from '@kubelab/rpc/etcd';
 import { EtcdError } from '../core/errors.ts';
 import type { Member } from '../shell/member.ts';
-import { type HttpHandler, type HttpResponse, onlyGet, plainError } from './message.ts';
+import { type HttpHandler, onlyGet, plainText } from './message.ts';
 
 /** The parts of a member that health checks read. */
 export interface Probed {
@@ -64,7 +64,7 @@ export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler
     if (reason === '') counts.successes++;
     else counts.failures++;
     const body = JSON.stringify({ health: String(reason === ''), reason });
-    if (reason !== '') return plainError(503, body);
+    if (reason !== '') return plainText(503, body);
     return { status: 200, headers: { 'content-type': 'text/plain; charset=utf-8' }, body };
   });
 }
@@ -124,7 +124,8 @@ export function checkHandlers(
           lines.push(problem === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${problem}\n`);
           isHealthy &&= problem === undefined;
         }
-        return isHealthy ? healthy(lines, request.query.has('verbose')) : plainError(503, lines.join(''));
+        if (!isHealthy) return plainText(503, lines.join(''));
+        return plainText(200, `${request.query.has('verbose') ? lines.join('') : ''}ok`);
       });
     return [
       [`/${type}`, handler(names, true)],
@@ -141,12 +142,4 @@ async function run(check: Check | undefined, member: Probed): Promise<string | u
   } catch (error) {
     return errorMessage(error);
   }
-}
-
-function healthy(lines: readonly string[], isVerbose: boolean): HttpResponse {
-  return {
-    status: 200,
-    headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
-    body: `${isVerbose ? lines.join('') : ''}ok\n`,
-  };
 }

@@ -1,4 +1,4 @@
-import { CompareTarget } from '@kubelab/rpc/etcd';
+import { CompareTarget, textOf } from '@kubelab/rpc/etcd';
 import type { Entry } from 'raft-consensus';
 import { revisionFinder } from '../core/made-revision.ts';
 import type { Member } from '../shell/member.ts';
@@ -87,12 +87,7 @@ export function describeEntry({ index, term, type, data }: Entry): EntryView {
   if (type !== 'normal') return { index, term, operation: 'members', keys: [] };
   if (data.length === 0) return { index, term, operation: 'new-leader', keys: [] };
   const { operation, keys } = describe(internalRequestCodec.decode(data));
-  return {
-    index,
-    term,
-    operation,
-    keys: keys.slice(0, KEYS_MAX).map((key) => Buffer.from(key).toString('utf8')),
-  };
+  return { index, term, operation, keys: keys.slice(0, KEYS_MAX).map(textOf) };
 }
 
 /** Kubernetes writes by transactions that compare the key's revision. A comparison with 0 means that the key is to be created. */

@@ -25,7 +25,7 @@ export interface HttpResponse {
 export type HttpHandler = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse;
 
 /** Answers like Go's `http.Error`: one line of plain text, with a header against content sniffing. */
-export function plainError(status: number, text: string): HttpResponse {
+export function plainText(status: number, text: string): HttpResponse {
   return {
     status,
     headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
@@ -35,7 +35,7 @@ export function plainError(status: number, text: string): HttpResponse {
 
 /** Serves GET by `handler`, and refuses all other methods. */
 export function onlyGet(handler: HttpHandler): HttpHandler {
-  const refusal = plainError(405, 'Method Not Allowed');
+  const refusal = plainText(405, 'Method Not Allowed');
   const headers = { ...refusal.headers, allow: 'GET' };
   return (request) => (request.method === 'GET' ? handler(request) : { ...refusal, headers });
 }

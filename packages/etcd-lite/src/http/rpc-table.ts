@@ -22,26 +22,21 @@ export type Rpc = {
 );
 
 const KINDS = ['unary', 'serverStream', 'bidi'] as const;
-
-export interface RpcTableOptions {
-  readonly clock: Clock;
-  /** Whether durations are measured too (`--metrics=extensive`). */
-  readonly isTimed: boolean;
-}
+/** Size of the flag and the length before each gRPC message. */
+const PREFIX_BYTES = 5;
 
 /** All RPCs of a member by path (`/etcdserverpb.KV/Range`), with counters. They are served by the gRPC server and by HTTP. */
 export class RpcTable implements Pick<GrpcServer, 'addService'> {
   readonly counts = new Map<string, CallCounts>();
-  readonly #options: RpcTableOptions;
+  /** Whether durations are measured too (`--metrics=extensive`). */
+  readonly isTimed: boolean;
+  readonly #clock: Clock;
   readonly #rpcs = new Map<string, Rpc>();
   readonly #services: (readonly [ServiceDefinition, ServiceHandlers])[] = [];
 
-  constructor(options: RpcTableOptions) {
-    this.#options = options;
-  }
-
-  get isTimed(): boolean {
-    return this.#options.isTimed;
+  constructor({ clock, isTimed }: { readonly clock: Clock; readonly isTimed: boolean }) {
+    this.#clock = clock;
+    this.isTimed = isTimed;
   }
 
   addService(definition: ServiceDefinition, handlers: ServiceHandlers): void {
@@ -52,7 +47,7 @@ export class RpcTable implements Pick<GrpcServer, 'addService'> {
         const method: FramedDefinition = must(definition[name], `RPC ${name}`);
         const counts = new CallCounts(kind, this.isTimed);
         this.counts.set(method.path, counts);
-        const handler = counted(plain, counts, this.#options.clock);
+        const handler = counted(plain, counts, this.#clock);
         const encode = (response: unknown): Buffer => counts.sends(method.responseSerialize(response));
         const decode = (bytes: Buffer): unknown => method.requestDeserialize(counts.receives(bytes));
         // `kind` determines the type of the handler, and the proto file the types of its messages.
@@ -63,7 +58,9 @@ export class RpcTable implements Pick<GrpcServer, 'addService'> {
           ...method,
           responseSerialize: encode,
           requestDeserialize: decode,
-          ...(responseFrame && { responseFrame: (response) => counts.sendsFrame(responseFrame(response)) }),
+          ...(responseFrame && {
+            responseFrame: (response) => counts.sends(responseFrame(response), PREFIX_BYTES),
+          }),
         };
         encoded[name] = framed;
       }

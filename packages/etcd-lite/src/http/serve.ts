@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from '@kubelab/component-base';
-import { type HttpHandler, type HttpRequest, type HttpResponse, plainError } from './message.ts';
+import { type HttpHandler, type HttpRequest, type HttpResponse, plainText } from './message.ts';
 
 /** Connects a handler with `node:http`. No other file depends on that module's requests and responses. */
 export function requestListener(handler: HttpHandler, log: Logger): RequestListener {
@@ -12,14 +12,14 @@ export function requestListener(handler: HttpHandler, log: Logger): RequestListe
       outgoing.once('close', () => gone.abort(new Error('the client is gone')));
       const request = requestOf(incoming, gone.signal);
       await send(
-        request === undefined ? plainError(400, '400 Bad Request') : await handler(request),
+        request === undefined ? plainText(400, '400 Bad Request') : await handler(request),
         outgoing,
       );
     };
     answer().catch((err: unknown) => {
       log.warn('an HTTP request failed', { path: incoming.url, err });
       if (outgoing.headersSent) outgoing.destroy();
-      else void send(plainError(500, 'Internal Server Error'), outgoing);
+      else void send(plainText(500, 'Internal Server Error'), outgoing);
     });
   };
 }

@@ -3,8 +3,10 @@ import { type AccessOptions, withAccess } from './access.ts';
 import { gateway } from './gateway/gateway.ts';
 import { checkHandlers, HealthCounts, healthHandler, probed } from './health.ts';
 import { logViewHandler } from './log-view.ts';
-import { type HttpHandler, plainError } from './message.ts';
+import { type HttpHandler, plainText } from './message.ts';
 import { metricsHandler } from './metrics/handler.ts';
+import { serverFamilies } from './metrics/server-families.ts';
+import { storeFamilies } from './metrics/store-families.ts';
 import type { RpcTable } from './rpc-table.ts';
 import { versionHandler } from './version.ts';
 
@@ -29,7 +31,10 @@ export function makeSite(member: Member, rpcs: RpcTable, options: SiteOptions): 
   const probes: readonly (readonly [string, HttpHandler])[] = [
     ['/health', healthHandler(target, counts)],
     ...checkHandlers(target, counts),
-    ['/metrics', metricsHandler({ member, rpcs, health: counts })],
+    [
+      '/metrics',
+      metricsHandler(() => [...serverFamilies(member, rpcs, counts), ...storeFamilies(member, rpcs)]),
+    ],
   ];
   const json = options.hasGateway ? gateway(rpcs, options) : undefined;
   const clients = new Map([
@@ -46,4 +51,4 @@ export function makeSite(member: Member, rpcs: RpcTable, options: SiteOptions): 
   };
 }
 
-const notFound: HttpHandler = () => plainError(404, '404 page not found');
+const notFound: HttpHandler = () => plainText(404, '404 page not found');

@@ -27,29 +27,21 @@ export function clusterService(member: Member) {
 
   async function add(request: MemberAddRequest): Promise<Init<MemberAddResponse>> {
     const peerUrls = validUrls(request.peerURLs);
+    const isReplacement = request.replaces !== 0;
     const added: NewMember = {
       raftId: newMemberId(peerUrls, options.clock.now()),
       peerUrls,
-      isLearner: request.isLearner,
-      autoPromote: request.isLearner && request.autoPromote,
+      isLearner: isReplacement || request.isLearner,
+      autoPromote: isReplacement || (request.isLearner && request.autoPromote),
     };
     const { learnersMax } = membershipManager;
-    const replaced = raftIdOf(request.replaces);
     const members = await membershipManager.changes.change(
-      request.replaces === 0
-        ? { kind: 'add', member: added, learnersMax }
-        : {
-            kind: 'replace',
-            raftId: replaced,
-            member: { ...added, isLearner: true, autoPromote: true },
-            learnersMax,
-          },
+      isReplacement
+        ? { kind: 'replace', raftId: raftIdOf(request.replaces), member: added, learnersMax }
+        : { kind: 'add', member: added, learnersMax },
     );
     const { raftId, isLearner } = added;
-    return {
-      ...listed(members),
-      member: { ID: memberIdOf(raftId), peerURLs: peerUrls, isLearner: isLearner || request.replaces !== 0 },
-    };
+    return { ...listed(members), member: { ID: memberIdOf(raftId), peerURLs: peerUrls, isLearner } };
   }
 
   async function remove({ ID }: MemberRemoveRequest): Promise<Init<MemberListResponse>> {

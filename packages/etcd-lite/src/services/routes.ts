@@ -49,7 +49,6 @@ export function addRoutes(
 }
 
 function guarded({ kind, handler }: Route, guards: readonly Guard[]): Route['handler'] {
-  if (guards.length === 0) return handler;
   if (kind === 'unary') return unaryGuarded(handler as UnaryHandler<unknown, unknown>, guards);
   if (kind === 'bidi') {
     const run = handler as BidiHandler<unknown, unknown>;

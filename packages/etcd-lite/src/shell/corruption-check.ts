@@ -79,10 +79,7 @@ export class CorruptionCheck {
   every(intervalMs: number): void {
     const { clock, log, isLeader } = this.#options;
     this.#timer = clock.setTimer(intervalMs, () => {
-      const look = async (): Promise<void> => {
-        if (isLeader()) await this.ofLeader();
-      };
-      void look()
+      void (isLeader() ? this.ofLeader() : Promise.resolve())
         .catch((err: unknown) => log.warn('the members could not be compared', { err }))
         .finally(() => {
           if (!this.#isStopped) this.every(intervalMs);

@@ -1,5 +1,6 @@
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
+import type { TxnResponse } from '@kubelab/rpc/etcd';
 import { Histogram } from '../core/histogram.ts';
 import type { Applied } from '../core/state-machine.ts';
 import type { InternalRequest } from '../wire.ts';
@@ -49,11 +50,14 @@ export class MemberCounts {
   /** To be called when a request was applied. `startMs` is the monotonic time at the beginning. */
   applied(request: InternalRequest, { response, error, changes }: Applied, startMs: number): void {
     const { clock, log } = this.#options;
-    const slowApplyMs = this.#slowApplyMs;
     const tookMs = clock.monotonic() - startMs;
-    if (tookMs > slowApplyMs) {
+    if (tookMs > this.#slowApplyMs) {
       this.slowApplies++;
-      log.warn('apply request took too long', { tookMs, expectedMs: slowApplyMs, keys: changes.length });
+      log.warn('apply request took too long', {
+        tookMs,
+        expectedMs: this.#slowApplyMs,
+        keys: changes.length,
+      });
     }
     if (error !== undefined) return;
     if (request.put !== null) this.#put(request.put);
@@ -74,7 +78,7 @@ export class MemberCounts {
   #txn(txn: NonNullable<InternalRequest['txn']>, response: Init<object> | undefined): void {
     this.txns++;
     // The response belongs to a transaction, so it has this type.
-    const { succeeded, responses } = (response ?? {}) as Init<TxnAnswer>;
+    const { succeeded, responses } = (response ?? {}) as Init<TxnResponse>;
     for (const [at, op] of (succeeded === true ? txn.success : txn.failure).entries()) {
       if (op.requestPut !== null) this.#put(op.requestPut);
       else if (op.requestDeleteRange !== null) this.deletes++;
@@ -82,9 +86,4 @@ export class MemberCounts {
       else if (op.requestTxn !== null) this.#txn(op.requestTxn, responses?.[at]?.responseTxn ?? undefined);
     }
   }
-}
-
-interface TxnAnswer {
-  readonly succeeded: boolean;
-  readonly responses: readonly { readonly responseTxn: object | null }[];
 }

@@ -40,49 +40,31 @@ interface Files {
   readonly commonNames: readonly string[];
 }
 
-export function clientListenerSecurity(
-  flags: EtcdFlags,
-  options: ListenerSecurityOptions,
-): Promise<ListenerSecurity> {
-  const files: Files = {
-    prefix: '',
-    urls: [...flags['listen-client-urls'], ...(flags['listen-client-http-urls'] ?? [])],
-    cert: flags['cert-file'],
-    key: flags['key-file'],
-    ca: flags['trusted-ca-file'],
-    crl: flags['client-crl-file'],
-    isCertNeeded: flags['client-cert-auth'],
-    isAuto: flags['auto-tls'],
-    hosts: flags['client-cert-allowed-hostname'] ?? [],
-    commonNames: [],
+type Side = 'client' | 'peer';
+
+function filesOf(side: Side, flags: EtcdFlags): Files {
+  const isPeer = side === 'peer';
+  const prefix = isPeer ? 'peer-' : '';
+  return {
+    prefix,
+    urls: [...flags[`listen-${side}-urls`], ...(isPeer ? [] : (flags['listen-client-http-urls'] ?? []))],
+    cert: flags[`${prefix}cert-file`],
+    key: flags[`${prefix}key-file`],
+    ca: flags[`${prefix}trusted-ca-file`],
+    crl: flags[`${side}-crl-file`],
+    isCertNeeded: flags[`${prefix}client-cert-auth`],
+    isAuto: flags[`${prefix}auto-tls`],
+    hosts: flags[`${side}-cert-allowed-hostname`] ?? [],
+    commonNames: isPeer ? (flags['peer-cert-allowed-cn'] ?? []) : [],
   };
-  return listenerSecurity(files, flags, options);
 }
 
-export function peerListenerSecurity(
+export async function listenerSecurity(
+  side: Side,
   flags: EtcdFlags,
   options: ListenerSecurityOptions,
 ): Promise<ListenerSecurity> {
-  const files: Files = {
-    prefix: 'peer-',
-    urls: flags['listen-peer-urls'],
-    cert: flags['peer-cert-file'],
-    key: flags['peer-key-file'],
-    ca: flags['peer-trusted-ca-file'],
-    crl: flags['peer-crl-file'],
-    isCertNeeded: flags['peer-client-cert-auth'],
-    isAuto: flags['peer-auto-tls'],
-    hosts: flags['peer-cert-allowed-hostname'] ?? [],
-    commonNames: flags['peer-cert-allowed-cn'] ?? [],
-  };
-  return listenerSecurity(files, flags, options);
-}
-
-async function listenerSecurity(
-  given: Files,
-  flags: EtcdFlags,
-  options: ListenerSecurityOptions,
-): Promise<ListenerSecurity> {
+  const given = filesOf(side, flags);
   const { prefix, isCertNeeded, hosts, commonNames } = given;
   const { log, dataDir, nowMs } = options;
   if ((given.cert === undefined) !== (given.key === undefined))
@@ -94,15 +76,10 @@ async function listenerSecurity(
   const isMade = given.isAuto && given.cert === undefined;
   if (given.isAuto && !isMade)
     log.warn('ignoring auto TLS since certs given', { flag: `--${prefix}auto-tls` });
-  const made = isMade
-    ? await selfSigned(dataDir, prefix === '' ? 'client' : 'peer', {
-        urls: given.urls,
-        years: flags['self-signed-cert-validity'],
-        nowMs,
-      })
-    : {};
+  const years = flags['self-signed-cert-validity'];
+  const made = isMade ? await selfSigned(dataDir, side, { urls: given.urls, years, nowMs }) : {};
   const files: Files = { ...given, ...made };
-  const { server, outgoing } = readable(prefix, () => ({
+  const { server, outgoing } = readable(prefix, side, () => ({
     server: serverTls(files, flags, log),
     outgoing: outgoingTls(files, log, isMade),
   }));
@@ -111,7 +88,6 @@ async function listenerSecurity(
       if (!isSecure(url)) return undefined;
       if (server !== undefined) return server;
       const files = `--${prefix}cert-file, --${prefix}key-file`;
-      const side = prefix === '' ? 'client' : 'peer';
       throw new ConfigError(
         `TLS key/cert (${files}) must be provided for ${side} url ${url} with HTTPS scheme`,
       );
@@ -121,17 +97,11 @@ async function listenerSecurity(
 }
 
 /** Reads a file, or throws an error that names the flags that refer to it. */
-function readable<T>(prefix: string, read: () => T): T {
+function readable<T>(prefix: string, side: Side, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    const flags = [
-      'cert-file',
-      'key-file',
-      'trusted-ca-file',
-      prefix === '' ? 'client-crl-file' : 'crl-file',
-    ];
-    const names = flags.map((flag) => `--${prefix}${flag}`).join(', ');
+    const names = `--${prefix}cert-file, --${prefix}key-file, --${prefix}trusted-ca-file, --${side}-crl-file`;
     throw new ConfigError(`${(error as Error).message} (one of ${names})`);
   }
 }

@@ -1,5 +1,6 @@
 import { bytesFieldSize, writeBytesField } from '@kubelab/component-base/protobuf';
-import { isTombstone, KEY_VALUE_TAGS, type KeyVersion } from './key-version.ts';
+import { isTombstone, type KeyVersion } from './key-version.ts';
+import { KEY_VALUE_TAGS } from './wire-key-value.ts';
 
 /**
  * The format of a version in etcd's database, from which etcd's hashes are computed too. The key is the revision: both of its numbers as

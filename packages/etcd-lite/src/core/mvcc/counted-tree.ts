@@ -122,12 +122,9 @@ export class CountedTree<V> {
     visitRange(this.#root, start, end, visit);
   }
 
-  *values(): Generator<V, void, undefined> {
-    const below = function* (node: Node<V>): Generator<V, void, undefined> {
-      if (node.isLeaf) yield* node.values;
-      else for (const child of node.children) yield* below(child);
-    };
-    yield* below(this.#root);
+  *values(node = this.#root): Generator<V, void, undefined> {
+    if (node.isLeaf) yield* node.values;
+    else for (const child of node.children) yield* this.values(child);
   }
 
   /** Number of counting entries with keys less than `key`. */

@@ -2,7 +2,7 @@ import { crc32c } from '../../wal/crc32c.ts';
 import { EtcdError } from '../errors.ts';
 import { entryKeySize, entryValueSize, writeEntry } from './backend-entry.ts';
 import { sortByRevision, versionsByRevision } from './by-revision.ts';
-import { isTombstone, type KeyHistory, type KeyVersion } from './key-version.ts';
+import { isTombstone, type KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
 import { RunningHash } from './running-hash.ts';
 
@@ -25,9 +25,7 @@ export function* hashKv(store: MvccStore, revision: number): Generator<undefined
   if (revision > store.revision) throw new EtcdError('futureRevision');
   if (revision > 0 && revision < compactRevision) throw new EtcdError('compacted');
   const hashRevision = revision <= 0 ? store.revision : revision;
-  const selection = new Selection(compactRevision, hashRevision);
-  const counted = yield* versionsByRevision(store, (history) => selection.of(history));
-  const { replaced, isAnyAlive } = selection;
+  const { counted, replaced, isAnyAlive } = yield* selectVersions(store, hashRevision);
   const versions =
     isAnyAlive || replaced.length === 0 ? counted : yield* sortByRevision(counted.concat(replaced));
   const hash = new RunningHash(crc32c(BUCKET));
@@ -43,30 +41,22 @@ export function* hashKv(store: MvccStore, revision: number): Generator<undefined
  * leaves: the newest of each key, unless it is a deletion, and only if it is still the newest at the revision of the
  * hash. If no key is alive at that revision, etcd's rule leaves out nothing.
  */
-class Selection {
-  readonly #compactRevision: number;
-  readonly #hashRevision: number;
+function* selectVersions(store: MvccStore, hashRevision: number) {
+  const { compactRevision } = store;
   /** Versions that compaction has left, but that were replaced or deleted up to the revision of the hash. */
-  readonly replaced: KeyVersion[] = [];
-  /** Known once all keys have been visited. */
-  isAnyAlive = false;
-
-  constructor(compactRevision: number, hashRevision: number) {
-    this.#compactRevision = compactRevision;
-    this.#hashRevision = hashRevision;
-  }
-
-  /** The versions of one key that count as long as any key is alive. */
-  of(history: KeyHistory): KeyVersion[] {
-    const kept = history.keptAt(this.#compactRevision);
-    const known = kept.filter(({ modRevision }) => modRevision <= this.#hashRevision);
-    const later = known.filter(({ modRevision }) => modRevision > this.#compactRevision);
+  const replaced: KeyVersion[] = [];
+  let isAnyAlive = false;
+  /** The versions that count as long as any key is alive. */
+  const counted = yield* versionsByRevision(store, (history) => {
+    const known = history.keptAt(compactRevision).filter(({ modRevision }) => modRevision <= hashRevision);
+    const later = known.filter(({ modRevision }) => modRevision > compactRevision);
     const newest = known.at(-1);
-    this.isAnyAlive ||= newest !== undefined && !isTombstone(newest);
+    isAnyAlive ||= newest !== undefined && !isTombstone(newest);
     const left = known[known.length - later.length - 1];
     if (left === undefined || isTombstone(left)) return later;
     if (left === newest) return [left, ...later];
-    this.replaced.push(left);
+    replaced.push(left);
     return later;
-  }
+  });
+  return { counted, replaced, isAnyAlive };
 }

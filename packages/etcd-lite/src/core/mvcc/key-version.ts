@@ -18,8 +18,6 @@ export interface VersionRecord extends KeyValue {
   readonly sub: number;
 }
 
-export { KEY_VALUE_TAGS };
-
 type Numbers = WireNumbers & Pick<VersionRecord, 'sub'>;
 
 /**

@@ -1,7 +1,7 @@
 import { oncePer } from '@kubelab/component-base';
 import { RpcError, rpcErrorFrom, StatusCode } from '@kubelab/rpc';
 import { goString, type MethodJson, type ProtoJson, protoJson } from '@kubelab/rpc/json';
-import { type HttpHandler, type HttpRequest, type HttpResponse, plainError } from '../message.ts';
+import { type HttpHandler, type HttpRequest, type HttpResponse, plainText } from '../message.ts';
 import type { Rpc, RpcTable } from '../rpc-table.ts';
 import { asStatus, JsonBody } from './body.ts';
 import { GatewayCall, GatewayStream } from './call.ts';
@@ -52,8 +52,8 @@ export function gateway(rpcs: Pick<RpcTable, 'get'>, { requestBytesMax }: Gatewa
   );
   return async (request) => {
     const route = GATEWAY_ROUTES.get(request.path.replace(/^\/v3(beta)?\//, ''));
-    if (route === undefined) return plainError(404, 'Not Found');
-    if (request.method !== 'POST') return plainError(405, 'Method Not Allowed');
+    if (route === undefined) return plainText(404, 'Not Found');
+    if (request.method !== 'POST') return plainText(405, 'Method Not Allowed');
     const path = `/${route.service}/${route.method}`;
     const rpc = rpcs.get(path);
     if (rpc === undefined) {
@@ -63,36 +63,19 @@ export function gateway(rpcs: Pick<RpcTable, 'get'>, { requestBytesMax }: Gatewa
     const json = jsonOf(route);
     const body = new JsonBody(request.body, 2 * requestBytesMax);
     try {
-      if (rpc.kind === 'unary') return await unary(rpc, json, { path, request, body });
-      return await streamed(rpc, json, { path, request, body });
+      if (rpc.kind !== 'unary') return await streamed(rpc, json, { path, request, body });
+      const answer = await rpc.handler(decoded(rpc, json, await body.one()), new GatewayCall(path, request));
+      return { status: 200, headers: OK_HEADERS, body: json.responseToJson(rpc.encode(answer)) };
     } catch (error) {
       return failed(rpcErrorFrom(error));
     }
   };
 }
 
-type UnaryRpc = Extract<Rpc, { readonly kind: 'unary' }>;
-
-interface Exchange {
-  readonly path: string;
-  readonly request: HttpRequest;
-  readonly body: JsonBody;
-}
-
-async function unary(
-  rpc: UnaryRpc,
-  json: MethodJson,
-  { path, request, body }: Exchange,
-): Promise<HttpResponse> {
-  const message = decoded(rpc, json, await body.one());
-  const answer = await rpc.handler(message, new GatewayCall(path, request));
-  return { status: 200, headers: OK_HEADERS, body: json.responseToJson(rpc.encode(answer)) };
-}
-
 async function streamed(
-  rpc: Exclude<Rpc, UnaryRpc>,
+  rpc: Exclude<Rpc, { readonly kind: 'unary' }>,
   json: MethodJson,
-  { path, request, body }: Exchange,
+  { path, request, body }: { readonly path: string; readonly request: HttpRequest; readonly body: JsonBody },
 ): Promise<HttpResponse> {
   const values = body.all();
   // An invalid first request gets an HTTP error, not an error within the stream.

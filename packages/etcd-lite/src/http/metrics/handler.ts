@@ -1,15 +1,12 @@
 import type { Metric, Registry } from 'prom-client';
 import { type HttpHandler, onlyGet } from '../message.ts';
 import type { Family } from './family.ts';
-import type { MetricsSource } from './source.ts';
-import { serverFamilies } from './server-families.ts';
-import { storeFamilies } from './store-families.ts';
 
 /** `/metrics`: etcd's names for what etcd counts too, and Node's own metrics. */
-export function metricsHandler(source: MetricsSource): HttpHandler {
+export function metricsHandler(families: () => Family[]): HttpHandler {
   let registry: Promise<Registry> | undefined;
   return onlyGet(async () => {
-    registry ??= makeRegistry([...serverFamilies(source), ...storeFamilies(source)]);
+    registry ??= makeRegistry(families());
     const made = await registry;
     return { status: 200, headers: { 'content-type': made.contentType }, body: await made.metrics() };
   });

@@ -1,14 +1,15 @@
+import { StatusCode, statusName } from '@kubelab/rpc';
 import { NO_QUOTA_BYTES } from '../../shell/limits.ts';
+import type { Member } from '../../shell/member.ts';
 import { ETCD_VERSION } from '../../services/maintenance.ts';
 import type { PeerTransport } from '../../transport/peers.ts';
 import type { HealthCounts } from '../health.ts';
 import type { RpcTable } from '../rpc-table.ts';
 import { CLUSTER_VERSION } from '../version.ts';
 import { counter, type Family, gauge, histogram, labelled } from './family.ts';
-import type { MetricsSource } from './source.ts';
 
 /** `etcd_server_*`, `etcd_disk_*`, `etcd_network_*`: metrics of the member and its part in the cluster. */
-export function serverFamilies({ member, rpcs, health }: MetricsSource): Family[] {
+export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCounts): Family[] {
   const { leadership, counts, options } = member;
   const { reads, proposals, wal, peers } = member.parts;
   const status = (): ReturnType<typeof member.raft.status> => member.raft.status();
@@ -96,10 +97,9 @@ export function serverFamilies({ member, rpcs, health }: MetricsSource): Family[
 
 /** `etcd_network_peer_*`: traffic to the other members. */
 function peerFamilies(peers: PeerTransport): Family[] {
-  const each = (value: 'sentBytes' | 'sendFailures') =>
-    function* () {
-      for (const [To, traffic] of peers.traffic?.() ?? []) yield { value: traffic[value], labels: { To } };
-    };
+  const traffic = () => [...(peers.traffic?.() ?? [])];
+  const each = (value: 'sentBytes' | 'sendFailures') => () =>
+    traffic().map(([To, counts]) => ({ value: counts[value], labels: { To } }));
   return [
     labelled(
       'counter',
@@ -113,25 +113,18 @@ function peerFamilies(peers: PeerTransport): Family[] {
       'Batches of messages to a member that were dropped.',
       each('sendFailures'),
     ),
-    histogram(
-      'etcd_network_peer_round_trip_time_seconds',
-      'Seconds that pings to a member took.',
-      function* () {
-        for (const [To, { roundTrips }] of peers.traffic?.() ?? []) yield [{ To }, roundTrips];
-      },
+    histogram('etcd_network_peer_round_trip_time_seconds', 'Seconds that pings to a member took.', () =>
+      traffic().map(([To, { roundTrips }]) => [{ To }, roundTrips]),
     ),
   ];
 }
 
 function healthFamilies(health: HealthCounts): Family[] {
-  const checks = function* (): Generator<
-    [{ type: string; name: string }, { successes: number; failures: number; isHealthy: boolean }]
-  > {
-    for (const [key, counts] of health.checks) {
+  const checks = () =>
+    health.checks.entries().map(([key, counts]) => {
       const [type = '', name = ''] = key.split(' ');
-      yield [{ type, name }, counts];
-    }
-  };
+      return [{ type, name }, counts] as const;
+    });
   return [
     counter('etcd_server_health_success', 'Successful health checks.', () => health.successes),
     counter('etcd_server_health_failures', 'Failed health checks.', () => health.failures),
@@ -149,25 +142,24 @@ function healthFamilies(health: HealthCounts): Family[] {
 
 /** `grpc_server_*`, as in go-grpc-prometheus, and two metrics of etcd's own. */
 function callFamilies(rpcs: RpcTable): Family[] {
-  const each = (value: 'started' | 'received' | 'sent') =>
-    function* () {
-      for (const { labels, counts } of rpcs.all()) yield { value: counts[value], labels };
-    };
+  const each = (value: 'started' | 'received' | 'sent') => () =>
+    rpcs.all().map(({ labels, counts }) => ({ value: counts[value], labels }));
+  const sum = (value: 'receivedBytes' | 'sentBytes') => () =>
+    rpcs.counts.values().reduce((total, counts) => total + counts[value], 0);
   return [
-    counter('etcd_network_client_grpc_received_bytes_total', 'Bytes of messages from clients.', () =>
-      sum(rpcs, 'receivedBytes'),
+    counter(
+      'etcd_network_client_grpc_received_bytes_total',
+      'Bytes of messages from clients.',
+      sum('receivedBytes'),
     ),
-    counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of messages to clients.', () =>
-      sum(rpcs, 'sentBytes'),
-    ),
+    counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of messages to clients.', sum('sentBytes')),
     labelled('counter', 'grpc_server_started_total', 'RPCs begun.', each('started')),
     labelled('counter', 'grpc_server_msg_received_total', 'Messages received.', each('received')),
     labelled('counter', 'grpc_server_msg_sent_total', 'Messages sent.', each('sent')),
     labelled('counter', 'grpc_server_handled_total', 'RPCs answered, by status.', function* () {
       for (const { labels, counts } of rpcs.all()) {
         for (const [code, value] of counts.handled.entries()) {
-          if (value !== undefined)
-            yield { value, labels: { ...labels, grpc_code: GO_CODES[code] ?? 'Unknown' } };
+          if (value !== undefined) yield { value, labels: { ...labels, grpc_code: goName(code) } };
         }
       }
     }),
@@ -182,29 +174,11 @@ function callFamilies(rpcs: RpcTable): Family[] {
   ];
 }
 
-function sum(rpcs: RpcTable, what: 'receivedBytes' | 'sentBytes'): number {
-  let total = 0;
-  for (const { counts } of rpcs.all()) total += counts[what];
-  return total;
+/** Go's name for a gRPC code: `InvalidArgument` for INVALID_ARGUMENT. */
+function goName(code: number): string {
+  if (code === StatusCode.OK) return 'OK';
+  if (code === StatusCode.CANCELLED) return 'Canceled';
+  if (code > StatusCode.UNAUTHENTICATED) return 'Unknown';
+  const words = statusName(code).split('_');
+  return words.map((word) => word.charAt(0) + word.slice(1).toLowerCase()).join('');
 }
-
-/** Go's names for gRPC's codes. */
-const GO_CODES = [
-  'OK',
-  'Canceled',
-  'Unknown',
-  'InvalidArgument',
-  'DeadlineExceeded',
-  'NotFound',
-  'AlreadyExists',
-  'PermissionDenied',
-  'ResourceExhausted',
-  'FailedPrecondition',
-  'Aborted',
-  'OutOfRange',
-  'Unimplemented',
-  'Internal',
-  'Unavailable',
-  'DataLoss',
-  'Unauthenticated',
-];

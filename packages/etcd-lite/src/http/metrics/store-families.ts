@@ -1,9 +1,10 @@
+import type { Member } from '../../shell/member.ts';
+import type { RpcTable } from '../rpc-table.ts';
 import { counter, type Family, gauge, histogram } from './family.ts';
-import type { MetricsSource } from './source.ts';
 
 /** `etcd_mvcc_*` and `etcd_debugging_*`: keys, watches, leases, users. */
-export function storeFamilies({ member, rpcs }: MetricsSource): Family[] {
-  const { machine, counts, leases } = member;
+export function storeFamilies(member: Member, rpcs: RpcTable): Family[] {
+  const { machine, counts, leases, watches } = member;
   const watchCalls = rpcs.counts.get('/etcdserverpb.Watch/Watch');
   const rangeCalls = rpcs.counts.get('/etcdserverpb.KV/Range');
   // The state is looked up each time, because a snapshot from the leader replaces it.
@@ -36,14 +37,10 @@ export function storeFamilies({ member, rpcs }: MetricsSource): Family[] {
       'Bytes of keys and values put.',
       () => counts.putBytes,
     ),
-    gauge('etcd_debugging_mvcc_watcher_total', 'Watches.', () => member.watches.size),
-    gauge(
-      'etcd_debugging_mvcc_slow_watcher_total',
-      'Watches that are behind.',
-      () => member.watches.slowCount,
-    ),
+    gauge('etcd_debugging_mvcc_watcher_total', 'Watches.', () => watches.size),
+    gauge('etcd_debugging_mvcc_slow_watcher_total', 'Watches that are behind.', () => watches.slowCount),
     gauge('etcd_debugging_mvcc_watch_stream_total', 'Streams of watches.', () => watchCalls?.running ?? 0),
-    counter('etcd_debugging_mvcc_events_total', 'Events sent to watches.', () => member.watches.eventCount),
+    counter('etcd_debugging_mvcc_events_total', 'Events sent to watches.', () => watches.eventCount),
     counter('etcd_debugging_lease_granted_total', 'Leases granted.', () => counts.leasesGranted),
     counter('etcd_debugging_lease_revoked_total', 'Leases revoked.', () => counts.leasesRevoked),
     counter(

@@ -73,11 +73,11 @@ export async function joinAsNew(options: JoinOptions): Promise<Founding> {
   const asking = { raftId: cluster.self.raftId };
   const answers = new Map<string, ClusterDescription>();
   const stop = new AbortController();
-  const changes = new ChangeSignal();
+  let nextAnswer = Promise.withResolvers<void>();
   for (const other of others) void poll(other);
   try {
     for (;;) {
-      const seen = changes.next();
+      const seen = nextAnswer.promise;
       const step = nextJoinStep(cluster.id, cluster.members.length, [...answers.values()], hasAsked);
       if (step.kind === 'foreign') throw new ClusterMismatchError(cluster.id, step.clusterId);
       if (step.kind === 'found') {
@@ -98,14 +98,10 @@ export async function joinAsNew(options: JoinOptions): Promise<Founding> {
   async function poll({ raftId, peerUrls }: InitialMember): Promise<void> {
     for (let count = 0; !stop.signal.aborted; count++) {
       try {
-        const answer = await call<ClusterDescription>(
-          peerUrls[count % peerUrls.length] ?? '',
-          'Describe',
-          asking,
-          DESCRIBE_TIMEOUT_MS,
-        );
-        answers.set(raftId, answer);
-        changes.notify();
+        const url = peerUrls[count % peerUrls.length] ?? '';
+        answers.set(raftId, await call<ClusterDescription>(url, 'Describe', asking, DESCRIBE_TIMEOUT_MS));
+        nextAnswer.resolve();
+        nextAnswer = Promise.withResolvers();
       } catch (err) {
         log.debug('peer does not answer yet', { peer: raftId, err });
       }
@@ -214,18 +210,17 @@ async function identifySelf({ cluster, call, log }: JoinOptions): Promise<Recogn
   const urls = cluster.members
     .filter((member) => member !== cluster.self)
     .flatMap(({ peerUrls }) => peerUrls);
-  const refusals: Error[] = [];
+  let refusal: Error | undefined;
   for (const url of urls.toSorted()) {
     try {
       const description = await call<ClusterDescription>(url, 'Describe', {}, EXISTING_TIMEOUT_MS);
       if (description.members.length > 0) return { description, self: validate(cluster, description) };
     } catch (err) {
-      if (err instanceof OtherMembersError || err instanceof RemovedError) refusals.push(err);
+      if (err instanceof OtherMembersError || err instanceof RemovedError) refusal ??= err;
       else log.warn('failed to get cluster response', { address: url, err });
     }
   }
-  const [objection] = refusals;
-  if (objection !== undefined) throw objection;
+  if (refusal !== undefined) throw refusal;
   throw new Error(
     'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',
   );
@@ -254,18 +249,4 @@ function validate(cluster: InitialCluster, { members, removedMembers }: ClusterD
   }
   if (self === undefined) return fail(`couldn't find local name "${cluster.self.name}" in the cluster`);
   return self;
-}
-
-/** Resolves waiting promises when something has changed since they were made. */
-class ChangeSignal {
-  #next = Promise.withResolvers<void>();
-
-  next(): Promise<void> {
-    return this.#next.promise;
-  }
-
-  notify(): void {
-    this.#next.resolve();
-    this.#next = Promise.withResolvers();
-  }
 }

@@ -14,8 +14,7 @@ export interface ReadsOptions {
 }
 
 interface Batch {
-  readonly waiters: (() => void)[];
-  readonly rejects: ((error: unknown) => void)[];
+  readonly done: PromiseWithResolvers<void>;
   readonly deadlineMs: number;
   askedMs: number;
   context: string;
@@ -51,13 +50,10 @@ export class LinearizableReads {
   wait(): Promise<void> {
     const { clock, timeoutMs, wake } = this.#options;
     const nowMs = clock.monotonic();
-    this.#next ??= { waiters: [], rejects: [], deadlineMs: nowMs + timeoutMs, askedMs: 0, context: '' };
+    this.#next ??= { done: Promise.withResolvers(), deadlineMs: nowMs + timeoutMs, askedMs: 0, context: '' };
     const batch = this.#next;
     wake();
-    return new Promise((resolve, reject) => {
-      batch.waiters.push(resolve);
-      batch.rejects.push(reject);
-    });
+    return batch.done.promise;
   }
 
   beforeRound(): void {
@@ -82,7 +78,7 @@ export class LinearizableReads {
     const ready = this.#confirmed.filter((each) => each.index <= index);
     if (ready.length === 0) return;
     this.#confirmed = this.#confirmed.filter((each) => each.index > index);
-    for (const { batch } of ready) for (const resolve of batch.waiters) resolve();
+    for (const { batch } of ready) batch.done.resolve();
   }
 
   /** To be called for a new leader, which knows nothing of earlier read-index requests. */
@@ -94,7 +90,7 @@ export class LinearizableReads {
     this.#timer?.cancel();
     const batches = [...this.#asked.values(), ...this.#confirmed.map(({ batch }) => batch)];
     if (this.#next !== undefined) batches.push(this.#next);
-    for (const { rejects } of batches) for (const reject of rejects) reject(new EtcdError('stopped'));
+    for (const { done } of batches) done.reject(new EtcdError('stopped'));
     this.#asked.clear();
     this.#confirmed = [];
     this.#next = undefined;
@@ -121,7 +117,7 @@ export class LinearizableReads {
         if (nowMs >= batch.deadlineMs) {
           this.#asked.delete(batch.context);
           this.failedCount++;
-          for (const reject of batch.rejects) reject(new EtcdError('timeout'));
+          batch.done.reject(new EtcdError('timeout'));
         } else if (nowMs - batch.askedMs >= RETRY_MS) {
           this.slowCount++;
           this.#ask(batch);
