@@ -1,5 +1,5 @@
 import { type Permission, PermissionType } from '@kubelab/rpc/etcd';
-import { type KeyRange, type KeyText, keyRange } from '../mvcc/keys.ts';
+import { BEYOND_ALL_KEYS, type KeyRange, type KeyText, keyRange } from '../mvcc/keys.ts';
 
 export interface Role {
   readonly name: string;
@@ -53,7 +53,14 @@ export function mergeRanges(ranges: readonly KeyRange[]): MergedRanges {
 export function covers(merged: MergedRanges, range: KeyRange): boolean {
   const { start, end } = intervalOf(range);
   // Finds the last interval that starts at or before the range. As intervals are never adjacent, no other one can cover it.
-  const candidate = merged.findLast((interval) => interval.start <= start);
+  let low = 0;
+  let high = merged.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((merged[middle]?.start ?? BEYOND_ALL_KEYS) <= start) low = middle + 1;
+    else high = middle;
+  }
+  const candidate = merged[low - 1];
   return candidate !== undefined && start < candidate.end && end <= candidate.end;
 }
 
