@@ -13,6 +13,7 @@ class World {
   revision = 1;
   isLeader = true;
   error: Error | undefined;
+  onCompact = () => {};
   readonly compaction: AutoCompaction;
 
   constructor(setting: AutoCompactionOptions['setting']) {
@@ -24,6 +25,7 @@ class World {
       revision: () => this.revision,
       compact: (revision) => {
         this.compacted.push(revision);
+        this.onCompact();
         return this.error === undefined ? Promise.resolve() : Promise.reject(this.error);
       },
     });
@@ -39,6 +41,14 @@ class World {
 }
 
 suite('automatic compaction', () => {
+  test('a stop during a compaction leaves no timer', async () => {
+    const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
+    world.onCompact = () => world.compaction.stop();
+    await world.minutes(30);
+    assert.deepEqual(world.compacted, [1]);
+    assert.equal(world.clock.pendingTimers, 0);
+  });
+
   test('by age: every retention time, to where the store was a retention time ago', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     await world.minutes(9);

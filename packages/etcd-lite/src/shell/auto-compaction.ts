@@ -52,6 +52,7 @@ export class AutoCompaction {
   /** Time until the next compaction. Before the first one it is the whole retention time. */
   #waitMs: number;
   #previous = 0;
+  /** Undefined after `stop`. */
   #timer: Timer | undefined;
 
   constructor(options: AutoCompactionOptions) {
@@ -63,6 +64,7 @@ export class AutoCompaction {
 
   stop(): void {
     this.#timer?.cancel();
+    this.#timer = undefined;
   }
 
   #next(): void {
@@ -92,7 +94,7 @@ export class AutoCompaction {
         log.warn('auto compaction failed', { mode, revision, err });
       }
     }
-    this.#next();
+    if (this.#timer !== undefined) this.#next();
   }
 
   /** Returns the revision to compact now, or undefined if no compaction is due. */
