@@ -237,6 +237,10 @@ describe('the kubelet’s port', () => {
       get(`/containerLogs/default/web/${container}${query}`, apiServer);
     const text = 'hollow container app of pod default/web: no process, no output\n';
     assert.deepEqual(await logs('app'), { code: 200, body: text });
+    assert.match(
+      (await logs('app', '?timestamps=true')).body,
+      /^[\d-]{10}T[\d:]{8}\.\d{9}Z hollow container app /,
+    );
     assert.deepEqual(await logs('app', '?limitBytes=6'), { code: 200, body: 'hollow' });
     assert.deepEqual(await logs('late'), {
       code: 400,

@@ -7,6 +7,7 @@ import {
   type ContainerConfig,
   type ContainerRecord,
   type ImageInfo,
+  type LogOptions,
   type PodListing,
   type PodSandbox,
   type PodSandboxConfig,
@@ -192,9 +193,16 @@ export class HollowRuntime implements Runtime {
     return Promise.reject(refusal('port-forward'));
   }
 
-  async logs(id: string, _options: unknown, out: { readonly stdout: NodeJS.WritableStream }): Promise<void> {
-    const { name, pod } = this.#container(id);
-    out.stdout.write(`hollow container ${name} of pod ${pod.namespace}/${pod.name}: no process, no output\n`);
+  async logs(
+    id: string,
+    options: LogOptions,
+    out: { readonly stdout: NodeJS.WritableStream },
+  ): Promise<void> {
+    const { name, pod, createdAtMs } = this.#container(id);
+    const time = options.timestamps ? new Date(createdAtMs).toISOString().replace('Z', '000000Z ') : '';
+    out.stdout.write(
+      `${time}hollow container ${name} of pod ${pod.namespace}/${pod.name}: no process, no output\n`,
+    );
   }
 
   async imageStatus(image: string): Promise<ImageInfo | undefined> {
