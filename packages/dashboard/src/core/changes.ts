@@ -1,5 +1,5 @@
 import { differences } from '@kubelab/inspect/differences';
-import type { Meta } from '@kubelab/inspect/objects';
+import { keyOf, type Meta } from '@kubelab/inspect/objects';
 
 /** The difference of an object between two moments. */
 export interface Change {
@@ -18,13 +18,13 @@ const FIELDS_MAX = 6;
 const IGNORED_FIELDS = new Set(['resourceVersion', 'managedFields', 'generation', 'observedGeneration']);
 
 export function changesBetween(before: readonly Comparable[], after: readonly Comparable[]): Change[] {
-  const old = new Map(before.map((object) => [uidOf(object), object]));
-  const now = new Set(after.map(uidOf));
+  const old = new Map(before.map((object) => [keyOf(object), object]));
+  const now = new Set(after.map(keyOf));
   const changes: Change[] = before
-    .filter((object) => !now.has(uidOf(object)))
+    .filter((object) => !now.has(keyOf(object)))
     .map(({ metadata }) => ({ what: 'removed', metadata, fields: [] }));
   for (const object of after) {
-    const earlier = old.get(uidOf(object));
+    const earlier = old.get(keyOf(object));
     if (earlier === undefined) changes.push({ what: 'added', metadata: object.metadata, fields: [] });
     else if (earlier.metadata.resourceVersion !== object.metadata.resourceVersion) {
       const fields = differingFields(earlier, object);
@@ -32,10 +32,6 @@ export function changesBetween(before: readonly Comparable[], after: readonly Co
     }
   }
   return changes;
-}
-
-function uidOf({ metadata }: Comparable): string {
-  return metadata.uid ?? `${metadata.namespace ?? ''}/${metadata.name}`;
 }
 
 /** The first few paths at which two values differ. A path ends at a list, so that it stays short. */

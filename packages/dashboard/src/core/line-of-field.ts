@@ -1,4 +1,4 @@
-import { isMap, isScalar, LineCounter, type Node, parseDocument } from 'yaml';
+import { isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
 
 /** Splits `spec.containers[0].image` or `metadata.labels[app.kubernetes.io/name]` into its parts. */
 export function fieldParts(field: string): (string | number)[] {
@@ -21,17 +21,11 @@ export function lineOfField(text: string, field: string): number | undefined {
     const pair = isMap(node)
       ? node.items.find(({ key }) => isScalar(key) && String(key.value) === String(part))
       : undefined;
-    const next: unknown = pair === undefined ? childOf(node, part) : pair.value;
+    const next: unknown = isSeq(node) ? node.items[Number(part)] : pair?.value;
     if (pair === undefined && next === undefined) break;
     const place = (pair?.key ?? next) as Node | undefined;
     offset = place?.range?.[0] ?? offset;
     node = next;
   }
   return offset === undefined ? undefined : lines.linePos(offset).line;
-}
-
-function childOf(node: unknown, part: string | number): unknown {
-  if (typeof node !== 'object' || node === null || !('items' in node) || !Array.isArray(node.items))
-    return undefined;
-  return isMap(node) ? undefined : (node.items as unknown[])[Number(part)];
 }

@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { errorMessage, readAtMost } from '@kubelab/component-base';
 import type { Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
@@ -61,14 +61,6 @@ export function answer(response: ServerResponse, code: number, message: string, 
   response.writeHead(code, { 'content-type': 'application/json', ...AS_DATA }).end(JSON.stringify(status));
 }
 
-function pick(
-  headers: IncomingMessage['headers'],
-  names: readonly string[],
-): Record<string, string | string[]> {
-  return Object.fromEntries(
-    names.flatMap((name) => {
-      const value = headers[name];
-      return value === undefined ? [] : [[name, value]];
-    }),
-  );
+function pick(headers: IncomingHttpHeaders, names: readonly string[]): IncomingHttpHeaders {
+  return Object.fromEntries(names.filter((name) => name in headers).map((name) => [name, headers[name]]));
 }

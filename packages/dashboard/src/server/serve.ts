@@ -9,6 +9,7 @@ import {
   rejectMalformedRequest,
 } from '@kubelab/component-base/http';
 import { checkKey } from '@kubelab/ui-common/access-key';
+import { MESSAGE_BYTES_MAX } from '@kubelab/ui-common/channel';
 import { type DemoOffer, demoUrl } from '@kubelab/ui-common/demo';
 import { demoObjects } from '@kubelab/ui-common/demo-manifests';
 import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
@@ -35,7 +36,6 @@ export interface ServeDeps {
 }
 
 const LOGIN_BYTES_MAX = 8192;
-const PAGE_MESSAGE_BYTES_MAX = 1024 * 1024;
 
 /** The dashboard's HTTP server. It keeps no state between requests, because the cookie contains the visitor's identity. */
 export function createDashboardServer(deps: ServeDeps): Server {
@@ -66,18 +66,23 @@ export function createDashboardServer(deps: ServeDeps): Server {
     }
     const url = new URL(request.url ?? '/', 'http://dashboard');
     const path = url.pathname;
-    if (path === '/session') return session(request, response);
-    if (path.startsWith(`${API_PREFIX}/`)) {
+    const withVisitor = (serve: (visitor: Visitor) => Promise<void>) => {
       const visitor = visitorOf(request);
-      return visitor === undefined ? noVisitor(response) : forwardToApi(api, visitor, request, response);
-    }
-    if (path.startsWith('/control/')) return passControl(request, response, path.slice('/control'.length));
+      if (visitor !== undefined) return serve(visitor);
+      return answer(response, 401, 'this browser has no access key for the lab, or the key has expired');
+    };
+    if (path === '/session') return withVisitor((visitor) => session(visitor, request, response));
+    if (path.startsWith(`${API_PREFIX}/`))
+      return withVisitor((visitor) => forwardToApi(api, visitor, request, response));
+    if (path.startsWith('/control/'))
+      return withVisitor((visitor) => passControl(visitor, request, response, path.slice('/control'.length)));
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       answer(response, 405, 'only GET is allowed here');
       return;
     }
-    if (path === '/demo') return offerDemo(request, response);
-    if (path === '/traces') return serveTraces(request, response, url.searchParams.get('since') ?? '');
+    if (path === '/demo') return withVisitor(() => offerDemo(response));
+    if (path === '/traces')
+      return withVisitor((visitor) => serveTraces(visitor, response, url.searchParams.get('since') ?? ''));
     const key = url.searchParams.get('key');
     if (key === null) return site.serve(path, response);
     enter(request, response, key);
@@ -87,7 +92,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
   function enter(request: IncomingMessage, response: ServerResponse, key: string): void {
     const verdict = checkKey(secret, key, clock.now());
     if (verdict === 'valid') {
-      giveCookie(request, response, {});
+      giveCookie(request, response);
       site.plain(response, 200, '<p>Opening the lab.</p>', 0);
       return;
     }
@@ -103,16 +108,8 @@ export function createDashboardServer(deps: ServeDeps): Server {
     );
   }
 
-  function giveCookie(
-    request: IncomingMessage,
-    response: ServerResponse,
-    visitor: Omit<Visitor, 'untilMs'>,
-  ): void {
-    const value = sealVisitor(
-      secret,
-      { ...visitor, untilMs: clock.now() + VISIT_VALID_MS },
-      deps.randomBytes(12),
-    );
+  function giveCookie(request: IncomingMessage, response: ServerResponse, token?: string): void {
+    const value = sealVisitor(secret, { token, untilMs: clock.now() + VISIT_VALID_MS }, deps.randomBytes(12));
     response.setHeader(
       'set-cookie',
       `${cookieName(request)}=${value}; Path=/; HttpOnly; SameSite=Strict; Max-Age=${VISIT_VALID_MS / 1000}`,
@@ -123,12 +120,11 @@ export function createDashboardServer(deps: ServeDeps): Server {
    * GET returns the present identity. POST `{token}` switches to the user of the token, and without a token back to the lab's
    * administrator.
    */
-  async function session(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const visitor = visitorOf(request);
-    if (visitor === undefined) {
-      noVisitor(response);
-      return;
-    }
+  async function session(
+    visitor: Visitor,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
     let token = visitor.token;
     if (request.method === 'POST') {
       const body = await readAtMost(request, LOGIN_BYTES_MAX);
@@ -138,27 +134,17 @@ export function createDashboardServer(deps: ServeDeps): Server {
         return;
       }
       token = given === '' ? undefined : given;
-      giveCookie(request, response, token === undefined ? {} : { token });
+      giveCookie(request, response, token);
     }
-    response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' }).end(
-      JSON.stringify({
-        lab: deps.lab,
-        hasToken: token !== undefined,
-        hasControl: control !== undefined,
-      }),
-    );
+    sendJson(response, { lab: deps.lab, hasToken: token !== undefined, hasControl: control !== undefined });
   }
 
   async function passControl(
+    visitor: Visitor,
     request: IncomingMessage,
     response: ServerResponse,
     path: string,
   ): Promise<void> {
-    const visitor = visitorOf(request);
-    if (visitor === undefined) {
-      noVisitor(response);
-      return;
-    }
     if (control === undefined) {
       answer(response, 404, 'this dashboard was started without a control service');
       return;
@@ -187,25 +173,14 @@ export function createDashboardServer(deps: ServeDeps): Server {
     }
   }
 
-  async function offerDemo(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (visitorOf(request) === undefined) return noVisitor(response);
+  async function offerDemo(response: ServerResponse): Promise<void> {
     const url = deps.webPort === undefined ? undefined : demoUrl(deps.webPort);
-    const offer: DemoOffer = { objects: await demoObjects(), url };
-    response
-      .writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
-      .end(JSON.stringify(offer));
+    sendJson(response, { objects: await demoObjects(), url } satisfies DemoOffer);
   }
 
-  async function serveTraces(
-    request: IncomingMessage,
-    response: ServerResponse,
-    since: string,
-  ): Promise<void> {
-    const visitor = visitorOf(request);
-    if (visitor === undefined) return noVisitor(response);
+  async function serveTraces({ token }: Visitor, response: ServerResponse, since: string): Promise<void> {
     const { gatherTraces } = await import('./traces.ts');
-    const text = JSON.stringify(await gatherTraces(api, control, visitor.token, since));
-    response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' }).end(text);
+    sendJson(response, await gatherTraces(api, control, token, since));
   }
 
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
@@ -220,7 +195,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
       return;
     }
     const [{ WebSocketServer }, { serveChannel }] = await Promise.all([import('ws'), import('./channel.ts')]);
-    const accepting = new WebSocketServer({ noServer: true, maxPayload: PAGE_MESSAGE_BYTES_MAX });
+    const accepting = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
     accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor, tutor));
   }
 
@@ -243,8 +218,9 @@ export function createDashboardServer(deps: ServeDeps): Server {
   }
 }
 
-function noVisitor(response: ServerResponse): void {
-  answer(response, 401, 'this browser has no access key for the lab, or the key has expired');
+function sendJson(response: ServerResponse, body: object): void {
+  const text = JSON.stringify(body);
+  response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' }).end(text);
 }
 
 /** Cookies do not depend on the port, so the dashboard of each lab on this machine uses a name of its own. */

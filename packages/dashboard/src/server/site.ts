@@ -51,16 +51,19 @@ export class Site {
 
   async serve(path: string, response: ServerResponse): Promise<void> {
     const state = await this.#build.state();
-    if (state !== 'built') {
-      const failed = state === 'building' ? undefined : state.error;
-      this.plain(
+    if (state === 'building')
+      return this.plain(
         response,
-        failed === undefined ? 503 : 500,
-        waitingPage(failed),
-        failed === undefined ? 1 : undefined,
+        503,
+        '<p>Building the dashboard. This takes a few seconds the first time.</p>',
+        1,
       );
-      return;
-    }
+    if (state !== 'built')
+      return this.plain(
+        response,
+        500,
+        `<p>The dashboard could not be built.</p><pre>${escapeHtml(state.error)}</pre>`,
+      );
     const file = normalize(path).replace(/^[/\\]+/, '');
     if (file.startsWith('assets/') && extname(file) !== '') await this.#asset(file, response);
     else await this.#index(response);
@@ -112,12 +115,6 @@ const PLAIN_STYLE =
   ':root{color-scheme:light dark}body{margin:0;min-height:100vh;display:grid;place-items:center;' +
   'font:1.05rem/1.6 system-ui,sans-serif;background:light-dark(#f6f4ef,#12161b);color:light-dark(#22282f,#e3e6e8)}' +
   'main{max-width:34rem;padding:2rem}code{font-family:ui-monospace,monospace}pre{white-space:pre-wrap}';
-
-function waitingPage(error: string | undefined): string {
-  return error === undefined
-    ? '<p>Building the dashboard. This takes a few seconds the first time.</p>'
-    : `<p>The dashboard could not be built.</p><pre>${escapeHtml(error)}</pre>`;
-}
 
 export function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);

@@ -102,6 +102,11 @@ export function controllerOf({ metadata }: { readonly metadata: Meta }): OwnerRe
   return metadata.ownerReferences?.find(({ controller }) => controller === true);
 }
 
+/** Identifies an object among those of its kind. */
+export function keyOf({ metadata }: { readonly metadata: Meta }): string {
+  return metadata.uid ?? `${metadata.namespace ?? ''}/${metadata.name}`;
+}
+
 export function isLeaving({ metadata }: { readonly metadata: Meta }): boolean {
   return metadata.deletionTimestamp !== undefined && metadata.deletionTimestamp !== null;
 }

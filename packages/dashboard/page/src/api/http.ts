@@ -13,16 +13,9 @@ export class ApiError extends Error {
 }
 
 export interface Status {
-  readonly kind?: string;
   readonly message?: string;
   readonly reason?: string;
-  readonly details?: {
-    readonly causes?: readonly {
-      readonly field?: string;
-      readonly message?: string;
-      readonly reason?: string;
-    }[];
-  };
+  readonly details?: { readonly causes?: readonly { readonly field?: string; readonly message?: string }[] };
 }
 
 const NO_KEY = 401;
@@ -70,6 +63,10 @@ export async function kube<T>(path: string, ask?: Ask): Promise<T> {
   return answer;
 }
 
+export function mergePatch(path: string, body: unknown): Promise<unknown> {
+  return kube(path, { method: 'PATCH', type: 'application/merge-patch+json', body });
+}
+
 function statusOf(text: string): Status | undefined {
   try {
     const value = JSON.parse(text) as Status;
@@ -81,4 +78,8 @@ function statusOf(text: string): Status | undefined {
 
 export function sentenceOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+export function asApiError(error: unknown): ApiError {
+  return error instanceof ApiError ? error : new ApiError(0, undefined, sentenceOf(error));
 }

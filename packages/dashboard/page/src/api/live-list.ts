@@ -1,6 +1,6 @@
-import type { Meta } from '@kubelab/inspect/objects';
-import { channel, type Stream } from './channel.ts';
-import { ApiError, kube, sentenceOf } from './http.ts';
+import { keyOf, type Meta } from '@kubelab/inspect/objects';
+import { ApiError, asApiError, kube } from './http.ts';
+import { source, type Stream } from './source.ts';
 
 export interface KubeObject {
   readonly apiVersion?: string;
@@ -13,9 +13,9 @@ interface ListAnswer {
   readonly items: readonly KubeObject[] | null;
 }
 
-interface WatchEvent {
+export interface WatchEvent<T> {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
-  readonly object: KubeObject & { readonly message?: string; readonly code?: number };
+  readonly object: T;
 }
 
 const RETRY_MS = 1000;
@@ -31,6 +31,7 @@ export class LiveList {
   readonly #items = new Map<string, KubeObject>();
   readonly #listeners = new Set<() => void>();
   #snapshot: readonly KubeObject[] = [];
+  /** The newest resourceVersion received. */
   #revision = '';
   #stream: Stream | undefined;
   #retry: ReturnType<typeof setTimeout> | undefined;
@@ -47,11 +48,6 @@ export class LiveList {
   /** Returns the same array until something changes. */
   get items(): readonly KubeObject[] {
     return this.#snapshot;
-  }
-
-  /** The newest resourceVersion received. */
-  get revision(): string {
-    return this.#revision;
   }
 
   subscribe(listener: () => void): () => void {
@@ -86,19 +82,13 @@ export class LiveList {
       this.#changed();
       this.#watch();
     } catch (error) {
-      this.#fail(error instanceof ApiError ? error : new ApiError(0, undefined, sentenceOf(error)));
+      this.#fail(asApiError(error));
     }
   }
 
   #watch(): void {
-    let rest = '';
-    const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${this.#revision}`;
-    this.#stream = channel.open('read', `${this.path}${this.path.includes('?') ? '&' : '?'}${query}`, {
-      onData: (text) => {
-        const lines = (rest + text).split('\n');
-        rest = lines.pop() ?? '';
-        for (const line of lines) if (line !== '') this.#apply(JSON.parse(line) as WatchEvent);
-      },
+    this.#stream = openWatch<KubeObject>(this.path, this.#revision, {
+      onEvent: (event) => this.#apply(event),
       onEnd: (why) => {
         this.#stream = undefined;
         if (!this.#isRunning) return;
@@ -108,7 +98,7 @@ export class LiveList {
     });
   }
 
-  #apply({ type, object }: WatchEvent): void {
+  #apply({ type, object }: WatchEvent<KubeObject>): void {
     if (type === 'ERROR') {
       // The watch's revision was compacted, so everything is listed again.
       this.#stream?.end();
@@ -141,8 +131,25 @@ export class LiveList {
   }
 }
 
-function keyOf({ metadata }: KubeObject): string {
-  return metadata.uid ?? `${metadata.namespace ?? ''}/${metadata.name}`;
+interface WatchOptions<T> {
+  readonly accept?: string;
+  readonly onEvent: (event: WatchEvent<T>) => void;
+  readonly onEnd: (why: string) => void;
+}
+
+export function openWatch<T>(
+  path: string,
+  revision: string,
+  { accept, onEvent, onEnd }: WatchOptions<T>,
+): Stream {
+  const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${revision}`;
+  let rest = '';
+  const onData = (text: string) => {
+    const lines = (rest + text).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) if (line !== '') onEvent(JSON.parse(line) as WatchEvent<T>);
+  };
+  return source.open('read', `${path}${path.includes('?') ? '&' : '?'}${query}`, { onData, onEnd }, accept);
 }
 
 const lists = new Map<string, LiveList>();

@@ -1,7 +1,7 @@
 import { decodeEvent, type PageMessage } from '@kubelab/ui-common/channel';
-import { CONNECTION_LOST } from './channel.ts';
 import type { Answer, Ask, Source, Stream, StreamHandlers } from './source.ts';
 
+const CONNECTION_LOST = 'The connection to the dashboard was lost.';
 const RETRY_MS = [250, 500, 1000, 2000];
 const READ_ATTEMPTS_MAX = 3;
 

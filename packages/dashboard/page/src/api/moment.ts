@@ -20,10 +20,12 @@ export async function kubeAt<T>(url: string, at: Moment | undefined, ask?: Ask):
   query.set('resourceVersionMatch', 'Exact');
   if (place.name === undefined) return kube<T>(`${path}?${query.toString()}`, ask);
   query.set('fieldSelector', `metadata.name=${place.name}`);
-  const { items } = await kube<{ items: readonly T[] | null }>(
-    `${path.slice(0, path.lastIndexOf('/'))}?${query.toString()}`,
-    ask,
-  );
+  const collection = path.slice(0, path.lastIndexOf('/'));
+  const { items } = await kube<{ items: readonly T[] | null }>(`${collection}?${query.toString()}`, ask);
   if (items?.[0] === undefined) throw new ApiError(404, undefined, 'The object did not exist at that time.');
   return items[0];
+}
+
+export async function listAt<T>(url: string, at: Moment | undefined, ask?: Ask): Promise<readonly T[]> {
+  return (await kubeAt<{ items: readonly T[] | null }>(url, at, ask)).items ?? [];
 }

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, sentenceOf } from './http.ts';
+import { type ApiError, asApiError } from './http.ts';
 import { type KubeObject, liveList } from './live-list.ts';
-import { kubeAt, type Moment, moment } from './moment.ts';
+import { listAt, type Moment, moment } from './moment.ts';
 import { useStore } from './store.ts';
 
 export interface Objects<T> {
@@ -34,16 +34,9 @@ export function useObjects<T extends KubeObject>(path: string | undefined): Obje
 
 function readPast<T>(path: string, at: Moment, show: (objects: Objects<T>) => void): () => void {
   const stop = new AbortController();
-  kubeAt<{ items: readonly T[] | null }>(path, at, { signal: stop.signal }).then(
-    ({ items }) => show({ items: items ?? [], isLoaded: true }),
-    (error: unknown) => {
-      if (stop.signal.aborted) return;
-      show({
-        items: [],
-        isLoaded: true,
-        error: error instanceof ApiError ? error : new ApiError(0, undefined, sentenceOf(error)),
-      });
-    },
+  listAt<T>(path, at, { signal: stop.signal }).then(
+    (items) => show({ items, isLoaded: true }),
+    (error: unknown) => stop.signal.aborted || show({ items: [], isLoaded: true, error: asApiError(error) }),
   );
   return () => stop.abort();
 }

@@ -10,13 +10,12 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { useObjects } from '../api/use-objects.ts';
 import { RecordedStopwatch } from '../recording/recorded-stopwatch.tsx';
-import { attempt } from '../shell/notices.tsx';
+import { Button } from '../shell/button.tsx';
 import { Cells } from './cells.tsx';
 import { DemoCard } from './demo.tsx';
-import { useFaults } from './faults.ts';
+import { dismissStopwatch, useFaults } from './faults.ts';
 import { leadersOf } from './leaders.ts';
 import { Members } from './members.tsx';
-import { cordon, drain } from './node-actions.ts';
 import { NodeBox } from './node-box.tsx';
 import { NodeCard, PodCard } from './pick-card.tsx';
 import { StopwatchCard } from './stopwatch-card.tsx';
@@ -75,19 +74,6 @@ export function BoardPage() {
     (node: NodeObject) => setPicked({ kind: 'node', uid: node.metadata.uid ?? '' }),
     [],
   );
-  const latest = useRef(byNode);
-  latest.current = byNode;
-  const onDrain = useCallback(
-    (node: NodeObject) => attempt(() => drain(node, latest.current.get(node.metadata.name) ?? [])),
-    [],
-  );
-  const onCordon = useCallback(
-    (node: NodeObject, isCordoned: boolean) => attempt(() => cordon(node, isCordoned)),
-    [],
-  );
-  const act = useRef(faults.act);
-  act.current = faults.act;
-  const onAct = useCallback<typeof faults.act>((member, operation) => act.current(member, operation), []);
   const isPicked = ({ metadata }: PodObject | NodeObject) => metadata.uid === picked?.uid;
   const pickedPod = picked?.kind === 'pod' ? podItems.find(isPicked) : undefined;
   const pickedNode = picked?.kind === 'node' ? nodes.items.find(isPicked) : undefined;
@@ -104,24 +90,20 @@ export function BoardPage() {
           <small>{pods.isLoaded ? summary.detail : ' '}</small>
         </h1>
         <div class="zoom">
-          <button
-            type="button"
-            class="button"
+          <Button
             aria-label="Zoom out"
             disabled={layout.density === 'bars'}
             onClick={() => setZoom(zoom - 1)}
           >
             −
-          </button>
-          <button
-            type="button"
-            class="button"
+          </Button>
+          <Button
             aria-label="Zoom in"
             disabled={layout.density === 'names'}
             onClick={() => setZoom(zoom + 1)}
           >
             +
-          </button>
+          </Button>
         </div>
       </header>
       {nodes.error !== undefined && <p class="notice is-bad">{nodes.error.message}</p>}
@@ -146,9 +128,7 @@ export function BoardPage() {
                 lit={lit}
                 onPick={onPick}
                 onPickNode={onPickNode}
-                onAct={onAct}
-                onDrain={onDrain}
-                onCordon={onCordon}
+                onAct={faults.act}
               />
             ))}
           </div>
@@ -172,7 +152,7 @@ export function BoardPage() {
               watch={faults.watch}
               nowMs={faults.nowMs}
               hindrance={obstacle(present?.members ?? [], faults.watch.member)}
-              onDismiss={faults.dismiss}
+              onDismiss={dismissStopwatch}
             />
           )}
           {pickedPod !== undefined && <PodCard pod={pickedPod} onClose={onClose} />}
@@ -183,11 +163,11 @@ export function BoardPage() {
               pods={byNode.get(pickedNode.metadata.name) ?? NO_PODS}
               lit={lit}
               onPick={onPick}
-              onAct={onAct}
+              onAct={faults.act}
               onClose={onClose}
             />
           )}
-          {lab !== undefined && <Members lab={lab} leaders={leaders} onAct={onAct} />}
+          {lab !== undefined && <Members lab={lab} leaders={leaders} onAct={faults.act} />}
         </aside>
       </div>
     </>

@@ -7,6 +7,7 @@ import { moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { isLessonNode } from '../lesson/lesson-node.ts';
+import { Button } from '../shell/button.tsx';
 import { attempt } from '../shell/notices.tsx';
 
 /** What the empty board shows: the button that starts the demo. */
@@ -27,9 +28,9 @@ export function FirstSteps() {
         The demo is a small web application to experiment with: three pods behind an Ingress, and a counter
         with a persistent volume.
       </p>
-      <button type="button" class="button is-main" disabled={isStarting} onClick={start}>
+      <Button class="is-main" disabled={isStarting} onClick={start}>
         Start the demo
-      </button>
+      </Button>
     </section>
   );
 }

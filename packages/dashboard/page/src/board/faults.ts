@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { FAULTS } from '@kubelab/inspect/members';
 import {
   advance,
@@ -11,7 +11,7 @@ import {
 import { type Lab, type Member, type Operation, operate, watchClosely } from '../api/lab.ts';
 import { liveList } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
-import { Store } from '../api/store.ts';
+import { Store, useStore } from '../api/store.ts';
 import { attempt } from '../shell/notices.tsx';
 import type { Leaders } from './leaders.ts';
 import { type LeaseObject, nodeLeasePath } from './types.ts';
@@ -28,7 +28,6 @@ export interface Faults {
   readonly watch: Stopwatch | undefined;
   readonly nowMs: number;
   readonly act: (member: Member, operation: Operation) => void;
-  readonly dismiss: () => void;
 }
 
 /**
@@ -36,11 +35,10 @@ export interface Faults {
  * follows the cluster until all stages are reached.
  */
 export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leaders): Faults {
-  const [watch, setWatch] = useState(running.value);
+  const watch = useStore(running);
   const [nowMs, setNow] = useState(() => performance.now());
   const latest = useRef({ cluster, leaders });
   latest.current = { cluster, leaders };
-  useEffect(() => running.subscribe(() => setWatch(running.value)), []);
 
   const begin = (member: Member, what: string, agoMs = 0) => {
     if (moment.value !== undefined) return;
@@ -90,19 +88,12 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
     };
   }, [isRunning, watch?.startMs]);
 
-  return useMemo(
-    () => ({
-      watch,
-      nowMs,
-      act(member, operation) {
-        const what = FAULTS[operation];
-        if (what !== undefined) begin(member, what);
-        attempt(() => operate(member.name, operation));
-      },
-      dismiss: dismissStopwatch,
-    }),
-    [watch, nowMs],
-  );
+  const act = useCallback((member: Member, operation: Operation) => {
+    const what = FAULTS[operation];
+    if (what !== undefined) begin(member, what);
+    attempt(() => operate(member.name, operation));
+  }, []);
+  return { watch, nowMs, act };
 }
 
 export function dismissStopwatch(): void {

@@ -1,4 +1,6 @@
 import type { Lab, Member, Operation } from '../api/lab.ts';
+import { isLessonNode } from '../lesson/lesson-node.ts';
+import { Button } from '../shell/button.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { type Leaders, roleOf } from './leaders.ts';
 import { memberActions } from './member-actions.ts';
@@ -38,13 +40,11 @@ export function Members({ lab, leaders, onAct }: Props) {
 
 function MemberRow({ member, leaders, onAct }: { member: Member } & Omit<Props, 'lab'>) {
   const role = roleOf(member, leaders);
-  const tone =
-    member.state === 'running' && !member.isCut ? 'ready' : member.state === 'down' ? 'failing' : 'starting';
   const state = member.isCut ? 'cut off' : member.state === 'running' ? undefined : member.state;
   const { store } = member;
   return (
     <div class={`member${member.state === 'down' ? ' is-down' : ''}`} data-member={member.name}>
-      <span class={`lamp tone-${tone}`} />
+      <span class={`lamp tone-${toneOf(member)}`} />
       <span class="name">{member.name}</span>
       <span class={`role${role === 'leader' ? ' leads' : ''}`}>
         {state ?? role ?? ''}
@@ -54,5 +54,20 @@ function MemberRow({ member, leaders, onAct }: { member: Member } & Omit<Props, 
         ⋯
       </Menu>
     </div>
+  );
+}
+
+export function toneOf({ state, isCut }: Member): string {
+  return state === 'running' && !isCut ? 'ready' : state === 'down' ? 'failing' : 'starting';
+}
+
+/** The button beside a member's menu, for its most common action. */
+export function KillOrStart({ member, onAct }: { member: Member } & Pick<Props, 'onAct'>) {
+  if (member.state === 'down') return <Button onClick={() => onAct(member, 'start')}>Start</Button>;
+  if (member.state !== 'running' || isLessonNode(member)) return null;
+  return (
+    <Button class="is-quiet is-danger" onClick={() => onAct(member, 'kill')}>
+      Kill
+    </Button>
   );
 }

@@ -1,19 +1,15 @@
 import { controllerOf, isLeaving } from '@kubelab/inspect/objects';
-import { ApiError, kube } from '../api/http.ts';
+import { ApiError, kube, mergePatch } from '../api/http.ts';
 import { notify } from '../shell/notices.tsx';
 import type { NodeObject, PodObject } from './types.ts';
 
-const MERGE = 'application/merge-patch+json';
 /** Pause before an eviction that a disruption budget refused is tried again. */
 const RETRY_MS = 1000;
 const DRAIN_MS = 5 * 60_000;
 
 export function cordon(node: NodeObject, isCordoned: boolean): Promise<unknown> {
-  return kube(`/api/v1/nodes/${encodeURIComponent(node.metadata.name)}`, {
-    method: 'PATCH',
-    type: MERGE,
-    body: { spec: { unschedulable: isCordoned ? true : null } },
-  });
+  const spec = { unschedulable: isCordoned ? true : null };
+  return mergePatch(`/api/v1/nodes/${encodeURIComponent(node.metadata.name)}`, { spec });
 }
 
 /** Does what `kubectl drain --ignore-daemonsets` does: cordons the node and evicts its pods. */

@@ -2,10 +2,12 @@ import { memo } from 'preact/compat';
 import { isReady } from '@kubelab/inspect/objects';
 import { podState, type PodTone } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
-import { isLessonNode } from '../lesson/lesson-node.ts';
 import { Menu } from '../shell/menu.tsx';
+import { attempt } from '../shell/notices.tsx';
 import { Cells } from './cells.tsx';
 import { memberActions } from './member-actions.ts';
+import { KillOrStart } from './members.tsx';
+import { cordon, drain } from './node-actions.ts';
 import type { NodeObject, PodObject } from './types.ts';
 
 interface Props {
@@ -22,13 +24,10 @@ interface Props {
   readonly onPick: (pod: PodObject) => void;
   readonly onPickNode: (node: NodeObject) => void;
   readonly onAct: (member: Member, operation: Operation) => void;
-  readonly onDrain: (node: NodeObject) => void;
-  readonly onCordon: (node: NodeObject, isCordoned: boolean) => void;
 }
 
 export const NodeBox = memo((props: Props) => {
-  const { node, member, pods, hasNames, isRoomy, isLive, lit, onPick, onPickNode, onAct, onDrain, onCordon } =
-    props;
+  const { node, member, pods, hasNames, isRoomy, isLive, lit, onPick, onPickNode, onAct } = props;
   const { name } = node.metadata;
   const ready = isReady(node);
   const isCordoned = node.spec?.unschedulable === true;
@@ -58,23 +57,17 @@ export const NodeBox = memo((props: Props) => {
         </button>
         {isRoomy && <span class="node-word">{word}</span>}
         <span class="acts">
-          {isLive && isRoomy && member?.state === 'running' && !isLessonNode(member) && (
-            <button type="button" class="button is-quiet is-danger" onClick={() => onAct(member, 'kill')}>
-              Kill
-            </button>
-          )}
-          {isLive && isRoomy && member?.state === 'down' && (
-            <button type="button" class="button" onClick={() => onAct(member, 'start')}>
-              Start
-            </button>
-          )}
+          {isLive && isRoomy && member !== undefined && <KillOrStart member={member} onAct={onAct} />}
           {isLive && (
             <Menu
               label={`More actions for ${name}`}
               items={[
                 ...memberActions(member, onAct),
-                { label: isCordoned ? 'Uncordon' : 'Cordon', act: () => onCordon(node, !isCordoned) },
-                { label: 'Drain', isHidden: isDown, act: () => onDrain(node) },
+                {
+                  label: isCordoned ? 'Uncordon' : 'Cordon',
+                  act: () => attempt(() => cordon(node, !isCordoned)),
+                },
+                { label: 'Drain', isHidden: isDown, act: () => attempt(() => drain(node, pods)) },
               ]}
             >
               ⋯

@@ -2,6 +2,8 @@ import { isReady } from '@kubelab/inspect/objects';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
 import { source } from '../api/source.ts';
+import { Button } from '../shell/button.tsx';
+import { CardHead } from '../shell/card-head.tsx';
 import { link } from '../shell/route.ts';
 import { Cells } from './cells.tsx';
 import { memberActions } from './member-actions.ts';
@@ -18,7 +20,7 @@ export function PodCard({ pod, onClose }: PodProps) {
   const to = (tab?: string) => link(['objects', '-', 'v1', 'pods', namespace, name], { tab });
   return (
     <section class="pick card" aria-label={`Pod ${name}`}>
-      <Head name={name} onClose={onClose} />
+      <CardHead title={name} onClose={onClose} />
       <p>
         {podState(pod).word} · {namespace}
         {pod.spec?.nodeName === undefined ? '' : ` · ${pod.spec.nodeName}`}
@@ -59,7 +61,7 @@ export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: No
   const actions = memberActions(member, onAct).filter(({ isHidden }) => !isHidden);
   return (
     <section class="pick card" aria-label={`Node ${name}`}>
-      <Head name={name} onClose={onClose} />
+      <CardHead title={name} onClose={onClose} />
       <p>
         {isReady(node) ? 'Ready' : 'Not ready'} · {pods.length} pods
       </p>
@@ -68,25 +70,14 @@ export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: No
           Details
         </a>
         {actions.slice(0, 2).map(({ label, isDanger, act }) => (
-          <button key={label} type="button" class={`button${isDanger ? ' is-danger' : ''}`} onClick={act}>
+          <Button key={label} class={isDanger ? 'is-danger' : ''} onClick={act}>
             {label}
-          </button>
+          </Button>
         ))}
       </div>
       <div class={`pick-pods is-names${lit === undefined ? '' : ' is-lighting'}`}>
         <Cells pods={pods} hasNames lit={lit} onPick={onPick} />
       </div>
     </section>
-  );
-}
-
-function Head({ name, onClose }: { name: string; onClose: () => void }) {
-  return (
-    <header class="watch-head">
-      <h2>{name}</h2>
-      <button type="button" class="button is-quiet" onClick={onClose} aria-label="Close">
-        ✕
-      </button>
-    </header>
   );
 }

@@ -1,4 +1,5 @@
 import { formatTook, type Stopwatch } from '@kubelab/inspect/stopwatch';
+import { Button } from '../shell/button.tsx';
 
 interface Props {
   readonly watch: Stopwatch;
@@ -25,9 +26,9 @@ export function StopwatchCard({ watch, nowMs, hindrance, onDismiss }: Props) {
           {watch.member} {watch.what}
         </h2>
         {onDismiss !== undefined && (
-          <button type="button" class="button is-quiet" onClick={onDismiss} aria-label="Close the stopwatch">
+          <Button class="is-quiet" onClick={onDismiss} aria-label="Close the stopwatch">
             ✕
-          </button>
+          </Button>
         )}
       </header>
       {isAllSkipped ? (

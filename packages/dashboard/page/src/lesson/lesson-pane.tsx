@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { lab, type Member, operate } from '../api/lab.ts';
 import { useStore } from '../api/store.ts';
 import { dismissStopwatch } from '../board/faults.ts';
+import { Button } from '../shell/button.tsx';
 import { attempt } from '../shell/notices.tsx';
 import { isLessonNode } from './lesson-node.ts';
 import { LessonTerminals } from './lesson-terminals.tsx';
@@ -32,9 +33,9 @@ export function LessonPane() {
         <header>
           <h2>{isCourse ? 'Lessons' : current.title}</h2>
           {current !== undefined && (
-            <button type="button" class="button is-quiet" onClick={() => setListsCourse(!listsCourse)}>
+            <Button class="is-quiet" onClick={() => setListsCourse(!listsCourse)}>
               {listsCourse ? 'Back' : 'All lessons'}
-            </button>
+            </Button>
           )}
         </header>
         {lost !== undefined && (
@@ -197,14 +198,13 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
     } else if (words[0] !== 'again' || confirm(`Restart this lesson? ${RESET_WARNING}`)) learn.run(...words);
   };
   const button = (label: string, words: readonly string[], style = '', isUsed = false) => (
-    <button
-      type="button"
-      class={`button ${style}`}
+    <Button
+      class={style}
       disabled={waits || isUsed || (state === 'interrupted' && words[0] !== 'again')}
       onClick={() => press(words)}
     >
       {label}
-    </button>
+    </Button>
   );
   const node = useStore(lab)?.members.find(isLessonNode);
   const isNodeAway =
@@ -242,9 +242,7 @@ function NodeAway({ node: { name, state } }: { node: Member }) {
   return (
     <p class="notice is-bad" role="status">
       The terminal and the checks run on {name}, which is {operation === 'reconnect' ? 'cut off' : state}.
-      <button type="button" class="button" onClick={() => attempt(() => operate(name, operation))}>
-        Recover the node
-      </button>
+      <Button onClick={() => attempt(() => operate(name, operation))}>Recover the node</Button>
     </p>
   );
 }

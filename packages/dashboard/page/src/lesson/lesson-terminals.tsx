@@ -2,6 +2,7 @@ import { LESSON_PATH } from '@kubelab/ui-common/lesson';
 import type { RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { type OpenTerminal, openTerminal } from '../objects/terminal.tsx';
+import { Button } from '../shell/button.tsx';
 import type { Typist } from './lesson-text.tsx';
 
 const TERMINALS_MAX = 6;
@@ -90,9 +91,7 @@ function LessonTerminal({
       {end !== undefined && (
         <p class="notice" role="status">
           {/^\d*$/.test(end) ? 'The shell has exited.' : end}
-          <button type="button" class="button" onClick={() => setRound(round + 1)}>
-            Open a new shell
-          </button>
+          <Button onClick={() => setRound(round + 1)}>Open a new shell</Button>
         </p>
       )}
     </div>

@@ -1,6 +1,7 @@
 import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { type ComponentChild, h } from 'preact';
 import { useState } from 'preact/hooks';
+import { Button } from '../shell/button.tsx';
 
 /** Types into the lesson's terminal. Undefined where the lab has none. */
 export type Typist = ((text: string) => void) | undefined;
@@ -52,9 +53,7 @@ function Code({ element, type }: { element: TextElement; type: Typist }) {
     return (
       <div class="lesson-block" data-verb={verb} onClick={act}>
         <pre>{text}</pre>
-        <button type="button" class="button" aria-label={`${verb}: ${text}`}>
-          {verb}
-        </button>
+        <Button aria-label={`${verb}: ${text}`}>{verb}</Button>
       </div>
     );
   // Words that can only be copied are many, and would each be a stop of the Tab key.

@@ -1,6 +1,6 @@
 import { LESSON_PATH, type LessonView } from '@kubelab/ui-common/lesson';
 import { useEffect, useState } from 'preact/hooks';
-import { channel, type Stream } from '../api/channel.ts';
+import { source, type Stream } from '../api/source.ts';
 
 const RETRY_MS = 1500;
 const OUTPUT_CHARACTERS_MAX = 4000;
@@ -16,7 +16,7 @@ export function useLessonView(): {
     let stream: Stream | undefined;
     let retry: ReturnType<typeof setTimeout> | undefined;
     const follow = () => {
-      stream = channel.open('read', `${LESSON_PATH}view`, {
+      stream = source.open('read', `${LESSON_PATH}view`, {
         onData(text) {
           setView(JSON.parse(text) as LessonView);
           setLost(undefined);
@@ -53,7 +53,7 @@ export function useLearn(): Learn {
     const query = new URLSearchParams([['quiet', ''], ...['learn', ...words].map((word) => ['word', word])]);
     if (trusted !== undefined) query.set('trust', trusted);
     setState({ isBusy: true, hasFailed: false, output: '' });
-    channel.open('exec', `${LESSON_PATH}kubelab?${query}`, {
+    source.open('exec', `${LESSON_PATH}kubelab?${query}`, {
       onData: (text) =>
         setState((now) => ({ ...now, output: (now.output + text).slice(-OUTPUT_CHARACTERS_MAX) })),
       // The end is the exit code, or a sentence if the command did not run.

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
-import { kube } from '../api/http.ts';
+import { kube, mergePatch } from '../api/http.ts';
+import { Button } from '../shell/button.tsx';
 import { attempt, notify } from '../shell/notices.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { link } from '../shell/route.ts';
@@ -11,7 +12,6 @@ interface Props {
   readonly onDone: () => void;
 }
 
-const MERGE = 'application/merge-patch+json';
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 const REVISION = 'deployment.kubernetes.io/revision';
 const RESTARTABLE = new Set(['deployments', 'statefulsets', 'daemonsets']);
@@ -23,17 +23,14 @@ export function ObjectActions({ kind, object, onDone }: Props) {
   const [isAsking, setAsking] = useState(false);
   const patch = (body: unknown, suffix = '') =>
     attempt(async () => {
-      await kube(`${path}${suffix}`, { method: 'PATCH', type: MERGE, body });
+      await mergePatch(`${path}${suffix}`, body);
       onDone();
     });
-  const restart = () =>
-    patch({
-      spec: {
-        template: {
-          metadata: { annotations: { [RESTARTED_AT]: new Date().toISOString().slice(0, 19) + 'Z' } },
-        },
-      },
-    });
+  const restart = () => {
+    const annotations = { [RESTARTED_AT]: new Date().toISOString().slice(0, 19) + 'Z' };
+    patch({ spec: { template: { metadata: { annotations } } } });
+  };
+  const scaleTo = (replicas: number) => patch({ spec: { replicas } }, '/scale');
   const remove = () =>
     attempt(async () => {
       await kube(path, {
@@ -48,45 +45,30 @@ export function ObjectActions({ kind, object, onDone }: Props) {
     <div class="actions">
       {canScale && (
         <span class="scale">
-          <button
-            type="button"
-            class="button"
-            aria-label="Scale down"
-            disabled={replicas === 0}
-            onClick={() => patch({ spec: { replicas: replicas - 1 } }, '/scale')}
-          >
+          <Button aria-label="Scale down" disabled={replicas === 0} onClick={() => scaleTo(replicas - 1)}>
             −
-          </button>
+          </Button>
           <output aria-label="Replicas">{replicas}</output>
-          <button
-            type="button"
-            class="button"
-            aria-label="Scale up"
-            onClick={() => patch({ spec: { replicas: replicas + 1 } }, '/scale')}
-          >
+          <Button aria-label="Scale up" onClick={() => scaleTo(replicas + 1)}>
             +
-          </button>
+          </Button>
         </span>
       )}
-      {RESTARTABLE.has(kind.resource) && (
-        <button type="button" class="button" onClick={restart}>
-          Restart
-        </button>
-      )}
+      {RESTARTABLE.has(kind.resource) && <Button onClick={restart}>Restart</Button>}
       {kind.resource === 'deployments' && <RollBack deployment={object} path={path} onDone={onDone} />}
       {isAsking ? (
         <>
-          <button type="button" class="button is-danger" onClick={remove}>
+          <Button class="is-danger" onClick={remove}>
             Delete {name}
-          </button>
-          <button type="button" class="button is-quiet" onClick={() => setAsking(false)}>
+          </Button>
+          <Button class="is-quiet" onClick={() => setAsking(false)}>
             Cancel
-          </button>
+          </Button>
         </>
       ) : (
-        <button type="button" class="button is-danger" onClick={() => setAsking(true)}>
+        <Button class="is-danger" onClick={() => setAsking(true)}>
           Delete
-        </button>
+        </Button>
       )}
     </div>
   );
@@ -128,11 +110,7 @@ function RollBack({ deployment, path, onDone }: { deployment: AnyObject; path: s
       onDone();
     });
   if (earlier === undefined || earlier.length === 0) {
-    return (
-      <button type="button" class="button" onClick={read}>
-        Roll back
-      </button>
-    );
+    return <Button onClick={read}>Roll back</Button>;
   }
   return (
     <Menu

@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { type Diagnosis, diagnose, gather, type Subject } from '@kubelab/inspect/why';
 import { ApiError, sentenceOf } from '../api/http.ts';
 import { kubeAt, moment } from '../api/moment.ts';
+import { poll } from '../api/poll.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 
@@ -15,9 +16,8 @@ export function Explained({ subject }: { subject: Subject }) {
   const at = useStore(moment);
   useEffect(() => setDiagnosis(undefined), [JSON.stringify(subject)]);
   useEffect(() => {
-    let isShown = true;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const ask = async (isFirst = false) => {
+    let isFirst = true;
+    return poll(async (signal) => {
       let readCount = 0;
       const counted = <T,>(path: string) => {
         readCount++;
@@ -25,16 +25,11 @@ export function Explained({ subject }: { subject: Subject }) {
       };
       if (isFirst || !document.hidden) {
         const found = await diagnosisOf(counted, subject, at?.timeMs ?? source.replay?.endMs ?? Date.now());
-        if (isShown) setDiagnosis(found);
+        if (!signal.aborted) setDiagnosis(found);
       }
-      if (isShown)
-        timer = setTimeout(() => void ask(), Math.max(REFRESH_MS, readCount * REFRESH_MS_PER_READ));
-    };
-    void ask(true);
-    return () => {
-      isShown = false;
-      clearTimeout(timer);
-    };
+      isFirst = false;
+      return Math.max(REFRESH_MS, readCount * REFRESH_MS_PER_READ);
+    });
   }, [JSON.stringify(subject), at]);
   if (diagnosis === undefined) return null;
   const { outcome, summary, details, unread, explanation } = diagnosis;

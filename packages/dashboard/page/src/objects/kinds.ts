@@ -1,5 +1,6 @@
-import { discoverResources } from '@kubelab/api/discovery';
+import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
 import type { Condition } from '@kubelab/inspect/objects';
+import { pathOf } from '@kubelab/inspect/why';
 import { kube } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { Store } from '../api/store.ts';
@@ -10,16 +11,7 @@ export type AnyObject = KubeObject & {
 };
 
 /** A kind of object, as the server's discovery describes it. */
-export interface Kind {
-  /** Empty for the core group. */
-  readonly group: string;
-  readonly version: string;
-  readonly resource: string;
-  readonly kind: string;
-  readonly isNamespaced: boolean;
-  readonly verbs: readonly string[];
-  readonly subresources: readonly string[];
-}
+export type Kind = DiscoveredResource;
 
 export const kinds = new Store<readonly Kind[]>([]);
 /** Says why the list of kinds may be incomplete. */
@@ -30,25 +22,12 @@ export async function readKinds(): Promise<void> {
   const { resources, failures } = await discoverResources((path) => kube(path));
   const silent = failures.map(({ groupVersion }) => groupVersion).join(', ');
   kindsProblem.set(silent === '' ? undefined : `These API groups are not responding: ${silent}`);
-  const found = resources
-    .filter(({ verbs }) => verbs.includes('list'))
-    .map(({ group, version, resource, kind, namespaced, verbs, subresources }) => ({
-      group,
-      version,
-      resource,
-      kind,
-      isNamespaced: namespaced,
-      verbs,
-      subresources,
-    }));
+  const found = resources.filter(({ verbs }) => verbs.includes('list'));
   if (JSON.stringify(found) !== JSON.stringify(kinds.value)) kinds.set(found);
 }
 
-export function collectionPath({ group, version, resource }: Kind, namespace = ''): string {
-  const base = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
-  return namespace === ''
-    ? `${base}/${resource}`
-    : `${base}/namespaces/${encodeURIComponent(namespace)}/${resource}`;
+export function collectionPath(kind: Kind, namespace = ''): string {
+  return pathOf(kind, namespace || undefined);
 }
 
 export function objectPath(kind: Kind, namespace: string | undefined, name: string): string {
@@ -64,11 +43,13 @@ export function findKind(list: readonly Kind[], apiVersion: string, kind: string
 /** Stands for the core group, and for no namespace, in the page's address. */
 const NONE = '-';
 
-export function kindParts({ group, version, resource }: Kind): string[] {
+type Resource = Pick<Kind, 'group' | 'version' | 'resource'>;
+
+export function kindParts({ group, version, resource }: Resource): string[] {
   return ['objects', group === '' ? NONE : group, version, resource];
 }
 
-export function objectParts(kind: Kind, namespace: string | undefined, name: string): string[] {
+export function objectParts(kind: Resource, namespace: string | undefined, name: string): string[] {
   return [...kindParts(kind), namespace ?? NONE, name];
 }
 
@@ -116,16 +97,11 @@ export interface KindSection {
 export function sectionsOf(list: readonly Kind[]): KindSection[] {
   // Two groups serve the same events; one list of them is enough.
   const shown = list.filter(({ group }) => group !== 'events.k8s.io');
-  const placed = new Set<Kind>();
-  const known = SECTIONS.map(([title, resources]) => {
-    const found = resources.flatMap((resource) => {
-      const kind = shown.find((each) => each.resource === resource);
-      if (kind !== undefined) placed.add(kind);
-      return kind === undefined ? [] : [kind];
-    });
-    return { title, kinds: found };
-  });
-  const others = shown.filter((kind) => !placed.has(kind));
+  const known = SECTIONS.map(([title, resources]) => ({
+    title,
+    kinds: resources.flatMap((resource) => shown.find((each) => each.resource === resource) ?? []),
+  }));
+  const others = shown.filter((kind) => !known.some((section) => section.kinds.includes(kind)));
   const custom = Map.groupBy(
     others.filter(({ group }) => !OWN_GROUPS.test(group)),
     ({ group }) => group,

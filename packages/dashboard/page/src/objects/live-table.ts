@@ -1,7 +1,8 @@
-import type { Meta } from '@kubelab/inspect/objects';
-import { channel, type Stream } from '../api/channel.ts';
+import { keyOf, type Meta } from '@kubelab/inspect/objects';
 import { kube, sentenceOf } from '../api/http.ts';
-import { type Moment } from '../api/moment.ts';
+import { openWatch, type WatchEvent } from '../api/live-list.ts';
+import type { Moment } from '../api/moment.ts';
+import type { Stream } from '../api/source.ts';
 
 /** A collection as the server's own table, which kubectl prints too. */
 export interface Table {
@@ -28,11 +29,6 @@ interface TableAnswer {
   readonly columnDefinitions?: readonly Column[] | null;
   readonly rows: readonly Row[] | null;
   readonly metadata?: { readonly resourceVersion?: string };
-}
-
-interface TableEvent {
-  readonly type: string;
-  readonly object: TableAnswer & { readonly metadata?: Meta };
 }
 
 const AS_TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
@@ -72,7 +68,7 @@ export function followTable(path: string, at: Moment | undefined, show: (table: 
       if (isOver) return;
       columns = answer.columnDefinitions ?? [];
       rows.clear();
-      for (const row of answer.rows ?? []) rows.set(keyOf(row), row);
+      for (const row of answer.rows ?? []) rows.set(keyOf(row.object), row);
       show({ columns, rows: [...rows.values()], isLoaded: true });
       if (at === undefined) watch(answer.metadata?.resourceVersion ?? '');
     } catch (error) {
@@ -84,26 +80,17 @@ export function followTable(path: string, at: Moment | undefined, show: (table: 
 
   function watch(from: string): void {
     let revision = from;
-    let rest = '';
-    stream = channel.open(
-      'read',
-      `${path}${separator}watch=1&allowWatchBookmarks=true&resourceVersion=${revision}`,
-      {
-        onData(text) {
-          const lines = (rest + text).split('\n');
-          rest = lines.pop() ?? '';
-          for (const line of lines) if (line !== '') apply(JSON.parse(line) as TableEvent);
-        },
-        onEnd(why) {
-          if (isOver) return;
-          if (why !== '') draw(why);
-          timer = setTimeout(() => (why === '' ? watch(revision) : void list()), why === '' ? 0 : RETRY_MS);
-        },
+    stream = openWatch(path, revision, {
+      accept: AS_TABLE,
+      onEvent: apply,
+      onEnd(why) {
+        if (isOver) return;
+        if (why !== '') draw(why);
+        timer = setTimeout(() => (why === '' ? watch(revision) : void list()), why === '' ? 0 : RETRY_MS);
       },
-      AS_TABLE,
-    );
+    });
 
-    function apply({ type, object }: TableEvent): void {
+    function apply({ type, object }: WatchEvent<TableAnswer>): void {
       if (type === 'ERROR') {
         stream?.end();
         timer = setTimeout(() => void list(), 0);
@@ -113,14 +100,10 @@ export function followTable(path: string, at: Moment | undefined, show: (table: 
         object.rows?.[0]?.object.metadata.resourceVersion ?? object.metadata?.resourceVersion ?? revision;
       if (type === 'BOOKMARK') return;
       for (const row of object.rows ?? []) {
-        if (type === 'DELETED') rows.delete(keyOf(row));
-        else rows.set(keyOf(row), row);
+        if (type === 'DELETED') rows.delete(keyOf(row.object));
+        else rows.set(keyOf(row.object), row);
       }
       draw();
     }
   }
-}
-
-function keyOf({ object }: Row): string {
-  return object.metadata.uid ?? `${object.metadata.namespace ?? ''}/${object.metadata.name}`;
 }

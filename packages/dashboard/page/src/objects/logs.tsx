@@ -2,7 +2,6 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { PodLike } from '@kubelab/inspect/objects';
 import { plainText, withoutColours } from '@kubelab/inspect/plain-text';
 import { selects } from '../../../src/core/workloads.ts';
-import { channel } from '../api/channel.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { source as pageSource } from '../api/source.ts';
 import { useObjects } from '../api/use-objects.ts';
@@ -155,7 +154,7 @@ function followLog(namespace: string, source: string, onLine: (text: string) => 
       lastTime = time;
       onLine(line.slice(space + 1));
     };
-    return channel.open('read', path, {
+    return pageSource.open('read', path, {
       onData(text) {
         const lines = (rest + text).split('\n');
         rest = lines.pop() ?? '';

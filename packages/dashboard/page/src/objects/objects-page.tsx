@@ -19,6 +19,7 @@ import {
 } from './kinds.ts';
 import { followTable, type Row, type Table } from './live-table.ts';
 import { ObjectPage } from './object-page.tsx';
+import { TextFilter } from './text-filter.tsx';
 
 /** All kinds that the server knows, shown as the server's own tables. */
 export function ObjectsPage() {
@@ -103,42 +104,34 @@ function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
   const namespace = query.get('namespace') ?? '';
   const labels = query.get('labels') ?? '';
   const text = query.get('text') ?? '';
-  const path = `${collectionPath(kind, kind.isNamespaced ? namespace : '')}${labels === '' ? '' : `?labelSelector=${encodeURIComponent(labels)}`}`;
+  const path = `${collectionPath(kind, kind.namespaced ? namespace : '')}${labels === '' ? '' : `?labelSelector=${encodeURIComponent(labels)}`}`;
   useEffect(() => followTable(path, at, setTable), [path, at]);
-  const filter = (change: Readonly<Record<string, string>>) =>
-    history.replaceState(null, '', link(kindParts(kind), { namespace, labels, text, ...change }));
-  const set = (name: string) => (event: Event) => {
-    filter({ [name]: (event.target as HTMLInputElement).value });
+  const set = (name: string) => (value: string) => {
+    history.replaceState(null, '', link(kindParts(kind), { namespace, labels, text, [name]: value }));
     dispatchEvent(new HashChangeEvent('hashchange'));
   };
+  const setFrom = (name: string) => (event: Event) => set(name)((event.target as HTMLInputElement).value);
   const found = useMemo(() => filterRows(table.rows, text), [table.rows, text]);
   const columns = table.columns
     .map((column, i) => ({ ...column, i }))
     .filter(({ priority }) => priority === 0);
-  const hasNamespaces = kind.isNamespaced && namespace === '';
+  const hasNamespaces = kind.namespaced && namespace === '';
   return (
     <section>
       <header class="objects-head">
         <h1>{kind.kind}</h1>
         <span class="count">{table.isLoaded ? found.length : ''}</span>
         <div class="filters">
-          <input
-            class="field"
-            type="search"
-            placeholder="Filter by text"
-            aria-label="Filter by text"
-            value={text}
-            onInput={set('text')}
-          />
+          <TextFilter value={text} onInput={set('text')} />
           <input
             class="field"
             type="search"
             placeholder="Labels: app=web"
             aria-label="Filter by labels"
             value={labels}
-            onChange={set('labels')}
+            onChange={setFrom('labels')}
           />
-          {kind.isNamespaced && <NamespaceSelect value={namespace} onChange={set('namespace')} />}
+          {kind.namespaced && <NamespaceSelect value={namespace} onChange={setFrom('namespace')} />}
         </div>
       </header>
       {table.error !== undefined && <p class="notice is-bad">{table.error}</p>}
@@ -155,21 +148,17 @@ function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
             </tr>
           </thead>
           <tbody>
-            {found.slice(0, ROWS_MAX).map((row) => (
-              <tr key={row.object.metadata.uid ?? row.object.metadata.name}>
-                {hasNamespaces && <td class="quiet">{row.object.metadata.namespace}</td>}
+            {found.slice(0, ROWS_MAX).map(({ cells, object: { metadata } }) => (
+              <tr key={metadata.uid ?? metadata.name}>
+                {hasNamespaces && <td class="quiet">{metadata.namespace}</td>}
                 {columns.map(({ name, i }) => (
                   <td key={name}>
                     {i === 0 ? (
-                      <a
-                        href={link(
-                          objectParts(kind, row.object.metadata.namespace, row.object.metadata.name),
-                        )}
-                      >
-                        {cellText(row.cells[i])}
+                      <a href={link(objectParts(kind, metadata.namespace, metadata.name))}>
+                        {cellText(cells[i])}
                       </a>
                     ) : (
-                      cellText(row.cells[i])
+                      cellText(cells[i])
                     )}
                   </td>
                 ))}

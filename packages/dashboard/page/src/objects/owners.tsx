@@ -1,8 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { Meta } from '@kubelab/inspect/objects';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { KubeObject } from '../api/live-list.ts';
-import { kubeAt, moment } from '../api/moment.ts';
+import { kubeAt, listAt, moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { link } from '../shell/route.ts';
 import { collectionPath, findKind, type Kind, kinds, objectParts, objectPath } from './kinds.ts';
@@ -10,7 +9,7 @@ import { collectionPath, findKind, type Kind, kinds, objectParts, objectPath } f
 interface Place {
   readonly kind: Kind | undefined;
   readonly label: string;
-  readonly object: { readonly metadata: Meta };
+  readonly object: KubeObject;
 }
 
 const REFRESH_MS = 3000;
@@ -90,7 +89,7 @@ function PlaceLink({ place: { kind, label, object }, isHere }: { place: Place; i
 /** The most distant owner comes first. */
 async function ownersOf(object: KubeObject, list: readonly Kind[]): Promise<Place[][]> {
   const columns: Place[][] = [];
-  let current: { readonly metadata: Meta } = object;
+  let current = object;
   for (let depth = 0; depth < CHAIN_MAX; depth++) {
     const { namespace, ownerReferences = [] } = current.metadata;
     const owner = ownerReferences.find(({ controller }) => controller === true) ?? ownerReferences[0];
@@ -100,7 +99,7 @@ async function ownersOf(object: KubeObject, list: readonly Kind[]): Promise<Plac
       kind === undefined
         ? undefined
         : await kubeAt<KubeObject>(
-            objectPath(kind, kind.isNamespaced ? namespace : undefined, owner.name),
+            objectPath(kind, kind.namespaced ? namespace : undefined, owner.name),
             moment.value,
           ).catch(() => undefined);
     columns.unshift([{ kind: found && kind, label: owner.kind, object: found ?? { metadata: owner } }]);
@@ -117,13 +116,8 @@ async function childrenOf({ kind, object }: Place, list: readonly Kind[]): Promi
   );
   const lists = await Promise.all(
     found.map(async (child) => {
-      const { items } = await kubeAt<{ items: readonly KubeObject[] | null }>(
-        collectionPath(child, namespace),
-        moment.value,
-      );
-      const own = (items ?? []).filter(({ metadata }) =>
-        metadata.ownerReferences?.some((each) => each.uid === uid),
-      );
+      const items = await listAt<KubeObject>(collectionPath(child, namespace), moment.value);
+      const own = items.filter(({ metadata }) => metadata.ownerReferences?.some((each) => each.uid === uid));
       return own.map((each): Place => ({ kind: child, label: child.kind, object: each }));
     }),
   );

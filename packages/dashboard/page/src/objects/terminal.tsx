@@ -1,7 +1,8 @@
 import type { Terminal as Xterm } from '@xterm/xterm';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
-import { channel } from '../api/channel.ts';
+import { source } from '../api/source.ts';
+import { Button } from '../shell/button.tsx';
 import type { AnyObject } from './kinds.ts';
 
 /** Starts a shell in a container: bash, or sh if the image has no bash. */
@@ -33,16 +34,8 @@ export function Terminal({ pod }: { pod: AnyObject }) {
     setEnd(undefined);
     const element = box.current;
     if (element === null || !isOpen) return undefined;
-    let close = () => {};
-    let isOver = false;
-    void openTerminal(element, execPath(namespace, name, container), setEnd).then((opened) => {
-      close = opened.close;
-      if (isOver) close();
-    });
-    return () => {
-      isOver = true;
-      close();
-    };
+    const opening = openTerminal(element, execPath(namespace, name, container), setEnd);
+    return () => void opening.then(({ close }) => close());
   }, [wanted, isOpen]);
   return (
     <div class="terminal">
@@ -62,9 +55,7 @@ export function Terminal({ pod }: { pod: AnyObject }) {
         {isOpen && end !== undefined && (
           <>
             <span role="status">{end === '' ? 'The shell has exited.' : end}</span>
-            <button type="button" class="button" onClick={() => setRound(round + 1)}>
-              Open a new shell
-            </button>
+            <Button onClick={() => setRound(round + 1)}>Open a new shell</Button>
           </>
         )}
       </div>
@@ -114,7 +105,7 @@ export async function openTerminal(
   const fit = new FitAddon();
   terminal.loadAddon(fit);
   withStyleNonce(() => terminal.open(box));
-  const stream = channel.open('exec', path, { onData: (text) => terminal.write(text), onEnd });
+  const stream = source.open('exec', path, { onData: (text) => terminal.write(text), onEnd });
   terminal.onData((text) => stream.input(text));
   terminal.onResize(({ cols, rows }) => stream.size(cols, rows));
   const observer = new ResizeObserver(() => fit.fit());

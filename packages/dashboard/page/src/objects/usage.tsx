@@ -2,6 +2,7 @@ import { quantityValue } from '@kubelab/api/quantity';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type UPlot from 'uplot';
 import { ApiError, kube, sentenceOf } from '../api/http.ts';
+import { poll } from '../api/poll.ts';
 import type { AnyObject, Kind } from './kinds.ts';
 
 interface Metrics {
@@ -32,66 +33,23 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
   const cpu = useRef<HTMLDivElement>(null);
   const memory = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    let isOver = false;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const ends: (() => void)[] = [];
     const data: [number[], number[], number[]] = [[], [], []];
-    const charts = Promise.all([import('uplot'), import('uplot/dist/uPlot.min.css')]).then(
-      ([{ default: Chart }]) => {
-        const make = (box: HTMLElement | null) => {
-          const style = getComputedStyle(document.documentElement);
-          const lineColour =
-            style.colorScheme.includes('dark') || matchMedia('(prefers-color-scheme: dark)').matches
-              ? '#8fa0ac'
-              : '#5b6b77';
-          const axis = { stroke: lineColour, grid: { stroke: `${lineColour}22` }, ticks: { show: false } };
-          const series = [{}, { stroke: '#4a73ff', width: 2, fill: '#4a73ff1a' }];
-          const scales: Record<string, UPlot.Scale> = {
-            x: { range: (_, from, to) => [Math.min(from, to - SPAN_SECONDS_MIN), to] },
-            y: { range: (_, _least, most) => [0, Math.max(1, most * 1.2)] },
-          };
-          const chart = new Chart(
-            {
-              width: box?.clientWidth ?? 600,
-              height: HEIGHT_PX,
-              series,
-              scales,
-              axes: [axis, axis],
-              legend: { show: false },
-              cursor: { show: false },
-            },
-            [[], []],
-            box ?? undefined,
-          );
-          const observer = new ResizeObserver(([entry]) =>
-            chart.setSize({ width: entry?.contentRect.width ?? 600, height: HEIGHT_PX }),
-          );
-          if (box !== null) observer.observe(box);
-          ends.push(() => {
-            observer.disconnect();
-            chart.destroy();
-          });
-          return chart;
-        };
-        return [make(cpu.current), make(memory.current)] as const;
-      },
+    const curves = Promise.all([import('uplot'), import('uplot/dist/uPlot.min.css')]).then(
+      ([{ default: Chart }]) => [makeCurve(Chart, cpu.current), makeCurve(Chart, memory.current)] as const,
     );
-    const look = async () => {
+    const stop = poll(async () => {
       try {
         const metrics = await kube<Metrics>(path);
-        const usages =
-          metrics.usage === undefined
-            ? (metrics.containers ?? []).map((each) => each.usage)
-            : [metrics.usage];
+        const parts = metrics.usage === undefined ? (metrics.containers ?? []) : [{ usage: metrics.usage }];
         const sum = (of: keyof Usage) =>
-          usages.reduce((total, usage) => total + (quantityValue(usage[of]) ?? 0), 0);
+          parts.reduce((total, { usage }) => total + (quantityValue(usage[of]) ?? 0), 0);
         data[0].push(Date.now() / 1000);
         data[1].push(sum('cpu') * 1000);
         data[2].push(sum('memory') / MIB);
         if (data[0].length > POINTS_MAX) for (const series of data) series.shift();
-        const [cpuChart, memoryChart] = await charts;
-        cpuChart.setData([data[0], data[1]]);
-        memoryChart.setData([data[0], data[2]]);
+        const [cpuCurve, memoryCurve] = await curves;
+        cpuCurve.chart.setData([data[0], data[1]]);
+        memoryCurve.chart.setData([data[0], data[2]]);
         setProblem(undefined);
         setNow({
           cpu: `${Math.round(data[1].at(-1) ?? 0)} millicores`,
@@ -101,15 +59,11 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
         const isMissing = error instanceof ApiError && error.code === 404;
         setProblem(isMissing ? 'No metrics are available yet.' : sentenceOf(error));
       }
-      if (!isOver) timer = setTimeout(() => void look(), POLL_MS);
-    };
-    void look();
+      return POLL_MS;
+    });
     return () => {
-      isOver = true;
-      clearTimeout(timer);
-      void charts.then(() => {
-        for (const end of ends) end();
-      });
+      stop();
+      void curves.then((both) => both.forEach(({ close }) => close()));
     };
   }, [path]);
   return (
@@ -129,4 +83,33 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
       </section>
     </div>
   );
+}
+
+function makeCurve(Chart: typeof UPlot, box: HTMLElement | null) {
+  const style = getComputedStyle(document.documentElement);
+  const isDark = style.colorScheme.includes('dark') || matchMedia('(prefers-color-scheme: dark)').matches;
+  const lineColour = isDark ? '#8fa0ac' : '#5b6b77';
+  const axis = { stroke: lineColour, grid: { stroke: `${lineColour}22` }, ticks: { show: false } };
+  const options: UPlot.Options = {
+    width: box?.clientWidth ?? 600,
+    height: HEIGHT_PX,
+    series: [{}, { stroke: '#4a73ff', width: 2, fill: '#4a73ff1a' }],
+    scales: {
+      x: { range: (_, from, to) => [Math.min(from, to - SPAN_SECONDS_MIN), to] },
+      y: { range: (_, _least, most) => [0, Math.max(1, most * 1.2)] },
+    },
+    axes: [axis, axis],
+    legend: { show: false },
+    cursor: { show: false },
+  };
+  const chart = new Chart(options, [[], []], box ?? undefined);
+  const observer = new ResizeObserver(([entry]) =>
+    chart.setSize({ width: entry?.contentRect.width ?? 600, height: HEIGHT_PX }),
+  );
+  if (box !== null) observer.observe(box);
+  const close = () => {
+    observer.disconnect();
+    chart.destroy();
+  };
+  return { chart, close };
 }

@@ -7,7 +7,7 @@ import {
   QUESTIONS_PATH,
   rulesOf,
 } from '@kubelab/inspect/placement';
-import { ApiError, kube, sentenceOf } from '../api/http.ts';
+import { ApiError, kube, mergePatch, sentenceOf } from '../api/http.ts';
 import { source } from '../api/source.ts';
 import type { AnyObject } from './kinds.ts';
 
@@ -122,7 +122,7 @@ const board: QuestionBoard = {
   },
   async patch(data) {
     try {
-      await kube(PATH, { method: 'PATCH', type: 'application/merge-patch+json', body: { data } });
+      await mergePatch(PATH, { data });
       return true;
     } catch (error) {
       if (error instanceof ApiError && error.code === 404) return false;

@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
 import { ApiError, sentenceOf, type Status } from '../api/http.ts';
 import { useRetry } from '../api/use-retry.ts';
+import { Button } from '../shell/button.tsx';
 import type { AnyObject } from './kinds.ts';
 import { type Clash, readText, saveEdit } from './save-edit.ts';
 
@@ -93,23 +94,22 @@ export function YamlEditor({ path, object, onSaved }: Props) {
   return (
     <div class="editor">
       <div class="editor-bar">
-        <button type="button" class="button is-main" disabled={!isChanged} onClick={() => void send(false)}>
+        <Button class="is-main" disabled={!isChanged} onClick={() => void send(false)}>
           Save
-        </button>
-        <button type="button" class="button" disabled={!isChanged} onClick={() => void send(true)}>
+        </Button>
+        <Button disabled={!isChanged} onClick={() => void send(true)}>
           Dry run
-        </button>
+        </Button>
         {isChanged && (
-          <button
-            type="button"
-            class="button is-quiet"
+          <Button
+            class="is-quiet"
             onClick={() => {
               setChanged(false);
               clear();
             }}
           >
             Discard changes
-          </button>
+          </Button>
         )}
         <span role="status">{verdict}</span>
       </div>
@@ -178,12 +178,8 @@ function ClashNotice({ clash, onSettle }: ClashProps) {
         </p>
       ))}
       <p>
-        <button type="button" class="button" onClick={() => onSettle('mine')}>
-          Keep mine
-        </button>{' '}
-        <button type="button" class="button" onClick={() => onSettle('theirs')}>
-          Take theirs
-        </button>
+        <Button onClick={() => onSettle('mine')}>Keep mine</Button>{' '}
+        <Button onClick={() => onSettle('theirs')}>Take theirs</Button>
       </p>
     </div>
   );

@@ -3,6 +3,7 @@ import { plainText, withoutColours } from '@kubelab/inspect/plain-text';
 import type { Replay } from '@kubelab/inspect/recording';
 import { useStore } from '../api/store.ts';
 import { TextFilter } from '../objects/text-filter.tsx';
+import { Button } from '../shell/button.tsx';
 import { link, route } from '../shell/route.ts';
 
 const LINES_AT_ONCE = 2000;
@@ -49,9 +50,7 @@ export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
       </header>
       <div class="log-box card" ref={box} role="log" tabIndex={0}>
         {lines.length > count && (
-          <button type="button" class="button" onClick={() => setCount(count + LINES_AT_ONCE)}>
-            Earlier lines
-          </button>
+          <Button onClick={() => setCount(count + LINES_AT_ONCE)}>Earlier lines</Button>
         )}
         {lines.slice(-count).map((line, index) => (
           <p key={index}>{plainText(withoutColours(line))}</p>

@@ -3,6 +3,7 @@ import type { Replay, Version } from '@kubelab/inspect/recording';
 import type { KubeObject } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
+import { Button } from '../shell/button.tsx';
 import { Changes } from '../time/changes.tsx';
 import { clock, Marks } from '../time/time-bar.tsx';
 import { faultText } from './about.tsx';
@@ -35,9 +36,7 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
     return <Marks startMs={startMs} spanMs={spanMs} recorded={events as KubeObject[]} />;
   }, []);
   const step = (label: string, sign: string, to: Version | undefined) => (
-    <button
-      type="button"
-      class="button"
+    <Button
       aria-label={label}
       title={label}
       disabled={to === undefined}
@@ -47,15 +46,15 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
       }}
     >
       {sign}
-    </button>
+    </Button>
   );
   return (
     <footer class="time is-past" aria-label="Time">
       {isComparing && at !== undefined && <Changes at={at} onClose={() => setComparing(false)} />}
       <div class="time-row">
-        <button type="button" class="button is-main time-play" onClick={() => setPlaying(!isPlaying)}>
+        <Button class="is-main time-play" onClick={() => setPlaying(!isPlaying)}>
           {isPlaying ? 'Pause' : 'Play'}
-        </button>
+        </Button>
         <div class="time-track">
           {marks}
           <div class="time-faults">
@@ -106,23 +105,16 @@ export function RecordedTimeBar({ replay }: { replay: Replay }) {
             writes.find((write) => write.revision > revision),
           )}
         </span>
-        <button
-          type="button"
-          class="button"
+        <Button
           disabled={at === undefined}
           aria-expanded={isComparing}
           onClick={() => setComparing(!isComparing)}
         >
           Show changes since
-        </button>
-        <button
-          type="button"
-          class="button"
-          disabled={at === undefined}
-          onClick={() => goToTime(replay, endMs)}
-        >
+        </Button>
+        <Button disabled={at === undefined} onClick={() => goToTime(replay, endMs)}>
           End
-        </button>
+        </Button>
       </div>
     </footer>
   );

@@ -7,6 +7,7 @@ import { useStore } from '../api/store.ts';
 import type { EventObject } from '../objects/events.tsx';
 import { type Kind, objectParts } from '../objects/kinds.ts';
 import { TextFilter } from '../objects/text-filter.tsx';
+import { Button } from '../shell/button.tsx';
 import { link } from '../shell/route.ts';
 import { clock } from '../time/time-bar.tsx';
 import { goToRevision } from './go-to.ts';
@@ -28,10 +29,8 @@ export function Writes({ replay, only }: Props) {
   const [count, setCount] = useState(WRITES_AT_ONCE);
   const found = useMemo(() => {
     if (only === undefined) return matching(replay, filter);
-    const [kind, key] = [
-      replay.kindOf(only.kind.group, only.kind.resource),
-      [only.namespace ?? [], only.name].flat().join('/'),
-    ];
+    const kind = replay.kindOf(only.kind.group, only.kind.resource);
+    const key = [only.namespace ?? [], only.name].flat().join('/');
     return replay.writes.filter((write) => write.kind === kind && write.key === key);
   }, [filter]);
   const shown = only === undefined ? found.filter((write) => write.revision <= revision) : found;
@@ -61,9 +60,7 @@ export function Writes({ replay, only }: Props) {
         {shown.length === 0 && <li class="quiet">No writes match.</li>}
       </ol>
       {shown.length > count && (
-        <button type="button" class="button" onClick={() => setCount(count + WRITES_AT_ONCE)}>
-          Earlier writes
-        </button>
+        <Button onClick={() => setCount(count + WRITES_AT_ONCE)}>Earlier writes</Button>
       )}
     </section>
   );
@@ -91,10 +88,7 @@ function Write({ replay, write, isShown }: { replay: Replay; write: Version; isS
     kind.kind === 'Event' ? (object as KubeObject | undefined) : undefined;
   const changed = verb === 'changed' && event === undefined ? differences(before, object) : undefined;
   const writer = replay.writerOf(write);
-  const address = link(
-    objectParts({ ...kind, verbs: [], subresources: [] }, metadata.namespace, metadata.name),
-    { tab: 'yaml' },
-  );
+  const address = link(objectParts(kind, metadata.namespace, metadata.name), { tab: 'yaml' });
   return (
     <li class={`is-${verb}${isShown ? ' is-shown' : ''}`} data-revision={revision}>
       <button

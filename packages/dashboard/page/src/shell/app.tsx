@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, askJson, sentenceOf, whenVisitEnds } from '../api/http.ts';
+import { ApiError, asApiError, askJson, whenVisitEnds } from '../api/http.ts';
 import { followLab, lab } from '../api/lab.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
@@ -11,6 +11,7 @@ import { Contents, RECORDING_TABS, RecordingPage } from '../recording/recording-
 import { RecordedTimeBar } from '../recording/recorded-time-bar.tsx';
 import { StorePage } from '../store-page/store-page.tsx';
 import { TimeBar } from '../time/time-bar.tsx';
+import { Button } from './button.tsx';
 import { Gate } from './gate.tsx';
 import { Menu } from './menu.tsx';
 import { Notices } from './notices.tsx';
@@ -20,7 +21,6 @@ import { turnTheme } from './theme.ts';
 export interface Session {
   readonly lab: string;
   readonly hasToken: boolean;
-  readonly hasControl: boolean;
 }
 
 const TABS = [
@@ -48,7 +48,7 @@ export function App() {
           isFollowing = true;
         },
         (error: unknown) => {
-          setProblem(error instanceof ApiError ? error : new ApiError(0, undefined, sentenceOf(error)));
+          setProblem(asApiError(error));
           if (!(error instanceof ApiError) || error.code !== 401) setTimeout(() => void enter(), RETRY_MS);
         },
       );
@@ -79,14 +79,9 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
           ))}
         </nav>
         <div class="rest">
-          <button
-            type="button"
-            class="button is-quiet"
-            onClick={turnTheme}
-            aria-label="Switch between dark and light theme"
-          >
+          <Button class="is-quiet" onClick={turnTheme} aria-label="Switch between dark and light theme">
             ◐
-          </button>
+          </Button>
           {replay === undefined ? (
             <Identity session={session} onSession={onSession} />
           ) : (

@@ -1,7 +1,5 @@
-import { Store } from '../api/store.ts';
-
 /** `auto` follows the system. */
-export type Theme = 'auto' | 'light' | 'dark';
+type Theme = 'auto' | 'light' | 'dark';
 const KEY = 'kubelab-theme';
 
 /** A page that was opened from a file or in a sandbox may have no storage. */
@@ -18,23 +16,24 @@ function read(): Theme {
   return text === 'light' || text === 'dark' ? text : 'auto';
 }
 
-export const theme = new Store<Theme>(read());
+/** The whole page has one theme. */
+let theme = read();
 
 function apply(): void {
   const { dataset } = document.documentElement;
-  if (theme.value === 'auto') delete dataset.theme;
-  else dataset.theme = theme.value;
+  if (theme === 'auto') delete dataset.theme;
+  else dataset.theme = theme;
 }
 apply();
-theme.subscribe(apply);
 
 /** Switches between light and dark, and back to `auto` if that has the same result. */
 export function turnTheme(): void {
   const systemIsDark = matchMedia('(prefers-color-scheme: dark)').matches;
-  const isDark = theme.value === 'dark' || (theme.value === 'auto' && systemIsDark);
+  const isDark = theme === 'dark' || (theme === 'auto' && systemIsDark);
   const next = isDark ? 'light' : 'dark';
   const value = (next === 'dark') === systemIsDark ? 'auto' : next;
   if (value === 'auto') storage()?.removeItem(KEY);
   else storage()?.setItem(KEY, value);
-  theme.set(value);
+  theme = value;
+  apply();
 }

@@ -2,10 +2,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
 import { entryWords, type LogEntry } from '../../../src/core/log-words.ts';
 import { askJson } from '../api/http.ts';
-import { type Lab, lab as labStore, type Member, operate } from '../api/lab.ts';
+import { type Lab, lab as labStore, type Member, operate, type Operation } from '../api/lab.ts';
+import { poll } from '../api/poll.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { memberActions } from '../board/member-actions.ts';
+import { KillOrStart, toneOf } from '../board/members.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { attempt } from '../shell/notices.tsx';
 
@@ -98,11 +100,8 @@ interface MemberProps {
 }
 
 function StoreMember({ member, view, end, names }: MemberProps) {
-  const act = (_: Member, operation: Parameters<typeof operate>[1]) =>
-    attempt(() => operate(member.name, operation));
+  const act = (_: Member, operation: Operation) => attempt(() => operate(member.name, operation));
   const behind = view === undefined ? 0 : end - view.lastIndex;
-  const tone =
-    member.state === 'running' && !member.isCut ? 'ready' : member.state === 'down' ? 'failing' : 'starting';
   const voted =
     view?.vote === undefined
       ? 'nobody'
@@ -116,19 +115,10 @@ function StoreMember({ member, view, end, names }: MemberProps) {
     >
       <header class="watch-head">
         <h2>
-          <span class={`lamp tone-${tone}`} /> {member.name}
+          <span class={`lamp tone-${toneOf(member)}`} /> {member.name}
         </h2>
         <span class="acts">
-          {!source.isReadOnly && member.state === 'running' && (
-            <button type="button" class="button is-quiet is-danger" onClick={() => act(member, 'kill')}>
-              Kill
-            </button>
-          )}
-          {!source.isReadOnly && member.state === 'down' && (
-            <button type="button" class="button" onClick={() => act(member, 'start')}>
-              Start
-            </button>
-          )}
+          {!source.isReadOnly && <KillOrStart member={member} onAct={act} />}
           <Menu label={`Actions for ${member.name}`} items={memberActions(member, act)}>
             ⋯
           </Menu>
@@ -167,30 +157,19 @@ function useRaftViews(lab: Lab | undefined): ReadonlyMap<string, RaftView> {
     .map(({ name }) => name)
     .join(' ');
   useEffect(() => {
-    let isOver = false;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const look = async () => {
-      const names = running.split(' ').filter(Boolean);
+    const names = running.split(' ').filter(Boolean);
+    return poll(async (signal) => {
       const answers = await Promise.allSettled(
         names.map((name) => askJson<RaftView>(`/control/v1/members/${name}/log`)),
       );
-      if (isOver) return;
-      setViews(
-        new Map(
-          answers.flatMap((answer, i) =>
-            answer.status === 'fulfilled' && answer.value.id !== undefined
-              ? [[names[i] ?? '', answer.value]]
-              : [],
-          ),
-        ),
+      const found = answers.flatMap((answer, i): [string, RaftView][] =>
+        answer.status === 'fulfilled' && answer.value.id !== undefined
+          ? [[names[i] ?? '', answer.value]]
+          : [],
       );
-      timer = setTimeout(() => void look(), POLL_MS);
-    };
-    void look();
-    return () => {
-      isOver = true;
-      clearTimeout(timer);
-    };
+      if (!signal.aborted) setViews(new Map(found));
+      return POLL_MS;
+    });
   }, [running]);
   return views;
 }

@@ -1,9 +1,10 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type Change, changesBetween } from '../../../src/core/changes.ts';
-import { kube, sentenceOf } from '../api/http.ts';
+import { sentenceOf } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
-import type { Moment } from '../api/moment.ts';
+import { listAt, type Moment } from '../api/moment.ts';
 import { collectionPath, type Kind, kinds, readKinds } from '../objects/kinds.ts';
+import { CardHead } from '../shell/card-head.tsx';
 
 /** Resources that change all the time and say nothing about what a user did. */
 const NOISY_RESOURCES = new Set(['events', 'leases', 'endpoints', 'componentstatuses']);
@@ -30,12 +31,7 @@ export function Changes({ at, onClose }: { at: Moment; onClose: () => void }) {
   }, [at]);
   return (
     <section class="changes card">
-      <header class="watch-head">
-        <h2>Changes since then</h2>
-        <button type="button" class="button is-quiet" onClick={onClose} aria-label="Close">
-          ✕
-        </button>
-      </header>
+      <CardHead title="Changes since then" onClose={onClose} />
       {problem !== '' && <p class="notice is-bad">{problem}</p>}
       {found === undefined && problem === '' && <p class="quiet">Comparing …</p>}
       {found?.length === 0 && <p class="quiet">Only Leases and events have changed.</p>}
@@ -68,12 +64,7 @@ async function compare(at: Moment): Promise<Found[]> {
 }
 
 async function compareKind(kind: Kind, at: Moment): Promise<Found[]> {
-  const path = collectionPath(kind);
-  const read = async (query: string) =>
-    (await kube<{ items: readonly KubeObject[] | null }>(`${path}${query}`)).items ?? [];
-  const [before, after] = await Promise.all([
-    read(`?resourceVersion=${at.revision}&resourceVersionMatch=Exact`),
-    read(''),
-  ]);
+  const read = (when?: Moment) => listAt<KubeObject>(collectionPath(kind), when);
+  const [before, after] = await Promise.all([read(at), read()]);
   return changesBetween(before, after).map((change) => ({ ...change, kind: kind.kind }));
 }

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { ApiError, askJson, sentenceOf } from '../api/http.ts';
 import type { Moment } from '../api/moment.ts';
+import { Button } from '../shell/button.tsx';
 
 interface Props {
   /** The moment to go back to. Without one the form saves the present. */
@@ -23,9 +24,7 @@ export function Saving({ at, onClose }: Props) {
         : `back/${at.revision}${isWarned ? '/no-undo' : ''}`;
     const { objectCount, undo } = await askJson<{ objectCount: number; undo?: string }>(
       `/control/v1/${path}`,
-      {
-        method: 'POST',
-      },
+      { method: 'POST' },
     );
     const howToUndo = undo === undefined ? '' : ` To undo this, run "kubelab reset ${undo}".`;
     onClose(
@@ -72,9 +71,9 @@ export function Saving({ at, onClose }: Props) {
       <button type="submit" class="button is-main" disabled={isBusy}>
         {at === undefined ? keep : goBack}
       </button>
-      <button type="button" class="button" disabled={isBusy} onClick={() => onClose('')}>
+      <Button disabled={isBusy} onClick={() => onClose('')}>
         Cancel
-      </button>
+      </Button>
       {problem !== '' && (
         <p class="notice is-bad" role="alert">
           {problem}

@@ -4,6 +4,7 @@ import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { useObjects } from '../api/use-objects.ts';
 import { type EventObject, eventTime } from '../objects/events.tsx';
+import { Button } from '../shell/button.tsx';
 import { Changes } from './changes.tsx';
 import { findMoment } from './find-moment.ts';
 import { Saving } from './saving.tsx';
@@ -25,12 +26,13 @@ export function TimeBar() {
   const [isComparing, setComparing] = useState(false);
   const [isAsking, setAsking] = useState(false);
   const pending = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
+  const isPast = at !== undefined || wantedMs !== undefined;
   useEffect(() => {
     // The bar does not move on while the past is shown.
-    if (at !== undefined || wantedMs !== undefined) return undefined;
+    if (isPast) return undefined;
     const timer = setInterval(() => setNow(Date.now()), 5000);
     return () => clearInterval(timer);
-  }, [at === undefined && wantedMs === undefined]);
+  }, [isPast]);
 
   const spanMs = minutes * 60_000;
   const startMs = nowMs - spanMs;
@@ -73,21 +75,15 @@ export function TimeBar() {
     setAsking(false);
     setNote(done);
   };
-  const isPast = at !== undefined || wantedMs !== undefined;
   return (
     <footer class={`time${isPast ? ' is-past' : ''}`} aria-label="Time">
       {isComparing && at !== undefined && <Changes at={at} onClose={() => setComparing(false)} />}
       {isAsking && <Saving at={at} onClose={answered} />}
       {note !== '' && <p class="time-note">{note}</p>}
       <div class="time-row">
-        <button
-          type="button"
-          class={`button time-live${isPast ? '' : ' is-on'}`}
-          onClick={live}
-          aria-pressed={!isPast}
-        >
+        <Button class={`time-live${isPast ? '' : ' is-on'}`} onClick={live} aria-pressed={!isPast}>
           <span class="lamp tone-ready" /> Live
-        </button>
+        </Button>
         <div class="time-track">
           <Marks startMs={startMs} spanMs={spanMs} />
           <input
@@ -106,24 +102,17 @@ export function TimeBar() {
           {at !== undefined && <small> revision {at.revision}</small>}
         </output>
         {at !== undefined && (
-          <button
-            type="button"
-            class="button"
-            aria-expanded={isComparing}
-            onClick={() => setComparing(!isComparing)}
-          >
+          <Button aria-expanded={isComparing} onClick={() => setComparing(!isComparing)}>
             Show changes since
-          </button>
+          </Button>
         )}
-        <button
-          type="button"
-          class="button"
+        <Button
           aria-expanded={isAsking}
           disabled={wantedMs !== undefined}
           onClick={() => setAsking(!isAsking)}
         >
           {isPast ? 'Go back here' : 'Save'}
-        </button>
+        </Button>
         <select
           class="field"
           aria-label="Time range"

@@ -14,6 +14,7 @@ import {
 } from '@kubelab/inspect/trace';
 import { askJson, sentenceOf } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
+import { poll } from '../api/poll.ts';
 import { useStore } from '../api/store.ts';
 import { link, route } from '../shell/route.ts';
 
@@ -133,32 +134,23 @@ function Line({ row: { span, branches, remark }, extent, follow }: LineProps) {
 function useSteps(subject: TraceSubject) {
   const newest = useRef(subject);
   newest.current = subject;
-  const [found, setFound] = useState<
-    { readonly data: TraceData; readonly subject: TraceSubject } | undefined
-  >();
+  const [found, setFound] = useState<{ readonly data: TraceData; readonly subject: TraceSubject }>();
   const [error, setError] = useState<string | undefined>();
   useEffect(() => {
-    const stop = new AbortController();
-    let timer: ReturnType<typeof setTimeout> | undefined;
     let data: TraceData | undefined;
-    const read = async () => {
+    const read = async (signal: AbortSignal) => {
       const asked = newest.current;
       const query = data === undefined ? '' : `?since=${encodeURIComponent(data.cursor)}`;
-      const answer = await askJson<TraceData>(`/traces${query}`, { signal: stop.signal });
+      const answer = await askJson<TraceData>(`/traces${query}`, { signal });
       data = data === undefined ? answer : joinTraces(data, answer);
       setFound({ data, subject: asked });
       setError(undefined);
     };
-    const look = async () => {
+    return poll(async (signal) => {
       if (data === undefined || !document.hidden)
-        await read().catch((why: unknown) => setError(sentenceOf(why)));
-      if (!stop.signal.aborted) timer = setTimeout(() => void look(), POLL_MS);
-    };
-    void look();
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
+        await read(signal).catch((why: unknown) => setError(sentenceOf(why)));
+      return POLL_MS;
+    });
   }, []);
   return { found, error };
 }

@@ -65,13 +65,9 @@ function actionOf({ verb, subresource, change }: Step): string {
   if (change === 'mark') return 'begins to delete';
   if (change === 'finalizers') return 'changes the finalizers of';
   if (subresource === 'status' || change === 'status') return 'writes the status of';
-  return subresource === 'binding'
-    ? 'binds'
-    : subresource === 'scale'
-      ? 'scales'
-      : subresource === 'eviction'
-        ? 'evicts'
-        : 'updates';
+  if (subresource === 'binding') return 'binds';
+  if (subresource === 'scale') return 'scales';
+  return subresource === 'eviction' ? 'evicts' : 'updates';
 }
 
 /** For a client that is not kubelab's, it is the file of the API server that serves its request. */

@@ -177,7 +177,11 @@ export function address({ subject: { resource, group, name } }: Facts): string {
 
 /** The command that applies a merge patch to the subject. */
 export function patch(facts: Facts, change: object): string {
-  return kubectl(facts, 'patch', address(facts), '--type=merge', '-p', JSON.stringify(change));
+  return patchIn(facts.subject.namespace, address(facts), change);
+}
+
+export function patchIn(namespace: string | undefined, target: string, change: object): string {
+  return kubectlIn(namespace, 'patch', target, '--type=merge', '-p', JSON.stringify(change));
 }
 
 /** When anything but the status was last written, or 0 if that is unknown. */

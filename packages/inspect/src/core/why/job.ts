@@ -54,13 +54,7 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
       return healthy(`${title(facts)} has completed.`, 'its conditions');
     const failure = whyFailed(facts, counts, pod);
     if (failure !== undefined) return failure;
-    if (suspend === true)
-      return because(
-        'suspended',
-        `${title(facts)} is suspended.`,
-        [counts],
-        `Resume it with ${patch(facts, { spec: { suspend: false } })}.`,
-      );
+    if (suspend === true) return whySuspended(facts, counts);
     if (parallelism === 0) {
       const next = `Raise it with ${patch(facts, { spec: { parallelism: 1 } })}.`;
       return because(
@@ -97,6 +91,11 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
     );
   },
 };
+
+function whySuspended(facts: Known<Job | CronJob>, evidence: string): Explanation {
+  const next = `Resume it with ${patch(facts, { spec: { suspend: false } })}.`;
+  return because('suspended', `${title(facts)} is suspended.`, [evidence], next);
+}
 
 function whyFailed(facts: Known<Job>, counts: string, pod?: Explanation): Explanation | undefined {
   const failure = trueCondition(facts.object, 'Failed', 'FailureTarget');
@@ -141,13 +140,7 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
       events: [newest],
     } = facts;
     const schedule = `schedule: ${spec.schedule}, last run: ${status?.lastScheduleTime ?? 'never'}`;
-    if (spec.suspend === true)
-      return because(
-        'suspended',
-        `${title(facts)} is suspended.`,
-        [schedule],
-        `Resume it with ${patch(facts, { spec: { suspend: false } })}.`,
-      );
+    if (spec.suspend === true) return whySuspended(facts, schedule);
     const invalid = currentWarnings(facts).find(({ reason = '' }) => SCHEDULE_ERRORS.includes(reason));
     if (invalid !== undefined)
       return because(

@@ -10,8 +10,8 @@ import {
   type Explanation,
   type Facts,
   healthy,
-  kubectlIn,
   nameOf,
+  patchIn,
   said,
   shellWords,
   through,
@@ -53,14 +53,7 @@ export const namespaceRules: Rules<Namespace, Rejected & { definition: string | 
     const failure = troubleOf(namespace, 'NamespaceDeletionContentFailure');
     if (failure?.includes('conversion webhook') === true) {
       const { definition = 'NAME' } = facts;
-      const command = kubectlIn(
-        undefined,
-        'patch',
-        `crd/${definition}`,
-        '--type=merge',
-        '-p',
-        JSON.stringify(NO_CONVERSION),
-      );
+      const command = patchIn(undefined, `crd/${definition}`, NO_CONVERSION);
       return because(
         'conversion',
         `${stuck} the conversion webhook of CustomResourceDefinition ${definition} is failing.`,

@@ -10,9 +10,9 @@ import {
   because,
   type Explanation,
   type Facts,
-  kubectl,
   kubectlIn,
   patch,
+  patchIn,
   said,
   through,
   title,
@@ -124,8 +124,8 @@ function whyOldPodsBlock(
   const canUse = ({ spec: { nodeName } }: Pod) =>
     candidates(facts).some((node) => node.metadata.name === nodeName && node.spec?.unschedulable !== true);
   if (allowed > 0 || !rollout.oldPods.some((old) => canUse(old) && isInTheWay(old))) return undefined;
-  const change = JSON.stringify({ spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } } });
-  const command = kubectl(facts, 'patch', `deployment/${metadata.name}`, '--type=merge', '-p', change);
+  const change = { spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } } };
+  const command = patchIn(facts.subject.namespace, `deployment/${metadata.name}`, change);
   return because(
     'surge',
     `${title(facts)} needs the place of an old pod, but Deployment ${metadata.name} may not remove one before the new one is ready.`,

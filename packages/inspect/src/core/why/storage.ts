@@ -15,6 +15,7 @@ import {
   kubectlIn,
   nameOf,
   patch,
+  patchIn,
   said,
   some,
   through,
@@ -91,29 +92,15 @@ function waitsForPod(facts: Claim): boolean {
   return classOf(facts)?.volumeBindingMode === 'WaitForFirstConsumer' && !hasNode && !spec?.volumeName;
 }
 
-function releaseCommand(volume: string): string {
-  return kubectlIn(
-    undefined,
-    'patch',
-    `pv/${volume}`,
-    '--type=merge',
-    '-p',
-    JSON.stringify({ spec: { claimRef: null } }),
-  );
-}
-
 function whyReserved(
   facts: Claim,
   volume: PersistentVolume,
   evidence: readonly (string | undefined)[],
 ): Explanation {
   const answer = `${title(facts)} cannot bind to volume ${nameOf(volume)}, which is Released and still reserved for a deleted claim.`;
-  return because(
-    'released',
-    answer,
-    evidence,
-    `Remove the volume's \`claimRef\` with ${releaseCommand(nameOf(volume))}. Its data is kept.`,
-  );
+  const release = patchIn(undefined, `pv/${nameOf(volume)}`, { spec: { claimRef: null } });
+  const next = `Remove the volume's \`claimRef\` with ${release}. Its data is kept.`;
+  return because('released', answer, evidence, next);
 }
 
 function whyNotBoundTo(facts: Claim, name: string, evidence: readonly (string | undefined)[]): Explanation {

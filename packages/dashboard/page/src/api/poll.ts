@@ -1,0 +1,14 @@
+/** Calls `look` now, and again after the pause in milliseconds that it returns. Returns a function that stops this and aborts the signal. */
+export function poll(look: (signal: AbortSignal) => Promise<number>): () => void {
+  const stop = new AbortController();
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const run = async () => {
+    const pauseMs = await look(stop.signal);
+    if (!stop.signal.aborted) timer = setTimeout(() => void run(), pauseMs);
+  };
+  void run();
+  return () => {
+    stop.abort();
+    clearTimeout(timer);
+  };
+}
