@@ -35,25 +35,13 @@ export function kubeconfigText(input: KubeconfigInput): string {
         cluster: {
           server: input.server,
           ...(input.ca === undefined ? {} : { 'certificate-authority-data': base64(input.ca) }),
-          ...(input.tlsServerName === undefined ? {} : { 'tls-server-name': input.tlsServerName }),
+          'tls-server-name': input.tlsServerName,
         },
       },
     ],
-    users: [
-      {
-        name: input.user,
-        user: userFields(input),
-      },
-    ],
+    users: [{ name: input.user, user: userFields(input) }],
     contexts: [
-      {
-        name: context,
-        context: {
-          cluster: input.cluster,
-          user: input.user,
-          ...(input.namespace === undefined ? {} : { namespace: input.namespace }),
-        },
-      },
+      { name: context, context: { cluster: input.cluster, user: input.user, namespace: input.namespace } },
     ],
   };
   return `${JSON.stringify(config, undefined, 2)}\n`;

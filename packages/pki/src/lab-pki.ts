@@ -79,14 +79,10 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   const etcdCa = await store.authority('pki/etcd/ca', 'etcd-ca');
   const frontProxyCa = await store.authority('pki/front-proxy-ca', 'front-proxy-ca');
   const serviceAccount = await store.serviceAccountKeys(plan.tokenKey);
-  const admin = await store.pair('pki/admin', ca, {
-    commonName: 'kubernetes-admin',
-    organizations: ['system:masters'],
-    usages: ['client'],
-  });
+  const admin = await store.pair('pki/admin', ca, asClient('kubernetes-admin', 'system:masters'));
   // The lab's supervisor uses this certificate to show the members as pods.
-  const members = await store.pair('pki/members', ca, { commonName: 'kubelab:members', usages: ['client'] });
-  await store.pair('pki/etcd/admin', etcdCa, { commonName: 'kubelab-admin', usages: ['client'] });
+  const members = await store.pair('pki/members', ca, asClient('kubelab:members'));
+  await store.pair('pki/etcd/admin', etcdCa, asClient('kubelab-admin'));
   const kubeconfig = { cluster: plan.lab, ca: ca.cert };
   await store.file(
     'kubeconfig',
@@ -96,10 +92,10 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   const forMember: Readonly<Record<PkiMember['kind'], (member: PkiMember) => Promise<void>>> = {
     etcd: async (member) => {
       const at = `members/${member.name}/pki`;
-      const names = serving(member, []);
+      const request = { ...asServer(member), usages: ['server', 'client'] } as const;
       await store.file(`${at}/ca.crt`, etcdCa.cert);
-      await store.pair(`${at}/server`, etcdCa, { ...names, usages: ['server', 'client'] });
-      await store.pair(`${at}/peer`, etcdCa, { ...names, usages: ['server', 'client'] });
+      await store.pair(`${at}/server`, etcdCa, request);
+      await store.pair(`${at}/peer`, etcdCa, request);
     },
     apiserver: async (member) => {
       const at = `members/${member.name}/pki`;
@@ -112,32 +108,23 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       // Kubeconfigs of nodes name the balancer, which passes TLS through.
       const balancers = plan.members.flatMap(({ kind, addresses }) => (kind === 'lb' ? addresses : []));
       const dnsNames = [...service, 'lb-1', 'host.docker.internal'];
-      const names = serving(member, dnsNames, [...balancers, plan.apiServiceIp]);
+      const request = asServer(member, dnsNames, [...balancers, plan.apiServiceIp]);
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.file(`${at}/etcd-ca.crt`, etcdCa.cert);
-      await store.pair(`${at}/apiserver`, ca, { ...names, commonName: 'kube-apiserver', usages: ['server'] });
-      await store.pair(`${at}/apiserver-etcd-client`, etcdCa, {
-        commonName: 'kube-apiserver-etcd-client',
-        usages: ['client'],
-      });
+      await store.pair(`${at}/apiserver`, ca, { ...request, commonName: 'kube-apiserver' });
+      await store.pair(`${at}/apiserver-etcd-client`, etcdCa, asClient('kube-apiserver-etcd-client'));
       // Aggregated API servers trust the user headers of requests that come with this certificate.
       await store.file(`${at}/front-proxy-ca.crt`, frontProxyCa.cert);
-      await store.pair(`${at}/front-proxy-client`, frontProxyCa, {
-        commonName: 'front-proxy-client',
-        usages: ['client'],
-      });
-      await store.pair(`${at}/apiserver-kubelet-client`, ca, {
-        commonName: 'kube-apiserver-kubelet-client',
-        organizations: ['kubeadm:cluster-admins'],
-        usages: ['client'],
-      });
+      await store.pair(`${at}/front-proxy-client`, frontProxyCa, asClient('front-proxy-client'));
+      const toKubelets = asClient('kube-apiserver-kubelet-client', 'kubeadm:cluster-admins');
+      await store.pair(`${at}/apiserver-kubelet-client`, ca, toKubelets);
       await store.file(`${at}/sa.key`, serviceAccount.privateKey);
       await store.file(`${at}/sa.pub`, serviceAccount.publicKey);
     },
     lb: async (member) => {
       const at = `members/${member.name}/pki`;
       await store.file(`${at}/ca.crt`, ca.cert);
-      await store.pair(`${at}/server`, ca, { ...serving(member, []), usages: ['server'] });
+      await store.pair(`${at}/server`, ca, asServer(member));
     },
     scheduler: (member) => clientMember(member, 'scheduler.conf', 'system:kube-scheduler'),
     'controller-manager': async (member) => {
@@ -150,7 +137,7 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
     images: async (member) => {
       const at = `members/${member.name}/pki`;
       await store.file(`${at}/ca.crt`, ca.cert);
-      await store.pair(`${at}/server`, ca, { ...serving(member, []), usages: ['server'] });
+      await store.pair(`${at}/server`, ca, asServer(member));
       // In labs of containers, this member shows the others as pods.
       await store.file(`${at}/members.crt`, members.cert);
       await store.file(`${at}/members.key`, members.key);
@@ -160,30 +147,18 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       await store.file(`${at}/ca.crt`, ca.cert);
       // The dashboard has the administrator's rights under a user name of its own, so that the control service and the audit log can tell
       // it apart.
-      await store.pair(`${at}/dashboard`, ca, {
-        commonName: DASHBOARD_USER,
-        organizations: ['system:masters'],
-        usages: ['client'],
-      });
-      await store.pair(`${at}/server`, ca, { ...serving(member, []), usages: ['server'] });
+      await store.pair(`${at}/dashboard`, ca, asClient(DASHBOARD_USER, 'system:masters'));
+      await store.pair(`${at}/server`, ca, asServer(member));
       const control = { name: 'control', kind: member.kind, addresses: [] };
-      await store.pair('pki/control', ca, { ...serving(control, []), usages: ['server'] });
+      await store.pair('pki/control', ca, asServer(control));
     },
     node: async (member) => {
       const at = `members/${member.name}`;
-      const identity = {
-        commonName: `system:node:${member.name}`,
-        organizations: ['system:nodes'],
-        usages: ['client'],
-      } as const;
-      await store.pair(`${at}/pki/kubelet`, ca, {
-        ...serving(member, []),
-        organizations: ['system:nodes'],
-        usages: ['server'],
-      });
-      await clientMember(member, 'kubelet.conf', identity.commonName, identity.organizations);
+      const user = `system:node:${member.name}`;
+      await store.pair(`${at}/pki/kubelet`, ca, { ...asServer(member), organizations: ['system:nodes'] });
+      await clientMember(member, 'kubelet.conf', user, 'system:nodes');
       if (plan.areNodesHollow === true) return;
-      await store.pair(`${at}/pki/kubelet-client`, ca, identity);
+      await store.pair(`${at}/pki/kubelet-client`, ca, asClient(user, 'system:nodes'));
       await clientMember(member, 'kube-proxy.conf', 'system:kube-proxy');
       await clientMember(member, 'dns.conf', 'system:kube-dns');
       await clientMember(member, 'ingress.conf', 'kubelab:ingress');
@@ -199,18 +174,13 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
     member: PkiMember,
     file: string,
     user: string,
-    organizations: readonly string[] = [],
+    ...groups: string[]
   ): Promise<void> {
     const at = `members/${member.name}`;
     const name = file.replace(/\.conf$/, '');
     await store.file(`${at}/pki/ca.crt`, ca.cert);
-    if (member.isUpstream === true)
-      await store.pair(`${at}/pki/server`, ca, { ...serving(member, []), usages: ['server'] });
-    const client = await store.pair(`${at}/pki/${name}-identity`, ca, {
-      commonName: user,
-      organizations,
-      usages: ['client'],
-    });
+    if (member.isUpstream === true) await store.pair(`${at}/pki/server`, ca, asServer(member));
+    const client = await store.pair(`${at}/pki/${name}-identity`, ca, asClient(user, ...groups));
     await store.file(
       `${at}/${file}`,
       kubeconfigText({ ...kubeconfig, server: plan.internalServer, user, client }),
@@ -220,16 +190,21 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   await Promise.all(plan.members.map((member) => forMember[member.kind](member)));
 }
 
+function asClient(commonName: string, ...organizations: string[]): CertificateRequest {
+  return { commonName, organizations, usages: ['client'] };
+}
+
 /** Certificates name the member, and loopback for published ports. Members whose driver gives them fixed addresses also get those. */
-function serving(
+function asServer(
   member: PkiMember,
-  dnsNames: readonly string[],
-  ipAddresses: readonly string[] = [],
-): Omit<CertificateRequest, 'usages'> {
+  dnsNames: string[] = [],
+  ipAddresses: string[] = [],
+): CertificateRequest {
   return {
     commonName: member.kind === 'node' ? `system:node:${member.name}` : member.name,
     dnsNames: [member.name, 'localhost', ...dnsNames],
     ipAddresses: [...new Set(['127.0.0.1', ...member.addresses, ...ipAddresses])],
+    usages: ['server'],
   };
 }
 
