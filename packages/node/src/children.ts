@@ -5,7 +5,7 @@ import type { NodeFlags } from './flags.ts';
 
 /** One process of a node: either `kubelab` with these words or another program. */
 export interface ChildCommand {
-  readonly name: 'kubelet' | 'kube-proxy' | 'dns' | 'ingress' | 'node-helpers' | 'dockerd' | 'containerd';
+  readonly name: 'kubelet' | 'node-helpers' | 'dockerd' | 'containerd';
   /** Absent means kubelab itself. */
   readonly program?: string;
   readonly args: readonly string[];
@@ -38,7 +38,7 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
   const pki = `${flags['config-dir']}/pki`;
   const images = flags['images-endpoint'];
   const bootstrap = flags['bootstrap-kubeconfig'];
-  const words: Record<string, string | number | undefined> = {
+  const words: FlagValues = {
     kubeconfig: `${flags['config-dir']}/kubelet.conf`,
     master: flags.master,
     'hostname-override': flags.name,
@@ -95,61 +95,40 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
 }
 
 /** One process for kube-proxy, DNS and the ingress, with the flags that each would have alone. */
-export function helpersCommand(flags: NodeFlags, own: NodeAddresses): ChildCommand {
-  const words = [proxyCommand, dnsCommand, ingressCommand]
-    .map((command) => command(flags, own))
-    .flatMap(({ name, args }) => args.slice(1).map((word) => word.replace('--', `--${name}-arg=`)));
-  return { name: 'node-helpers', args: ['node-helpers', ...words] };
-}
-
-export function proxyCommand(flags: NodeFlags, { nodeIp }: NodeAddresses): ChildCommand {
-  const words = {
-    kubeconfig: `${flags['config-dir']}/kube-proxy.conf`,
-    master: flags.master,
+export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
+  const config = flags['config-dir'];
+  const helperWords = (name: string, own: FlagValues) =>
+    flagWords({ kubeconfig: `${config}/${name}.conf`, master: flags.master, ...own }, `--${name}-arg=`);
+  const bindAddress = splitList(nodeIp)[0] ?? '';
+  const proxy = helperWords('kube-proxy', {
     'hostname-override': flags.name,
     'node-ip': nodeIp,
-    'bind-address': splitList(nodeIp)[0] ?? '',
+    'bind-address': bindAddress,
     'cluster-cidr': flags['cluster-cidr'],
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
     ...(flags['proxy-mode'] === ''
       ? {}
       : { 'proxy-mode': flags['proxy-mode'], 'ipvs-scheduler': flags['ipvs-scheduler'] }),
-  };
-  return { name: 'kube-proxy', args: ['kube-proxy', ...flagWords(words)] };
-}
-
-export function dnsCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
-  const words = {
-    kubeconfig: `${flags['config-dir']}/dns.conf`,
-    master: flags.master,
+  });
+  const serving = {
     'node-name': flags.name,
     'node-ip': listenIps ?? nodeIp,
-    'bind-address': splitList(nodeIp)[0] ?? '',
+    'bind-address': bindAddress,
     'cluster-domain': flags['cluster-domain'],
+  };
+  const dns = helperWords('dns', {
+    ...serving,
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
-  };
-  return { name: 'dns', args: ['dns', ...flagWords(words)] };
-}
-
-/**
- * The process that serves HTTP to clients outside the cluster. Browsers resolve every name below `localhost` to this machine, where the
- * lab's balancer accepts the connection.
- */
-export function ingressCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
-  const pki = `${flags['config-dir']}/pki`;
-  const words = {
-    kubeconfig: `${flags['config-dir']}/ingress.conf`,
-    master: flags.master,
-    'node-name': flags.name,
-    'node-ip': listenIps ?? nodeIp,
-    'bind-address': splitList(nodeIp)[0] ?? '',
-    'cluster-domain': flags['cluster-domain'],
-    'tls-cert-file': `${pki}/ingress.crt`,
-    'tls-private-key-file': `${pki}/ingress.key`,
+  });
+  const ingress = helperWords('ingress', {
+    ...serving,
+    'tls-cert-file': `${config}/pki/ingress.crt`,
+    'tls-private-key-file': `${config}/pki/ingress.key`,
+    // Browsers resolve every name below `localhost` to this machine, where the lab's balancer accepts the connection.
     'publish-status-address': 'localhost',
     'published-ports': flags['published-web-ports'],
-  };
-  return { name: 'ingress', args: ['ingress', ...flagWords(words)] };
+  });
+  return { name: 'node-helpers', args: ['node-helpers', ...proxy, ...dns, ...ingress] };
 }
 
 /** The node's engine. Its default bridge uses the pod CIDR. Rules, routes and masquerading are managed by the kubelet and kube-proxy. */
@@ -196,6 +175,10 @@ export function bridgeAddress(podCidr: string): string {
   return `${addressAt(network, 1)}/${network.prefixBits}`;
 }
 
-function flagWords(flags: Readonly<Record<string, string | number | undefined>>): string[] {
-  return Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`));
+type FlagValues = Record<string, string | number | undefined>;
+
+function flagWords(flags: FlagValues, prefix = '--'): string[] {
+  return Object.entries(flags).flatMap(([name, value]) =>
+    value === undefined ? [] : `${prefix}${name}=${value}`,
+  );
 }

@@ -14,6 +14,9 @@ const CLIENT_FILES = {
   '/etc/nerdctl/nerdctl.toml': 'namespace = "k8s.io"\n',
 };
 
+/** A string of JSON is also one of TOML. */
+const quoted = (value: string) => JSON.stringify(value);
+
 /** Prepares containerd with its CRI plugin as the node's only engine, and the pods' network with CNI. */
 export async function prepareContainerd(
   flags: NodeFlags,
@@ -37,7 +40,7 @@ export async function prepareContainerd(
     await writeFile(path, text);
   }
   const config = join(folder, 'config.toml');
-  await writeFile(config, containerdConfig(folder, cni.programs, hosts, cni.config));
+  await writeFile(config, containerdConfig(folder, hosts, cni));
   return {
     name: 'containerd',
     program: 'containerd',
@@ -81,41 +84,34 @@ function prefixOf({ first }: IpNetwork): string {
  * containerd knows registries by name only. Pure.
  */
 export function registryHosts({ registryMirrors, insecureRegistries }: EngineSettings): Map<string, string> {
-  const text = (value: string) => JSON.stringify(value);
   const files = new Map<string, string>();
   if (registryMirrors !== undefined && registryMirrors.length > 0) {
     const mirrors = registryMirrors.map(
-      (url) => `[host.${text(url)}]\n  capabilities = ["pull", "resolve"]\n`,
+      (url) => `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve"]\n`,
     );
     files.set('docker.io', `server = "https://registry-1.docker.io"\n${mirrors.join('')}`);
   }
   // Without TLS, or with a certificate of an unknown CA.
   for (const host of insecureRegistries?.filter((name) => !name.includes('/')) ?? []) {
     const ways = [`https://${host}`, `http://${host}`].map(
-      (url) => `[host.${text(url)}]\n  capabilities = ["pull", "resolve", "push"]\n  skip_verify = true\n`,
+      (url) => `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve", "push"]\n  skip_verify = true\n`,
     );
-    files.set(host, `server = ${text(`https://${host}`)}\n${ways.join('')}`);
+    files.set(host, `server = ${quoted(`https://${host}`)}\n${ways.join('')}`);
   }
   return files;
 }
 
-/** The configuration file of containerd. `hosts` is the folder with the settings of registries, `networks` that with CNI's. Pure. */
-export function containerdConfig(
-  folder: string,
-  plugins: string,
-  hosts: string,
-  networks = join(plugins, 'net.d'),
-): string {
-  const text = (value: string) => JSON.stringify(value);
+/** The configuration file of containerd. `hosts` is the folder with the settings of registries. Pure. */
+function containerdConfig(folder: string, hosts: string, cni: CniFolders): string {
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
   return `version = 2
-root = ${text(join(folder, 'root'))}
+root = ${quoted(join(folder, 'root'))}
 state = "/run/containerd"
 # Would only warn that it is not configured.
 disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
 
 [grpc]
-  address = ${text(CONTAINERD_SOCKET)}
+  address = ${quoted(CONTAINERD_SOCKET)}
 
 [${cri}]
   sandbox_image = "docker.io/kubelab/pause:1"
@@ -123,10 +119,10 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
   restrict_oom_score_adj = true
   disable_apparmor = true
   [${cri}.registry]
-    config_path = ${text(hosts)}
+    config_path = ${quoted(hosts)}
   [${cri}.cni]
-    bin_dir = ${text(plugins)}
-    conf_dir = ${text(networks)}
+    bin_dir = ${quoted(cni.programs)}
+    conf_dir = ${quoted(cni.config)}
   [${cri}.containerd]
     snapshotter = "overlayfs"
     default_runtime_name = "runc"

@@ -7,28 +7,19 @@ const CGROUPS = '/sys/fs/cgroup';
 const CPU_PERIOD_US = 100_000;
 
 /** The resources that a node may use, as files of its cgroup. `capacity` is the declared size: `cpu=4,memory=4Gi,pods=110`. Pure. */
-export function limitFiles(
-  capacity: string,
-  isUnified: boolean,
-): readonly (readonly [file: string, value: string])[] {
+export function limitFiles(capacity: string, isUnified: boolean): [file: string, value: string][] {
   const declared = new Map(capacity.split(',').map((part) => part.split('=') as [string, string]));
   const cpu = quantityValue(declared.get('cpu') ?? '');
   const memory = quantityValue(declared.get('memory') ?? '');
-  const quota = cpu === undefined ? undefined : String(Math.round(cpu * CPU_PERIOD_US));
-  const bytes = memory === undefined ? undefined : String(Math.round(memory));
-  return [
-    ...(quota === undefined
-      ? []
-      : isUnified
-        ? ([['cpu.max', `${quota} ${CPU_PERIOD_US}`]] as const)
-        : ([
-            ['cpu/cpu.cfs_period_us', String(CPU_PERIOD_US)],
-            ['cpu/cpu.cfs_quota_us', quota],
-          ] as const)),
-    ...(bytes === undefined
-      ? []
-      : ([[isUnified ? 'memory.max' : 'memory/memory.limit_in_bytes', bytes]] as const)),
-  ];
+  const files: [string, string][] = [];
+  if (cpu !== undefined) {
+    const quota = String(Math.round(cpu * CPU_PERIOD_US));
+    if (isUnified) files.push(['cpu.max', `${quota} ${CPU_PERIOD_US}`]);
+    else files.push(['cpu/cpu.cfs_period_us', String(CPU_PERIOD_US)], ['cpu/cpu.cfs_quota_us', quota]);
+  }
+  if (memory !== undefined)
+    files.push([isUnified ? 'memory.max' : 'memory/memory.limit_in_bytes', String(Math.round(memory))]);
+  return files;
 }
 
 /** Limits a node in a cgroup of this machine to the size that it declares. For a container its engine sets the limits. */
