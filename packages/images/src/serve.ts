@@ -15,16 +15,12 @@ const UNKNOWN_ID = { id: 'any' };
  */
 export function serveImages(store: ImageStore) {
   return async (identity: string, request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    if (!identity.startsWith('system:node:')) {
-      response.writeHead(403).end('only nodes are served\n');
-      return;
-    }
+    if (!identity.startsWith('system:node:'))
+      return void response.writeHead(403).end('only nodes are served\n');
     const url = new URL(request.url ?? '/', 'https://images');
     const name = url.searchParams.get('name') ?? '';
-    if (request.method !== 'GET' || name === '') {
-      response.writeHead(400).end('GET with ?name= is expected\n');
-      return;
-    }
+    if (request.method !== 'GET' || name === '')
+      return void response.writeHead(400).end('GET with ?name= is expected\n');
     const isLoadedOnly = url.searchParams.get('scope') === 'loaded';
     switch (url.pathname) {
       case '/v1/images/inspect':
@@ -48,10 +44,7 @@ export function serveImages(store: ImageStore) {
 
   async function save(name: string, isLoadedOnly: boolean, response: ServerResponse): Promise<void> {
     const archive = await (isLoadedOnly ? openStored(name) : open(name));
-    if (archive === undefined) {
-      response.writeHead(404).end();
-      return;
-    }
+    if (archive === undefined) return void response.writeHead(404).end();
     response.writeHead(200, { 'content-type': 'application/x-tar' });
     await pipeline(archive, response);
   }

@@ -4,7 +4,7 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
-import { fromHost, membersOf } from './core/plan.ts';
+import { balancerOf, fromHost } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
 import { sendRequest } from './request.ts';
 
@@ -74,9 +74,7 @@ function identityOf(pki: string, user: User) {
 }
 
 function apiUrl({ plan }: DriverLab): string {
-  const [balancer] = membersOf(plan, 'lb');
-  if (balancer === undefined) throw new Error('the lab has no load balancer');
-  return `https://${fromHost(plan, balancer, 'rest')}`;
+  return `https://${fromHost(plan, balancerOf(plan), 'rest')}`;
 }
 
 /** The API's address on this machine, and the administrator's certificate. */

@@ -132,15 +132,8 @@ export class Machine {
 
   /** Those of the programs that a lesson cannot call. */
   async missing(programs: readonly string[]): Promise<string[]> {
-    const { stdout } = this.#require(
-      await this.run([
-        'sh',
-        '-c',
-        'for each; do command -v "$each" >/dev/null || echo "$each"; done',
-        'sh',
-        ...programs,
-      ]),
-    );
+    const script = 'for each; do command -v "$each" >/dev/null || echo "$each"; done';
+    const { stdout } = this.#require(await this.run(['sh', '-c', script, 'sh', ...programs]));
     return stdout.split('\n').filter(Boolean);
   }
 

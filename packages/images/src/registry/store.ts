@@ -38,10 +38,7 @@ export class RegistryStore {
   }
 
   async blobSize(digest: string): Promise<number | undefined> {
-    return stat(this.#blob(digest)).then(
-      ({ size }) => size,
-      () => undefined,
-    );
+    return (await stat(this.#blob(digest)).catch(() => undefined))?.size;
   }
 
   readBlob(digest: string): Readable {

@@ -41,14 +41,8 @@ function findFolder(from: string): LabFolder | undefined {
 /** The containers of all projects that Compose has made from this folder, under whichever of its paths. */
 async function containersFrom(project: string): Promise<ServiceContainer[]> {
   const format = `{{.ID}} {{.Label "${COMPOSE_LABELS.folder}"}}`;
-  const rows = await docker(
-    'ps',
-    '--all',
-    '--filter',
-    `label=${COMPOSE_LABELS.oneOff}=False`,
-    '--format',
-    format,
-  );
+  const filter = `label=${COMPOSE_LABELS.oneOff}=False`;
+  const rows = await docker('ps', '--all', '--filter', filter, '--format', format);
   const ids = rows.split('\n').flatMap((row) => {
     const [, id = '', path = ''] = /^(\S+) (.+)$/.exec(row) ?? [];
     return existsSync(path) && realpathSync(path) === project ? [id] : [];

@@ -3,35 +3,20 @@ import { parseIp } from '@kubelab/component-base/ip';
 import type { DriverName, JoinedLab, LabPlan, MemberPlan, NodeEnvironment } from './plan.ts';
 
 export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
-  const {
-    runtime,
-    cni,
-    timings,
-    memberCidr,
-    ipFamily,
-    clusterCidr,
-    serviceCidr,
-    dnsIp,
-    clusterDomain,
-    nodeCpu,
-    nodeMemory,
-    featureGates,
-    proxyMode,
-    ipvsScheduler,
-  } = plan;
+  const { cni, ipFamily, proxyMode, ipvsScheduler } = plan;
   return {
-    runtime,
+    runtime: plan.runtime,
     ...(cni === undefined ? {} : { cni }),
-    timings,
-    memberCidr,
+    timings: plan.timings,
+    memberCidr: plan.memberCidr,
     ...(ipFamily === undefined ? {} : { ipFamily }),
-    clusterCidr,
-    serviceCidr,
-    dnsIp,
-    clusterDomain,
-    nodeCpu,
-    nodeMemory,
-    featureGates,
+    clusterCidr: plan.clusterCidr,
+    serviceCidr: plan.serviceCidr,
+    dnsIp: plan.dnsIp,
+    clusterDomain: plan.clusterDomain,
+    nodeCpu: plan.nodeCpu,
+    nodeMemory: plan.nodeMemory,
+    featureGates: plan.featureGates,
     ...(proxyMode === undefined ? {} : { proxyMode, ipvsScheduler }),
   };
 }

@@ -3,7 +3,7 @@ import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { controlUrl, dashboardFlags } from './dashboard-command.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
 import { leadsUnelected } from './sole-leader.ts';
-import { clocksOf, clocksOfLab, type Clocks } from './timings.ts';
+import { clocksOf, clocksOfLab } from './timings.ts';
 import {
   fromHost,
   hostAddress,
@@ -50,29 +50,23 @@ export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPa
 }
 
 function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
-  const clocks = clocksOfLab(plan);
   switch (member.kind) {
     case 'etcd':
-      return ['etcd-lite', ...etcdFlags(plan, member, paths, clocks)];
+      return ['etcd-lite', ...etcdFlags(plan, member, paths)];
     case 'apiserver':
-      return ['apiserver', ...apiserverFlags(plan, member, paths, clocks)];
+      return ['apiserver', ...apiserverFlags(plan, member, paths)];
     case 'lb':
       return ['lb', ...lbFlags(plan, member, paths)];
     case 'scheduler':
-      return [
-        'scheduler',
-        ...leaderFlags(plan, member, paths),
-        `--master=${masters(plan)}`,
-        ...flagList(gates(plan)),
-      ];
+      return ['scheduler', ...leaderFlags(plan, member, paths, { master: masters(plan), ...gates(plan) })];
     case 'controller-manager':
-      return ['controller-manager', ...controllerManagerFlags(plan, member, paths, clocks)];
+      return ['controller-manager', ...controllerManagerFlags(plan, member, paths)];
     case 'addons':
       return ['controller-manager', ...addonsFlags(plan, member, paths)];
     case 'images':
       return ['images', ...imagesFlags(plan, member, paths)];
     case 'node':
-      return ['node', ...nodeFlags(plan, member, paths, clocks)];
+      return ['node', ...nodeFlags(plan, member, paths)];
     case 'dashboard':
       return [
         'dashboard',
@@ -94,7 +88,8 @@ export function masters(plan: LabPlan): string {
     .join(',');
 }
 
-function etcdFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks: Clocks): string[] {
+function etcdFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+  const clocks = clocksOfLab(plan);
   const pki = `${paths.config}/pki`;
   const cluster = membersOf(plan, 'etcd').map((peer) => `${peer.name}=https://${inside(peer, 'peer')}`);
   return flagList({
@@ -119,7 +114,8 @@ function etcdFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks
   });
 }
 
-function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks: Clocks): string[] {
+function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+  const clocks = clocksOfLab(plan);
   const pki = `${paths.config}/pki`;
   const store = plan.store ?? {
     urls: membersOf(plan, 'etcd').map((etcd) => `https://${inside(etcd, 'client')}`),
@@ -183,10 +179,8 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
     if (address !== undefined) listen.add(`${address}:${port}`);
   }
   // An engine publishes its containers' ports itself. For nodes in namespaces the balancer forwards them.
-  const forward = [
-    ...ingressForwards(plan, member),
-    ...(plan.driver === 'netns' ? nodePortForwards(plan) : []),
-  ];
+  const nodePorts = plan.driver === 'netns' ? nodePortForwards(plan) : [];
+  const forward = [...ingressForwards(plan, member), ...nodePorts];
   return flagList({
     listen: [...listen].join(','),
     backends: membersOf(plan, 'apiserver')
@@ -204,9 +198,7 @@ function ingressForwards(plan: LabPlan, balancer: MemberPlan): string[] {
   return (['web', 'webTls'] as const).flatMap((port) => {
     const published = balancer.published[port];
     if (published === undefined || nodes.length === 0) return [];
-    const loopback = hasIpv6(plan)
-      ? [`127.0.0.1:${published}`, `[::1]:${published}`]
-      : [`127.0.0.1:${published}`];
+    const loopback = [`127.0.0.1:${published}`, ...(hasIpv6(plan) ? [`[::1]:${published}`] : [])];
     const listeners = plan.driver === 'docker' ? [`0.0.0.0:${balancer.ports[port]}`] : loopback;
     const backends = nodes.map((node) => `${node.address ?? node.name}:${balancer.ports[port]}`).join('|');
     return listeners.map((listener) => `${listener}=${backends}`);
@@ -222,7 +214,8 @@ function nodePortForwards(plan: LabPlan): string[] {
   );
 }
 
-function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+/** The flags of a member that takes part in an election, followed by its `own`. */
+function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own: FlagValues): string[] {
   // Nobody takes over from a member that is the only one of its kind. On a busy machine it would give up its work for nothing.
   const isAlone = membersOf(plan, member.kind).length === 1;
   const { leaderElection } = isAlone ? clocksOf('kubernetes') : clocksOfLab(plan);
@@ -234,6 +227,7 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
     'leader-elect-lease-duration': `${leaderElection.lease}s`,
     'leader-elect-renew-deadline': `${leaderElection.renew}s`,
     'leader-elect-retry-period': `${leaderElection.retry}s`,
+    ...own,
   });
 }
 
@@ -242,34 +236,27 @@ function servingPort(member: MemberPlan) {
   return { 'bind-address': listenHost(member), 'secure-port': member.ports.https ?? 0 };
 }
 
-function controllerManagerFlags(
-  plan: LabPlan,
-  member: MemberPlan,
-  paths: MemberPaths,
-  clocks: Clocks,
-): string[] {
+function controllerManagerFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+  const clocks = clocksOfLab(plan);
   const pki = `${paths.config}/pki`;
-  return [
-    ...leaderFlags(plan, member, paths),
-    ...flagList({
-      master: masters(plan),
-      'cluster-cidr': plan.clusterCidr,
-      'service-cluster-ip-range': plan.serviceCidr,
-      ...addonSettings(plan),
-      'root-ca-file': `${pki}/ca.crt`,
-      'cluster-signing-cert-file': `${pki}/ca.crt`,
-      'cluster-signing-key-file': `${pki}/ca.key`,
-      'service-account-private-key-file': `${pki}/sa.key`,
-      'node-monitor-period': `${clocks.nodeMonitorPeriodMs}ms`,
-      'node-monitor-grace-period': `${clocks.nodeMonitorGraceMs}ms`,
-      'node-startup-grace-period': `${clocks.nodeStartupGraceMs}ms`,
-      'unhealthy-zone-threshold': clocks.unhealthyZoneThreshold,
-      'node-eviction-rate': clocks.nodeEvictionRate,
-      'secondary-node-eviction-rate': clocks.secondaryNodeEvictionRate,
-      'large-cluster-size-threshold': clocks.largeClusterSizeThreshold,
-      ...gates(plan),
-    }),
-  ];
+  return leaderFlags(plan, member, paths, {
+    master: masters(plan),
+    'cluster-cidr': plan.clusterCidr,
+    'service-cluster-ip-range': plan.serviceCidr,
+    ...addonSettings(plan),
+    'root-ca-file': `${pki}/ca.crt`,
+    'cluster-signing-cert-file': `${pki}/ca.crt`,
+    'cluster-signing-key-file': `${pki}/ca.key`,
+    'service-account-private-key-file': `${pki}/sa.key`,
+    'node-monitor-period': `${clocks.nodeMonitorPeriodMs}ms`,
+    'node-monitor-grace-period': `${clocks.nodeMonitorGraceMs}ms`,
+    'node-startup-grace-period': `${clocks.nodeStartupGraceMs}ms`,
+    'unhealthy-zone-threshold': clocks.unhealthyZoneThreshold,
+    'node-eviction-rate': clocks.nodeEvictionRate,
+    'secondary-node-eviction-rate': clocks.secondaryNodeEvictionRate,
+    'large-cluster-size-threshold': clocks.largeClusterSizeThreshold,
+    ...gates(plan),
+  });
 }
 
 function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
@@ -354,7 +341,8 @@ function registryAddresses(plan: LabPlan, member: MemberPlan): string | undefine
   return plan.driver === 'docker' ? own : `${own},127.0.0.1:${port}`;
 }
 
-function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, clocks: Clocks): string[] {
+function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+  const clocks = clocksOfLab(plan);
   const images = membersOf(plan, 'images')[0];
   // Steps and events would be two thirds of the writes for a pod.
   const terse = membersOf(plan, 'node').length > NODES_MAX ? { 'hollow-progress': false } : {};
@@ -406,7 +394,9 @@ function listenHost(member: MemberPlan): string {
   return member.address ?? '0.0.0.0';
 }
 
-function flagList(flags: Readonly<Record<string, string | number | boolean | undefined>>): string[] {
+type FlagValues = Readonly<Record<string, string | number | boolean | undefined>>;
+
+function flagList(flags: FlagValues): string[] {
   return Object.entries(flags).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}=${value}`],
   );

@@ -190,6 +190,12 @@ export function membersOf(plan: LabPlan, kind: MemberKind): MemberPlan[] {
   return plan.members.filter((member) => member.kind === kind);
 }
 
+export function balancerOf(plan: LabPlan): MemberPlan {
+  const [balancer] = membersOf(plan, 'lb');
+  if (balancer === undefined) throw new Error('the lab has no load balancer');
+  return balancer;
+}
+
 export function findMember(plan: LabPlan, name: string): MemberPlan | undefined {
   return plan.members.find((member) => member.name === name);
 }
@@ -206,9 +212,7 @@ export function inside(member: MemberPlan, port: string): string {
 
 /** `host:port` of the API for people and for nodes that join: on another address than loopback where the lab has one. */
 export function apiAddress(plan: LabPlan): string {
-  const [balancer] = membersOf(plan, 'lb');
-  if (balancer === undefined) throw new Error('the lab has no load balancer');
-  const own = fromHost(plan, balancer, 'rest');
+  const own = fromHost(plan, balancerOf(plan), 'rest');
   const [name] = plan.listen?.names ?? [];
   return name === undefined ? own : `${name}:${own.split(':').at(-1)}`;
 }

@@ -218,10 +218,6 @@ function withKubeletArgs(
   return args === undefined ? node : { ...node, kubeletExtraArgs: { ...args, ...node?.kubeletExtraArgs } };
 }
 
-function balancerPorts(allocate: Allocator) {
-  return { rest: allocate.apiPort(), ...allocate.webPorts() };
-}
-
 /** Plans one member with free ports of this machine. */
 export function planMember(plan: LabPlan, kind: MemberKind, index: number, allocate: Allocator): MemberPlan {
   const name = `${kind}-${index}`;
@@ -237,12 +233,11 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
       return { name, kind, index, address: '127.0.0.1', ports: own, published: own };
     }
     case 'netns': {
-      const published = kind === 'lb' ? balancerPorts(allocate) : registryPort(kind, allocate);
+      const published = publishedPorts(kind, allocate);
       return { name, kind, index, address: hostAddress(plan, ADDRESS_BASE[kind] + index), ports, published };
     }
     case 'docker': {
-      const published: Record<string, number> =
-        kind === 'lb' ? balancerPorts(allocate) : registryPort(kind, allocate);
+      const published = publishedPorts(kind, allocate);
       if (kind === 'etcd') published.client = allocate.port();
       if (kind === 'dashboard') published.http = allocate.pagePort();
       // The balancer of a light lab is in the API server's container.
@@ -253,11 +248,12 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
   }
 }
 
-/** The image server is also the lab's registry, as `localhost:PORT` on the machine and on every node. */
-function registryPort(kind: MemberKind, allocate: Allocator): Record<string, number> {
-  return kind === 'images' && allocate.registryPort !== undefined
-    ? { registry: allocate.registryPort() }
-    : {};
+/** The ports of the machine that lead to a member in a lab with real nodes. */
+function publishedPorts(kind: MemberKind, allocate: Allocator): Record<string, number> {
+  if (kind === 'lb') return { rest: allocate.apiPort(), ...allocate.webPorts() };
+  // The image server is also the lab's registry, as `localhost:PORT` on the machine and on every node.
+  if (kind === 'images' && allocate.registryPort !== undefined) return { registry: allocate.registryPort() };
+  return {};
 }
 
 /**
@@ -265,14 +261,8 @@ function registryPort(kind: MemberKind, allocate: Allocator): Record<string, num
  */
 function planLocalDashboard(plan: LabPlan, name: string, allocate: Allocator): MemberPlan {
   const ports = { http: allocate.pagePort(), control: allocate.port(), metrics: allocate.port() };
-  return {
-    name,
-    kind: 'dashboard',
-    index: 1,
-    address: plan.driver === 'hollow' ? '127.0.0.1' : hostAddress(plan, ADDRESS_BASE.dashboard + 1),
-    ports,
-    published: ports,
-  };
+  const address = plan.driver === 'hollow' ? '127.0.0.1' : hostAddress(plan, ADDRESS_BASE.dashboard + 1);
+  return { name, kind: 'dashboard', index: 1, address, ports, published: ports };
 }
 
 function countOf(plan: LabPlan, kind: MemberKind): number {

@@ -12,15 +12,11 @@ const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
  * Divides the members into those that a lab needs to become ready, and those that only stand by. Where cores are few, a lab is ready
  * sooner if the latter start afterwards.
  */
-export function withoutStandby(members: readonly MemberPlan[]): {
-  readonly needed: MemberPlan[];
-  readonly standby: MemberPlan[];
-} {
-  const first = new Map<MemberKind, MemberPlan>();
-  for (const member of members) if (!first.has(member.kind)) first.set(member.kind, member);
+export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' | 'standby', MemberPlan[]> {
+  const isFirst = (member: MemberPlan) => members.find(({ kind }) => kind === member.kind) === member;
   // Members that run as pods are started by their node.
   const isStandby = (member: MemberPlan) =>
-    REPLACED_BY_ANOTHER.has(member.kind) && first.get(member.kind) !== member && member.host === undefined;
+    REPLACED_BY_ANOTHER.has(member.kind) && !isFirst(member) && member.host === undefined;
   return {
     needed: members.filter((member) => !isStandby(member)),
     standby: members.filter(isStandby),

@@ -2,11 +2,19 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { manifestName } from '../core/control-plane-pods.ts';
+import { controlPlaneNodes, manifestName, MEMBER_IMAGE } from '../core/control-plane-pods.ts';
 import type { MemberPlan } from '../core/plan.ts';
+import { writeEmptyImage } from '../images/empty-image.ts';
 import type { DriverLab } from './driver.ts';
 
 const MANIFESTS = 'manifests';
+/** Folders that hold programs and their libraries, on any machine and in the members' image. */
+export const SYSTEM_FOLDERS = ['/usr', '/lib', '/lib64', '/bin', '/etc/ssl'];
+
+/** Control-plane nodes get the image of these pods from the lab's image server, as there may be no registry. */
+export async function prepareHosts({ plan, folder }: DriverLab): Promise<void> {
+  if (controlPlaneNodes(plan).size > 0) await writeEmptyImage(folder.images, MEMBER_IMAGE);
+}
 
 /** The folder on this machine that is `/etc/kubernetes` on the node. */
 export function nodeConfigFolder(lab: DriverLab, node: string): string {

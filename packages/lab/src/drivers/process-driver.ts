@@ -10,7 +10,7 @@ import { endLeftovers } from '../processes/leftovers.ts';
 import { kubelabCommand } from '../self.ts';
 import { bundleMembers } from './bundle-members.ts';
 import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
-import { askSupervisor, type SupervisorReply, type SupervisorRequest } from './supervisor-protocol.ts';
+import { askSupervisor, type SupervisorRequest } from './supervisor-protocol.ts';
 
 /** A busy machine needs time. A supervisor that fails exits, which is noticed immediately. */
 const SUPERVISOR_START_MS = 60_000;
@@ -22,8 +22,6 @@ const STATES: Readonly<Record<KeptState, MemberState>> = {
   waiting: 'restarting',
   down: 'down',
 };
-
-type Reply = Extract<SupervisorReply, { ok: true }>;
 
 /** The common part of `netns` and `hollow`: members are children of the lab's supervisor. */
 export abstract class ProcessDriver implements Driver {
@@ -55,13 +53,9 @@ export abstract class ProcessDriver implements Driver {
   }
   async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
     // A lab that is down may have no supervisor to ask.
-    if ((await askSupervisor(lab.folder.socket, { op: 'status' })) !== undefined)
-      await this.kill(lab, member);
-    for (const path of [
-      lab.folder.data(member.name),
-      lab.folder.config(member.name),
-      lab.folder.log(member.name),
-    ])
+    if (await isSupervised(lab)) await this.kill(lab, member);
+    const { folder } = lab;
+    for (const path of [folder.data(member.name), folder.config(member.name), folder.log(member.name)])
       await rm(path, { recursive: true, force: true });
   }
   pause(lab: DriverLab, { name }: MemberPlan): Promise<void> {
@@ -117,17 +111,13 @@ export abstract class ProcessDriver implements Driver {
 
   async stopAll(lab: DriverLab): Promise<void> {
     const reply = await askSupervisor(lab.folder.socket, { op: 'shutdown' });
-    if (reply === undefined) {
-      await endLeftovers(lab.folder.path);
-      return;
-    }
-    while ((await askSupervisor(lab.folder.socket, { op: 'status' })) !== undefined) await delay(20);
+    if (reply === undefined) return endLeftovers(lab.folder.path);
+    while (await isSupervised(lab)) await delay(20);
   }
 
   /** Members whose supervisor died still hold their ports and would not be restarted. */
   async clearLeftovers(lab: DriverLab): Promise<void> {
-    if ((await askSupervisor(lab.folder.socket, { op: 'status' })) === undefined)
-      await endLeftovers(lab.folder.path);
+    if (!(await isSupervised(lab))) await endLeftovers(lab.folder.path);
   }
 
   logCommand(lab: DriverLab, { name }: MemberPlan, follow: boolean): Promise<readonly string[]> {
@@ -151,6 +141,10 @@ export abstract class ProcessDriver implements Driver {
   }
 }
 
+async function isSupervised({ folder }: DriverLab): Promise<boolean> {
+  return (await askSupervisor(folder.socket, { op: 'status' })) !== undefined;
+}
+
 async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
   const reply = await askSupervisor(lab.folder.socket, request);
   if (reply === undefined) {
@@ -162,9 +156,9 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
 }
 
 /** Starts the lab's supervisor, detached from this terminal, unless it already runs. */
-async function ensureSupervisor({ folder, plan }: DriverLab): Promise<Reply> {
+async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
   const running = await askSupervisor(folder.socket, { op: 'status' });
-  if (running?.ok === true) return running;
+  if (running?.ok === true) return;
   // The supervisor of a light lab holds its API server.
   const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';
   const { command, args } = kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs);
@@ -175,24 +169,18 @@ async function ensureSupervisor({ folder, plan }: DriverLab): Promise<Reply> {
   while (performance.now() < untilMs && child.exitCode === null) {
     await delay(20);
     const reply = await askSupervisor(folder.socket, { op: 'status' });
-    if (reply?.ok === true) return reply;
+    if (reply?.ok === true) return;
   }
   const reason = lastError(await lastLinesOf(folder.log('supervisor')));
   throw new Error(`the lab's supervisor did not start: ${reason} (see ${folder.log('supervisor')})`);
 }
 
 async function lastLinesOf(path: string): Promise<string[]> {
-  const file = await open(path).catch(() => undefined);
+  await using file = await open(path).catch(() => undefined);
   if (file === undefined) return [];
-  try {
-    const { size } = await file.stat();
-    const buffer = Buffer.alloc(Math.min(size, LAST_BYTES));
-    await file.read(buffer, 0, buffer.length, size - buffer.length);
-    return buffer
-      .toString('utf8')
-      .split('\n')
-      .slice(size > LAST_BYTES ? 1 : 0);
-  } finally {
-    await file.close();
-  }
+  const { size } = await file.stat();
+  const buffer = Buffer.alloc(Math.min(size, LAST_BYTES));
+  await file.read(buffer, 0, buffer.length, size - buffer.length);
+  const lines = buffer.toString('utf8').split('\n');
+  return size > LAST_BYTES ? lines.slice(1) : lines;
 }

@@ -5,6 +5,7 @@ export {
   containerName,
   dataVolumeName,
   HOSTED_PATHS,
+  memberStateOf,
   networkName,
   sharedVolumeName,
   volumeMount,

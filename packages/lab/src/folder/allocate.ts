@@ -175,11 +175,9 @@ async function neighbours(own: LabFolder): Promise<Claim[]> {
 
 /** The N of every 10.89.N.0/24 that an interface or another lab uses. */
 function usedSubnets(others: readonly Claim[]): Set<number> {
-  const addresses = Object.values(networkInterfaces()).flatMap((list) =>
-    (list ?? []).map(({ address }) => address),
-  );
-  const ownOctets = addresses.flatMap((address) =>
-    address.startsWith('10.89.') ? [Number(address.split('.')[2])] : [],
-  );
+  const ownOctets = Object.values(networkInterfaces())
+    .flatMap((list) => list ?? [])
+    .filter(({ address }) => address.startsWith('10.89.'))
+    .map(({ address }) => Number(address.split('.')[2]));
   return new Set([...ownOctets, ...others.map(({ subnet }) => subnet)]);
 }

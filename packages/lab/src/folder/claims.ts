@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { attempt } from '@kubelab/component-base';
 import { type LabPlan, machineName } from '../core/plan.ts';
 
 /**
@@ -102,15 +103,11 @@ async function readClaim(path: string): Promise<Claim | undefined> {
 }
 
 function parseClaim(text: string): Claim | undefined {
-  try {
-    const claim = JSON.parse(text) as Partial<Claim> | null;
-    return typeof claim?.folder === 'string' && Array.isArray(claim.ports) && typeof claim.subnet === 'number'
-      ? (claim as Claim)
-      : undefined;
-  } catch {
-    // The file is truncated or contains no claim.
-    return undefined;
-  }
+  // The file may be truncated or contain no claim.
+  const claim = attempt(() => JSON.parse(text) as Partial<Claim> | null);
+  return typeof claim?.folder === 'string' && Array.isArray(claim.ports) && typeof claim.subnet === 'number'
+    ? (claim as Claim)
+    : undefined;
 }
 
 async function isKept(folder: string, claimFile: string): Promise<boolean> {
@@ -120,10 +117,7 @@ async function isKept(folder: string, claimFile: string): Promise<boolean> {
     (error: unknown) => error instanceof Error && 'code' in error && error.code === 'ENOENT',
   );
   if (!isGone) return true;
-  const writtenMs = await stat(claimFile).then(
-    ({ mtimeMs }) => mtimeMs,
-    () => 0,
-  );
+  const writtenMs = (await stat(claimFile).catch(() => undefined))?.mtimeMs ?? 0;
   return Date.now() - writtenMs < PENDING_MS;
 }
 

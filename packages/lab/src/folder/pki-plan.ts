@@ -1,12 +1,11 @@
 import type { PkiPlan } from '@kubelab/pki';
 import { memberAddresses } from '../core/ip-family.ts';
-import { apiAddress, inside, type LabPlan, membersOf, nthAddress } from '../core/plan.ts';
+import { apiAddress, balancerOf, inside, type LabPlan, membersOf, nthAddress } from '../core/plan.ts';
 import { isUpstream } from '../core/upstream.ts';
 
 /** The part of a lab's plan that its certificates depend on. */
 export function labPkiPlan(plan: LabPlan): PkiPlan {
-  const balancer = membersOf(plan, 'lb')[0];
-  if (balancer === undefined) throw new Error('the lab has no load balancer');
+  const balancer = balancerOf(plan);
   return {
     lab: plan.name,
     areNodesHollow: plan.driver === 'hollow',

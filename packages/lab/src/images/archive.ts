@@ -179,18 +179,15 @@ async function unpack(path: string, scratch: string): Promise<string> {
 
 /** Yields the plain tar while it is written, so that a refusal ends the writing. */
 async function* unpackTo(target: string, kind: Packing, path: string): AsyncGenerator<Buffer> {
-  const file = await open(target, 'w');
+  await using file = await open(target, 'w');
   try {
-    for await (const part of kind === 'gzip' || kind === 'zstd'
-      ? unpackHere(kind, path)
-      : unpackBy(kind, path)) {
+    const parts = kind === 'gzip' || kind === 'zstd' ? unpackHere(kind, path) : unpackBy(kind, path);
+    for await (const part of parts) {
       await file.writeFile(part);
       yield part;
     }
   } catch (error) {
     throw new TarRefusal(`${path} cannot be unpacked: ${errorMessage(error)}`, { cause: error });
-  } finally {
-    await file.close();
   }
 }
 
@@ -203,13 +200,9 @@ function unpackHere(kind: 'gzip' | 'zstd', path: string): AsyncIterable<Buffer> 
 
 /** The first bytes of the file, in hexadecimal. */
 async function firstBytes(path: string, count: number): Promise<string> {
-  const file = await open(path);
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(count), 0, count, 0);
-    return buffer.subarray(0, bytesRead).toString('hex');
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(count), 0, count, 0);
+  return buffer.subarray(0, bytesRead).toString('hex');
 }
 
 /** Node cannot unpack these formats, so the machine's own program does. */
@@ -269,11 +262,8 @@ async function rewrite(from: string, to: string, entries: readonly ManifestEntry
   const target = pack();
   source.on('entry', (header, stream, next) => {
     const name = header.name.replace(/^(\.\/)+/, '');
-    if (name === 'manifest.json' || name === '') {
-      stream.on('end', next).resume();
-      return;
-    }
-    stream.pipe(target.entry({ ...header, name }, next));
+    if (name === 'manifest.json' || name === '') stream.on('end', next).resume();
+    else stream.pipe(target.entry({ ...header, name }, next));
   });
   source.on('finish', () => {
     target.entry({ name: 'manifest.json' }, JSON.stringify(entries));

@@ -29,10 +29,7 @@ export function saveFromEngine(name: string): Promise<IncomingMessage | undefine
 function get(path: string, timeout: number): Promise<IncomingMessage | undefined> {
   return new Promise((resolve) => {
     const outgoing = http.request({ socketPath: SOCKET, path, timeout }, (response) => {
-      if (response.statusCode === 200) {
-        resolve(response);
-        return;
-      }
+      if (response.statusCode === 200) return resolve(response);
       response.resume();
       resolve(undefined);
     });

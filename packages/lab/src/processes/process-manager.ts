@@ -1,4 +1,4 @@
-import { type Clock, type Logger, type Timer, unreachable } from '@kubelab/component-base';
+import { type Clock, type Logger, type Timer } from '@kubelab/component-base';
 
 /** How to start a process. */
 export interface ProcessSpec {
@@ -112,10 +112,7 @@ export class ProcessManager {
     this.#kept.set(name, kept);
     kept.spec = spec;
     if (kept.state === 'running') return;
-    if (kept.state === 'paused') {
-      this.resume(name);
-      return;
-    }
+    if (kept.state === 'paused') return this.resume(name);
     kept.timer?.cancel();
     kept.backoffMs = BACKOFF_MIN_MS;
     this.#run(name, kept);
@@ -198,27 +195,17 @@ export class ProcessManager {
       this.#run(name, kept);
       return;
     }
-    switch (kept.state) {
-      case 'down':
-      case 'waiting':
-        return;
-      case 'running':
-      case 'paused': {
-        if (this.#isEnding) {
-          kept.state = 'down';
-          return;
-        }
-        if (this.#clock.monotonic() - kept.startedMs >= STEADY_MS) kept.backoffMs = BACKOFF_MIN_MS;
-        const delayMs = kept.backoffMs;
-        kept.backoffMs = Math.min(BACKOFF_MAX_MS, delayMs * 2);
-        kept.state = 'waiting';
-        kept.restarts++;
-        this.#log.warn('exited unexpectedly; restarting', { process: name, how, delayMs });
-        kept.timer = this.#clock.setTimer(delayMs, () => this.#run(name, kept));
-        return;
-      }
-      default:
-        unreachable(kept.state);
+    if (kept.state === 'down' || kept.state === 'waiting') return;
+    if (this.#isEnding) {
+      kept.state = 'down';
+      return;
     }
+    if (this.#clock.monotonic() - kept.startedMs >= STEADY_MS) kept.backoffMs = BACKOFF_MIN_MS;
+    const delayMs = kept.backoffMs;
+    kept.backoffMs = Math.min(BACKOFF_MAX_MS, delayMs * 2);
+    kept.state = 'waiting';
+    kept.restarts++;
+    this.#log.warn('exited unexpectedly; restarting', { process: name, how, delayMs });
+    kept.timer = this.#clock.setTimer(delayMs, () => this.#run(name, kept));
   }
 }

@@ -12,15 +12,10 @@ export function spawnProcess(
   spec: ProcessSpec,
   onMessage?: (message: unknown) => void,
 ): RunningProcess & { send(message: object): void } {
-  const log = spec.logFile === undefined ? undefined : openLog(spec.logFile);
+  const log = spec.logFile === undefined ? 'inherit' : openLog(spec.logFile);
   const child = spawnChild(spec.command, spec.args, {
     detached: spec.sharesGroup !== true,
-    stdio: [
-      'ignore',
-      log ?? 'inherit',
-      log ?? 'inherit',
-      ...(onMessage === undefined ? [] : ['ipc' as const]),
-    ],
+    stdio: ['ignore', log, log, ...(onMessage === undefined ? [] : ['ipc' as const])],
     env: { ...process.env, ...spec.env },
   });
   if (typeof log === 'number') closeSync(log);

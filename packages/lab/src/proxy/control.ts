@@ -3,7 +3,7 @@ import { openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fromHost, membersOf } from '../core/plan.ts';
+import { balancerOf, fromHost } from '../core/plan.ts';
 import type { OpenLab } from '../open.ts';
 import { endLeftovers, recordPids } from '../processes/leftovers.ts';
 import { kubelabCommand } from '../self.ts';
@@ -12,12 +12,10 @@ import { kubelabCommand } from '../self.ts';
 export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
   const { insecurePort: port } = plan;
   if (port === undefined || (await answers(port))) return;
-  const balancer = membersOf(plan, 'lb')[0];
-  if (balancer === undefined) throw new Error('the lab has no load balancer');
   const words = [
     'proxy',
     `--port=${port}`,
-    `--server=https://${fromHost(plan, balancer, 'rest')}`,
+    `--server=https://${fromHost(plan, balancerOf(plan), 'rest')}`,
     `--certificate-authority=${join(folder.path, 'pki/ca.crt')}`,
     `--client-certificate=${join(folder.path, 'pki/admin.crt')}`,
     `--client-key=${join(folder.path, 'pki/admin.key')}`,
@@ -26,11 +24,7 @@ export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
   const { command, args } = kubelabCommand(words);
   const child = spawn(command, args, { detached: true, stdio: ['ignore', log, log] });
   child.unref();
-  await recordPids(
-    folder.path,
-    [{ name: 'proxy', state: 'running', pid: child.pid, restarts: 0 }],
-    'proxy.json',
-  );
+  await recordPids(folder.path, [{ name: 'proxy', pid: child.pid }], 'proxy.json');
   for (let tries = 0; tries < 250; tries++) {
     if (await answers(port)) return;
     if (child.exitCode !== null) break;

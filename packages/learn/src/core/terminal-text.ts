@@ -53,13 +53,8 @@ function block(element: TextElement, columns: number): string {
       return within(/^li$/)
         .map((item, index) => {
           const bullet = tag === 'ul' ? '- ' : `${(element.start ?? 1) + index}. `;
-          return (
-            bullet +
-            terminalText(item.children, columns - bullet.length).replaceAll(
-              /\n(?=.)/g,
-              `\n${' '.repeat(bullet.length)}`,
-            )
-          );
+          const text = terminalText(item.children, columns - bullet.length);
+          return bullet + text.replaceAll(/\n(?=.)/g, `\n${' '.repeat(bullet.length)}`);
         })
         .join('\n');
     default: {

@@ -22,10 +22,8 @@ export function ensureTutor(folder: LabFolder, [command = '', ...args]: readonly
     return;
   mkdirSync(playerFolder(folder), { recursive: true });
   const log = openSync(folder.log('tutor'), 'a', 0o600);
-  const env = {
-    ...process.env,
-    ...(process.env.KUBELAB_HOME === undefined ? {} : { KUBELAB_HOME: resolve(labHome()) }),
-  };
+  const env = { ...process.env };
+  if (env.KUBELAB_HOME !== undefined) env.KUBELAB_HOME = resolve(labHome());
   const child = spawn(command, args, {
     detached: true,
     stdio: ['ignore', log, log],

@@ -1,4 +1,4 @@
-import { lastFault, logFault, type MemberState, type Operation } from '@kubelab/lab';
+import { lastFault, logFault, type Operation } from '@kubelab/lab';
 import {
   CONTAINER_PATHS,
   cutContainer,
@@ -6,6 +6,7 @@ import {
   docker,
   HOSTED_PATHS,
   hostedProcesses,
+  memberStateOf,
   moveManifest,
   reconnectContainer,
   refuseAlone,
@@ -181,15 +182,10 @@ async function actOnHosted(node: Container, member: string, operation: Operation
 }
 
 function describe(container: Container, isCut: boolean): ControlledMember {
-  const states: Readonly<Record<string, MemberState>> = {
-    running: 'running',
-    paused: 'paused',
-    restarting: 'restarting',
-  };
   return {
     name: container.member,
     kind: kindOf(container.member) ?? 'lb',
-    state: states[container.state] ?? 'down',
+    state: memberStateOf(container.state),
     ...(container.pid === 0 ? {} : { pid: container.pid }),
     ...(container.command.includes('--leader-elect=false') ? { isLeader: true } : {}),
     isCut,

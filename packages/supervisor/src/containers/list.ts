@@ -70,22 +70,21 @@ export function isOfCompose({ memberLabel }: OwnContainer): boolean {
   return memberLabel === COMPOSE_LABELS.service;
 }
 
+type Inspected = [
+  id: string,
+  state: { Status: string; Pid: number; ExitCode: number },
+  labels: Record<string, string>,
+  networks: Record<string, { IPAddress?: string; Gateway?: string }> | null,
+  command: string[] | null,
+  restarts: number,
+];
+
 export async function list({ filter, memberLabel }: OwnContainer): Promise<Container[]> {
   const ids = (await docker('ps', '--all', '--quiet', ...filter)).split('\n').filter(Boolean);
   const format =
     '[{{json .Id}},{{json .State}},{{json .Config.Labels}},{{json .NetworkSettings.Networks}},{{json .Config.Cmd}},{{json .RestartCount}}]';
   return (await inspectContainers(ids, format))
-    .map(
-      (line) =>
-        JSON.parse(line) as [
-          string,
-          { Status: string; Pid: number; ExitCode: number },
-          Record<string, string>,
-          Record<string, { IPAddress?: string; Gateway?: string }> | null,
-          string[] | null,
-          number,
-        ],
-    )
+    .map((line) => JSON.parse(line) as Inspected)
     .map(([id, state, labels, networks, command, restarts]) => ({
       id,
       member: labels[memberLabel] ?? '',

@@ -36,14 +36,8 @@ export interface ShownContainersOptions {
 }
 
 /** Shows the members of a lab of containers as pods, as the supervisor does for processes. Returns a function that stops it. */
-export function showContainers({
-  server,
-  pki,
-  images,
-  clock,
-  log,
-  routes,
-}: ShownContainersOptions): () => void {
+export function showContainers(options: ShownContainersOptions): () => void {
+  const { server, pki, images, clock, log, routes } = options;
   let own: OwnContainer | undefined;
   let events: ReturnType<typeof spawn> | undefined;
   let known: ShownLab | undefined;

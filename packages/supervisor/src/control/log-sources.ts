@@ -10,7 +10,7 @@ export function logOfFile(path: string): MemberLog {
   return {
     async written() {
       size = (await stat(path).catch(() => undefined))?.size ?? 0;
-      return size === 0 ? emptyStream() : createReadStream(path, { end: size - 1 });
+      return size === 0 ? new PassThrough().end() : createReadStream(path, { end: size - 1 });
     },
     // If the log is removed and created again, it is followed from its start.
     coming: () => outputOf(['tail', '-c', `+${size + 1}`, '-F', path]),
@@ -41,10 +41,4 @@ function outputOf([command = '', ...args]: readonly string[]): Readable {
   child.once('close', () => output.end());
   output.once('close', () => child.kill());
   return output;
-}
-
-function emptyStream(): Readable {
-  const stream = new PassThrough();
-  stream.end();
-  return stream;
 }

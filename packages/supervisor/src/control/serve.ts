@@ -1,4 +1,4 @@
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { errorMessage, listen } from '@kubelab/component-base';
@@ -88,23 +88,18 @@ export async function serveControl(
     else await servePodLog(control, request, response);
     return;
   }
-  if (identity !== DASHBOARD_USER) {
-    reply(403, { message: 'only the dashboard may call this service' });
-    return;
-  }
+  if (identity !== DASHBOARD_USER)
+    return void reply(403, { message: 'only the dashboard may call this service' });
   const [, version, what, member = '', operation = '', since] = (request.url ?? '').split('/');
   const { method } = request;
   try {
     if (version === 'v1' && what === 'lab' && method === 'GET') reply(200, await control.read());
     else if (version === 'v1' && what === 'members' && operation === 'log' && method === 'GET')
       reply(200, (await control.log?.(decodeURIComponent(member), Number(since) || 0)) ?? { entries: [] });
-    else if (version === 'v1' && (what === 'saves' || what === 'back') && method === 'POST' && control.site)
-      reply(
-        ...(await (
-          await import('./saves.ts')
-        )[what](await control.site(), decodeURIComponent(member), operation)),
-      );
-    else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });
+    else if (version === 'v1' && (what === 'saves' || what === 'back') && method === 'POST' && control.site) {
+      const actions = await import('./saves.ts');
+      reply(...(await actions[what](await control.site(), decodeURIComponent(member), operation)));
+    } else if (version !== 'v1' || what !== 'members') reply(404, { message: 'no such path' });
     else if (method !== 'POST') reply(405, { message: 'expected a POST request' });
     else if (!isOperation(operation)) reply(404, { message: `operations: ${OPERATIONS.join(', ')}` });
     else {
@@ -153,12 +148,9 @@ export async function listenForControl(
   files: ControlFiles,
   port: number,
 ): Promise<Server> {
-  const listener: RequestListener = (request, response) => {
-    void serveControl(control, identityOf(request), request, response);
-  };
   const server = createServer(
     { ...files, requestCert: true, rejectUnauthorized: true, minVersion: 'TLSv1.2' },
-    listener,
+    (request, response) => void serveControl(control, identityOf(request), request, response),
   );
   await listen(server, { port, host: '127.0.0.1' });
   return server;

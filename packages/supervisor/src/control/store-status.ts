@@ -38,7 +38,7 @@ export interface StoreAccess {
  */
 export class StoreReader {
   readonly #open: () => Promise<StoreAccess>;
-  #access: Promise<StoreAccess & { readonly agent: Agent }> | undefined;
+  #access: Promise<Pick<StoreAccess, 'urls'> & { readonly agent: Agent }> | undefined;
 
   constructor(open: () => Promise<StoreAccess>) {
     this.#open = open;
@@ -62,15 +62,12 @@ export class StoreReader {
     return this.#ask(name, `/debug/raft?since=${since}`, undefined, since > 0 ? SEARCH_MS : ANSWER_MS);
   }
 
-  #connect(): Promise<StoreAccess & { readonly agent: Agent }> {
+  #connect(): Promise<Pick<StoreAccess, 'urls'> & { readonly agent: Agent }> {
     this.#access ??= this.#open().then(
-      (access) => {
-        const { ca, cert, key } = access;
-        return {
-          ...access,
-          agent: new Agent({ keepAlive: true, maxSockets: 2, timeout: 10_000, ca, cert, key }),
-        };
-      },
+      ({ urls, ca, cert, key }) => ({
+        urls,
+        agent: new Agent({ keepAlive: true, maxSockets: 2, timeout: 10_000, ca, cert, key }),
+      }),
       (error: unknown) => {
         this.#access = undefined;
         throw error;

@@ -224,29 +224,18 @@ function containerStatus(
   const restartCount = old?.restartCount ?? 0;
   const pid = process?.pid ?? 0;
   const ended = old === undefined ? undefined : endOf(old, process?.lastEnd, now);
+  const lastState = ended === undefined ? {} : { terminated: ended };
   if (pid !== 0) {
     const containerID = `kubelab://${pid}`;
-    const ready = process?.state === 'running';
+    const rest = { ready: process?.state === 'running', restartCount, containerID };
     const startedAt = old?.state?.running?.startedAt;
     if (old?.containerID === containerID && startedAt !== undefined)
-      return {
-        ready,
-        restartCount,
-        containerID,
-        state: { running: { startedAt } },
-        lastState: old.lastState ?? {},
-      };
-    return {
-      ready,
-      // The first process that is observed is not a restart.
-      restartCount: old?.containerID === undefined ? restartCount : restartCount + 1,
-      containerID,
-      state: { running: { startedAt: now } },
-      lastState: ended === undefined ? {} : { terminated: ended },
-    };
+      return { ...rest, state: { running: { startedAt } }, lastState: old.lastState ?? {} };
+    // The first process that is observed is not a restart.
+    const count = old?.containerID === undefined ? restartCount : restartCount + 1;
+    return { ...rest, restartCount: count, state: { running: { startedAt: now } }, lastState };
   }
   const rest = { ready: false, restartCount, containerID: old?.containerID };
-  const lastState = ended === undefined ? {} : { terminated: ended };
   if (process?.state === 'waiting')
     return {
       ...rest,

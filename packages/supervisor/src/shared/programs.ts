@@ -27,12 +27,10 @@ export async function loadProgram(
   argv: readonly string[],
   onShutdown: OnShutdown,
 ): Promise<{ readonly member: Member; readonly argv: readonly string[] }> {
-  if (component === 'node')
-    return loadProgram(
-      'kubelet',
-      (await import('@kubelab/node/hollow')).hollowKubeletArguments(argv),
-      onShutdown,
-    );
+  if (component === 'node') {
+    const { hollowKubeletArguments } = await import('@kubelab/node/hollow');
+    return loadProgram('kubelet', hollowKubeletArguments(argv), onShutdown);
+  }
   const load = MEMBERS[component];
   if (load === undefined) throw new Error(`"${component}" cannot share a process`);
   return { member: await load(onShutdown), argv };

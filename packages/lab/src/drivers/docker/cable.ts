@@ -35,7 +35,7 @@ export async function reconnectContainer(
 
 /** A node that is down has no rules. If it is marked as cut off, it gets them when it starts. */
 async function changeRules(container: string, rules: string): Promise<void> {
-  const found = await docker('container', 'inspect', '--format', '{{.State.Status}} {{.Image}}', container);
+  const found = await inspect(container, '{{.State.Status}} {{.Image}}');
   const [state, image = ''] = found.trim().split(' ');
   if (state === 'running') await docker('exec', container, 'nft', rules);
   if (state !== 'paused') return;
@@ -46,12 +46,10 @@ async function changeRules(container: string, rules: string): Promise<void> {
 
 /** The engine refuses to connect or disconnect a container twice, and the other drivers do not. */
 async function isConnected(container: string, network: string): Promise<boolean> {
-  const networks = await docker(
-    'container',
-    'inspect',
-    '--format',
-    '{{json .NetworkSettings.Networks}}',
-    container,
-  );
+  const networks = await inspect(container, '{{json .NetworkSettings.Networks}}');
   return Object.hasOwn((JSON.parse(networks) as object | null) ?? {}, network);
+}
+
+function inspect(container: string, format: string): Promise<string> {
+  return docker('container', 'inspect', '--format', format, container);
 }

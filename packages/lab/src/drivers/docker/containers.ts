@@ -4,6 +4,7 @@ import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6 } from '../../core/ip-family.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan } from '../../core/plan.ts';
+import type { MemberState } from '../driver.ts';
 import { LABELS } from './objects.ts';
 import { sharedCommand, sharingWith } from './shared-container.ts';
 
@@ -47,6 +48,11 @@ export interface ContainerContext {
 export function containerName(plan: LabPlan, member: MemberPlan): string {
   const name = member.process ?? member.name;
   return plan.compose?.containers[name] ?? `${plan.compose?.project ?? machineName(plan)}-${name}`;
+}
+
+/** The state of a member whose container has this status in the engine. */
+export function memberStateOf(status: string): MemberState {
+  return status === 'running' || status === 'paused' || status === 'restarting' ? status : 'down';
 }
 
 export function dataVolumeName(plan: LabPlan, member: MemberPlan): string {
@@ -94,24 +100,21 @@ export function containerSpec(
 
 function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   const name = member.process ?? member.name;
+  const sharing = sharingWith(plan, member);
   const labels = [...context.labels, `${LABELS.member}=${name}`];
   const words = [
     ['--name', containerName(plan, member), '--hostname', name],
     labels.flatMap((label) => ['--label', label]),
     ['--network', networkName(plan)],
-    sharingWith(plan, member).flatMap((each) => ['--network-alias', each.name]),
+    sharing.flatMap((each) => ['--network-alias', each.name]),
     // A container that ends by itself is restarted, but not one that was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
     ['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
-    sharingWith(plan, member).flatMap((each) => [
-      '--volume',
-      `${context.config(each.name)}:${pathsOf(each).config}:ro`,
-    ]),
+    sharing.flatMap((each) => ['--volume', `${context.config(each.name)}:${pathsOf(each).config}:ro`]),
     ['--security-opt', WITHOUT_SELINUX_LABEL],
-    sharingWith(plan, member).flatMap((each) => [...publishedPorts(each), ...apiPublish(plan, each)]),
+    sharing.flatMap((each) => [...publishedPorts(each), ...apiPublish(plan, each)]),
   ].flat();
-  if (member.process !== undefined)
-    return [...words, ...sharedWords(plan, sharingWith(plan, member), context)];
+  if (member.process !== undefined) return [...words, ...sharedWords(plan, sharing, context)];
   const command = memberCommand(plan, member, CONTAINER_PATHS);
   switch (member.kind) {
     case 'etcd':
@@ -124,7 +127,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
       const [program, ...entry] = NODE_ENTRY;
       words.push(
         ...dataVolume(plan, member, context),
-        ...volume(sharedVolumeName(plan), SHARED_VOLUMES, context),
+        ...volumeMount(sharedVolumeName(plan), SHARED_VOLUMES, context.labels),
         ...nodeWords(plan, member, context),
         ...hostedWords(plan, member, context),
         ...extras(member),
@@ -171,7 +174,9 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
       ['--network-alias', member.name],
       ['--volume', `${context.config(member.name)}:${HOSTED_PATHS.config(member.name)}:ro`],
       publishedPorts(member),
-      member.kind === 'etcd' ? volume(dataVolumeName(plan, member), HOSTED_PATHS.data, context) : [],
+      member.kind === 'etcd'
+        ? volumeMount(dataVolumeName(plan, member), HOSTED_PATHS.data, context.labels)
+        : [],
     ]),
   ].flat();
 }
@@ -181,11 +186,7 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
  * overlay and the engine would copy every layer.
  */
 function dataVolume(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
-  return volume(dataVolumeName(plan, member), CONTAINER_PATHS.data, context);
-}
-
-function volume(source: string, target: string, { labels }: ContainerContext): string[] {
-  return volumeMount(source, target, labels);
+  return volumeMount(dataVolumeName(plan, member), CONTAINER_PATHS.data, context.labels);
 }
 
 /** The words that mount a volume, which is made with these labels when it is missing. */
@@ -195,14 +196,7 @@ export function volumeMount(source: string, target: string, labels: readonly str
 }
 
 /** Limits a node to the resources that it declares. The CPU limit is a quota, because `--cpus` refuses more than the machine has. */
-export function nodeLimits(
-  plan: LabPlan,
-  member?: MemberPlan,
-): {
-  readonly cpuPeriodUs: number;
-  readonly cpuQuotaUs: number;
-  readonly memoryBytes: number;
-} {
+export function nodeLimits(plan: LabPlan, member?: MemberPlan) {
   return {
     cpuPeriodUs: CPU_PERIOD_US,
     cpuQuotaUs: Math.round((quantityValue(member?.node?.cpu ?? plan.nodeCpu) ?? 0) * CPU_PERIOD_US),

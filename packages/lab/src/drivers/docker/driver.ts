@@ -13,7 +13,7 @@ import {
   type MemberStatus,
   type TerminalOptions,
 } from '../driver.ts';
-import { moveManifestAway, nodeConfigFolder } from '../manifest-files.ts';
+import { moveManifestAway, nodeConfigFolder, prepareHosts } from '../manifest-files.ts';
 import { cutContainer, reconnectContainer } from './cable.ts';
 import {
   CONTAINER_PATHS,
@@ -22,12 +22,13 @@ import {
   containerSpec,
   dataVolumeName,
   MEMBER,
+  memberStateOf,
   networkName,
 } from './containers.ts';
 import { CutMarks } from './cut-marks.ts';
 import { docker, inspectContainers, tryDocker } from './engine.ts';
 import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
-import { hostedLog, placeManifest, prepareHosts } from './hosted.ts';
+import { hostedLog, placeManifest } from './hosted.ts';
 import { ensureImage, removeImages } from './image.ts';
 import { prepareEngine } from './lab-engine.ts';
 import { ensureNetwork } from './network.ts';
@@ -35,13 +36,6 @@ import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeO
 import { engineKind, engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
 import { takeFilesBack } from './take-back.ts';
-
-/** Maps the engine's container states to member states. */
-const STATES: Readonly<Record<string, MemberState>> = {
-  running: 'running',
-  paused: 'paused',
-  restarting: 'restarting',
-};
 
 interface Container extends MemberStatus {
   readonly id: string;
@@ -200,10 +194,8 @@ export class DockerDriver implements Driver {
         (store) => store.host ?? sharingWith(plan, store).map(({ name }) => name),
       ),
     );
-    for (const wave of [
-      up.filter(({ member }) => !stores.has(member)),
-      up.filter(({ member }) => stores.has(member)),
-    ]) {
+    for (const isStore of [false, true]) {
+      const wave = up.filter(({ member }) => stores.has(member) === isStore);
       if (wave.length > 0) await docker('stop', ...new Set(wave.map(({ id }) => id)));
     }
   }
@@ -299,15 +291,8 @@ async function startMember(
   context: ContainerContext,
   container: Container | undefined,
 ): Promise<void> {
-  switch (container?.state) {
-    case 'running':
-    case 'restarting':
-      return;
-    case 'paused':
-      await docker('unpause', container.id);
-      return;
-    default:
-  }
+  if (container?.state === 'paused') await docker('unpause', container.id);
+  if (container !== undefined && container.state !== 'down') return;
   const { hash, words } = containerSpec(plan, member, context);
   if (container !== undefined) {
     // A container with an old image or other arguments is replaced. So is one that does not start, because its network may have been
@@ -338,7 +323,7 @@ async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
       id,
       member,
       spec,
-      state: STATES[state] ?? 'down',
+      state: memberStateOf(state),
       pid: pid === '0' ? undefined : Number(pid),
       container: name.replace(/^\//, ''),
       restarts: Number(restarts),

@@ -1,21 +1,12 @@
 /** The control plane as static pods in containers: the manifests, with the paths and images that a member's pod needs. */
-import { controlPlaneNodes, MEMBER_IMAGE, memberManifest } from '../../core/control-plane-pods.ts';
+import { memberManifest } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import type { MemberPlan } from '../../core/plan.ts';
-import { writeEmptyImage } from '../../images/empty-image.ts';
 import type { DriverLab } from '../driver.ts';
-import { manifestToPlace, writeManifest } from '../manifest-files.ts';
+import { manifestToPlace, SYSTEM_FOLDERS, writeManifest } from '../manifest-files.ts';
 import { newestLog } from '../newest-log.ts';
 import { HOSTED_PATHS } from './containers.ts';
 import { IMAGE_PROGRAM } from './image.ts';
-
-/** Where the members' image has programs and their libraries. */
-const SYSTEM_FOLDERS = ['/usr', '/lib', '/lib64', '/bin', '/etc/ssl'];
-
-/** The image of the pods is taken from the lab's image server, as there may be no registry. */
-export async function prepareHosts({ plan, folder }: DriverLab): Promise<void> {
-  if (controlPlaneNodes(plan).size > 0) await writeEmptyImage(folder.images, MEMBER_IMAGE);
-}
 
 export async function placeManifest(lab: DriverLab, member: MemberPlan): Promise<void> {
   const config = HOSTED_PATHS.config(member.name);

@@ -21,6 +21,7 @@ const BUILD = IS_CHECKOUT ? 'images/build.ts' : 'dist/build-image.js';
 const LEFT_OUT = /\.test\.ts$|\.md$/;
 /** The tag of an image that was built for a lab. */
 const BUILT_TAG = /^kubelab:[0-9a-f]{12}$/;
+const NAME_FORMAT = '{{.Repository}}:{{.Tag}}';
 const LINES_SHOWN = 30;
 
 /** The folders of kubelab in the image: the one with everything that it imports, and its own folder beside npm's packages. */
@@ -49,14 +50,7 @@ async function build(tell: (line: string) => void): Promise<string> {
   await buildImage(image, tell);
   // Images of earlier sources are removed. The engine keeps those that a container uses, and another checkout may be about to use one
   // of the last hour.
-  const listed = await docker(
-    'images',
-    '--format',
-    '{{.Repository}}:{{.Tag}}\t{{.CreatedSince}}',
-    REPOSITORY,
-  );
-  const older = listed
-    .split('\n')
+  const older = (await listImages(REPOSITORY, `${NAME_FORMAT}\t{{.CreatedSince}}`))
     .map((line) => line.split('\t'))
     .flatMap(([name = '', age = '']) =>
       BUILT_TAG.test(name) && name !== image && !/second|minute/.test(age) ? [name] : [],
@@ -77,16 +71,14 @@ async function buildImage(image: string, tell: (line: string) => void): Promise<
 
 /** Removes the images that `images/build.ts` made, except those that containers of another lab use. */
 export async function removeImages(): Promise<void> {
-  const own = await ownImages();
+  // The base image comes last, as the others are built on it.
+  const own = [...(await listImages(REPOSITORY)), ...(await listImages(`${REPOSITORY}-base`))];
   if (own.length > 0) await tryDocker('rmi', ...own);
   await docker('image', 'prune', '--force', '--filter', 'label=kubelab.image');
 }
 
-/** Names with tags. The base image comes last, as the others are built on it. */
-async function ownImages(): Promise<string[]> {
-  const list = async (repository: string) =>
-    (await docker('images', '--format', '{{.Repository}}:{{.Tag}}', repository)).split('\n').filter(Boolean);
-  return [...(await list(REPOSITORY)), ...(await list(`${REPOSITORY}-base`))];
+async function listImages(repository: string, format = NAME_FORMAT): Promise<string[]> {
+  return (await docker('images', '--format', format, repository)).split('\n').filter(Boolean);
 }
 
 /** A hash of the names and contents of all sources, so that an edited checkout never runs from an old image. */

@@ -9,16 +9,9 @@ import { nameOf, otherClaims } from '../../folder/claims.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus, type Probe } from '../driver.ts';
+import { prepareHosts } from '../manifest-files.ts';
 import { ProcessDriver } from '../process-driver.ts';
-import { askSupervisor } from '../supervisor-protocol.ts';
-import {
-  hostedLog,
-  hostedStatus,
-  type OnNode,
-  placeManifest,
-  prepareHosts,
-  removeManifest,
-} from './hosted.ts';
+import { hostedLog, hostedStatus, type OnNode, placeManifest, removeManifest } from './hosted.ts';
 import { ensureLink, type LinkEnd } from './links.ts';
 import {
   addressCommands,
@@ -67,10 +60,8 @@ export class NetnsDriver extends ProcessDriver {
   override async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
     for (const member of members.filter(({ host }) => host !== undefined))
       await placeManifest(lab, member, await this.#onHost(lab, member));
-    await super.start(
-      lab,
-      members.filter(({ host }) => host === undefined),
-    );
+    const processes = members.filter(({ host }) => host === undefined);
+    await super.start(lab, processes);
   }
 
   override async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
@@ -165,8 +156,7 @@ export class NetnsDriver extends ProcessDriver {
     args: readonly string[],
     { socket = DOCKER_SOCKET }: { readonly socket?: string } = {},
   ): Promise<readonly string[]> {
-    const reply = await askSupervisor(lab.folder.socket, { op: 'status' });
-    const pid = reply?.ok === true ? reply.processes.find(({ name }) => name === node.name)?.pid : undefined;
+    const pid = (await super.status(lab)).get(node.name)?.pid;
     if (pid === undefined) throw new Error(`${node.name} is not running`);
     // The path is /run and not /var/run, because that link would lead to the host's own engine.
     return ['docker', '-H', `unix:///proc/${await firstProcess(pid)}/root${socket}`, ...args];
@@ -317,11 +307,8 @@ async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void
     for (let path = lowest; path.length >= top.length; path = dirname(path)) {
       // Removing it would break the mount of another node.
       if (await isMounted(path)) break;
-      const isGone = await rmdir(path).then(
-        () => true,
-        () => false,
-      );
-      if (!isGone) break;
+      const isKept = await rmdir(path).catch(() => true);
+      if (isKept === true) break;
     }
   }
 }
@@ -350,8 +337,8 @@ async function endLeftProcesses(namespace: string): Promise<void> {
 /** The node's PID 1, which is the child of the `unshare` process that the supervisor started. */
 async function firstProcess(unsharePid: number): Promise<string> {
   const children = await readFile(`/proc/${unsharePid}/task/${unsharePid}/children`, 'utf8').catch(() => '');
-  const pid = children.trim().split(' ')[0];
-  if (pid === undefined || pid === '') throw new Error('the node has just exited');
+  const [pid = ''] = children.trim().split(' ');
+  if (pid === '') throw new Error('the node has just exited');
   return pid;
 }
 

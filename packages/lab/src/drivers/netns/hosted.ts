@@ -1,29 +1,16 @@
 /** Members that run as static pods of a control-plane node: their manifests, and their processes as seen from this machine. */
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import {
-  controlPlaneNodes,
-  manifestName,
-  MEMBER_IMAGE,
-  memberManifest,
-} from '../../core/control-plane-pods.ts';
+import { manifestName, memberManifest } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import type { MemberPlan } from '../../core/plan.ts';
-import { writeEmptyImage } from '../../images/empty-image.ts';
 import { run } from '../../run.ts';
 import { kubelabCommand } from '../../self.ts';
 import type { DriverLab, MemberStatus } from '../driver.ts';
-import { manifestToPlace, moveManifestAway, writeManifest } from '../manifest-files.ts';
+import { manifestToPlace, moveManifestAway, SYSTEM_FOLDERS, writeManifest } from '../manifest-files.ts';
 import { newestLog } from '../newest-log.ts';
 
 const MANIFESTS = 'etc/kubernetes/manifests';
-/** Folders that hold programs and their libraries on any machine. */
-const SYSTEM_FOLDERS = ['/usr', '/lib', '/lib64', '/bin', '/etc/ssl'];
-
-/** Control-plane nodes get the image for these pods from the lab's image server. */
-export async function prepareHosts(lab: DriverLab): Promise<void> {
-  if (controlPlaneNodes(lab.plan).size > 0) await writeEmptyImage(lab.folder.images, MEMBER_IMAGE);
-}
 
 /** Wraps a command so that it runs on a running node. Undefined while the node is down. */
 export type OnNode = (words: readonly string[]) => readonly string[];

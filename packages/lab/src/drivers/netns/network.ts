@@ -69,60 +69,33 @@ function ipv6Address(namespace: readonly string[], device: string, address: stri
 
 /** Creates a node's namespace with its end of a veth. */
 export function nodeCommands(plan: LabPlan, node: MemberPlan): string[][] {
-  const names = networkNames(plan);
   const namespace = nodeNamespace(plan, node);
+  const peer = ['name', `n${node.index}`, 'netns', networkNames(plan).switch];
   return [
     ['ip', 'netns', 'add', namespace],
-    [
-      'ip',
-      '-n',
-      namespace,
-      'link',
-      'add',
-      'eth0',
-      'type',
-      'veth',
-      'peer',
-      'name',
-      `n${node.index}`,
-      'netns',
-      names.switch,
-    ],
-    ['ip', '-n', names.switch, 'link', 'set', `n${node.index}`, 'master', 'lab0', 'up'],
+    ['ip', '-n', namespace, 'link', 'add', 'eth0', 'type', 'veth', 'peer', ...peer],
+    [...portCommand(plan, node, true), 'up'],
     ...addressCommands(plan, node),
   ];
 }
 
 /** Gives `eth0` in the node's namespace its addresses and the way out. */
 export function addressCommands(plan: LabPlan, node: MemberPlan): string[][] {
-  const namespace = nodeNamespace(plan, node);
-  return [
-    ['ip', '-n', namespace, 'address', 'replace', `${node.address}/24`, 'dev', 'eth0'],
-    // Members that run as pods of this node keep their own addresses.
-    ...hostedBy(plan, node.name).map(({ address }) => [
-      'ip',
-      '-n',
-      namespace,
-      'address',
-      'replace',
-      `${address}/24`,
-      'dev',
-      'eth0',
-    ]),
-    ['ip', '-n', namespace, 'link', 'set', 'lo', 'up'],
-    ['ip', '-n', namespace, 'link', 'set', 'eth0', 'up'],
-    ['ip', '-n', namespace, 'route', 'replace', 'default', 'via', hostAddress(plan, 1)],
-    ...(hasIpv6(plan) ? ipv6NodeCommands(plan, node, namespace) : []),
+  const inNode = ['-n', nodeNamespace(plan, node)];
+  const gateway = hostAddress(plan, 1);
+  // Members that run as pods of this node keep their own addresses.
+  const members = [node, ...hostedBy(plan, node.name)];
+  const commands = [
+    ...members.map(({ address }) => ['ip', ...inNode, 'address', 'replace', `${address}/24`, 'dev', 'eth0']),
+    ['ip', ...inNode, 'link', 'set', 'lo', 'up'],
+    ['ip', ...inNode, 'link', 'set', 'eth0', 'up'],
+    ['ip', ...inNode, 'route', 'replace', 'default', 'via', gateway],
   ];
-}
-
-function ipv6NodeCommands(plan: LabPlan, node: MemberPlan, namespace: string): string[][] {
-  const gateway = memberIpv6(plan, hostAddress(plan, 1));
+  if (!hasIpv6(plan)) return commands;
   return [
-    ...[node, ...hostedBy(plan, node.name)].map((member) =>
-      ipv6Address(['-n', namespace], 'eth0', `${memberAddresses(plan, member)[1]}/64`),
-    ),
-    ['ip', '-n', namespace, '-6', 'route', 'replace', 'default', 'via', gateway, 'dev', 'eth0'],
+    ...commands,
+    ...members.map((member) => ipv6Address(inNode, 'eth0', `${memberAddresses(plan, member)[1]}/64`)),
+    ['ip', ...inNode, '-6', 'route', 'replace', 'default', 'via', memberIpv6(plan, gateway), 'dev', 'eth0'],
   ];
 }
 

@@ -1,5 +1,6 @@
 /** The store's objects as saves and resets see them: keys with values that are seldom parsed. Pure. */
 import type { KubeObject, Node, Pod } from '@kubelab/api';
+import { attempt } from '@kubelab/component-base';
 
 export interface Stored {
   /** In base64, as the store's JSON gateway sends it. An encrypted value stays encrypted. */
@@ -46,12 +47,8 @@ export function objectOf<T extends KubeObject = KubeObject>(stored: Stored | und
 }
 
 function parse(value: string): KubeObject | undefined {
-  try {
-    const object = JSON.parse(Buffer.from(value, 'base64').toString()) as KubeObject;
-    return typeof object.metadata.name === 'string' ? object : undefined;
-  } catch {
-    return undefined;
-  }
+  const object = attempt(() => JSON.parse(Buffer.from(value, 'base64').toString()) as KubeObject | null);
+  return typeof object?.metadata?.name === 'string' ? object : undefined;
 }
 
 /** Undefined also for a value that another program has written without a spec. */
