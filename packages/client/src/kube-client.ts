@@ -6,7 +6,7 @@ import { Origin } from './trace.ts';
 import { callServers } from './transport/call.ts';
 import { MOVED, type Server, Servers } from './transport/servers.ts';
 import { keepSpread } from './transport/spread.ts';
-import { type Transport, TransportError } from './transport/transport.ts';
+import { textOf, type Transport, TransportError } from './transport/transport.ts';
 import type {
   ClientConfig,
   KubeClient,
@@ -131,7 +131,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     const origin = verb === 'get' || verb === 'list' || UNTRACED.test(path) ? undefined : Origin.current();
     const response = await (origin === undefined ? send() : origin.sign(path, send));
     for (const warning of response.warnings) log.warn('api server warning', { path, warning });
-    return parse(response.body) as R;
+    return (response.body.length === 0 ? undefined : JSON.parse(textOf(response.body))) as R;
   }
 
   async function* watch<T extends KubeObject>(
@@ -210,11 +210,6 @@ async function openTransport(url: string, config: ClientConfig): Promise<Transpo
 /** In a function, because the compiler assumes that a property does not change after it was checked. */
 function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
-}
-
-function parse(body: Uint8Array): unknown {
-  if (body.length === 0) return undefined;
-  return JSON.parse(Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('utf8'));
 }
 
 function withKind<O extends object>(type: ResourceType, object: O): O & { apiVersion: string; kind: string } {

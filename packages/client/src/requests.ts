@@ -11,16 +11,13 @@ export interface PathParts {
 /** `/api/v1/namespaces/default/pods/web/status`, `/apis/apps/v1/deployments`. */
 export function resourcePath(type: ResourceType, parts: PathParts): string {
   const segments = type.group === '' ? ['', 'api', type.version] : ['', 'apis', type.group, type.version];
-  if (type.namespaced && parts.namespace !== undefined) segments.push('namespaces', encode(parts.namespace));
+  // Names are path segments. Characters that could leave the segment (`..`, `/`) are escaped or refused by the server.
+  if (type.namespaced && parts.namespace !== undefined)
+    segments.push('namespaces', encodeURIComponent(parts.namespace));
   segments.push(type.resource);
-  if (parts.name !== undefined) segments.push(encode(parts.name));
+  if (parts.name !== undefined) segments.push(encodeURIComponent(parts.name));
   if (parts.subresource !== undefined) segments.push(parts.subresource);
   return segments.join('/');
-}
-
-/** Names are path segments. Characters that could leave the segment (`..`, `/`) are escaped or refused by the server. */
-function encode(segment: string): string {
-  return encodeURIComponent(segment);
 }
 
 export type QueryValues = Readonly<Record<string, string | number | boolean | undefined>>;

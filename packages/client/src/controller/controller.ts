@@ -24,10 +24,7 @@ const PASS_TIMEOUT_MS = 60_000;
 
 /** Thrown by a pass that would only fail again. It is logged, and not retried until the object changes. */
 export class TerminalError extends Error {
-  constructor(message: string, options?: { cause?: unknown }) {
-    super(message, options);
-    this.name = 'TerminalError';
-  }
+  override name = 'TerminalError';
 }
 export function terminal(message: string, cause?: unknown): TerminalError {
   return new TerminalError(message, { cause });

@@ -45,9 +45,9 @@ const REFILL_MS = 5 * 60_000;
 const REMEMBERED_MAX = 1024;
 
 export class EventCorrelator {
-  readonly #series = new LruMap<EventSeries>(REMEMBERED_MAX);
-  readonly #similar = new LruMap<{ messages: Set<string>; lastMs: number }>(REMEMBERED_MAX);
-  readonly #buckets = new LruMap<{ tokens: number; atMs: number }>(REMEMBERED_MAX);
+  readonly #series = new LruMap<EventSeries>();
+  readonly #similar = new LruMap<{ messages: Set<string>; lastMs: number }>();
+  readonly #buckets = new LruMap<{ tokens: number; atMs: number }>();
 
   judge(event: EventInput): Verdict {
     const { about, type, reason } = event;
@@ -93,10 +93,6 @@ export class EventCorrelator {
 /** A Map keeps insertion order, so the first key is the least recently used. */
 class LruMap<V> {
   readonly #entries = new Map<string, V>();
-  readonly #sizeMax: number;
-  constructor(sizeMax: number) {
-    this.#sizeMax = sizeMax;
-  }
   get(key: string): V | undefined {
     const value = this.#entries.get(key);
     if (value !== undefined) this.set(key, value);
@@ -105,7 +101,7 @@ class LruMap<V> {
   set(key: string, value: V): void {
     this.#entries.delete(key);
     this.#entries.set(key, value);
-    if (this.#entries.size <= this.#sizeMax) return;
+    if (this.#entries.size <= REMEMBERED_MAX) return;
     const oldest = this.#entries.keys().next();
     if (oldest.done !== true) this.#entries.delete(oldest.value);
   }

@@ -60,8 +60,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   }
 
   get(key: ObjectKey): DeepReadonly<T> | undefined {
-    const object = this.#cache.get(key);
-    return object === undefined ? undefined : readOnly(object);
+    return this.#cache.get(key) as DeepReadonly<T> | undefined;
   }
   list(): DeepReadonly<T>[] {
     return readOnlyAll(this.#cache.list());

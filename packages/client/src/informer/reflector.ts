@@ -9,7 +9,7 @@
  *           difference
  *   REFL-3  after each failure the delay grows, with jitter; a success resets it
  */
-import { isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
+import { isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
 import { type Clock, type Logger, type Random } from '@kubelab/component-base';
 import { Origin } from '../trace.ts';
 import { TransportError } from '../transport/transport.ts';
@@ -80,16 +80,12 @@ export class Reflector<T extends KubeObject> {
 
   async #list(): Promise<string> {
     const objects: T[] = [];
-    let page = await this.#client.list(this.#type, { ...this.#scope, limit: PAGE_ITEMS });
-    objects.push(...page.items);
-    while (page.metadata.continue !== undefined && page.metadata.continue !== '') {
-      page = await this.#client.list(this.#type, {
-        ...this.#scope,
-        limit: PAGE_ITEMS,
-        continue: page.metadata.continue,
-      });
+    let page: KubeList<T> | undefined;
+    do {
+      const next: ListOptions = page === undefined ? {} : { continue: page.metadata.continue };
+      page = await this.#client.list(this.#type, { ...this.#scope, limit: PAGE_ITEMS, ...next });
       objects.push(...page.items);
-    }
+    } while (page.metadata.continue !== undefined && page.metadata.continue !== '');
     this.#store.replace(objects);
     this.#lastTrouble = undefined;
     this.#log.debug('listed', { count: objects.length, rev: page.metadata.resourceVersion });

@@ -22,14 +22,13 @@ export interface ReviewClients {
 const CACHE_MS = 10_000;
 const CACHE_ENTRIES_MAX = 200;
 
-interface TokenReview {
+/** The response to a SubjectAccessReview or a TokenReview. */
+interface Review {
   readonly status?: {
+    readonly allowed?: boolean;
     readonly authenticated?: boolean;
     readonly user?: { readonly username?: string; readonly groups?: readonly string[] };
   };
-}
-interface AccessReview {
-  readonly status?: { readonly allowed?: boolean };
 }
 
 /** Asks the API server which user a token belongs to, and what a user may do. Answers are cached for ten seconds. */
@@ -53,11 +52,7 @@ export class DelegatedAuth {
   mayAccess({ username, groups }: RequestUser, attributes: AccessAttributes): Promise<boolean> {
     const spec = { user: username, groups, ...attributes };
     return this.#cached(`access/${JSON.stringify(spec)}`, async () => {
-      const review = await this.#accessClient.raw<AccessReview>(
-        'create',
-        '/apis/authorization.k8s.io/v1/subjectaccessreviews',
-        { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: {}, spec },
-      );
+      const review = await requestReview(this.#accessClient, 'authorization', 'SubjectAccessReview', spec);
       return review.status?.allowed === true;
     });
   }
@@ -66,11 +61,7 @@ export class DelegatedAuth {
     const token = /^Bearer (.+)$/i.exec(request.headers.authorization ?? '')?.[1];
     if (token === undefined) return Promise.resolve(undefined);
     return this.#cached(`token/${token}`, async () => {
-      const review = await this.#tokenClient.raw<TokenReview>(
-        'create',
-        '/apis/authentication.k8s.io/v1/tokenreviews',
-        { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', metadata: {}, spec: { token } },
-      );
+      const review = await requestReview(this.#tokenClient, 'authentication', 'TokenReview', { token });
       const { authenticated, user } = review.status ?? {};
       return authenticated === true && user?.username !== undefined
         ? { username: user.username, groups: user.groups ?? [] }
@@ -88,6 +79,12 @@ export class DelegatedAuth {
     value.catch(() => this.#cache.delete(key));
     return value;
   }
+}
+
+function requestReview(client: KubeClient, group: string, kind: string, spec: object): Promise<Review> {
+  const apiVersion = `${group}.k8s.io/v1`;
+  const path = `/apis/${apiVersion}/${kind.toLowerCase()}s`;
+  return client.raw('create', path, { apiVersion, kind, metadata: {}, spec });
 }
 
 /** The subject of the client's certificate, if the TLS layer has verified it against the client CA. */

@@ -26,14 +26,10 @@ interface Context extends RuntimeDeps {
 }
 
 export async function reviewClients(context: Context): Promise<ReviewClients> {
-  const { flags, onStop, clock, random, log } = context;
+  const { flags, onStop } = context;
   const open = async (path: string | undefined) => {
     if (path === undefined || path === '') return undefined;
-    const client = createClient(await loadKubeconfig(path, { userAgent: 'kubelab-delegated-auth' }), {
-      clock,
-      random,
-      log,
-    });
+    const client = createClient(await loadKubeconfig(path, { userAgent: 'kubelab-delegated-auth' }), context);
     onStop(() => client.close({ isFinal: true }));
     return client;
   };

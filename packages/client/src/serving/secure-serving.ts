@@ -5,6 +5,7 @@ import { createServer, type Socket } from 'node:net';
 import {
   type Clock,
   errorMessage,
+  type Flags,
   type FlagSpecs,
   listen,
   type Logger,
@@ -43,13 +44,7 @@ export const servingFlags = (port: number) =>
 
 export interface ServingOptions extends ReviewClients {
   readonly name: string;
-  readonly flags: {
-    readonly 'bind-address': string;
-    readonly 'secure-port': number;
-    readonly 'tls-cert-file': string | undefined;
-    readonly 'tls-private-key-file': string | undefined;
-    readonly 'client-ca-file': string | undefined;
-  };
+  readonly flags: Flags<ReturnType<typeof servingFlags>>;
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
@@ -139,8 +134,7 @@ async function answer(
     const url = new URL(request.url ?? '/', 'https://component');
     if (HEALTH.some((path) => url.pathname === path || url.pathname.startsWith(`${path}/`))) {
       const { code, text } = health(options.checks ?? {}, url);
-      send(code, text);
-      return;
+      return send(code, text);
     }
     const user = await auth.identify(request);
     if (user === undefined) return send(401, 'Unauthorized\n');

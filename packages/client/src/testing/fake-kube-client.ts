@@ -144,16 +144,7 @@ export class FakeKubeClient implements KubeClient {
     object: NewObject<T>,
     options: WriteOptions = {},
   ): Promise<T> {
-    const { name, namespace } = object.metadata;
-    const { subresource } = options;
-    await this.#enter({
-      verb: 'create',
-      resource: type.resource,
-      namespace,
-      name,
-      subresource,
-      body: object,
-    });
+    await this.#enterWrite('create', type, object, options);
     const complete = this.#writer.complete(type, object);
     if (this.#store.of(type).has(objectKey(complete)))
       throw errors.alreadyExists(type, complete.metadata.name);
@@ -166,24 +157,11 @@ export class FakeKubeClient implements KubeClient {
     object: DeepReadonly<T>,
     options: WriteOptions = {},
   ): Promise<T> {
-    const { name, namespace, resourceVersion } = object.metadata;
-    const { subresource } = options;
-    await this.#enter({
-      verb: 'update',
-      resource: type.resource,
-      namespace,
-      name,
-      subresource,
-      body: object,
-    });
+    const { resourceVersion } = object.metadata;
+    await this.#enterWrite('update', type, object, options);
     const old = this.#store.get(type, objectKey(object)) as T;
-    if (
-      resourceVersion !== '' &&
-      resourceVersion !== undefined &&
-      resourceVersion !== old.metadata.resourceVersion
-    ) {
+    if (resourceVersion && resourceVersion !== old.metadata.resourceVersion)
       throw errors.conflict(type, old.metadata.name);
-    }
     return this.#writer.replace(type, old, structuredClone(object) as T, options);
   }
 
@@ -283,6 +261,16 @@ export class FakeKubeClient implements KubeClient {
 
   close(): void {
     this.dropWatches();
+  }
+
+  #enterWrite(
+    verb: 'create' | 'update',
+    { resource }: ResourceType,
+    body: { readonly metadata: Pick<FakeAction, 'namespace' | 'name'> },
+    { subresource }: WriteOptions,
+  ): Promise<void> {
+    const { namespace, name } = body.metadata;
+    return this.#enter({ verb, resource, namespace, name, subresource, body });
   }
 
   async #enter(action: FakeAction): Promise<void> {

@@ -37,9 +37,6 @@ export class FakeStore {
     if (object === undefined) throw errors.notFound(type, key.split('/').at(-1) ?? key);
     return object;
   }
-  resources(): string[] {
-    return [...this.#objects.keys()];
-  }
 
   /** Stores the object with the next revision and notifies the watchers. */
   put(type: ResourceType, object: KubeObject): KubeObject {
@@ -47,19 +44,14 @@ export class FakeStore {
     const old = this.of(type).get(key);
     const stored = this.#stamp(object);
     this.of(type).set(key, stored);
-    this.#tell({
-      type: old === undefined ? 'ADDED' : 'MODIFIED',
-      resource: resourceId(type),
-      object: stored,
-      old,
-    });
+    this.#tell(type, old === undefined ? 'ADDED' : 'MODIFIED', stored, old);
     return stored;
   }
   remove(type: ResourceType, key: ObjectKey): KubeObject {
     const old = this.get(type, key);
     this.of(type).delete(key);
     const last = this.#stamp(structuredClone(old));
-    this.#tell({ type: 'DELETED', resource: resourceId(type), object: last, old });
+    this.#tell(type, 'DELETED', last, old);
     return last;
   }
   onChange(listener: (change: Change) => void): () => void {
@@ -71,8 +63,8 @@ export class FakeStore {
     object.metadata.resourceVersion = String(++this.revision);
     return deepFreeze(object);
   }
-  #tell(change: Omit<Change, 'revision'>): void {
-    const told = { ...change, revision: this.revision };
+  #tell(resource: ResourceType, type: ChangeType, object: KubeObject, old: KubeObject | undefined): void {
+    const told = { type, resource: resourceId(resource), object, old, revision: this.revision };
     this.history.push(told);
     for (const listener of this.#listeners) listener(told);
   }

@@ -1,5 +1,13 @@
 /** The server's part in a write: fields that it fills in, fields that each endpoint may change, and deletions that have to wait. */
-import { errors, type KubeObject, type NewObject, objectKey, Pod, type ResourceType } from '@kubelab/api';
+import {
+  canonicalJson,
+  errors,
+  type KubeObject,
+  type NewObject,
+  objectKey,
+  Pod,
+  type ResourceType,
+} from '@kubelab/api';
 import { type Clock, randomSuffix, rfc3339, seededRandom } from '@kubelab/component-base';
 import type { DeleteOptions, ObjectKey, WriteOptions } from '../types.ts';
 import type { FakeStore } from './fake-store.ts';
@@ -57,8 +65,8 @@ export class FakeWriter {
     const key = objectKey(object);
     if (
       metadata.deletionTimestamp !== undefined &&
-      (metadata.finalizers ?? []).length === 0 &&
-      hadFinalizers(old) &&
+      !hasFinalizers(object) &&
+      hasFinalizers(old) &&
       (old.metadata.deletionGracePeriodSeconds ?? 0) === 0
     ) {
       return this.#store.remove(type, key) as T;
@@ -82,7 +90,7 @@ export class FakeWriter {
       type.resource === Pod.resource &&
       options.gracePeriodSeconds !== 0 &&
       isBound(old);
-    if (finalizer === undefined && !hadFinalizers(old) && !waitsForKubelet) {
+    if (finalizer === undefined && !hasFinalizers(old) && !waitsForKubelet) {
       this.#store.remove(type, key);
       return;
     }
@@ -98,13 +106,9 @@ export class FakeWriter {
 
   bind(key: ObjectKey, nodeName: string): void {
     const pod = structuredClone(this.#store.get(Pod, key)) as Pod;
-    if (pod.spec.nodeName !== undefined && pod.spec.nodeName !== '') {
-      throw errors.conflict(
-        Pod,
-        pod.metadata.name,
-        `pod ${pod.metadata.name} is already assigned to node "${pod.spec.nodeName}"`,
-      );
-    }
+    const { name } = pod.metadata;
+    if (isBound(pod))
+      throw errors.conflict(Pod, name, `pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
     pod.spec.nodeName = nodeName;
     const others = (pod.status?.conditions ?? []).filter(({ type }) => type !== 'PodScheduled');
     const lastTransitionTime = rfc3339(this.#clock.now());
@@ -119,15 +123,10 @@ export class FakeWriter {
 type Fields = Record<string, unknown>;
 
 function isSame(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a, sortedKeys) === JSON.stringify(b, sortedKeys);
+  return canonicalJson(a) === canonicalJson(b);
 }
 
-function sortedKeys(_key: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
-}
-
-function hadFinalizers(object: KubeObject): boolean {
+function hasFinalizers(object: KubeObject): boolean {
   return (object.metadata.finalizers ?? []).length > 0;
 }
 

@@ -2,7 +2,7 @@ import { type ApiError, apiErrorFrom, type Status } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
 import type { CallRequest } from '@kubelab/rpc/kube-api';
 import type { Server, Servers } from './servers.ts';
-import { type Transport, TransportError, type TransportResponse } from './transport.ts';
+import { textOf, type Transport, TransportError, type TransportResponse } from './transport.ts';
 
 export interface CallDeps {
   readonly servers: Servers;
@@ -63,7 +63,7 @@ export async function callServers(
 
 /** Converts an error response to an `ApiError`. If the body is not a Status (a proxy's error page), one is made up. */
 export function refusalOf(code: number, body: Uint8Array): ApiError {
-  const text = Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('utf8');
+  const text = textOf(body);
   try {
     const parsed = JSON.parse(text) as Partial<Status> | null;
     if (parsed?.kind === 'Status') return apiErrorFrom({ ...parsed, code: parsed.code ?? code });

@@ -1,18 +1,16 @@
+/** The iteration fails if more items than this wait for a slow reader. */
+const ITEMS_MAX = 100_000;
+
 /** Converts callbacks to an async iterable with one reader. `push` never waits, and order is kept. */
 export class Channel<T> implements AsyncIterable<T> {
   #items: T[] = [];
   #isEnded = false;
   #error: Error | undefined;
   #wake: (() => void) | undefined;
-  readonly #itemsMax: number;
 
-  /** The iteration fails if more than `itemsMax` items wait for a slow reader. */
-  constructor(itemsMax = 100_000) {
-    this.#itemsMax = itemsMax;
-  }
   push(item: T): void {
     if (this.#isEnded) return;
-    if (this.#items.length >= this.#itemsMax) return this.end(new Error('reader too slow'));
+    if (this.#items.length >= ITEMS_MAX) return this.end(new Error('reader too slow'));
     this.#items.push(item);
     this.#wake?.();
   }

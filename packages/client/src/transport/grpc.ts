@@ -1,10 +1,10 @@
 import { isRpcError, StatusCode, UnsentError } from '@kubelab/rpc';
 import { type KubeApiClient, kubeApiClient, type KubeWatchCall } from '@kubelab/rpc/client';
-import type { CallRequest, WatchResponse } from '@kubelab/rpc/kube-api';
+import type { WatchResponse } from '@kubelab/rpc/kube-api';
 import type { ClientConfig } from '../types.ts';
 import { refusalOf } from './call.ts';
 import { Channel } from './channel.ts';
-import { type Transport, TransportError, type TransportResponse, type WatchFrame } from './transport.ts';
+import { textOf, type Transport, TransportError, type WatchFrame } from './transport.ts';
 
 /** Uses kubelab's own protocol: one HTTP/2 connection for calls, and one stream on it for all watches. */
 export function grpcTransport(server: string, config: ClientConfig): Transport {
@@ -20,7 +20,7 @@ export function grpcTransport(server: string, config: ClientConfig): Transport {
   let stream: WatchStream | undefined;
 
   return {
-    async call(request: CallRequest, timeoutMs: number): Promise<TransportResponse> {
+    async call(request, timeoutMs) {
       try {
         return await client.call(request, { authorization: await authorizationNow(), timeoutMs });
       } catch (error) {
@@ -87,7 +87,7 @@ class WatchStream {
       frames.end(object.length === 0 ? undefined : refusalOf(500, object));
       return;
     }
-    frames.push({ type, object: parse(object) } as WatchFrame);
+    frames.push({ type, object: JSON.parse(textOf(object)) as unknown } as WatchFrame);
   }
 
   #endAll(error: TransportError): void {
@@ -95,10 +95,6 @@ class WatchStream {
     for (const frames of this.#watches.values()) frames.end(error);
     this.#watches.clear();
   }
-}
-
-function parse(json: Uint8Array): unknown {
-  return JSON.parse(Buffer.from(json.buffer, json.byteOffset, json.byteLength).toString('utf8'));
 }
 
 function lossOf(server: string, error: unknown): TransportError {

@@ -25,6 +25,10 @@ export type WatchFrame =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: KubeObject }
   | { readonly type: 'ERROR'; readonly object: Status };
 
+export function textOf(body: Uint8Array): string {
+  return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('utf8');
+}
+
 /**
  * There was no answer from the server: the connection was refused, reset or timed out, or it was closed because another call found the
  * server down.
