@@ -83,13 +83,8 @@ function readArgv(specs: FlagSpecs, argv: readonly string[]): Map<string, string
     const name = equals < 0 ? arg.slice(2) : arg.slice(2, equals);
     const spec = requireKnown(specs, name);
     let text = equals < 0 ? undefined : arg.slice(equals + 1);
-    if (text === undefined) {
-      if (spec.type === 'boolean') text = 'true';
-      else {
-        text = argv[++i];
-        if (text === undefined) throw new UsageError(`flag needs an argument: --${name}`);
-      }
-    }
+    text ??= spec.type === 'boolean' ? 'true' : argv[++i];
+    if (text === undefined) throw new UsageError(`flag needs an argument: --${name}`);
     given.set(name, [...(given.get(name) ?? []), text]);
   }
   return given;

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
 import { createServer, type Socket } from 'node:net';
-import type { FlagSpecs } from './flags.ts';
+import type { Flags, FlagSpecs } from './flags.ts';
 import { IDLE_CONNECTION } from './http.ts';
 import { listen } from './listen.ts';
 import { errorMessage, type Logger } from './log.ts';
@@ -22,10 +22,7 @@ export const metricsPortFlags = {
 } as const satisfies FlagSpecs;
 
 export interface MetricsPortOptions {
-  readonly flags: {
-    readonly 'metrics-bind-address': string | undefined;
-    readonly 'metrics-access-servers': readonly string[];
-  };
+  readonly flags: Flags<typeof metricsPortFlags>;
   /** The paths of the API servers' CA, and of the port's certificate with its key. */
   readonly ca: string;
   readonly cert: string;

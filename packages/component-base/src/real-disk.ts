@@ -19,22 +19,8 @@ export const realDisk: Disk = {
     if (options.truncate === true) flags |= constants.O_TRUNC;
     return realFile(await open(path, flags, 0o600), path);
   },
-  async readFile(path) {
-    try {
-      return await readFile(path);
-    } catch (error) {
-      if (isMissing(error)) return undefined;
-      throw error;
-    }
-  },
-  async list(path) {
-    try {
-      return (await readdir(path)).sort();
-    } catch (error) {
-      if (isMissing(error)) return [];
-      throw error;
-    }
-  },
+  readFile: (path) => readFile(path).catch(ignoreMissing),
+  list: async (path) => (await readdir(path).catch(ignoreMissing))?.sort() ?? [],
   async makeFolder(path) {
     await mkdir(path, { recursive: true, mode: 0o700 });
   },
@@ -145,6 +131,6 @@ function writeOnThread(fd: number, data: Uint8Array, position: number): Promise<
   });
 }
 
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
+function ignoreMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'ENOENT') throw error;
 }

@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs';
+import { attempt } from './attempt.ts';
 
 const TEXT_BYTES_MAX = 16 << 20;
 
@@ -31,11 +32,7 @@ export function textEncodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le
 
 /** Text that is not percent-encoded correctly is taken as it is. */
 export function percentDecoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return attempt(() => decodeURIComponent(text)) ?? text;
 }
 
 /** For sorting: by code units, whatever the locale. */
