@@ -33,19 +33,14 @@ export class HealthServer {
     const server = http.createServer((_, response) => {
       const check = this.#checks.get(port);
       const isHealthy = this.#isHealthy();
-      response.writeHead(check !== undefined && check.localEndpoints > 0 && isHealthy ? 200 : 503, {
+      const localEndpoints = check?.localEndpoints ?? 0;
+      response.writeHead(localEndpoints > 0 && isHealthy ? 200 : 503, {
         'content-type': 'application/json',
         'x-content-type-options': 'nosniff',
-        'x-load-balancing-endpoint-weight': String(check?.localEndpoints ?? 0),
+        'x-load-balancing-endpoint-weight': String(localEndpoints),
       });
       const service = { namespace: check?.namespace, name: check?.name };
-      response.end(
-        JSON.stringify({
-          service,
-          localEndpoints: check?.localEndpoints ?? 0,
-          serviceProxyHealthy: isHealthy,
-        }),
-      );
+      response.end(JSON.stringify({ service, localEndpoints, serviceProxyHealthy: isHealthy }));
     });
     this.#servers.set(port, server);
     server.once('error', (error) => {

@@ -90,13 +90,8 @@ async function requireIpvs(): Promise<void> {
 }
 
 async function addressesOfDummy(family: IpFamily): Promise<Set<string>> {
-  const listing = await runTool('ip', [
-    family === 'IPv4' ? '-4' : '-6',
-    '-oneline',
-    'address',
-    'show',
-    DUMMY,
-  ]);
+  const version = family === 'IPv4' ? '-4' : '-6';
+  const listing = await runTool('ip', [version, '-oneline', 'address', 'show', DUMMY]);
   return new Set(listing.match(/(?<=inet6? )[^/ ]+(?=\/(32|128) )/g));
 }
 

@@ -32,14 +32,10 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
   },
 
   // IPv6 addresses have no labels, so only those of the Service range are known to be the proxy's.
-  userspace: ({ family, serviceCidr }) =>
-    runTool('ip', [
-      'address',
-      'flush',
-      'dev',
-      'lo',
-      ...(family === 'IPv6' ? ['to', serviceCidr] : ['label', 'lo:kube']),
-    ]),
+  userspace({ family, serviceCidr }) {
+    const own = family === 'IPv6' ? ['to', serviceCidr] : ['label', 'lo:kube'];
+    return runTool('ip', ['address', 'flush', 'dev', 'lo', ...own]);
+  },
 };
 
 /** Removes what a process in another mode has left, because its rules would still apply. A mode whose tool is missing left nothing. */

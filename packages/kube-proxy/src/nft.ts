@@ -1,5 +1,6 @@
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
+import { wordsOf } from './core/nftables.ts';
 import type { UdpFlow } from './core/stale-flows.ts';
 import { runTool, ToolError } from './tools.ts';
 
@@ -9,31 +10,26 @@ export async function applyScript(script: string): Promise<void> {
 }
 
 /** The nftables expressions that the rules use, each with the kernel option that provides it. */
-const EXPRESSIONS: Readonly<Record<IpFamily, readonly (readonly [string, string])[]>> = {
-  IPv4: [
+function expressionsOf(family: IpFamily): [string, string][] {
+  const { ip } = wordsOf({ family });
+  const [first, second] = family === 'IPv4' ? ['192.0.2.1', '192.0.2.2'] : ['fd00::1', 'fd00::2'];
+  const targets = `{ 0 : ${first} . 80, 1 : ${second} . 80 }`;
+  return [
+    [`meta l4proto tcp dnat ${ip} to numgen random mod 2 map ${targets}`, 'CONFIG_NFT_NUMGEN'],
+    ['fib daddr type local accept', `CONFIG_NFT_FIB_${family.toUpperCase()}`],
     [
-      'meta l4proto tcp dnat ip to numgen random mod 2 map { 0 : 192.0.2.1 . 80, 1 : 192.0.2.2 . 80 }',
-      'CONFIG_NFT_NUMGEN',
+      `${ip} daddr . meta l4proto . th dport vmap { ${first} . tcp . 80 : accept }`,
+      'Linux 5.13 and nft 1.0.1',
     ],
-    ['fib daddr type local accept', 'CONFIG_NFT_FIB_IPV4'],
-    ['ip daddr . meta l4proto . th dport vmap { 192.0.2.1 . tcp . 80 : accept }', 'Linux 5.13 and nft 1.0.1'],
-  ],
-  IPv6: [
-    [
-      'meta l4proto tcp dnat ip6 to numgen random mod 2 map { 0 : fd00::1 . 80, 1 : fd00::2 . 80 }',
-      'CONFIG_NFT_NUMGEN',
-    ],
-    ['fib daddr type local accept', 'CONFIG_NFT_FIB_IPV6'],
-    ['ip6 daddr . meta l4proto . th dport vmap { fd00::1 . tcp . 80 : accept }', 'Linux 5.13 and nft 1.0.1'],
-  ],
-};
+  ];
+}
 
 /** Describes the expressions that the kernel or the `nft` tool does not support. Small kernels lack modules. Nothing is changed. */
 export async function missingExpressions(family: IpFamily = 'IPv4'): Promise<string[]> {
   const missing: string[] = [];
-  for (const [rule, needs] of EXPRESSIONS[family]) {
+  for (const [rule, needs] of expressionsOf(family)) {
     const probe = `chain probe { type nat hook prerouting priority 0; ${rule}; }`;
-    const table = `table ${family === 'IPv4' ? 'ip' : 'ip6'} kube-proxy-probe { ${probe}; }`;
+    const table = `table ${wordsOf({ family }).ip} kube-proxy-probe { ${probe}; }`;
     await runTool('nft', ['--check', '-f', '-'], table).catch((error: unknown) =>
       missing.push(`"${rule.split(' ', 1)[0]}" (needs ${needs}): ${errorMessage(error)}`),
     );

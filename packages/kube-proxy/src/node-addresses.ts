@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { splitList } from '@kubelab/component-base/ip';
 import type { NodeAddresses } from './announcer.ts';
+import { hostNetwork } from './core/services.ts';
 import { runTool } from './tools.ts';
 
 /** Labels the proxy's addresses on the interface, so that other addresses are not changed and a new process finds them. */
@@ -41,37 +42,20 @@ export function addressesOf(nodeIp: string): NodeAddresses {
     },
     async add(address) {
       const { ifname, address: hardware } = await ownLink();
-      if (address.includes(':')) {
-        const words = ['dev', ifname, 'nodad', 'preferred_lft', '0'];
-        await runTool('ip', ['-6', 'address', 'replace', `${address}/${IPV6_BITS}`, ...words]);
-        await writeFile(`/proc/sys/net/ipv6/conf/${ifname}/ndisc_notify`, '1');
-        await runTool('ip', ['link', 'set', 'dev', ifname, 'address', hardware]);
-        return;
-      }
-      await runTool('ip', [
-        'address',
-        'replace',
-        `${address}/32`,
-        'dev',
-        ifname,
-        'label',
-        `${ifname}:${LABEL}`,
-      ]);
+      const isIpv6 = address.includes(':');
+      const words = ['address', 'replace', hostNetwork(address), 'dev', ifname];
+      if (isIpv6) await runTool('ip', ['-6', ...words, 'nodad', 'preferred_lft', '0']);
+      else await runTool('ip', [...words, 'label', `${ifname}:${LABEL}`]);
       // Neighbours may have cached the node that had the address before. The kernel announces all addresses of an interface when its
       // hardware address is set, even to the same value. That value is not read from /sys, because for a node in namespaces /sys shows the
       // machine's interfaces.
-      await writeFile(`/proc/sys/net/ipv4/conf/${ifname}/arp_notify`, '1');
+      const notify = isIpv6 ? `ipv6/conf/${ifname}/ndisc_notify` : `ipv4/conf/${ifname}/arp_notify`;
+      await writeFile(`/proc/sys/net/${notify}`, '1');
       await runTool('ip', ['link', 'set', 'dev', ifname, 'address', hardware]);
     },
     async remove(address) {
       const { ifname } = await ownLink();
-      await runTool('ip', [
-        'address',
-        'delete',
-        `${address}/${address.includes(':') ? IPV6_BITS : 32}`,
-        'dev',
-        ifname,
-      ]);
+      await runTool('ip', ['address', 'delete', hostNetwork(address), 'dev', ifname]);
     },
   };
 }

@@ -39,7 +39,6 @@ export class Proxy {
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #keeper: TableKeeper<unknown>;
-  readonly #node: Informer<Node>;
   /** The ports whose rules are in the kernel, and those whose rules are about to be written. */
   #ports: readonly ServicePort[] | undefined;
   #nextPorts: readonly ServicePort[] = [];
@@ -53,7 +52,7 @@ export class Proxy {
     this.family = family;
     this.modeName = mode.name;
     // The node is only needed for its zone, to which hints of endpoints refer.
-    this.#node = deps.informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
+    const node = deps.informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
     this.#keeper = new TableKeeper({
       table: family === 'IPv6' ? `${mode.name} (IPv6)` : mode.name,
       clock,
@@ -62,21 +61,16 @@ export class Proxy {
       apply: (before, after) => mode.apply(before, after),
       compile: () => {
         this.#report = deps.reports?.begin(mode.name);
-        this.#nextPorts = servicePorts(
-          this.#services.list(),
-          this.#slices.list(),
-          nodeName,
-          this.#zone(),
-          family,
-        );
+        const zone = node.get(nodeName)?.metadata.labels?.[ZONE];
+        this.#nextPorts = servicePorts(this.#services.list(), this.#slices.list(), nodeName, zone, family);
         return mode.compile(this.#nextPorts);
       },
       onApplied: () => this.#applied(),
     });
-    this.#node.addHandler({
+    node.addHandler({
       onAdd: () => this.#keeper.changed(),
-      onUpdate: (old, node) =>
-        old.metadata.labels?.[ZONE] !== node.metadata.labels?.[ZONE] && this.#keeper.changed(),
+      onUpdate: (old, fresh) =>
+        old.metadata.labels?.[ZONE] !== fresh.metadata.labels?.[ZONE] && this.#keeper.changed(),
     });
     const changed = ({ kind, metadata }: DeepReadonly<KubeObject>) => {
       if (!this.#services.hasSynced() || !this.#slices.hasSynced()) return;
@@ -106,19 +100,11 @@ export class Proxy {
     return this.#keeper.isHealthy;
   }
 
-  #zone(): string | undefined {
-    return this.#node.get(this.#deps.nodeName)?.metadata.labels?.[ZONE];
-  }
-
   async #applied(): Promise<void> {
     this.#report?.(this.#ports ?? [], this.#nextPorts);
     const slices = ({ metadata }: DeepReadonly<Service>) => slicesOf(this.#deps, metadata);
     const checks = healthChecks(this.#services.list(), slices, this.#deps.nodeName);
     this.#deps.onHealth?.(checks);
-    await this.#forgetStaleFlows();
-  }
-
-  async #forgetStaleFlows(): Promise<void> {
     const stale = this.#ports === undefined ? [] : staleUdp(this.#ports, this.#nextPorts);
     this.#ports = this.#nextPorts;
     if (stale.length > 0) await this.#deps.forgetUdp(stale);

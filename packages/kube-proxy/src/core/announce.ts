@@ -13,18 +13,14 @@ export function balancerAddresses(
   services: readonly DeepReadonly<Service>[],
   nodesOf: (service: DeepReadonly<Service>) => ReadonlySet<string>,
 ): BalancerAddress[] {
-  return services.flatMap((service) =>
-    (service.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => {
-      if (
-        ip === undefined ||
-        service.spec.type !== 'LoadBalancer' ||
-        service.spec.loadBalancerClass !== undefined
-      )
-        return [];
-      const isLocal = service.spec.externalTrafficPolicy === 'Local';
-      return [{ address: ip, nodes: isLocal ? nodesOf(service) : undefined }];
-    }),
-  );
+  return services.flatMap((service) => {
+    const { spec, status } = service;
+    if (spec.type !== 'LoadBalancer' || spec.loadBalancerClass !== undefined) return [];
+    const isLocal = spec.externalTrafficPolicy === 'Local';
+    return (status?.loadBalancer?.ingress ?? [])
+      .flatMap(({ ip }) => ip ?? [])
+      .map((address) => ({ address, nodes: isLocal ? nodesOf(service) : undefined }));
+  });
 }
 
 /**

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostPort } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
-import { distinctTargets, type ServicePort, type Target } from './services.ts';
+import { distinctTargets, hostNetwork, type ServicePort, type Target } from './services.ts';
 
 /** Chains of the tables `nat` and `filter` under upstream's names, with their rules in order. */
 export interface IptablesRules {
@@ -45,7 +45,7 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
     const { protocol, internal, external, everywhere } = port;
     const name = shortHash(port.id);
     const is = (address: string, number: number) =>
-      `-d ${address}/${hostBits(address)} -p ${protocol} -m ${protocol} --dport ${number}`;
+      `-d ${hostNetwork(address)} -p ${protocol} -m ${protocol} --dport ${number}`;
     for (const target of distinctTargets([...internal, ...external, ...everywhere]))
       nat.set(endpointChain(name, target), endpointRules(target, port, name, settings));
     if (internal.length > 0)
@@ -133,7 +133,7 @@ function endpointRules(
       ? ''
       : `-m recent --name ${endpointChain(name, { address, port: number })} --set --rsource `;
   return [
-    `-s ${address}/${hostBits(address)} ${TO_MARK}`,
+    `-s ${hostNetwork(address)} ${TO_MARK}`,
     ...(bridgeBypass ? [`-s ${clusterCidr} ${TO_MARK}`] : []),
     `-p ${protocol} ${remember}-m ${protocol} -j DNAT --to-destination ${hostPort(address, number)}`,
   ];
@@ -184,10 +184,6 @@ export function ownChains(saved: string): IptablesRules {
 
 export function toolPrefix({ family }: Pick<ProxySettings, 'family'>): 'iptables' | 'ip6tables' {
   return family === 'IPv6' ? 'ip6tables' : 'iptables';
-}
-
-function hostBits(address: string): number {
-  return address.includes(':') ? 128 : 32;
 }
 
 function endpointChain(name: string, { address, port }: Target): string {

@@ -105,12 +105,11 @@ class PolicyCompiler {
       const chain = `${direction}-${shortHash(`${namespace}/${name}`)}`;
       const rules =
         direction === 'ingress'
-          ? (policy.spec.ingress ?? []).map(({ from, ports }) => ({ peers: from, ports }))
-          : (policy.spec.egress ?? []).map(({ to, ports }) => ({ peers: to, ports }));
-      this.#chains.set(
-        chain,
-        rules.flatMap((rule) => this.#allow(direction, namespace, rule)),
-      );
+          ? (policy.spec.ingress ?? []).flatMap(({ from, ports }) =>
+              this.#allow('saddr', namespace, from, ports),
+            )
+          : (policy.spec.egress ?? []).flatMap(({ to, ports }) => this.#allow('daddr', namespace, to, ports));
+      this.#chains.set(chain, rules);
       for (const { address } of targets) {
         const known = this.#selected[direction].get(address);
         if (known === undefined) this.#selected[direction].set(address, [chain]);
@@ -185,23 +184,15 @@ class PolicyCompiler {
   }
 
   #allow(
-    direction: Direction,
+    field: 'saddr' | 'daddr',
     namespace: string,
-    rule: {
-      readonly peers: readonly DeepReadonly<Peer>[] | undefined;
-      readonly ports: readonly DeepReadonly<PolicyPort>[] | undefined;
-    },
+    peers: readonly DeepReadonly<Peer>[] = [],
+    ports: readonly DeepReadonly<PolicyPort>[] = [],
   ): string[] {
-    const field = direction === 'ingress' ? 'saddr' : 'daddr';
-    const peers =
-      rule.peers === undefined || rule.peers.length === 0
-        ? ['']
-        : rule.peers.flatMap((peer) => this.#peerMatch(field, namespace, peer));
-    const ports =
-      rule.ports === undefined || rule.ports.length === 0
-        ? ['']
-        : rule.ports.map((port) => this.#portMatch(port));
-    return peers.flatMap((peer) => ports.map((port) => `${peer}${port}accept`));
+    const byPeer =
+      peers.length === 0 ? [''] : peers.flatMap((peer) => this.#peerMatch(field, namespace, peer));
+    const byPort = ports.length === 0 ? [''] : ports.map((port) => this.#portMatch(port));
+    return byPeer.flatMap((peer) => byPort.map((port) => `${peer}${port}accept`));
   }
 
   #peerMatch(field: string, namespace: string, peer: DeepReadonly<Peer>): string[] {

@@ -212,10 +212,7 @@ function spread(
   settings: ProxySettings,
 ): string[] {
   const { ip } = wordsOf(settings);
-  if (affinitySeconds === undefined) {
-    const masquerade = settings.bridgeBypass ? [`${ip} saddr ${settings.clusterCidr} ${MASQUERADE}`] : [];
-    return [...masquerade, toRandomTarget(targets, protocol, ip)];
-  }
+  if (affinitySeconds === undefined) return [...bypassRules(settings), toRandomTarget(targets, protocol, ip)];
   const sticky = targets.map(
     (target) =>
       `${ip} saddr @${affinitySet(name, target, affinitySeconds)} goto ${targetChain(name, target)}`,
@@ -243,14 +240,17 @@ function addTarget(
 ): void {
   if (affinitySeconds === undefined) return;
   const { ip, type } = wordsOf(settings);
-  const rules = settings.bridgeBypass ? [`${ip} saddr ${settings.clusterCidr} ${MASQUERADE}`] : [];
-  sets.set(
-    affinitySet(name, target, affinitySeconds),
-    `type ${type}; flags dynamic,timeout; timeout ${affinitySeconds}s;`,
-  );
-  rules.push(`update @${affinitySet(name, target, affinitySeconds)} { ${ip} saddr }`);
-  rules.push(`meta l4proto ${protocol} dnat to ${hostPort(target.address, target.port)}`);
-  chains.set(targetChain(name, target), rules);
+  const set = affinitySet(name, target, affinitySeconds);
+  sets.set(set, `type ${type}; flags dynamic,timeout; timeout ${affinitySeconds}s;`);
+  chains.set(targetChain(name, target), [
+    ...bypassRules(settings),
+    `update @${set} { ${ip} saddr }`,
+    `meta l4proto ${protocol} dnat to ${hostPort(target.address, target.port)}`,
+  ]);
+}
+
+function bypassRules(settings: ProxySettings): string[] {
+  return settings.bridgeBypass ? [`${wordsOf(settings).ip} saddr ${settings.clusterCidr} ${MASQUERADE}`] : [];
 }
 
 function targetChain(name: string, { address, port }: Target): string {

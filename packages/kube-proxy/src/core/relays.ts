@@ -47,12 +47,8 @@ export function compileRelays(ports: readonly ServicePort[], family: IpFamily = 
     }
     for (const address of one.externalAddresses) {
       addresses.add(address);
-      add(
-        address,
-        port,
-        one.external,
-        one.guardedAddresses?.includes(address) === true ? one.sourceRanges : undefined,
-      );
+      const isGuarded = one.guardedAddresses?.includes(address) === true;
+      add(address, port, one.external, isGuarded ? one.sourceRanges : undefined);
     }
     if (nodePort !== undefined) add(family === 'IPv4' ? '0.0.0.0' : '::', nodePort, one.external);
   }

@@ -37,13 +37,7 @@ export function removalScript(table: string): string {
 
 /** Replaces the table completely. */
 export function fullScript(table: string, rules: RuleSet): string {
-  return [
-    `table ${table}`,
-    `delete table ${table}`,
-    `table ${table}`,
-    ...changes(table, EMPTY, rules),
-    '',
-  ].join('\n');
+  return `${removalScript(table)}table ${table}\n${diffScript(table, EMPTY, rules)}`;
 }
 
 /**
@@ -52,11 +46,6 @@ export function fullScript(table: string, rules: RuleSet): string {
  * that refer to a chain are removed before the chain.
  */
 export function diffScript(table: string, before: RuleSet, after: RuleSet): string {
-  const lines = changes(table, before, after);
-  return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
-}
-
-function changes(table: string, before: RuleSet, after: RuleSet): string[] {
   const added: string[] = [];
   const filled: string[] = [];
   const removed: string[] = [];
@@ -89,7 +78,8 @@ function changes(table: string, before: RuleSet, after: RuleSet): string[] {
   for (const [name, { kind }] of before.maps) {
     if (!after.maps.has(name)) removed.push(`delete ${kind} ${table} ${name}`);
   }
-  return [...added, ...filled, ...removed];
+  const lines = [...added, ...filled, ...removed];
+  return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
 function baseOf(rules: readonly string[]): string {
@@ -104,16 +94,13 @@ function elementChanges(
   after: ReadonlyMap<string, string>,
 ): string[] {
   const gone: string[] = [];
-  const fresh: [string, string][] = [];
+  const fresh: string[] = [];
   for (const [key, value] of before ?? []) if (after.get(key) !== value) gone.push(key);
-  for (const [key, value] of after) if (before?.get(key) !== value) fresh.push([key, value]);
-  const text = (key: string, value: string) => (value === '' ? key : `${key} : ${value}`);
-  return [
-    ...(gone.length === 0 ? [] : [`delete element ${table} ${name} { ${gone.join(', ')} }`]),
-    ...(fresh.length === 0
-      ? []
-      : [`add element ${table} ${name} { ${fresh.map(([key, value]) => text(key, value)).join(', ')} }`]),
-  ];
+  for (const [key, value] of after)
+    if (before?.get(key) !== value) fresh.push(value === '' ? key : `${key} : ${value}`);
+  const command = (verb: string, elements: readonly string[]) =>
+    elements.length === 0 ? [] : [`${verb} element ${table} ${name} { ${elements.join(', ')} }`];
+  return [...command('delete', gone), ...command('add', fresh)];
 }
 
 function sameRules(a: readonly string[], b: readonly string[]): boolean {

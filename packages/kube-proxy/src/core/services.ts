@@ -164,12 +164,6 @@ interface Place {
   readonly family: IpFamily;
 }
 
-/** An endpoint's distance by its hints. Absent if it has no such hint. */
-interface Nearness {
-  readonly isForNode?: boolean | undefined;
-  readonly isForZone?: boolean | undefined;
-}
-
 /**
  * PROXY-4: hints are only followed if every ready endpoint has one and at least one of them names this node, or else its zone.
  * A client therefore always has an endpoint.
@@ -183,9 +177,12 @@ function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
   return candidates;
 }
 
-interface Candidate extends Target, Nearness {
+interface Candidate extends Target {
   readonly conditions: DeepReadonly<Endpoint>['conditions'];
   readonly isLocal: boolean;
+  /** The endpoint's distance by its hints. Undefined if it has no such hint. */
+  readonly isForNode: boolean | undefined;
+  readonly isForZone: boolean | undefined;
 }
 
 function endpointsOf(
@@ -257,6 +254,11 @@ export function healthChecks(
       new Set(local.filter((address) => ipFamilyOf(address) === family)).size;
     return [{ port, namespace, name, localEndpoints: Math.max(countOf('IPv4'), countOf('IPv6')) }];
   });
+}
+
+/** The network of this address alone: `10.0.0.1/32`, `fd00::1/128`. */
+export function hostNetwork(address: string): string {
+  return `${address}/${address.includes(':') ? 128 : 32}`;
 }
 
 export function distinctTargets(targets: readonly Target[]): Target[] {
