@@ -185,8 +185,8 @@ export class LabFolder {
 
 function parseState(text: string): LabState | undefined {
   try {
-    const state = JSON.parse(text) as Partial<LabState>;
-    return state.version === 1 && state.plan !== undefined && Array.isArray(state.down)
+    const state = JSON.parse(text) as Partial<LabState> | null;
+    return state?.version === 1 && state.plan !== undefined && Array.isArray(state.down)
       ? (state as LabState)
       : undefined;
   } catch (error) {
