@@ -16,6 +16,7 @@ import {
   object,
   objectName,
   oneOf,
+  pendingConditions,
   port,
   rule,
   rules,
@@ -45,6 +46,10 @@ const parameters = object({ ...localReference, namespace });
 const count: Schema = { type: 'integer', format: 'int32' };
 const address = (isFound: boolean) =>
   object({ type: text(253, { default: 'IPAddress' }), [isFound ? 'value!' : 'value']: text(253) });
+const statusOf = (condition: string) => `.status.conditions[?(@.type=="${condition}")].status`;
+/** A choice of namespaces, by one of the `ways`. */
+const namespacesFrom = (ways: readonly string[], usual: string) =>
+  object({ from: oneOf(ways, usual), selector: labelSelector }, { default: { from: usual } });
 
 const gatewayClass: Kind = {
   kind: 'GatewayClass',
@@ -61,13 +66,10 @@ const gatewayClass: Kind = {
     description: text(64),
   }),
   status: object({
-    conditions: conditions(['Accepted']),
+    conditions: pendingConditions('Accepted'),
     supportedFeatures: list(object({ 'name!': { type: 'string' } }), 64, ['name']),
   }),
-  columns: {
-    Controller: '.spec.controllerName',
-    Accepted: '.status.conditions[?(@.type=="Accepted")].status',
-  },
+  columns: { Controller: '.spec.controllerName', Accepted: statusOf('Accepted') },
 };
 
 const listener = object({
@@ -84,13 +86,7 @@ const listener = object({
     options: map(text(4096), 16),
   }),
   allowedRoutes: object(
-    {
-      namespaces: object(
-        { from: oneOf(['All', 'Selector', 'Same'], 'Same'), selector: labelSelector },
-        { default: { from: 'Same' } },
-      ),
-      kinds: list(routeKind, 8),
-    },
+    { namespaces: namespacesFrom(['All', 'Selector', 'Same'], 'Same'), kinds: list(routeKind, 8) },
     { default: { namespaces: { from: 'Same' } } },
   ),
 });
@@ -108,7 +104,7 @@ const listenerStatus = list(
     'name!': sectionName,
     supportedKinds: list(routeKind, 8),
     'attachedRoutes!': count,
-    'conditions!': conditions(),
+    'conditions!': conditions,
   }),
   64,
   ['name'],
@@ -142,10 +138,7 @@ const gateway: Kind = {
     allowedListeners: object({
       namespaces: described(
         'Whose ListenerSets may add listeners.',
-        object(
-          { from: oneOf(['All', 'Selector', 'Same', 'None'], 'None'), selector: labelSelector },
-          { default: { from: 'None' } },
-        ),
+        namespacesFrom(['All', 'Selector', 'Same', 'None'], 'None'),
       ),
     }),
     infrastructure: object({
@@ -156,14 +149,14 @@ const gateway: Kind = {
   }),
   status: object({
     addresses: list(address(true), 16),
-    conditions: conditions(['Accepted', 'Programmed']),
+    conditions: pendingConditions('Accepted', 'Programmed'),
     attachedListenerSets: count,
     listeners: listenerStatus,
   }),
   columns: {
     Class: '.spec.gatewayClassName',
     Address: '.status.addresses[*].value',
-    Programmed: '.status.conditions[?(@.type=="Programmed")].status',
+    Programmed: statusOf('Programmed'),
   },
 };
 
@@ -177,28 +170,23 @@ const listenerSet: Kind = {
     'parentRef!': described('The Gateway that serves the listeners.', object(referenceTo(GROUP, 'Gateway'))),
     'listeners!': listeners,
   }),
-  status: object({
-    conditions: conditions(['Accepted', 'Programmed']),
-    listeners: listenerStatus,
-  }),
-  columns: {
-    Accepted: '.status.conditions[?(@.type=="Accepted")].status',
-    Programmed: '.status.conditions[?(@.type=="Programmed")].status',
-  },
+  status: object({ conditions: pendingConditions('Accepted', 'Programmed'), listeners: listenerStatus }),
+  columns: { Accepted: statusOf('Accepted'), Programmed: statusOf('Programmed') },
 };
 
 /** What one controller says about an object. */
-const verdict = { 'controllerName!': controllerName, 'conditions!': conditions() };
+const verdict = { 'controllerName!': controllerName, 'conditions!': conditions };
 const routeStatus = object({ 'parents!': list(object({ 'parentRef!': parentReference, ...verdict }), 32) });
 
-const httpRoute: Kind = {
-  kind: 'HTTPRoute',
-  plural: 'httproutes',
-  versions: ['v1', 'v1beta1'],
-  spec: httpRouteSpec,
+const route = (name: string, edition: number, versions: readonly string[], spec: Schema): Kind => ({
+  edition,
+  kind: name,
+  plural: `${name.toLowerCase()}s`,
+  versions,
+  spec,
   status: routeStatus,
-  columns: { Hostnames: '.spec.hostnames' },
-};
+});
+const withHostnames = (each: Kind): Kind => ({ ...each, columns: { Hostnames: '.spec.hostnames' } });
 
 const referenceGrant: Kind = {
   kind: 'ReferenceGrant',
@@ -216,25 +204,6 @@ const referenceGrant: Kind = {
     ),
   }),
 };
-
-const grpcRoute: Kind = {
-  edition: 2,
-  kind: 'GRPCRoute',
-  plural: 'grpcroutes',
-  versions: ['v1'],
-  spec: grpcRouteSpec,
-  status: routeStatus,
-  columns: { Hostnames: '.spec.hostnames' },
-};
-
-const streamRoute = (name: string, versions: readonly string[], spec: Schema): Kind => ({
-  edition: 2,
-  kind: name,
-  plural: `${name.toLowerCase()}s`,
-  versions,
-  spec,
-  status: routeStatus,
-});
 
 const backendTlsPolicy: Kind = {
   edition: 2,
@@ -261,12 +230,12 @@ export const definitions = [
   gatewayClass,
   gateway,
   listenerSet,
-  httpRoute,
+  withHostnames(route('HTTPRoute', 1, ['v1', 'v1beta1'], httpRouteSpec)),
   referenceGrant,
-  grpcRoute,
-  streamRoute('TLSRoute', ['v1', 'v1alpha2'], tlsRouteSpec),
-  streamRoute('TCPRoute', ['v1', 'v1alpha2'], streamRouteSpec),
-  streamRoute('UDPRoute', ['v1', 'v1alpha2'], streamRouteSpec),
+  withHostnames(route('GRPCRoute', 2, ['v1'], grpcRouteSpec)),
+  route('TLSRoute', 2, ['v1', 'v1alpha2'], tlsRouteSpec),
+  route('TCPRoute', 2, ['v1', 'v1alpha2'], streamRouteSpec),
+  route('UDPRoute', 2, ['v1', 'v1alpha2'], streamRouteSpec),
   backendTlsPolicy,
 ].map((each) => ({ edition: each.edition ?? 1, definition: define(each) }));
 

@@ -128,6 +128,8 @@ export const valueMatch = (maxLength: number) =>
     'value!': text(maxLength, { minLength: 1 }),
   });
 
+const EVERY_PATH = { type: 'PathPrefix', value: '/' };
+
 const match = object({
   path: object(
     {
@@ -135,7 +137,7 @@ const match = object({
       value: text(1024, { default: '/' }),
     },
     {
-      default: { type: 'PathPrefix', value: '/' },
+      default: EVERY_PATH,
       ...rules(
         rule(
           "self.type == 'RegularExpression' || self.value.startsWith('/')",
@@ -160,7 +162,7 @@ const routeRule = object(
     name: sectionName,
     matches: described('Any of them leads here; none: every request does.', {
       ...list(match, 64),
-      default: [{ path: { type: 'PathPrefix', value: '/' } }],
+      default: [{ path: EVERY_PATH }],
     }),
     filters: list(filter, 16),
     backendRefs: described(
@@ -191,9 +193,5 @@ export const hostnames = described(
 export const httpRouteSpec: Schema = object({
   parentRefs,
   hostnames,
-  rules: {
-    ...list(routeRule, 16),
-    minItems: 1,
-    default: [{ matches: [{ path: { type: 'PathPrefix', value: '/' } }] }],
-  },
+  rules: { ...list(routeRule, 16), minItems: 1, default: [{ matches: [{ path: EVERY_PATH }] }] },
 });

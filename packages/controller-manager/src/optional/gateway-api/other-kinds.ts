@@ -15,6 +15,7 @@ import {
   integer,
   list,
   map,
+  nonEmpty,
   object,
   oneOf,
   rule,
@@ -58,27 +59,24 @@ const streamRule = object({
   name: sectionName,
   'backendRefs!': described(
     'Services that share the connections by weight.',
-    list(object({ ...backendFields, weight }, needsPort), 16, [], { minItems: 1 }),
+    nonEmpty(list(object({ ...backendFields, weight }, needsPort), 16)),
   ),
 });
-const streamRules = list(streamRule, 1, [], { minItems: 1 });
+const streamRules = nonEmpty(list(streamRule, 1));
 
 /** Of a TCPRoute and a UDPRoute. */
 export const streamRouteSpec: Schema = object({ parentRefs, 'rules!': streamRules });
 
 export const tlsRouteSpec: Schema = object({
   parentRefs,
-  'hostnames!': described(
-    'Names that clients ask for in their first message.',
-    list(hostname, 16, [], { minItems: 1 }),
-  ),
+  'hostnames!': described('Names that clients ask for in their first message.', nonEmpty(list(hostname, 16))),
   'rules!': streamRules,
 });
 
 export const backendTlsPolicySpec: Schema = object({
   'targetRefs!': described(
     'Services, or one port of them by its name.',
-    list(object({ ...localReference, sectionName }), 16, [], { minItems: 1 }),
+    nonEmpty(list(object({ ...localReference, sectionName }), 16)),
   ),
   'validation!': object(
     {

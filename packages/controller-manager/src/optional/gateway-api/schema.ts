@@ -41,18 +41,14 @@ export function object(fields: Readonly<Record<string, Schema>>, more: Schema = 
 }
 
 /** A list schema. Without keys the list is replaced as a whole; with keys its items are merged by them. */
-export function list(
-  items: Schema,
-  maxItems: number,
-  keys: readonly string[] = [],
-  more: Schema = {},
-): Schema {
+export function list(items: Schema, maxItems: number, keys: readonly string[] = []): Schema {
   const merged =
     keys.length === 0
       ? { 'x-kubernetes-list-type': 'atomic' }
       : { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': keys };
-  return { type: 'array', items, maxItems, ...merged, ...more };
+  return { type: 'array', items, maxItems, ...merged };
 }
+export const nonEmpty = (schema: Schema): Schema => ({ ...schema, minItems: 1 });
 
 export const rule = (expression: string, message: string) => ({ rule: expression, message });
 export const rules = (...all: readonly ReturnType<typeof rule>[]): Schema => ({
@@ -87,27 +83,24 @@ export const labelSelector = object(
   { 'x-kubernetes-map-type': 'atomic' },
 );
 
-export const conditions = (pending: readonly string[] = []): Schema =>
-  list(
-    object({
-      'type!': text(316, { minLength: 1 }),
-      'status!': oneOf(['True', 'False', 'Unknown']),
-      'reason!': text(1024, { minLength: 1 }),
-      'message!': text(32_768),
-      'lastTransitionTime!': { type: 'string', format: 'date-time' },
-      observedGeneration: { type: 'integer', format: 'int64', minimum: 0 },
-    }),
-    8,
-    ['type'],
-    pending.length === 0
-      ? {}
-      : {
-          default: pending.map((type) => ({
-            type,
-            status: 'Unknown',
-            reason: 'Pending',
-            message: 'Waiting for controller',
-            lastTransitionTime: '1970-01-01T00:00:00Z',
-          })),
-        },
-  );
+const condition = object({
+  'type!': text(316, { minLength: 1 }),
+  'status!': oneOf(['True', 'False', 'Unknown']),
+  'reason!': text(1024, { minLength: 1 }),
+  'message!': text(32_768),
+  'lastTransitionTime!': { type: 'string', format: 'date-time' },
+  observedGeneration: { type: 'integer', format: 'int64', minimum: 0 },
+});
+export const conditions = list(condition, 8, ['type']);
+
+/** Conditions that start with these types, until a controller writes them. */
+export const pendingConditions = (...types: readonly string[]): Schema => ({
+  ...conditions,
+  default: types.map((type) => ({
+    type,
+    status: 'Unknown',
+    reason: 'Pending',
+    message: 'Waiting for controller',
+    lastTransitionTime: '1970-01-01T00:00:00Z',
+  })),
+});

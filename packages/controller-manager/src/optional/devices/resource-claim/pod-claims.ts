@@ -12,8 +12,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { type Cached, copyOf, refOf } from '../../../shared/objects.ts';
 import type { CachedPod } from '../../../shared/pods.ts';
 import { ifThere } from '../../../shared/writes.ts';
-
-type CachedClaim = Cached<ResourceClaim>;
+import type { CachedClaim } from './unused-claims.ts';
 
 const CLAIM_NAME = 'resource.kubernetes.io/pod-claim-name';
 /** The API server adds five characters to a generated name, and 63 are allowed. */

@@ -1,4 +1,5 @@
 import {
+  type Device,
   type DeviceRequestAllocationResult,
   type DeviceTaint,
   type ResourceClaim,
@@ -37,13 +38,7 @@ function endOf(
 }
 
 /** Whether the taints that evict differ between two versions of a slice. */
-export function hasSameTaints(
-  before: readonly {
-    readonly name: string;
-    readonly taints?: readonly Cached<DeviceTaint>[] | undefined;
-  }[] = [],
-  now: typeof before = [],
-): boolean {
+export function hasSameTaints(before: readonly Cached<Device>[] = [], now: typeof before = []): boolean {
   const evicting = (devices: typeof before) =>
     devices.flatMap(({ name, taints = [] }) =>
       taints.filter(({ effect }) => effect === EFFECT).map((taint) => ({ name, taint })),
