@@ -180,16 +180,9 @@ class Search {
     if (all.length === 0) return 'none';
     if (open.chosen.length + all.length > DEVICES_PER_CLAIM_MAX) return 'too-many';
     const before = open.chosen.length;
-    const undo = () => {
-      while (open.chosen.length > before) this.#giveBack(open);
-    };
-    for (const candidate of all) {
-      if (this.#isFree(open, option, candidate) && this.#take(open, option, candidate)) continue;
-      undo();
-      return 'none';
-    }
-    const outcome = goOn();
-    if (outcome !== 'found') undo();
+    const hasAll = all.every((one) => this.#isFree(open, option, one) && this.#take(open, option, one));
+    const outcome = hasAll ? goOn() : 'none';
+    if (outcome !== 'found') while (open.chosen.length > before) this.#giveBack(open);
     return outcome;
   }
 

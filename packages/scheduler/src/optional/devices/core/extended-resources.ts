@@ -51,7 +51,7 @@ export function extendedRequests(
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([resource, { metadata }]): ExtendedRequests => {
       const need = (index: number, others: readonly (DeviceRequest | undefined)[]) =>
-        needOf(containers[index], index, { resource, deviceClassName: metadata.name, others });
+        needOf(containers[index], index, resource, metadata.name, others);
       const long = containers.map((_, index) => (isShort(index) ? undefined : need(index, [])));
       const lasting = long.map((one) => one?.request);
       const short = containers.flatMap((_, index) =>
@@ -61,10 +61,7 @@ export function extendedRequests(
       const largest = extra.toSorted((a, b) => countOf(b) - countOf(a))[0];
       const replaced = new Set(extra.map(({ name }) => name));
       return {
-        requests: [
-          ...(largest === undefined ? [] : [largest]),
-          ...lasting.filter((one) => one !== undefined),
-        ],
+        requests: [largest, ...lasting].filter((one) => one !== undefined),
         mappings: [
           ...long.flatMap((one) => one?.mappings ?? []),
           ...short
@@ -89,15 +86,9 @@ const countOf = ({ exactly }: DeviceRequest): number => exactly?.count ?? 0;
 function needOf(
   container: Container | undefined,
   index: number,
-  {
-    resource,
-    deviceClassName,
-    others,
-  }: {
-    readonly resource: string;
-    readonly deviceClassName: string;
-    readonly others: readonly (DeviceRequest | undefined)[];
-  },
+  resource: string,
+  deviceClassName: string,
+  others: readonly (DeviceRequest | undefined)[],
 ): Need {
   const requests = container?.resources?.requests ?? {};
   let missing = Number(requests[resource] ?? 0);

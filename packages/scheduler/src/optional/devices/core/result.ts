@@ -2,7 +2,7 @@
 import type { AllocationResult, DeepReadonly, NodeSelector, NodeSelectorTerm } from '@kubelab/api';
 import { semanticEqual } from '@kubelab/api';
 import type { AnyNode } from '../../../core/node-info.ts';
-import type { Choice, Option } from './allocate.ts';
+import type { Choice } from './allocate.ts';
 import type { AnyClaim } from './types.ts';
 
 type Results = NonNullable<NonNullable<AllocationResult['devices']>['results']>;
@@ -50,10 +50,10 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
 /** The settings for drivers: those of each class once, with the requests that use it, and then the claim's own. */
 function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configurations {
   const requests = claim.spec.devices?.requests ?? [];
-  const options = requests.flatMap(({ name }): Option[] => {
-    const chosen = choices.find(({ option }) => option.name === name || option.name.startsWith(`${name}/`));
-    return chosen === undefined ? [] : [chosen.option];
-  });
+  const chosen = choices.map(({ option }) => option);
+  const options = requests.flatMap(
+    ({ name }) => chosen.find((option) => option.name === name || option.name.startsWith(`${name}/`)) ?? [],
+  );
   const byClass = Map.groupBy(options, ({ deviceClass }) => deviceClass);
   const names = new Set(options.flatMap(({ name }) => [name, name.split('/')[0] ?? '']));
   return [
