@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { realClock, silentLogger } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
 import type { PodObject } from '../../core/types.ts';
 import type { KubeletFlags } from '../../flags.ts';
 import { HollowRuntime } from '../../runtime/hollow/hollow-runtime.ts';
@@ -28,7 +29,7 @@ function pod(uid: string, cpu: string): PodObject {
   };
 }
 
-test('a pod gets CPUs for itself, and running containers leave them', async () => {
+test('a pod gets CPUs for itself, and running containers leave them', async (t) => {
   const cpus: Record<string, string> = {};
   class Runtime extends HollowRuntime {
     async updateContainerCpus(id: string, list: string): Promise<void> {
@@ -82,6 +83,18 @@ test('a pod gets CPUs for itself, and running containers leave them', async () =
   );
   await restarted.topology.release('c');
   assert.equal(cpus['c1'], '0-3');
+
+  const byPod = await start(
+    testFlags({ ...isStatic, 'topology-manager-scope': 'pod', 'cpu-manager-reconcile-period': 5 }),
+  );
+  assert.equal(await byPod.topology.admit(pod('d', '2')), undefined);
+  assert.equal(cpus['c1'], '0,3');
+  const stop = new AbortController();
+  t.after(() => stop.abort());
+  const running = byPod.part.run?.(stop.signal);
+  await eventually('the CPUs of an ended pod are shared again', () => cpus['c1'] === '0-3');
+  stop.abort();
+  await running;
   const file = join(stateDir, 'cpu_manager_state');
   assert.deepEqual(JSON.parse(await readFile(file, 'utf8')), { policyName: 'static', defaultCpuSet: '0-3' });
   await writeFile(file, '{"policyName":"static","defaultCpuSet":"0-7"}');

@@ -2,21 +2,14 @@
 import { join } from 'node:path';
 import { podQosClass } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import type { Refusal } from '../../core/admission.ts';
 import { sorted } from '../../core/cpu-set.ts';
-import type { ContainerSpec, PodContainer, PodObject } from '../../core/types.ts';
+import type { PodContainer, PodObject } from '../../core/types.ts';
 import { every } from '../../loops.ts';
 import type { NodeFacts } from '../../node/node-facts.ts';
 import type { PodWorkers } from '../../pods/pod-workers.ts';
 import { RuntimeError } from '../../runtime/types.ts';
-import type { Grant, OptionalPart, PartContext } from '../part.ts';
-import type { NodeMask } from '../topology-manager/core/hints.ts';
-import {
-  type HintProvider,
-  type Hints,
-  type TopologyManager,
-  topologyManagerIn,
-} from '../topology-manager/part.ts';
+import type { OptionalPart, PartContext } from '../part.ts';
+import { type TopologyManager, topologyManagerIn } from '../topology-manager/part.ts';
 import { StateFile } from '../topology-manager/state-file.ts';
 import {
   CpuAssignments,
@@ -50,97 +43,70 @@ export async function createPart(deps: CpuManagerDeps): Promise<OptionalPart> {
   const assignments = new CpuAssignments(topology.cpus.topology, reserved, options);
   await file.load('static', (state) => assignments.restore(state));
   await file.save(assignments.state);
-  const manager = new CpuManager(deps, topology, assignments, file);
-  topology.providers.push(manager);
-  return manager;
+  return cpuManager(deps, topology, assignments, file);
 }
 
-class CpuManager implements OptionalPart, HintProvider {
-  readonly assignments: CpuAssignments;
-  readonly assignableCpus: readonly number[];
-  readonly #deps: CpuManagerDeps;
-  readonly #topology: TopologyManager;
-  readonly #file: StateFile<CpuManagerState>;
+/** The part for the policy `static`. It registers with the topology manager, which asks it for hints and assignments. */
+function cpuManager(
+  { clock, flags, log, runtime, workers }: CpuManagerDeps,
+  topology: TopologyManager,
+  assignments: CpuAssignments,
+  file: StateFile<CpuManagerState>,
+): OptionalPart {
   /** The CPUs that running containers were last given, by their ids. */
-  readonly #applied = new Map<string, string>();
+  const applied = new Map<string, string>();
+  const cpusetOf = (podUid: string, container: string) =>
+    topology.cpus.toMachine(assignments.cpusOf(podUid, container) ?? assignments.shared);
 
-  constructor(
-    deps: CpuManagerDeps,
-    topology: TopologyManager,
-    assignments: CpuAssignments,
-    file: StateFile<CpuManagerState>,
-  ) {
-    this.assignments = assignments;
-    this.assignableCpus = sorted(assignments.assignable);
-    this.#deps = deps;
-    this.#topology = topology;
-    this.#file = file;
-  }
+  topology.providers.push({
+    assignments,
+    hints: (pod, container) => [assignments.hints(cpuRequest(pod, container))],
+    podHints(pod) {
+      const count = exclusivePodCpus(pod);
+      return [assignments.hints({ podUid: pod.metadata.uid, container: '', count, runsOnce: new Set() })];
+    },
+    assign(pod, container, nodes) {
+      try {
+        assignments.assign(cpuRequest(pod, container), nodes);
+        return undefined;
+      } catch (error) {
+        if (error instanceof SmtAlignmentError) return { reason: error.name, message: error.message };
+        throw error;
+      }
+    },
+    async commit() {
+      await file.save(assignments.state);
+      await reconcile();
+    },
+  });
 
-  hints(pod: PodObject, container: PodContainer): Hints {
-    return [this.assignments.hints(cpuRequest(pod, container))];
-  }
-
-  podHints(pod: PodObject): Hints {
-    const count = exclusivePodCpus(pod);
-    return [this.assignments.hints({ podUid: pod.metadata.uid, container: '', count, runsOnce: new Set() })];
-  }
-
-  assign(pod: PodObject, container: PodContainer, nodes: NodeMask | undefined): Refusal | undefined {
-    try {
-      this.assignments.assign(cpuRequest(pod, container), nodes);
-      return undefined;
-    } catch (error) {
-      if (error instanceof SmtAlignmentError) return { reason: error.name, message: error.message };
-      throw error;
-    }
-  }
-
-  async commit(): Promise<void> {
-    await this.#file.save(this.assignments.state);
-    await this.#reconcile();
-  }
-
-  grant(pod: PodObject, { name }: ContainerSpec): Grant {
-    return { cpuset: { cpusetCpus: this.#cpuset(pod.metadata.uid, name) } };
-  }
-
-  cpusOf(podUid: string, container: string): readonly number[] {
-    return sorted(this.assignments.cpusOf(podUid, container) ?? []);
-  }
-
-  resizeProblem(pod: PodObject): string | undefined {
-    if (podQosClass(pod) !== 'Guaranteed') return undefined;
-    return 'Resize is infeasible for Guaranteed Pods alongside CPU Manager static policy';
-  }
-
-  async run(signal: AbortSignal): Promise<void> {
-    const { clock, flags } = this.#deps;
-    await every(clock, flags['cpu-manager-reconcile-period'], signal, async () => {
-      for (const podUid of this.#topology.endedPods()) await this.#topology.release(podUid);
-      await this.#reconcile();
-    });
-  }
-
-  #cpuset(podUid: string, container: string): string {
-    return this.#topology.cpus.toMachine(
-      this.assignments.cpusOf(podUid, container) ?? this.assignments.shared,
-    );
-  }
+  return {
+    assignableCpus: sorted(assignments.assignable),
+    cpusOf: (podUid, container) => sorted(assignments.cpusOf(podUid, container) ?? []),
+    grant: (pod, { name }) => ({ cpuset: { cpusetCpus: cpusetOf(pod.metadata.uid, name) } }),
+    resizeProblem: (pod) =>
+      podQosClass(pod) === 'Guaranteed'
+        ? 'Resize is infeasible for Guaranteed Pods alongside CPU Manager static policy'
+        : undefined,
+    async run(signal) {
+      await every(clock, flags['cpu-manager-reconcile-period'], signal, async () => {
+        for (const podUid of topology.endedPods()) await topology.release(podUid);
+        await reconcile();
+      });
+    },
+  };
 
   /** Keeps running containers on their CPUs. */
-  async #reconcile(): Promise<void> {
-    const { runtime, log, workers } = this.#deps;
+  async function reconcile(): Promise<void> {
     if (runtime.updateContainerCpus === undefined) return;
     const running = workers.containers().filter(({ state }) => state === 'running');
-    for (const id of this.#applied.keys())
-      if (!running.some((record) => record.id === id)) this.#applied.delete(id);
+    for (const id of applied.keys()) if (!running.some((record) => record.id === id)) applied.delete(id);
     for (const { id, name, pod } of running) {
-      const cpuset = this.#cpuset(pod.uid, name);
-      if (this.#applied.get(id) === cpuset) continue;
+      const cpuset = cpusetOf(pod.uid, name);
+      if (applied.get(id) === cpuset) continue;
       try {
         await runtime.updateContainerCpus(id, cpuset);
-        this.#applied.set(id, cpuset);
+        applied.set(id, cpuset);
       } catch (error) {
         if (error instanceof RuntimeError && error.reason === 'not-found') continue;
         log.warn('a container is not on its CPUs', {

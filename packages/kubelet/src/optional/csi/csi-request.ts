@@ -21,9 +21,8 @@ export interface CsiRequest {
   readonly expandSecret?: SecretRef | undefined;
   /** The pod sees a device instead of a file system. */
   readonly isBlock?: boolean;
-  /** The name of the volume in the pod, and its claim. */
+  /** The name of the volume in the pod. */
   readonly podVolume?: string;
-  readonly claim?: string;
 }
 
 export interface SecretRef {

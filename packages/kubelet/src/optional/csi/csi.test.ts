@@ -191,7 +191,7 @@ suite('CSI', () => {
     client.seed(PersistentVolumeClaim, claim);
     const larger = { ...volume, spec: { ...volume.spec, capacity: { storage: '2Gi' } } };
     const events: string[] = [];
-    const asked = { ...request(), podVolume: 'data', claim: 'disk' };
+    const asked = { ...request(), podVolume: 'data' };
     await volumes.setUp(pod('g'), asked);
     const deps = {
       client,

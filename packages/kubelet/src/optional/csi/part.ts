@@ -47,8 +47,8 @@ export function createPart(context: PartContext): OptionalPart {
     const request = bound === undefined ? ephemeralRequest(pod, volume) : requestOf(bound.volume, isReadOnly);
     if (request === undefined) return undefined;
     if (bound === undefined) return csi.setUp(pod, request);
-    const { metadata, status } = bound.claim;
-    const path = await csi.setUp(pod, { ...request, podVolume: volume.name, claim: metadata.name });
+    const { status } = bound.claim;
+    const path = await csi.setUp(pod, { ...request, podVolume: volume.name });
     if (!request.isReadOnly && storageCapacity(bound.volume) > bytesOf(status?.capacity?.['storage'] ?? 0))
       await growVolume({ client, csi, event }, pod, bound, request);
     return path;

@@ -143,15 +143,7 @@ export class ClaimManager {
     for (const [driver, devices] of answers) {
       if (devices !== null) continue;
       const prepared = await this.#driver(driver).prepare({ namespace, name, uid });
-      answers.set(
-        driver,
-        prepared.map(({ requestNames, cdiDeviceIds, poolName, deviceName }) => ({
-          requestNames,
-          cdiDeviceIds,
-          ...(poolName === undefined ? {} : { poolName }),
-          ...(deviceName === undefined ? {} : { deviceName }),
-        })),
-      );
+      answers.set(driver, prepared.map(recordedPart));
       record();
     }
     await this.#save(state);
@@ -173,6 +165,11 @@ export class ClaimManager {
   async #save(state: ReadonlyMap<string, PreparedClaim>): Promise<void> {
     await replaceFile(this.#options.stateFile, JSON.stringify([...state.values()]));
   }
+}
+
+/** The fields of a driver's answer that the state file keeps. */
+function recordedPart({ requestNames, cdiDeviceIds, poolName, deviceName }: PreparedDevice): PreparedDevice {
+  return { requestNames, cdiDeviceIds, poolName, deviceName };
 }
 
 function nameOf({ namespace, name, uid }: PreparedClaim): ClaimName {

@@ -49,6 +49,7 @@ export interface DeviceCount {
  */
 export class DeviceManager {
   readonly #options: DeviceManagerOptions;
+  readonly #checkpoint: string;
   /** By resource; undefined while the plugin of an earlier kubelet has not registered again. */
   readonly #plugins = new Map<string, DevicePlugin | undefined>();
   readonly #absences = new Map<string, Timer>();
@@ -60,6 +61,7 @@ export class DeviceManager {
 
   constructor(options: DeviceManagerOptions) {
     this.#options = options;
+    this.#checkpoint = join(options.folder, CHECKPOINT);
   }
 
   /** Loads the allocations of an earlier kubelet process, and lets plugins register. */
@@ -122,9 +124,8 @@ export class DeviceManager {
 
   /** Those that pods have, or could have. */
   healthyDevices(): readonly ShownDevice[] {
-    return [...this.#plugins.values()].flatMap((plugin) =>
-      plugin === undefined ? [] : [...plugin.healthy].flatMap((id) => plugin.show(id)),
-    );
+    const plugins = [...this.#plugins.values()].filter((plugin) => plugin !== undefined);
+    return plugins.flatMap((plugin) => [...plugin.healthy].flatMap((id) => plugin.show(id)));
   }
 
   /** Gives each container of the pod the devices that it asks for. Throws when they cannot be had: the pod then has none. */
@@ -252,10 +253,6 @@ export class DeviceManager {
     this.#save().catch((error: unknown) => {
       this.#options.log.warn('devices not written down', { err: errorMessage(error) });
     });
-  }
-
-  get #checkpoint(): string {
-    return join(this.#options.folder, CHECKPOINT);
   }
 
   #save(): Promise<void> {

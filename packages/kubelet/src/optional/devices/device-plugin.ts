@@ -78,18 +78,15 @@ export class DevicePlugin {
       mustIncludeDeviceIDs: included,
       allocationSize: count,
     };
-    const { containerResponses } = await this.#call<{
-      readonly containerResponses: readonly { readonly deviceIDs: readonly string[] }[];
-    }>('GetPreferredAllocation', { containerRequests: [request] });
-    return containerResponses[0]?.deviceIDs;
+    const answer = await this.#ask<{ readonly deviceIDs: readonly string[] }>(
+      'GetPreferredAllocation',
+      request,
+    );
+    return answer?.deviceIDs;
   }
 
   async allocate(devicesIds: readonly string[]): Promise<DeviceGrant> {
-    const { containerResponses } = await this.#call<{ readonly containerResponses: readonly DeviceGrant[] }>(
-      'Allocate',
-      { containerRequests: [{ devicesIds }] },
-    );
-    const [grant] = containerResponses;
+    const grant = await this.#ask<DeviceGrant>('Allocate', { devicesIds });
     if (grant === undefined) throw new Error(`the plugin of ${this.#options.resource} has granted nothing`);
     return grant;
   }
@@ -103,6 +100,12 @@ export class DevicePlugin {
   close(): void {
     this.#isOver = true;
     this.#channel.close();
+  }
+
+  /** Makes a call that takes a list of containers, for one container. */
+  async #ask<Res>(rpc: string, request: object): Promise<Res | undefined> {
+    const answer = await this.#call<{ containerResponses: Res[] }>(rpc, { containerRequests: [request] });
+    return answer.containerResponses[0];
   }
 
   #call<Res>(rpc: string, request: object, timeoutMs = ANSWER_MS): Promise<Res> {

@@ -14,8 +14,8 @@ export interface PreparedDevice {
   readonly requestNames: readonly string[];
   readonly cdiDeviceIds: readonly string[];
   /** Its place in the driver's ResourceSlices. Absent in what an earlier kubelet has recorded. */
-  readonly poolName?: string;
-  readonly deviceName?: string;
+  readonly poolName?: string | undefined;
+  readonly deviceName?: string | undefined;
 }
 
 /** One driver's kubelet plugin, by its socket. */

@@ -1,8 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isSidecar } from '@kubelab/api';
 import { GrpcServer, loadProto, RpcError, StatusCode } from '@kubelab/rpc';
-import type { ContainerSpec, PodObject } from '../../core/types.ts';
+import { type ContainerSpec, podContainers, type PodObject } from '../../core/types.ts';
 import type { OptionalPart } from '../part.ts';
 import type { ClaimManager } from './claim-manager.ts';
 import type { DeviceManager } from './device-manager.ts';
@@ -31,15 +30,11 @@ export async function servePodResources(options: PodResourcesOptions, signal: Ab
     cpuIds: cpus?.cpusOf?.(pod.metadata.uid, spec.name) ?? [],
     dynamicResources: await claims.resourcesOf(pod, spec),
   });
-  const resourcesOf = async (pod: PodObject) => ({
-    name: pod.metadata.name,
-    namespace: pod.metadata.namespace,
-    containers: await Promise.all(
-      [...(pod.spec.initContainers ?? []).filter(isSidecar), ...pod.spec.containers].map((spec) =>
-        containerOf(pod, spec),
-      ),
-    ),
-  });
+  const resourcesOf = async (pod: PodObject) => {
+    const lasting = podContainers(pod).filter(({ kind }) => kind === 'sidecar' || kind === 'regular');
+    const containers = await Promise.all(lasting.map(({ spec }) => containerOf(pod, spec)));
+    return { name: pod.metadata.name, namespace: pod.metadata.namespace, containers };
+  };
   const server = new GrpcServer();
   server.addService(podResourcesService(), {
     unary: {

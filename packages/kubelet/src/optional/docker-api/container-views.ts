@@ -1,5 +1,5 @@
 /** Shows containers in the forms of the Docker Engine API: a line of `docker ps`, and `docker inspect`. Pure. */
-import type { Container, SpecMount } from './container.ts';
+import type { Container } from './container.ts';
 import { anyOf, type Filters, hasLabels } from './filters.ts';
 
 const SECOND = 1000;
@@ -34,7 +34,6 @@ export function durationWords(ms: number): string {
     [2 * DAY, DAY, 'days'],
     [1.5 * HOUR, HOUR, 'hours'],
     [2 * MINUTE, MINUTE, 'minutes'],
-    [2 * SECOND, SECOND, 'seconds'],
   ];
   if (ms < SECOND) return 'Less than a second';
   if (ms < 2 * SECOND) return '1 second';
@@ -103,18 +102,15 @@ function networkMode({ isSandbox, ip, sandboxId }: Container): string {
 }
 
 function mountsOf({ spec }: Container) {
-  return (spec.mounts ?? []).filter(({ type }) => type === 'bind').map(shownMount);
-}
-
-function shownMount({ source = '', destination, options = [] }: SpecMount) {
-  return {
+  const binds = (spec.mounts ?? []).filter(({ type }) => type === 'bind');
+  return binds.map(({ source = '', destination, options = [] }) => ({
     Type: 'bind',
     Source: source,
     Destination: destination,
     Mode: '',
     RW: !options.includes('ro'),
     Propagation: options.find((option) => /^r?(private|shared|slave)$/.test(option)) ?? 'rprivate',
-  };
+  }));
 }
 
 /** The answer to `docker inspect`. */

@@ -25,7 +25,7 @@ export interface RuntimeSpec {
   };
 }
 
-export interface SpecMount {
+interface SpecMount {
   readonly destination: string;
   readonly type?: string;
   readonly source?: string;
@@ -79,7 +79,6 @@ export interface Container {
   readonly exitCode: number;
   readonly isOutOfMemory: boolean;
   readonly error: string;
-  readonly attempt: number;
   readonly pid: number;
   readonly ip: string;
   readonly logPath: string;
@@ -107,7 +106,6 @@ export function containerOf(status: ContainerStatus, info: ContainerInfo): Conta
     exitCode: status.exitCode,
     isOutOfMemory: status.reason === 'OOMKilled',
     error: status.message,
-    attempt,
     pid: isRunning ? (info.pid ?? 0) : 0,
     ip: '',
     logPath: status.logPath,
@@ -137,7 +135,6 @@ export function sandboxOf(status: PodSandboxStatus, info: SandboxInfo, imageId: 
     exitCode: 0,
     isOutOfMemory: false,
     error: '',
-    attempt,
     pid: isReady ? (info.pid ?? 0) : 0,
     ip: status.network?.ip ?? '',
     logPath: '',

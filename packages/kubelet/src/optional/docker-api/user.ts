@@ -1,13 +1,8 @@
 import { HttpError } from '../../http-error.ts';
-
-interface User {
-  readonly uid: number;
-  readonly gid: number;
-  readonly additionalGids: readonly number[];
-}
+import type { ProcessSpec } from '../../runtime/cri/tasks.ts';
 
 /** Finds `postgres`, `1000` or `1000:staff` in the texts of a container's /etc/passwd and /etc/group. Pure. */
-export function userOf(wanted: string, passwd: string, group: string): User {
+export function userOf(wanted: string, passwd: string, group: string): ProcessSpec['user'] {
   const [name = '', groupName] = wanted.split(':');
   const users = rows(passwd);
   const groups = rows(group);

@@ -10,10 +10,10 @@ import { mergeHints, TOPOLOGY_POLICIES, type TopologyPolicy } from './core/merge
 import { machineTopology, type NodeCpus, nodeCpus } from './machine.ts';
 
 /** The possible places of each resource. */
-export type Hints = readonly (readonly TopologyHint[])[];
+type Hints = readonly (readonly TopologyHint[])[];
 
 /** A manager of a resource that lies on NUMA nodes. */
-export interface HintProvider {
+interface HintProvider {
   hints(pod: PodObject, container: PodContainer): Hints;
   /** For all of these containers together. */
   podHints(pod: PodObject, containers: readonly PodContainer[]): Hints;

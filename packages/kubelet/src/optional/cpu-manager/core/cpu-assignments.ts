@@ -78,16 +78,13 @@ export class CpuAssignments {
   }
 
   /** Throws if there are not enough CPUs. Those of the NUMA nodes `nodes` are taken first. */
-  assign({ podUid, container, count, runsOnce }: CpuRequest, nodes?: NodeMask): void {
+  assign({ podUid, container, count, runsOnce }: CpuRequest, nodes: NodeMask = 0): void {
     if (count === 0) return;
     if (this.#options.fullCoresOnly) this.#checkCores(count);
     if (this.cpusOf(podUid, container) !== undefined) return;
     const free = union(this.#free, this.#leftBy(podUid, runsOnce)); // CPU-1, CPU-2
-    const near = new Set(
-      this.#topology.flatMap(({ id, numaNode }) =>
-        free.has(id) && nodes !== undefined && hasNode(nodes, numaNode) ? [id] : [],
-      ),
-    );
+    const inNodes = this.#topology.filter(({ numaNode }) => hasNode(nodes, numaNode));
+    const near = new Set(inNodes.map(({ id }) => id).filter((id) => free.has(id)));
     const first = this.#take(near, Math.min(count, near.size));
     const rest = this.#take(free.difference(first), count - first.size);
     const ofPod = this.#byPod.get(podUid) ?? new Map<string, CpuSet>();
@@ -104,15 +101,12 @@ export class CpuAssignments {
   }
 
   get state(): CpuManagerState {
-    const entries = [...this.#byPod].map(([podUid, containers]) => [
-      podUid,
-      Object.fromEntries([...containers].map(([name, cpus]) => [name, formatCpuSet(cpus)])),
-    ]);
-    return {
-      policyName: 'static',
-      defaultCpuSet: formatCpuSet(this.shared),
-      ...(entries.length === 0 ? {} : { entries: Object.fromEntries(entries) as CpuManagerState['entries'] }),
-    } as CpuManagerState;
+    const entries = [...this.#byPod].map(([podUid, containers]) => {
+      const cpuSets = [...containers].map(([name, cpus]) => [name, formatCpuSet(cpus)] as const);
+      return [podUid, Object.fromEntries(cpuSets)] as const;
+    });
+    const state = { policyName: 'static', defaultCpuSet: formatCpuSet(this.shared) };
+    return entries.length === 0 ? state : { ...state, entries: Object.fromEntries(entries) };
   }
 
   /** Takes over what an earlier kubelet has assigned. Throws if it does not fit the node. */
@@ -127,7 +121,7 @@ export class CpuAssignments {
       throw new Error(
         `not all reserved cpus: "${formatCpuSet(this.#reserved)}" are present in defaultCpuSet: "${defaultCpuSet}"`,
       );
-    if (assigned.some((cpus) => [...cpus].some((id) => shared.has(id))))
+    if (assigned.some((cpus) => !cpus.isDisjointFrom(shared)))
       throw new Error(`the CPUs of a container overlap with default cpuset "${defaultCpuSet}"`);
     if (!known.isSubsetOf(expected) || !expected.isSubsetOf(known))
       throw new Error(

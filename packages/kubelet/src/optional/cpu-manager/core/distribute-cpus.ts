@@ -22,17 +22,13 @@ export function distributeCpus(
   const free = topology.filter(({ id }) => freeIds.has(id));
   if (count > free.length) throw new NotEnoughCpusError(count, free.length);
   if (count === 0 || count % groupSize !== 0) return takeCpus(topology, freeIds, count, order);
-  const groupsFree = new Map(
-    [...Map.groupBy(free, ({ numaNode }) => numaNode)].map(([node, cpus]) => [
-      node,
-      Math.floor(cpus.length / groupSize),
-    ]),
-  );
+  const byNode = Map.groupBy(free, ({ numaNode }) => numaNode);
+  const groupsFree = new Map([...byNode].map(([node, cpus]) => [node, Math.floor(cpus.length / groupSize)]));
   const shares = evenShares(groupsFree, count / groupSize);
   if (shares === undefined) return takeCpus(topology, freeIds, count, order);
   const taken = new Set<number>();
   for (const [node, groups] of shares) {
-    const here = new Set(free.filter(({ numaNode }) => numaNode === node).map(({ id }) => id));
+    const here = new Set(byNode.get(node)?.map(({ id }) => id));
     for (const id of takeCpus(topology, here, groups * groupSize, order)) taken.add(id);
   }
   return taken;

@@ -1,6 +1,6 @@
 /** Which devices a container gets. Pure; upstream: `devicemanager/manager.go`. */
-import { amountOf, isSidecar } from '@kubelab/api';
-import type { ContainerSpec, PodObject } from '../../../core/types.ts';
+import { amountOf } from '@kubelab/api';
+import { podContainers, type PodObject } from '../../../core/types.ts';
 
 export interface DeviceWish {
   readonly container: string;
@@ -12,15 +12,12 @@ export interface DeviceWish {
 
 /** The devices of plugins that the pod's containers request, in the order in which the containers start. */
 export function deviceWishes(pod: PodObject, isServed: (resource: string) => boolean): DeviceWish[] {
-  const wishesOf = (spec: ContainerSpec, isPassedOn: boolean): DeviceWish[] =>
+  return podContainers(pod).flatMap(({ spec, kind }) =>
     Object.entries(spec.resources?.limits ?? {}).flatMap(([resource, quantity]) => {
-      const count = isServed(resource) ? amountOf(resource, quantity) : 0;
-      return count === 0 ? [] : [{ container: spec.name, resource, count, isPassedOn }];
-    });
-  return [
-    ...(pod.spec.initContainers ?? []).flatMap((spec) => wishesOf(spec, !isSidecar(spec))),
-    ...pod.spec.containers.flatMap((spec) => wishesOf(spec, false)),
-  ];
+      const count = kind !== 'ephemeral' && isServed(resource) ? amountOf(resource, quantity) : 0;
+      return count === 0 ? [] : [{ container: spec.name, resource, count, isPassedOn: kind === 'init' }];
+    }),
+  );
 }
 
 export interface DeviceChoice {

@@ -24,6 +24,8 @@ export interface MemoryRequest {
   readonly amounts: MemoryAmounts;
 }
 
+type Assignment = { readonly nodes: NodeMask; readonly amounts: MemoryAmounts };
+
 interface Block {
   readonly numaAffinity: readonly number[];
   readonly type: string;
@@ -43,10 +45,7 @@ export interface MemoryManagerState {
  */
 export class MemoryAssignments {
   readonly #nodes: readonly NumaMemory[];
-  readonly #byPod = new Map<
-    string,
-    Map<string, { readonly nodes: NodeMask; readonly amounts: MemoryAmounts }>
-  >();
+  readonly #byPod = new Map<string, Map<string, Assignment>>();
 
   constructor(nodes: readonly NumaMemory[]) {
     this.#nodes = nodes;
@@ -63,10 +62,8 @@ export class MemoryAssignments {
     const given = this.#byPod.get(podUid)?.get(container);
     if (given !== undefined) return types.map(() => [{ nodes: given.nodes, isPreferred: true }]);
     const masks = masksWithin(this.#all);
-    const holds = (mask: NodeMask, type: string, free: (node: NumaMemory) => number) =>
-      this.#within(mask).reduce((sum, node) => sum + free(node), 0) >= (amounts[type] ?? 0);
     return types.map((type) => {
-      const couldHold = masks.filter((mask) => holds(mask, type, (node) => allocatable(node, type)));
+      const couldHold = masks.filter((mask) => this.#usable(mask, type) >= (amounts[type] ?? 0));
       const fewest = Math.min(...couldHold.map(nodeCount));
       return masks
         .filter((mask) => this.#isPossible(mask) && this.#free(mask, type) >= (amounts[type] ?? 0))
@@ -84,7 +81,7 @@ export class MemoryAssignments {
     const nodes = [...(wanted === undefined ? [] : [wanted]), ...masksWithin(this.#all)].find(fits);
     if (nodes === undefined)
       throw new Error(`failed to find NUMA nodes with enough memory: requested ${JSON.stringify(amounts)}`);
-    const ofPod = this.#byPod.get(podUid) ?? new Map<string, { nodes: NodeMask; amounts: MemoryAmounts }>();
+    const ofPod = this.#byPod.get(podUid) ?? new Map<string, Assignment>();
     this.#byPod.set(podUid, ofPod.set(container, { nodes, amounts }));
   }
 
@@ -107,24 +104,16 @@ export class MemoryAssignments {
         return [type, { ...amounts, allocatable: usable, reserved: usable - free, free }];
       });
       const numbers = { numberOfAssignments: groups.length, cells: this.#idsOf(cells) };
-      return [node.node, { ...numbers, memoryMap: Object.fromEntries(memoryMap) as object }];
+      return [node.node, { ...numbers, memoryMap: Object.fromEntries(memoryMap) as object }] as const;
     });
-    const entries = [...this.#byPod].map(([podUid, containers]) => [
-      podUid,
-      Object.fromEntries(
-        [...containers].map(([name, { nodes, amounts }]) => [
-          name,
-          Object.entries(amounts).map(([type, size]) => ({ numaAffinity: this.#idsOf(nodes), type, size })),
-        ]),
-      ),
-    ]);
-    return {
-      policyName: 'Static',
-      machineState: Object.fromEntries(machineState) as MemoryManagerState['machineState'],
-      ...(entries.length === 0
-        ? {}
-        : { entries: Object.fromEntries(entries) as MemoryManagerState['entries'] }),
-    } as MemoryManagerState;
+    const blocksOf = ({ nodes, amounts }: Assignment) =>
+      Object.entries(amounts).map(([type, size]) => ({ numaAffinity: this.#idsOf(nodes), type, size }));
+    const entries = [...this.#byPod].map(([podUid, containers]) => {
+      const blocks = [...containers].map(([name, given]) => [name, blocksOf(given)] as const);
+      return [podUid, Object.fromEntries(blocks)] as const;
+    });
+    const state = { policyName: 'Static', machineState: Object.fromEntries(machineState) };
+    return entries.length === 0 ? state : { ...state, entries: Object.fromEntries(entries) };
   }
 
   restore({ entries = {} }: MemoryManagerState): void {
@@ -161,10 +150,13 @@ export class MemoryAssignments {
     return this.#given().every(({ nodes }) => nodes === mask || (nodes & mask) === 0);
   }
 
+  #usable(mask: NodeMask, type: string): number {
+    return this.#within(mask).reduce((sum, node) => sum + allocatable(node, type), 0);
+  }
+
   #free(mask: NodeMask, type: string): number {
-    const usable = this.#within(mask).reduce((sum, node) => sum + allocatable(node, type), 0);
     const used = this.#given().filter(({ nodes }) => (nodes & mask) !== 0);
-    return usable - used.reduce((sum, { amounts }) => sum + (amounts[type] ?? 0), 0);
+    return this.#usable(mask, type) - used.reduce((sum, { amounts }) => sum + (amounts[type] ?? 0), 0);
   }
 }
 

@@ -34,7 +34,7 @@ function bestHint(allNodes: NodeMask, hints: readonly (readonly TopologyHint[])[
       return counts.length === 0 ? 0 : Math.min(...counts);
     }),
   );
-  let best: TopologyHint | undefined;
+  let best: MergedHint | undefined;
   for (const choice of choices(hints)) {
     const merged = merge(allNodes, choice);
     if (merged.nodes === 0) continue;
@@ -60,11 +60,10 @@ function merge(allNodes: NodeMask, choice: readonly TopologyHint[]): MergedHint 
 }
 
 /** `wanted` is the number of nodes that the most demanding resource needs. */
-function isBetter(hint: TopologyHint, than: TopologyHint, wanted: number): boolean {
+function isBetter(hint: MergedHint, than: MergedHint, wanted: number): boolean {
   if (hint.isPreferred !== than.isPreferred) return hint.isPreferred;
-  const [mask, other] = [hint.nodes ?? 0, than.nodes ?? 0];
-  const [count, otherCount] = [nodeCount(mask), nodeCount(other)];
-  const isNarrower = count < otherCount || (count === otherCount && mask < other);
+  const [count, otherCount] = [nodeCount(hint.nodes), nodeCount(than.nodes)];
+  const isNarrower = count < otherCount || (count === otherCount && hint.nodes < than.nodes);
   if (hint.isPreferred || otherCount > wanted) return isNarrower;
   // Fewer nodes than wanted cannot hold all of it, so more are better up to that number.
   if (count > wanted) return false;
