@@ -285,6 +285,16 @@ test('capacity is rounded up to what the device offers, and the rest counts with
   ]);
 });
 
+test('pools are tried by name, whatever the order of their slices', () => {
+  const slices = ['rack', 'rack/1'].map((name, index) => ({
+    pool: { name, generation: 1, resourceSliceCount: 1 },
+    devices: plain(`d${index}`),
+  }));
+  const claims = [{ requests: [request('r')] }];
+  assert.deepEqual(choose({ slices, claims }), [['r=d0']]);
+  assert.deepEqual(choose({ slices: slices.toReversed(), claims }), [['r=d0']]);
+});
+
 test('the allocation names the nodes that can use all devices, and the settings of class and claim', () => {
   const opaque = (parameters: Record<string, unknown>) => ({ opaque: { driver: DRIVER, parameters } });
   const [found] = allocate({

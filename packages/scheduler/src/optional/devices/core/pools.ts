@@ -113,5 +113,5 @@ function compareLists(a: readonly (string | number)[], b: readonly (string | num
     const other = b[index] ?? '';
     if (part !== other) return part < other ? -1 : 1;
   }
-  return 0;
+  return a.length - b.length;
 }
