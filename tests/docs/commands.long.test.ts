@@ -96,7 +96,8 @@ suite('the manual, in the usual lab', { skip }, () => {
     await writeTestImage(join(desk.folder, 'web.tar'), String(busybox), { name: 'web:1' });
     await desk.run(`docker load --input web.tar
       ./kubelab up 2>&1 | tee up.log
-      kubectl create deployment web --image=web:1 --replicas=2 --port=8080`);
+      kubectl create deployment web --image=web:1 --replicas=2 --port=8080
+      kubectl rollout status deployment/web --timeout=2m`);
   });
   after(async () => {
     await desk.run(await withPortsOf(desk, 'docker rmi web:1 localhost:5000/web:1 || true'));

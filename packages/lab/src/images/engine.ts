@@ -1,9 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { http } from '@kubelab/component-base/http';
+import { USUAL_SOCKET } from '../core/engine.ts';
 import { isOtherImage } from './reference.ts';
 
-const SOCKET = '/var/run/docker.sock';
 const INSPECT_TIMEOUT_MS = 5_000;
 /** Engines with graph drivers write all of a big image to their disk before they send the first byte. */
 const SAVE_TIMEOUT_MS = 15 * 60_000;
@@ -27,8 +27,9 @@ export function saveFromEngine(name: string): Promise<IncomingMessage | undefine
 }
 
 function get(path: string, timeout: number): Promise<IncomingMessage | undefined> {
+  const socketPath = /^unix:\/\/(.+)/.exec(process.env.DOCKER_HOST ?? '')?.[1] ?? USUAL_SOCKET;
   return new Promise((resolve) => {
-    const outgoing = http.request({ socketPath: SOCKET, path, timeout }, (response) => {
+    const outgoing = http.request({ socketPath, path, timeout }, (response) => {
       if (response.statusCode === 200) return resolve(response);
       response.resume();
       resolve(undefined);
