@@ -40,7 +40,7 @@ test('A4 while one client floods, leases are renewed and /livez answers within a
     );
   const as = async (name: string, groups: string[] = [], sockets = 10) => ({
     ...(await lab.certificate(name, groups)),
-    agent: new Agent({ keepAlive: true, maxSockets: sockets }),
+    agent: new Agent({ keepAlive: true, maxSockets: sockets, maxFreeSockets: sockets }),
   });
   const admin = { ...lab.admin, agent: new Agent({ keepAlive: true }) };
   const binding = [
@@ -64,6 +64,9 @@ test('A4 while one client floods, leases are renewed and /livez answers within a
 
   const flooder = await as('flooder', [], REQUESTS_AT_ONCE);
   const scheduler = await as('system:kube-scheduler');
+  // Open the connections first. On a slow machine, the TLS handshakes alone can take longer than the flood.
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, () => ask(flooder, 'GET', '/livez')));
+  await ask(scheduler, 'GET', '/livez');
   const codes = new Map<number, number>();
   let retryAfter: string | undefined;
   const untilMs = performance.now() + FLOOD_MS;
