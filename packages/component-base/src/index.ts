@@ -5,6 +5,7 @@ export * from './clock.ts';
 export * from './component.ts';
 export * from './disk.ts';
 export * from './flags.ts';
+export { HealthMetrics, runHealthChecks } from './health.ts';
 export { listen } from './listen.ts';
 export * from './log.ts';
 export {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { metricsText, realClock, silentLogger, Tally } from '@kubelab/component-base';
 import { freePort } from '@kubelab/component-base/testing';
 import { FakeKubeClient } from '../testing/index.ts';
-import { health, serveSecurely } from './secure-serving.ts';
+import { serveSecurely } from './secure-serving.ts';
 
 function get(port: number, path: string, token?: string): Promise<{ code: number; text: string }> {
   return new Promise((resolve, reject) => {
@@ -35,7 +35,7 @@ test('health is for everybody, metrics for whom the API server lets', async (t) 
     };
     const status = path.endsWith('tokenreviews')
       ? { authenticated: spec.token !== 'wrong', user: { username: spec.token, groups: [] } }
-      : { allowed: spec.user === 'prometheus' && spec.nonResourceAttributes?.path === '/metrics' };
+      : { allowed: spec.user === 'prometheus' && spec.nonResourceAttributes?.path.startsWith('/metrics') };
     return { status } as R;
   };
   const port = await freePort();
@@ -69,16 +69,9 @@ test('health is for everybody, metrics for whom the API server lets', async (t) 
   assert.equal(text.match(/^# TYPE passes_total counter$/gm)?.length, 1);
   assert.match(text, /^passes_total\{name="a \\"b\\""\} 1$/m);
   assert.match(text, /^process_resident_memory_bytes \d+$/m);
-});
-
-test('health checks by name, verbosely, and without some', () => {
-  const checks = { sync: () => false };
-  const ask = (path: string) => health(checks, new URL(path, 'https://x'));
-  assert.deepEqual(ask('/readyz?exclude=sync'), { code: 200, text: 'ok' });
-  assert.deepEqual(ask('/readyz/ping'), { code: 200, text: 'ok' });
-  const failed = '[+]ping ok\n[-]sync failed: reason withheld\nreadyz check failed\n';
-  assert.deepEqual(ask('/readyz'), { code: 500, text: failed });
-  assert.equal(ask('/readyz/none').code, 404);
+  assert.equal((await get(port, '/metrics/slis', 'somebody')).code, 403);
+  const slis = await get(port, '/metrics/slis', 'prometheus');
+  assert.match(slis.text, /^kubernetes_healthcheck\{name="ping",type="healthz"\} 1$/m);
 });
 
 test('tokens and access are reviewed by the clients that are given for each', async (t) => {

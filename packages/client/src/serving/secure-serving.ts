@@ -7,12 +7,14 @@ import {
   errorMessage,
   type Flags,
   type FlagSpecs,
+  HealthMetrics,
   listen,
   type Logger,
   type MetricFamily,
   METRICS_CONTENT_TYPE,
   metricsText,
   processMetrics,
+  runHealthChecks,
 } from '@kubelab/component-base';
 import { IDLE_CONNECTION } from '@kubelab/component-base/http';
 import type { KubeClient } from '../types.ts';
@@ -73,6 +75,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   const { flags, log } = options;
   if (flags['secure-port'] === 0) return () => undefined;
   const auth = new DelegatedAuth(options);
+  const slis = new HealthMetrics();
   let https: Promise<HttpsServer> | undefined;
   const sockets = new Set<Socket>();
   // The TLS server, and possibly a new certificate, are only created for the first connection. They take time during the start, and most
@@ -81,7 +84,10 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
     socket.on('error', () => socket.destroy());
-    https ??= httpsServer(options, (request, response) => void answer(options, auth, request, response));
+    https ??= httpsServer(
+      options,
+      (request, response) => void answer(options, auth, slis, request, response),
+    );
     https.then(
       (server) => server.emit('connection', socket),
       (err: unknown) => {
@@ -123,6 +129,7 @@ async function selfSigned(name: string, clock: Clock) {
 async function answer(
   options: ServingOptions,
   auth: DelegatedAuth,
+  slis: HealthMetrics,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -133,7 +140,7 @@ async function answer(
   try {
     const url = new URL(request.url ?? '/', 'https://component');
     if (HEALTH.some((path) => url.pathname === path || url.pathname.startsWith(`${path}/`))) {
-      const { code, text } = health(options.checks ?? {}, url);
+      const { code, text } = runHealthChecks(options.checks ?? {}, url, slis);
       return send(code, text);
     }
     const user = await auth.identify(request);
@@ -144,31 +151,10 @@ async function answer(
       (await auth.mayAccess(user, { nonResourceAttributes: { path: url.pathname, verb } }));
     if (!isAllowed)
       return send(403, `Forbidden: User "${user.username}" cannot ${verb} path "${url.pathname}"\n`);
+    if (url.pathname === '/metrics/slis') return send(200, metricsText(slis.families), METRICS_CONTENT_TYPE);
     if (url.pathname !== '/metrics') return send(404, '404 page not found\n');
     send(200, (await options.metrics()) + metricsText(processMetrics()), METRICS_CONTENT_TYPE);
   } catch (error) {
     send(500, `${errorMessage(error)}\n`);
   }
-}
-
-/** `/readyz/ping` runs one check, `?verbose` lists all of them, and `?exclude=` leaves some out, with upstream's texts. */
-export function health(
-  checks: Readonly<Record<string, () => boolean>>,
-  url: URL,
-): { readonly code: number; readonly text: string } {
-  const [, path = '', only] = url.pathname.split('/');
-  const excluded = url.searchParams.getAll('exclude');
-  const all = Object.entries({ ping: () => true, ...checks });
-  const wanted = all.filter(([name]) => (only === undefined || only === name) && !excluded.includes(name));
-  if (only !== undefined && wanted.length === 0) return { code: 404, text: '404 page not found\n' };
-  const results = wanted.map(([name, isOk]) => ({ name, isOk: isOk() }));
-  const isWell = results.every(({ isOk }) => isOk);
-  if (isWell && !url.searchParams.has('verbose')) return { code: 200, text: 'ok' };
-  const lines = results.map(({ name, isOk }) =>
-    isOk ? `[+]${name} ok` : `[-]${name} failed: reason withheld`,
-  );
-  return {
-    code: isWell ? 200 : 500,
-    text: `${[...lines, `${path} check ${isWell ? 'passed' : 'failed'}`].join('\n')}\n`,
-  };
 }
