@@ -188,6 +188,7 @@ test('S3 a token bound to a pod dies with the pod, and is for its asked audience
     body: { spec: { token: vault, audiences: ['vault'] } },
   });
   assert.equal(review.json.status.authenticated, true);
+  assert.ok(review.json.status.user.groups.includes('system:authenticated'));
   await api.ask('DELETE /api/v1/namespaces/ns/pods/p', { body: { gracePeriodSeconds: 0 } });
   assert.equal(await codeWith({ token: bound }), 401);
   const refused = await api.ask('POST /api/v1/namespaces/ns/serviceaccounts/default/token', {

@@ -9,7 +9,7 @@ import {
 import type { Authenticator } from '../authn/authenticator.ts';
 import type { AccessRequest, UnionAuthorizer } from '../authz/authorizer.ts';
 import { fieldSelectorText, labelSelectorText } from '../authz/selectors.ts';
-import { type User, userInfo } from '../core/user.ts';
+import { authenticated, type User, userInfo } from '../core/user.ts';
 import type { Outcome } from '../core/messages.ts';
 import { objectOfBody } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
@@ -46,7 +46,7 @@ export function reviewHandlers(deps: {
     const status =
       found === undefined
         ? { user: {}, error: 'invalid bearer token' }
-        : { authenticated: true, user: userInfo(found.user), audiences: [...found.audiences] };
+        : { authenticated: true, user: userInfo(authenticated(found.user)), audiences: [...found.audiences] };
     return created({ ...review, status });
   }
 
