@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { realClock } from '@kubelab/component-base';
 import { type Answer, Harness } from './testing/harness.ts';
 
 let api: Harness;
@@ -59,4 +60,32 @@ test('a list whose version is compacted goes on with the token in the refusal', 
     [exact.code, exact.json.message],
     [410, 'The resourceVersion for the provided list is too old.'],
   );
+});
+
+test('a compacted version expires even if the resource has not changed since', async () => {
+  const page = await api.ask(`GET ${CM}?limit=1`);
+  await api.namespace('unrelated');
+  api.store.compactedRevision = api.store.revision;
+  assert.equal((await api.ask(`GET ${CM}?continue=${page.json.metadata.continue}`)).code, 410);
+  const exact = await api.ask(`GET ${CM}?resourceVersion=${versionOf(page)}&resourceVersionMatch=Exact`);
+  assert.equal(exact.code, 410);
+});
+
+test('a continue token expires five minutes after the first page, without compaction', async (t) => {
+  let aheadMs = 0;
+  const own = await Harness.start({ clock: { ...realClock, now: () => realClock.now() + aheadMs } });
+  t.after(() => own.stop());
+  for (const name of ['a', 'b', 'c', 'd']) await own.make(CM, { metadata: { name } });
+  const next = (answer: Answer) => own.ask(`GET ${CM}?limit=1&continue=${answer.json.metadata.continue}`);
+  const first = await own.ask(`GET ${CM}?limit=1`);
+  aheadMs = 240_000;
+  const second = await next(first);
+  assert.deepEqual(names(second), ['b']);
+  aheadMs = 301_000;
+  const expired = await next(second);
+  assert.equal(expired.code, 410);
+  const third = await next(expired);
+  assert.deepEqual([names(third), names(await next(third))], [['c'], ['d']]);
+  const exact = await own.ask(`GET ${CM}?resourceVersion=${versionOf(first)}&resourceVersionMatch=Exact`);
+  assert.equal(exact.code, 200, 'the history is still there');
 });

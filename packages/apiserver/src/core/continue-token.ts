@@ -8,18 +8,24 @@ export interface ContinueToken {
   readonly revision: number;
   /** The first key (`namespace/name`) of the next page. */
   readonly start: string;
+  /** When the list's first page was read. Tokens of earlier releases do not have it. */
+  readonly sinceMs?: number | undefined;
 }
+
+/** The lifetime that Kubernetes guarantees by default. It does not grow with the history that etcd keeps for recordings. */
+export const CONTINUE_TTL_MS = 300_000;
 
 const KEY_LENGTH_MAX = 1024;
 
-export function encodeContinue({ revision, start }: ContinueToken): string {
-  return Buffer.from(JSON.stringify({ v: 'meta.k8s.io/v1', rv: revision, start })).toString('base64url');
+export function encodeContinue({ revision, start, sinceMs }: ContinueToken): string {
+  const token = { v: 'meta.k8s.io/v1', rv: revision, start, sinceMs };
+  return Buffer.from(JSON.stringify(token)).toString('base64url');
 }
 
 export function decodeContinue(token: string): ContinueToken {
   try {
     const parsed = JSON.parse(Buffer.from(token, 'base64url').toString()) as Record<string, unknown>;
-    const { v, rv, start } = parsed;
+    const { v, rv, start, sinceMs } = parsed;
     const isSound =
       v === 'meta.k8s.io/v1' &&
       typeof rv === 'number' &&
@@ -28,7 +34,7 @@ export function decodeContinue(token: string): ContinueToken {
       typeof start === 'string' &&
       start !== '' &&
       start.length <= KEY_LENGTH_MAX;
-    if (isSound) return { revision: rv, start };
+    if (isSound) return { revision: rv, start, ...(typeof sinceMs === 'number' && { sinceMs }) };
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
   }

@@ -1,6 +1,6 @@
 import { errors } from '@kubelab/api';
 import type { CacheEntry } from '../cache/entry.ts';
-import { decodeContinue, encodeContinue, NEWEST_REVISION } from '../core/continue-token.ts';
+import { CONTINUE_TTL_MS, decodeContinue, encodeContinue, NEWEST_REVISION } from '../core/continue-token.ts';
 import { type ListOptions, listOptions, type VersionRule, versionOfGet } from '../core/list-options.ts';
 import type { Outcome } from '../core/messages.ts';
 import { entriesAs } from '../custom-resources/views.ts';
@@ -44,19 +44,21 @@ export async function reach(objects: Objects, rule: VersionRule): Promise<void> 
 export async function listObjects(call: Call, objects: Objects): Promise<Outcome> {
   const options = listOptions(call.query, 'list');
   const selection = selectionOf(call.resource, call.info.namespace, options);
+  const nowMs = objects.clock.now();
+  const list = { selection, options, start: selection.keyPrefix, sinceMs: nowMs };
   if (options.continueToken !== undefined) {
-    const { revision, start } = decodeContinue(options.continueToken);
+    const { revision, start, sinceMs = nowMs } = decodeContinue(options.continueToken);
     if (!start.startsWith(selection.keyPrefix))
       throw errors.badRequest('invalid continue token: continue key is not valid');
-    if (revision !== NEWEST_REVISION) return pageAt(call, objects, { selection, options, revision, start });
+    if (nowMs - sinceMs > CONTINUE_TTL_MS) throw expiredToken(start);
+    if (revision !== NEWEST_REVISION) return pageAt(call, objects, { ...list, revision, start, sinceMs });
     await objects.upToDate();
-    return pageNow(call, objects, { selection, options, revision: objects.cache.revision, start });
+    return pageNow(call, objects, { ...list, revision: objects.cache.revision, start });
   }
   await reach(objects, options.version);
-  const start = selection.keyPrefix;
   if (options.version.type === 'exact')
-    return pageAt(call, objects, { selection, options, revision: options.version.revision, start });
-  return pageNow(call, objects, { selection, options, revision: objects.cache.revision, start });
+    return pageAt(call, objects, { ...list, revision: options.version.revision });
+  return pageNow(call, objects, { ...list, revision: objects.cache.revision });
 }
 
 /** One page of a list: the selection, the revision and the first key. */
@@ -65,6 +67,7 @@ interface PageRequest {
   readonly options: ListOptions;
   readonly revision: number;
   readonly start: string;
+  readonly sinceMs: number;
 }
 
 /** Reads a page from the cache, which must have the state of `revision`. */
@@ -96,13 +99,13 @@ function candidates(call: Call, objects: Objects, selection: Selection): CacheEn
     .toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-function page(found: readonly CacheEntry[], { options, selection, revision }: PageRequest): Outcome {
+function page(found: readonly CacheEntry[], { options, selection, revision, sinceMs }: PageRequest): Outcome {
   const resourceVersion = String(revision);
   const next = options.limit > 0 ? found[options.limit] : undefined;
   if (next === undefined) return { kind: 'list', entries: found, meta: { resourceVersion } };
   const meta = {
     resourceVersion,
-    continue: encodeContinue({ revision, start: next.key }),
+    continue: encodeContinue({ revision, start: next.key, sinceMs }),
     ...(selection.isNarrowed ? {} : { remainingItemCount: found.length - options.limit }),
   };
   return { kind: 'list', entries: found.slice(0, options.limit), meta };
@@ -114,10 +117,15 @@ function page(found: readonly CacheEntry[], { options, selection, revision }: Pa
  */
 async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
   const { selection, options, revision, start } = at;
-  const isHeld = objects.cache.isSynced && objects.cache.revision >= revision;
-  if (isHeld && objects.of(call.resource).isUnchangedSince(revision)) return pageNow(call, objects, at);
   const to = selection.keyPrefix === '' ? '\u{10ffff}' : prefixEnd(selection.keyPrefix);
+  const isCached = () =>
+    objects.cache.isSynced &&
+    objects.cache.revision >= revision &&
+    objects.of(call.resource).isUnchangedSince(revision);
   try {
+    // Only the store knows whether the revision is compacted. The resource may change while it is being asked.
+    if (isCached()) await objects.rangeAt(call.resource, { from: start, to: `${start}\0`, revision });
+    if (isCached()) return await pageNow(call, objects, at);
     // One entry more than requested shows where the next page starts. With a selector, everything has to be read.
     const limit = options.limit > 0 && !selection.isNarrowed ? options.limit + 1 : undefined;
     const { entries, count } = await objects.rangeAt(call.resource, {
@@ -142,6 +150,10 @@ function unlistable(error: unknown, objects: Objects, { options, revision, start
   if (error.kind !== 'compacted') return error;
   if (options.continueToken === undefined)
     return errors.expired('The resourceVersion for the provided list is too old.');
+  return expiredToken(start);
+}
+
+function expiredToken(start: string): Error {
   return errors.expired(CONTINUE_EXPIRED, encodeContinue({ revision: NEWEST_REVISION, start }));
 }
 
