@@ -36,6 +36,7 @@ import type { AdmissionPlugin } from './plugin.ts';
 import { admissionConfiguration } from './policies/configuration.ts';
 import { mutatingPolicies } from './policies/mutating.ts';
 import { validatingPolicies } from './policies/validating.ts';
+import { podResizeValidator } from './pod-resize-validator.ts';
 import { podSecurity } from './pod-security/admission.ts';
 import { podTolerationRestriction } from './pod-toleration-restriction.ts';
 import { podNodeSelector } from './pod-node-selector.ts';
@@ -113,6 +114,7 @@ const PLUGINS: readonly Entry[] = [
     ...on('PodTopologyLabels', ({ lookup }) => podTopologyLabels(lookup)),
     feature: 'PodTopologyLabelsAdmission',
   },
+  on('PodResizeValidator', ({ lookup }) => podResizeValidator(lookup)),
   { ...on('MutatingAdmissionPolicy', mutatingPolicies), feature: 'MutatingAdmissionPolicy' },
   on('MutatingAdmissionWebhook', mutatingWebhooks),
   on('ValidatingAdmissionPolicy', validatingPolicies),
