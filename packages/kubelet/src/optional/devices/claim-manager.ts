@@ -84,8 +84,8 @@ export class ClaimManager {
     return wishesOf(pod, container).flatMap((wish) => {
       const resources = this.#devicesFor(pod, wish).map(({ driver, device }) => {
         const { cdiDeviceIds, poolName = '', deviceName = '' } = device;
-        const health = this.#options.driver(driver)?.health(poolName, deviceName) ?? 'Unknown';
-        return { resourceID: cdiDeviceIds[0] ?? `${driver}/${poolName}/${deviceName}`, health };
+        const health = this.#options.driver(driver)?.health(poolName, deviceName) ?? { health: 'Unknown' };
+        return { resourceID: cdiDeviceIds[0] ?? `${driver}/${poolName}/${deviceName}`, ...health };
       });
       return resources.length === 0 ? [] : [{ name: wish.label, resources }];
     });
@@ -132,6 +132,11 @@ export class ClaimManager {
       );
     const state = await this.#load();
     const { uid } = claim.metadata;
+    const namesake = [...state.values()].find((old) => old.namespace === namespace && old.name === name);
+    if (namesake !== undefined && namesake.uid !== uid && !state.has(uid))
+      throw new Error(
+        `old ResourceClaim with same name ${name} and different UID ${namesake.uid} still exists (previous pod force-deleted?!)`,
+      );
     const before = state.get(uid);
     const drivers = [...new Set((allocation?.devices?.results ?? []).map(({ driver }) => driver))];
     const podUids = [...new Set([...(before?.podUids ?? []), podUid])];

@@ -168,6 +168,23 @@ suite('claims for devices', () => {
     assert.deepEqual(calls, ['prepare', 'unprepare']);
   });
 
+  test('a recreated claim is not prepared until the old claim with its name is unprepared', async () => {
+    const old = { namespace: 'default', name: 'card', uid: 'old', podUids: ['gone'], drivers: {} };
+    await writeFile(join(folder, 'state'), JSON.stringify([old]));
+    const manager = newManager();
+    await assert.rejects(manager.prepare(podOf('a')), /same name card and different UID old still exists/);
+    await manager.release('gone');
+    await manager.prepare(podOf('a'));
+    assert.deepEqual([...(await manager.podUids())], ['a']);
+  });
+
+  test('a driver is reachable only while its socket accepts connections', async () => {
+    assert.equal(await drivers.get(DRIVER)?.isReachable(), true);
+    const killed = await connectDraDriver(DRIVER, join(folder, 'state'), ['v1.DRAPlugin'], health);
+    assert.equal(await killed.isReachable(), false);
+    killed.close();
+  });
+
   test('a pod for which the claim is not reserved gets nothing', async () => {
     await assert.rejects(newManager().prepare(podOf('stranger')), /it is not reserved for it/);
   });

@@ -1,7 +1,8 @@
+import { connect } from 'node:net';
 import type { Clock } from '@kubelab/component-base';
 import { loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
-import { DraHealth, type Health, HEALTH_SERVICE } from './dra-health.ts';
+import { DraHealth, type DeviceHealth, HEALTH_SERVICE } from './dra-health.ts';
 
 export interface ClaimName {
   readonly namespace: string;
@@ -23,8 +24,10 @@ export interface DraDriver {
   readonly name: string;
   prepare(claim: ClaimName): Promise<readonly PreparedDevice[]>;
   unprepare(claim: ClaimName): Promise<void>;
-  /** Unknown for drivers that do not watch their devices. */
-  health(pool: string, device: string): Health;
+  /** Undefined if the driver has not reported on the device recently. */
+  health(pool: string, device: string): DeviceHealth | undefined;
+  /** A driver that was killed leaves its sockets behind, and so stays registered. */
+  isReachable(): Promise<boolean>;
   close(): void;
 }
 
@@ -75,7 +78,14 @@ export function connectDraDriver(
     name,
     prepare: (claim) => call('NodePrepareResources', claim),
     unprepare: async (claim) => void (await call('NodeUnprepareResources', claim)),
-    health: (pool, device) => health?.of(pool, device) ?? 'Unknown',
+    health: (pool, device) => health?.of(pool, device),
+    isReachable: () =>
+      new Promise((resolve) => {
+        const probe = connect(socket, () => {
+          probe.destroy();
+          resolve(true);
+        }).on('error', () => resolve(false));
+      }),
     close: () => {
       health?.close();
       channel.close();

@@ -21,10 +21,25 @@ test('a device’s health holds for the time that its driver names, and else for
   });
   const healthyAfter = async (ms: number) => {
     await clock.advance(ms);
-    return Object.keys(seconds).filter((name) => health.of('p', name) === 'Healthy');
+    return Object.keys(seconds).filter((name) => health.of('p', name)?.health === 'Healthy');
   };
   assert.deepEqual(await healthyAfter(29_000), ['usual', 'wrong', 'slow']);
   assert.deepEqual(await healthyAfter(270_000), ['slow']);
   assert.deepEqual(await healthyAfter(1000), []);
   assert.equal(changes, 4);
+});
+
+test('reports a changed health message, truncated to 1024 bytes', () => {
+  const stream = new EventEmitter();
+  const channel = { serverStream: () => stream } as unknown as Channel;
+  let changes = 0;
+  const health = new DraHealth({ channel, clock: new FakeClock(), onChange: () => changes++ });
+  const report = (message: string) => {
+    stream.emit('data', { devices: [{ device: { poolName: 'p', deviceName: 'd' }, health: 2, message }] });
+    return health.of('p', 'd');
+  };
+  assert.deepEqual(report(''), { health: 'Unhealthy' });
+  assert.deepEqual(report('too hot'), { health: 'Unhealthy', message: 'too hot' });
+  assert.equal(report('°'.repeat(600))?.message, `${'°'.repeat(510)}...`);
+  assert.equal(changes, 3);
 });

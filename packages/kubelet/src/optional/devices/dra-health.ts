@@ -1,8 +1,14 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Timer } from '@kubelab/component-base';
 import { loadProto } from '@kubelab/rpc';
 import type { Channel } from '@kubelab/rpc/client';
 
-export type Health = 'Healthy' | 'Unhealthy' | 'Unknown';
+type Health = 'Healthy' | 'Unhealthy' | 'Unknown';
+
+export interface DeviceHealth {
+  readonly health: Health;
+  readonly message?: string;
+}
 
 export const HEALTH_SERVICE = 'v1alpha1.DRAResourceHealth';
 /** Without news for so long, nobody knows how a device is, unless its driver names another time. */
@@ -10,6 +16,7 @@ const NEWS_MS = 30_000;
 /** The longest delay of a timer. */
 const NEWS_MS_MAX = 2 ** 31 - 1;
 const RETRY_MS = 5_000;
+const MESSAGE_BYTES_MAX = 1024;
 
 /** By the numbers of the protocol. */
 const HEALTH: readonly Health[] = ['Unknown', 'Healthy', 'Unhealthy'];
@@ -18,12 +25,13 @@ interface News {
   readonly devices?: readonly {
     readonly device?: { readonly poolName: string; readonly deviceName: string };
     readonly health: number;
+    readonly message?: string;
     readonly healthCheckTimeoutSeconds?: number | bigint;
   }[];
 }
 
 interface Report {
-  readonly health: Health;
+  readonly status: DeviceHealth;
   readonly untilMs: number;
 }
 
@@ -40,8 +48,8 @@ export class DraHealth {
     this.#watch();
   }
 
-  of(pool: string, device: string): Health {
-    return this.#known.get(`${pool}/${device}`)?.health ?? 'Unknown';
+  of(pool: string, device: string): DeviceHealth | undefined {
+    return this.#known.get(`${pool}/${device}`)?.status;
   }
 
   close(): void {
@@ -63,9 +71,13 @@ export class DraHealth {
     stream.on('data', ({ devices = [] }: News) => {
       if (this.#isClosed) return;
       const nowMs = this.#options.clock.monotonic();
-      const reports = devices.map(({ device, health, healthCheckTimeoutSeconds: seconds = 0 }) => {
+      const reports = devices.map(({ device, health, message, healthCheckTimeoutSeconds: seconds = 0 }) => {
         const forMs = seconds > 0 ? Math.min(Number(seconds) * 1000, NEWS_MS_MAX) : NEWS_MS;
-        const report = { health: HEALTH[health] ?? 'Unknown', untilMs: nowMs + forMs };
+        const status = {
+          health: HEALTH[health] ?? 'Unknown',
+          ...(message && { message: truncate(message) }),
+        };
+        const report = { status, untilMs: nowMs + forMs };
         return [`${device?.poolName}/${device?.deviceName}`, report] as const;
       });
       this.#keepFresh(new Map([...this.#known, ...reports]));
@@ -91,7 +103,15 @@ export class DraHealth {
     const before = this.#known;
     this.#known = now;
     const isSame =
-      now.size === before.size && [...now].every(([id, { health }]) => before.get(id)?.health === health);
+      now.size === before.size &&
+      [...now].every(([id, { status }]) => isDeepStrictEqual(before.get(id)?.status, status));
     if (!isSame) this.#options.onChange();
   }
+}
+
+/** The API server rejects a pod status with a longer message. */
+function truncate(message: string): string {
+  if (Buffer.byteLength(message) <= MESSAGE_BYTES_MAX) return message;
+  const { read } = new TextEncoder().encodeInto(message, new Uint8Array(MESSAGE_BYTES_MAX - '...'.length));
+  return `${message.slice(0, read)}...`;
 }

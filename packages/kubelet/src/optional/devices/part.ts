@@ -13,16 +13,10 @@ import { DeviceManager } from './device-manager.ts';
 import { connectDraDriver, type DraDriver } from './dra-driver.ts';
 import { grantedOptions } from './granted-options.ts';
 import { servePodResources } from './pod-resources.ts';
+import { deleteStaleSlices } from './stale-slices.ts';
 
-export function createPart({
-  client,
-  clock,
-  folder,
-  log,
-  parts,
-  reporter,
-  workers,
-}: PartContext): OptionalPart {
+export function createPart(context: PartContext): OptionalPart {
+  const { client, clock, folder, log, parts, reporter, workers } = context;
   // The statuses of pods show the health of their devices.
   const onHealth = () => workers.kickAll();
   const devices = new DeviceManager({
@@ -59,6 +53,7 @@ export function createPart({
         log.warn('the pod resources API is not served', { err }),
       );
     },
+    run: (signal) => deleteStaleSlices(context, () => drivers.list(), signal),
     drivers: ['DRAPlugin', drivers],
     servedResources: () => [...devices.counts().keys()],
     admit: (pod) => devices.allocate(pod).then(() => undefined, allocationRefusal),
