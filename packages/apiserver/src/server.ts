@@ -45,6 +45,7 @@ import type { Store } from './store/store.ts';
 import { subresourceHandlers } from './subresources/index.ts';
 import { TraceRing } from './trace/ring.ts';
 import { traceRoute } from './trace/route.ts';
+import { GapWarnings } from './unimplemented/warnings.ts';
 import { componentStatusHandlers } from './virtual/component-statuses.ts';
 import { reviewHandlers } from './virtual/reviews.ts';
 
@@ -97,7 +98,8 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     ips,
     ports: new PortRange(flags['service-node-port-range']),
   });
-  const registry: Registry = { objects, gated, admission, guards, allocators: [allocator] };
+  const gaps = new GapWarnings(features);
+  const registry: Registry = { objects, gated, gaps, admission, guards, allocators: [allocator] };
 
   // 5. The verbs of resources, and the resources that users add.
   const dispatcher = new Dispatcher(registry, {

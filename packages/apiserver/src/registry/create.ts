@@ -5,7 +5,6 @@ import {
   type ServedResource,
   trackCreate,
   validate,
-  warningsFor,
 } from '@kubelab/api/server';
 import { type Random, randomSuffix, rfc3339 } from '@kubelab/component-base';
 import type { Attributes } from '../admission/plugin.ts';
@@ -17,6 +16,7 @@ import type { Call } from './call.ts';
 import { AmendmentConflictError, ClaimTakenError, type RelatedKeys, withAmendments } from './objects.ts';
 import { takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
 import type { Registry } from './registry.ts';
+import { addWarnings } from './warnings.ts';
 
 const GENERATED_BASE_MAX = 58;
 const GENERATE_ATTEMPTS = 8;
@@ -83,7 +83,7 @@ export async function storeNew(
   complete(call, registry, object); // Sets uid and creationTimestamp, and clears the status.
   return withClaims(registry, resource, object, async (claims) => {
     refuseInvalid(registry, resource, object, undefined); // or 422 Unprocessable Entity
-    for (const text of warningsFor(resource, object)) call.warnings.add(text);
+    addWarnings(call, registry, object, undefined);
     await admission.validate(attributes); // They may now reject the object, but not change it.
     for (const guard of registry.guards) await guard.validate?.(attributes);
     return store(registry, attributes, withManagedFields(object, managers), claims);

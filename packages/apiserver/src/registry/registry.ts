@@ -1,4 +1,5 @@
 import type { Admission, AdmissionPlugin } from '../admission/plugin.ts';
+import type { GapWarnings } from '../unimplemented/warnings.ts';
 import type { GatedRules } from '../versions/gated-rules.ts';
 import type { Allocator } from './allocator.ts';
 import type { Objects } from './objects.ts';
@@ -8,6 +9,7 @@ export interface Registry {
   readonly objects: Objects;
   /** The effects of feature gates on writes. */
   readonly gated: GatedRules;
+  readonly gaps: GapWarnings;
   readonly admission: Admission;
   /** Reserve and release keys together with the object. */
   readonly allocators: readonly Allocator[];

@@ -5,7 +5,6 @@ import {
   prepareForUpdate,
   sameButForTimes,
   stampTaints,
-  warningsFor,
 } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
@@ -25,6 +24,7 @@ import {
 } from './objects.ts';
 import { ownersAfterUpdate, takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
 import type { Registry } from './registry.ts';
+import { addWarnings } from './warnings.ts';
 
 /** `applied`: the new object already contains its managed fields. */
 type Tracking = 'updated' | 'applied';
@@ -113,8 +113,7 @@ async function decide(
   registry.gated.dropDisabled(resource, object, old);
   const relatedKeys = allocate(object);
   refuseInvalid(registry, resource, object, old, call.subresource?.name);
-  if (call.subresource === undefined)
-    for (const text of warningsFor(resource, object, old)) call.warnings.add(text);
+  addWarnings(call, registry, object, old);
   await registry.admission.validate(attributes);
   for (const guard of registry.guards) await guard.validate?.(attributes);
   if (isReadyToRemove(resource, object)) return { type: 'delete', with: releaseOf(call, registry, old) };

@@ -51,7 +51,7 @@ function conversionOf(resource: ServedResource, stored: ServedResource): Convers
 }
 
 /** The preferred one of all versions, whether it is served or not, because the stored version must not depend on a flag. */
-function storedVersionOf(resource: ServedResource): ServedResource {
+export function storedVersionOf(resource: ServedResource): ServedResource {
   const other = STORED_AS[nameOf(resource)];
   const versions = everyResource
     .filter((one) => (other === undefined ? isSameResource(one, resource) : nameOf(one) === other))

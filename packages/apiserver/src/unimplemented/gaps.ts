@@ -1,0 +1,253 @@
+/**
+ * The fields that the API server accepts although kubelab does not implement them. The warnings and `docs/reference/unimplemented.md` are
+ * generated from this table. `scripts/api-fields.test.ts` checks that every other field is listed with the component that acts on it.
+ */
+import type { KubeObject } from '@kubelab/api';
+import type { Feature } from '@kubelab/component-base/feature-gates';
+
+export interface Gap {
+  /** The definitions in the API description that have the fields. */
+  readonly types: readonly string[];
+  readonly fields: readonly string[];
+  /** Limits the gap to some uses of the field. It must not match a default value. */
+  readonly when?: Condition;
+  /** What happens instead. */
+  readonly instead: string;
+  /** The reason of the event or pod status that also tells the user. */
+  readonly event?: string;
+  /** Some nodes support the field, so the API server does not warn, and the other nodes send the event. */
+  readonly dependsOnNode?: true;
+  /** The field works if this feature gate is enabled. */
+  readonly needsGate?: Feature;
+}
+
+export interface Condition {
+  /** Continues "kubelab does not implement this field". */
+  readonly text: string;
+  /** `parent` is the object that has the field. */
+  matches(value: unknown, parent: Readonly<Record<string, unknown>>): boolean;
+}
+
+/** The uses that a gap is limited to, with a leading space, or nothing. */
+export function conditionText({ when, needsGate }: Gap): string {
+  if (needsGate !== undefined) return ` without the ${needsGate} feature gate`;
+  return when === undefined ? '' : ` ${when.text}`;
+}
+
+const is = (wanted: string | boolean): Condition => ({
+  text: `with the value ${wanted}`,
+  matches: (value) => value === wanted,
+});
+
+/** The provisioners that kubelab runs itself, whose volumes are directories. */
+const BUILT_IN_DRIVER = /^(node|shared)\.storage\.kubelab\.dev$/;
+const forBuiltInDriver = (field: string): Condition => ({
+  text: 'for its built-in provisioners',
+  matches: (_, parent) => BUILT_IN_DRIVER.test(String(parent[field])),
+});
+
+const SECURITY_CONTEXTS = ['PodSecurityContext', 'SecurityContext'];
+
+export const GAPS: readonly Gap[] = [
+  // Pods
+  { types: ['PodSpec'], fields: ['hostnameOverride'], instead: 'the pod keeps its usual hostname' },
+  {
+    types: ['ContainerRestartRule'],
+    fields: ['action'],
+    when: is('RestartAllContainers'),
+    instead: 'the rule is ignored',
+  },
+  { types: ['EnvVarSource'], fields: ['fileKeyRef'], instead: 'the variable is not set' },
+  { types: ['Lifecycle'], fields: ['stopSignal'], instead: "the container gets its image's stop signal" },
+  {
+    types: ['ResourceRequirements'],
+    fields: ['limits'],
+    when: {
+      text: 'for huge pages',
+      matches: (limits) => Object.keys(limits as object).some((name) => name.startsWith('hugepages-')),
+    },
+    instead: 'nodes report no huge pages, so the pod stays Pending',
+    event: 'FailedScheduling',
+  },
+  {
+    types: ['PodSpec'],
+    fields: ['schedulingGroup'],
+    needsGate: 'GangScheduling',
+    instead: 'the pod is scheduled on its own',
+  },
+  {
+    types: ['PodSpec'],
+    fields: ['hostUsers'],
+    when: is(false),
+    instead: "containers start only on Docker with userns-remap, and share the engine's user namespace",
+    event: 'Failed',
+  },
+  {
+    types: ['PodSecurityContext'],
+    fields: ['supplementalGroupsPolicy'],
+    when: is('Strict'),
+    instead: 'nodes that run containers reject the pod',
+    event: 'SupplementalGroupsPolicyNotSupported',
+  },
+  {
+    types: SECURITY_CONTEXTS,
+    fields: ['appArmorProfile'],
+    instead: 'unless the profile is Unconfined, containers start only on Docker with AppArmor',
+    event: 'Failed',
+    dependsOnNode: true,
+  },
+  {
+    types: SECURITY_CONTEXTS,
+    fields: ['seLinuxOptions'],
+    instead: 'the labels apply only on Docker with SELinux',
+    event: 'SELinuxNotEnforced',
+    dependsOnNode: true,
+  },
+  { types: ['PodSecurityContext'], fields: ['seLinuxChangePolicy'], instead: 'volumes are not relabeled' },
+  { types: SECURITY_CONTEXTS, fields: ['windowsOptions'], instead: 'all nodes run Linux and ignore it' },
+
+  // Volumes
+  {
+    types: ['VolumeMount'],
+    fields: ['recursiveReadOnly'],
+    when: is('Enabled'),
+    instead: 'nested mounts stay writable, except on Docker 25 or newer',
+  },
+  {
+    types: ['EmptyDirVolumeSource'],
+    fields: ['medium'],
+    when: { text: 'for huge pages', matches: (medium) => String(medium).startsWith('HugePages') },
+    instead: "the volume is a directory on the node's disk",
+  },
+  {
+    types: ['VolumeProjection'],
+    fields: ['clusterTrustBundle', 'podCertificate'],
+    instead: 'the files are not created',
+  },
+  {
+    types: ['Volume', 'PersistentVolumeSpec'],
+    fields: ['fc', 'flexVolume', 'iscsi'],
+    instead: 'the volume cannot be mounted, so use a CSI driver',
+    event: 'FailedMount',
+  },
+  {
+    types: ['Volume', 'PersistentVolumeSpec'],
+    fields: [
+      'awsElasticBlockStore',
+      'azureDisk',
+      'azureFile',
+      'cinder',
+      'gcePersistentDisk',
+      'portworxVolume',
+      'vsphereVolume',
+    ],
+    instead: 'the volume is not migrated to its CSI driver and cannot be mounted',
+    event: 'FailedMount',
+  },
+  {
+    types: ['PersistentVolumeSpec'],
+    fields: ['mountOptions'],
+    when: {
+      text: 'for local directories',
+      matches: (_, { local }) => local !== undefined && !(local as { path: string }).path.startsWith('/dev/'),
+    },
+    instead: 'the options apply only if the path is a device or a disk image',
+  },
+  {
+    types: ['StorageClass'],
+    fields: ['mountOptions', 'parameters'],
+    when: forBuiltInDriver('provisioner'),
+    instead: 'volumes are plain directories',
+  },
+  {
+    types: ['StorageClass'],
+    fields: ['allowedTopologies'],
+    when: {
+      text: 'for its built-in provisioners with Immediate binding',
+      matches: (_, { provisioner, volumeBindingMode }) =>
+        BUILT_IN_DRIVER.test(String(provisioner)) && volumeBindingMode === 'Immediate',
+    },
+    instead: 'volumes are created on any node, so use WaitForFirstConsumer',
+  },
+  {
+    types: ['VolumeAttributesClass'],
+    fields: ['parameters'],
+    when: forBuiltInDriver('driverName'),
+    instead: 'volumes are plain directories',
+  },
+  {
+    types: ['CSIDriverSpec'],
+    fields: ['seLinuxMount'],
+    when: is(true),
+    instead: 'volumes are mounted without an SELinux context',
+  },
+  {
+    types: ['CSIDriverSpec'],
+    fields: ['nodeAllocatableUpdatePeriodSeconds'],
+    instead: "a node's volume limit is read only when the driver registers",
+  },
+  {
+    types: ['CSIDriverSpec'],
+    fields: ['preventPodSchedulingIfMissing'],
+    when: is(true),
+    instead: 'pods are also scheduled to nodes without the driver',
+  },
+
+  // Other kinds
+  {
+    types: ['IngressBackend'],
+    fields: ['resource'],
+    instead: 'the built-in ingress controller responds with 501',
+    event: 'UnsupportedBackend',
+  },
+  {
+    types: ['IngressClassSpec'],
+    fields: ['parameters'],
+    when: {
+      text: 'for its built-in ingress controller',
+      matches: (_, { controller }) => controller === 'kubelab.io/ingress',
+    },
+    instead: 'the parameters are not read',
+  },
+  {
+    types: ['ServiceAccount'],
+    fields: ['secrets'],
+    when: {
+      text: 'with the annotation kubernetes.io/enforce-mountable-secrets',
+      matches: (_, account) =>
+        (account as unknown as KubeObject).metadata.annotations?.[
+          'kubernetes.io/enforce-mountable-secrets'
+        ] === 'true',
+    },
+    instead: 'pods may also use Secrets that are not listed',
+  },
+  {
+    types: ['LeaseSpec'],
+    fields: ['preferredHolder', 'strategy'],
+    instead: 'there is no coordinated leader election',
+  },
+  { types: ['LeaseCandidate'], fields: ['spec'], instead: 'there is no coordinated leader election' },
+  {
+    types: ['Device'],
+    fields: ['nodeAllocatableResourceMappings'],
+    instead: "the device does not count against the node's allocatable resources",
+  },
+  {
+    types: ['DeviceAttribute'],
+    fields: ['bools', 'ints', 'strings', 'versions'],
+    instead: 'CEL selectors fail for the device, and constraints compare whole lists',
+  },
+  { types: ['ResourcePoolStatusRequest'], fields: ['spec'], instead: 'the request never gets a status' },
+  {
+    types: ['PodGroupSpec'],
+    fields: ['priority', 'priorityClassName'],
+    instead: 'each pod is scheduled and preempted by its own priority',
+  },
+  {
+    types: ['PodGroupSpec'],
+    fields: ['disruptionMode'],
+    when: is('PodGroup'),
+    instead: 'pods are preempted one by one',
+  },
+  { types: ['PodGroupSpec'], fields: ['resourceClaims'], instead: 'no claims are created for the group' },
+];

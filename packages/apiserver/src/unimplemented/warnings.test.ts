@@ -1,0 +1,105 @@
+import { deepEqual, equal } from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { Harness } from '../testing/harness.ts';
+
+const api = await Harness.start({
+  flags: { 'runtime-config': ['api/all=true'], 'feature-gates': ['DRAListTypeAttributes=true'] },
+});
+after(() => api.stop());
+await api.namespace('ns');
+
+const PODS = '/api/v1/namespaces/ns/pods';
+const MERGE = 'application/merge-patch+json';
+const containers = [{ name: 'c', image: 'c' }];
+const hugePages = { name: 'pages', emptyDir: { medium: 'HugePages' } };
+const windows = { windowsOptions: { runAsUserName: 'a' } };
+
+/** The paths of the fields that a successful request reports as not implemented. */
+async function gaps(line: string, body: object, type?: string, server = api): Promise<string[]> {
+  const { code, text, warnings } = await server.ask(line, { body, ...(type && { type }) });
+  equal(code < 300, true, text);
+  return warnings.flatMap((warning) => /^(\S+): kubelab does not implement/.exec(warning)?.[1] ?? []);
+}
+
+const dryRun = (path: string, rest: object, server = api) =>
+  gaps(`POST ${path}?dryRun=All`, { metadata: { name: 'a' }, ...rest }, undefined, server);
+
+test('a warning names the field, the condition and what happens instead', async () => {
+  const body = { metadata: { name: 'a' }, spec: { containers, volumes: [{ name: 'a' }, hugePages] } };
+  deepEqual((await api.ask(`POST ${PODS}?dryRun=All`, { body })).warnings, [
+    'spec.volumes[1].emptyDir.medium: kubelab does not implement this field for huge pages; ' +
+      "the volume is a directory on the node's disk",
+  ]);
+});
+
+test('defaults, supported values and empty values do not cause warnings', async () => {
+  const spec = {
+    containers,
+    hostUsers: true,
+    securityContext: { supplementalGroupsPolicy: 'Merge', windowsOptions: {} },
+    volumes: [{ name: 'a', emptyDir: { medium: 'Memory' } }],
+  };
+  deepEqual(await dryRun(PODS, { spec }), []);
+  deepEqual(await dryRun('/apis/storage.k8s.io/v1/csidrivers', { spec: {} }), []);
+  const groups = '/apis/scheduling.k8s.io/v1alpha2/namespaces/ns/podgroups';
+  deepEqual(await dryRun(groups, { spec: { schedulingPolicy: { basic: {} } } }), []);
+});
+
+test('there is no warning for a field that some nodes support, or that was dropped', async () => {
+  const securityContext = { seLinuxOptions: { level: 's0' } };
+  const lifecycle = { stopSignal: 'SIGINT' };
+  const spec = { os: { name: 'linux' }, securityContext, containers: [{ ...containers[0], lifecycle }] };
+  deepEqual(await dryRun(PODS, { spec }), []);
+});
+
+test('a condition can depend on the other fields of the object', async () => {
+  const classes = '/apis/storage.k8s.io/v1/storageclasses';
+  const parameters = { type: 'ssd' };
+  deepEqual(await dryRun(classes, { provisioner: 'node.storage.kubelab.dev', parameters }), ['parameters']);
+  deepEqual(await dryRun(classes, { provisioner: 'csi.example.com', parameters }), []);
+});
+
+test('a field that needs a feature gate causes a warning only while the gate is off', async (t) => {
+  const spec = { containers, schedulingGroup: { podGroupName: 'g' } };
+  deepEqual(await dryRun(PODS, { spec }), ['spec.schedulingGroup']);
+  const enabled = await Harness.start({ flags: { 'feature-gates': ['GangScheduling=true'] } });
+  t.after(() => enabled.stop());
+  await enabled.namespace('ns');
+  deepEqual(await dryRun(PODS, { spec }, enabled), []);
+});
+
+test('fields in pod templates cause warnings, and an update warns only about what it sets', async () => {
+  const path = '/apis/batch/v1/namespaces/ns/cronjobs';
+  const at = 'spec.jobTemplate.spec.template.spec';
+  const withPod = (spec: object) => ({ jobTemplate: { spec: { template: { spec } } } });
+  const pod = { containers, restartPolicy: 'Never', volumes: [hugePages] };
+  const cronJob = { metadata: { name: 'a' }, spec: { schedule: '@daily', ...withPod(pod) } };
+  deepEqual(await gaps(`POST ${path}`, cronJob), [`${at}.volumes[0].emptyDir.medium`]);
+  const patch = (spec: object) => gaps(`PATCH ${path}/a`, { spec }, MERGE);
+  deepEqual(await patch({ suspend: true }), []);
+  deepEqual(await patch(withPod({ securityContext: windows })), [`${at}.securityContext.windowsOptions`]);
+  const changed = { securityContext: { windowsOptions: { runAsUserName: 'b' } } };
+  deepEqual(await patch(withPod(changed)), [`${at}.securityContext.windowsOptions`]);
+});
+
+test('fields of an ephemeral container cause warnings', async () => {
+  await api.make(PODS, { metadata: { name: 'debugged' }, spec: { containers } });
+  const spec = { ephemeralContainers: [{ name: 'e', image: 'e', securityContext: windows }] };
+  deepEqual(await gaps(`PATCH ${PODS}/debugged/ephemeralcontainers`, { spec }, MERGE), [
+    'spec.ephemeralContainers[0].securityContext.windowsOptions',
+  ]);
+});
+
+test('fields in maps and in other versions of a kind cause warnings', async () => {
+  const devices = [{ name: 'gpu', attributes: { links: { ints: [1, 2] } } }];
+  const spec = {
+    driver: 'a.example.com',
+    nodeName: 'n',
+    pool: { name: 'n', resourceSliceCount: 1 },
+    devices,
+  };
+  for (const version of ['v1', 'v1beta2'])
+    deepEqual(await dryRun(`/apis/resource.k8s.io/${version}/resourceslices`, { spec }), [
+      'spec.devices[0].attributes[links].ints',
+    ]);
+});

@@ -1,0 +1,92 @@
+/** Finds the fields of an object that kubelab does not implement. It visits only the parts of the object in which a gap can occur. */
+import { type KubeObject, semanticEqual } from '@kubelab/api';
+import { definitionOf, everyResource, type Field, type ServedResource } from '@kubelab/api/server';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { storedVersionOf, toStoredVersion } from '../versions/built-in.ts';
+import { conditionText, type Gap, GAPS } from './gaps.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The fields of a definition that are gaps or can contain one. */
+type Plan = ReadonlyMap<string, Step>;
+interface Step {
+  readonly type: Field['type'];
+  readonly gaps: readonly Gap[];
+  readonly nested: Plan | undefined;
+}
+
+const BUILT_IN = new Set(everyResource.map(({ schema }) => schema));
+
+export class GapWarnings {
+  readonly #gaps: readonly Gap[];
+  /** By the name of a definition. */
+  readonly #plans = new Map<string, Plan>();
+  /** The plan of the stored version, by the definition of each version of a kind. */
+  readonly #kinds = new Map<string, Plan>();
+
+  constructor(features: FeatureGates) {
+    this.#gaps = GAPS.filter(
+      ({ dependsOnNode, needsGate }) =>
+        !dependsOnNode && (needsGate === undefined || !features.enabled(needsGate)),
+    );
+  }
+
+  /** An update warns only about the fields that it sets or changes. */
+  of(resource: ServedResource, object: KubeObject, old?: KubeObject): string[] {
+    if (!BUILT_IN.has(resource.schema)) return [];
+    const plan = this.#kinds.get(resource.schema) ?? this.#planFor(storedVersionOf(resource).schema);
+    this.#kinds.set(resource.schema, plan);
+    if (plan.size === 0) return [];
+    const gapsOf = (one: KubeObject) => {
+      const found = new Map<string, unknown>();
+      collect(plan, resource.conversion ? toStoredVersion(resource, structuredClone(one)) : one, '', found);
+      return found;
+    };
+    const found = gapsOf(object);
+    if (found.size === 0) return [];
+    const before = old && gapsOf(old);
+    return [...found.keys()].filter(
+      (text) => !before?.has(text) || !semanticEqual(before.get(text), found.get(text)),
+    );
+  }
+
+  #planFor(type: string): Plan {
+    const known = this.#plans.get(type);
+    if (known !== undefined) return known;
+    const plan = new Map<string, Step>();
+    this.#plans.set(type, plan); // The schema of a custom resource contains itself.
+    for (const [name, field] of definitionOf(type).fields) {
+      if (name === 'status') continue;
+      const gaps = this.#gaps.filter(({ types, fields }) => types.includes(type) && fields.includes(name));
+      const { ref } = field.items ?? field;
+      const nested = ref === undefined ? undefined : this.#planFor(ref);
+      if (gaps.length > 0 || nested?.size) plan.set(name, { type: field.type, gaps, nested });
+    }
+    return plan;
+  }
+}
+
+/** Adds each warning to `found`, with the value of its field. */
+function collect(plan: Plan, object: object, prefix: string, found: Map<string, unknown>): void {
+  for (const name in object) {
+    const step = plan.get(name);
+    const value = (object as Fields)[name];
+    if (step === undefined || value === undefined || value === null) continue;
+    const { type, gaps, nested } = step;
+    const path = prefix + name;
+    const gap = gaps.find(({ when }) => when?.matches(value, object as Fields) ?? true);
+    if (gap !== undefined && !isEmpty(value)) found.set(`${path}: ${warningText(gap)}`, value);
+    if (!nested?.size) continue;
+    if (type === 'object') collect(nested, value, `${path}.`, found);
+    else for (const [key, item] of Object.entries(value)) collect(nested, item, `${path}[${key}].`, found);
+  }
+}
+
+/** Charts often write `windowsOptions: {}` or `mountOptions: []`, which ask for nothing. */
+function isEmpty(value: unknown): boolean {
+  return value === '' || (typeof value === 'object' && Object.keys(value as object).length === 0);
+}
+
+function warningText(gap: Gap): string {
+  return `kubelab does not implement this field${conditionText(gap)}; ${gap.instead}`;
+}
