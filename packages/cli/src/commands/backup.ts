@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +10,7 @@ import { leftOutOfBackup } from '../backup/left-out.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
 import { adminClient } from '../cluster/clients.ts';
+import { isTaken } from '../replace-file.ts';
 import { defineCommand } from './command.ts';
 
 const ANSWER_MS = 5000;
@@ -29,7 +29,7 @@ export const backup = defineCommand({
         `only labs that run kubelab's own components can be backed up, and lab "${lab.plan.name}" uses external ones`,
         'use "kubelab export" to write its objects as manifests, or "etcdctl snapshot save" to back up etcd',
       );
-    if (existsSync(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
+    if (isTaken(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
     // The lab's saves go into the file, and must not change meanwhile.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
     const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));

@@ -3,7 +3,8 @@ import { packRecording } from '@kubelab/inspect/recording-file';
 import { openLab } from '@kubelab/lab';
 import { adminKubeconfig } from '../cluster/clients.ts';
 import { gatherRecording } from '../record/gather.ts';
-import { parseSize, requireOutputFile, writeWhole } from '../record/output-file.ts';
+import { parseSize, requireOutputFile } from '../record/output-file.ts';
+import { replaceFile } from '../replace-file.ts';
 import { defineCommand } from './command.ts';
 
 export const record = defineCommand({
@@ -29,7 +30,7 @@ export const record = defineCommand({
     await requireOutputFile(file);
     const whole = await gatherRecording(lab, { hasLogs: flags.logs });
     const { html, recording } = packRecording(await recordingTemplate(), whole, bytesMax);
-    await writeWhole(file, html);
+    await replaceFile(file, html);
     for (const sentence of recording.missing) process.stderr.write(`${sentence}\n`);
     const { first, last } = recording.history;
     const kilobytes = Math.ceil(Buffer.byteLength(html) / 1000);

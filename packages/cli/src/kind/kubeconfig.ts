@@ -5,11 +5,10 @@ import { homedir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '@kubelab/component-base';
-import { readText } from '@kubelab/component-base/text';
 import type { DriverLab, LabFolder } from '@kubelab/lab';
 import { inside, membersOf } from '@kubelab/lab/plan';
 import { addContext, clusterIn, type Kubeconfig, removeContext } from '../kubeconfig/kubeconfig-text.ts';
-import { changeKubeconfig, isOfLab } from '../kubeconfig/merge-kubeconfig.ts';
+import { changeKubeconfig, isOfLab, savedText } from '../kubeconfig/merge-kubeconfig.ts';
 import { contextOf } from './core/names.ts';
 
 /** The file to add a context to: the first in `$KUBECONFIG` that exists, or else the last. */
@@ -46,8 +45,7 @@ export async function removeKindContext(
   const isOurs = (text: string, path: string) =>
     [clusterIn(text, path, name)?.extensions].flat().some((each) => isDeepStrictEqual(each, markOf(folder)));
   for (const path of kubeconfigPaths(explicit)) {
-    // A file that cannot be read was never added to.
-    if (isOfLab(path) || !(await readText(path).catch(() => '')).includes(name)) continue;
+    if (isOfLab(path) || !(await savedText(path)).includes(name)) continue;
     await changeKubeconfig(path, (text) =>
       isOurs(text, path) ? removeContext(text, path, name) : undefined,
     );

@@ -1,24 +1,12 @@
-import { randomUUID } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
-import {
-  access,
-  chmod,
-  chown,
-  copyFile,
-  mkdir,
-  readFile,
-  realpath,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises';
+import { access, chmod, chown, copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
 import { type LabPlan, machineName } from '@kubelab/lab/plan';
+import { replaceFile } from '../replace-file.ts';
 import type { Kubeconfig } from './kubeconfig-text.ts';
 
 const LOCK_TRIES = 40;
@@ -37,7 +25,7 @@ export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<
 /** Copies the lab's current certificate and key into the user's kubeconfig, if the lab was merged into it. */
 export async function refreshKubeconfig({ folder, plan }: DriverLab): Promise<void> {
   const [name, path] = [contextName(plan), userKubeconfig()];
-  const text = await readText(path).catch(() => '');
+  const text = await savedText(path);
   if (!text.includes(name) || !existsSync(folder.kubeconfig)) return;
   const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
   if (Object.values(own.users?.[0]?.user ?? {}).every((data) => text.includes(data))) return;
@@ -48,10 +36,16 @@ export async function refreshKubeconfig({ folder, plan }: DriverLab): Promise<vo
 /** Removes the lab's context. If there is none, the file is not written. */
 export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
   const [name, path] = [contextName(plan), userKubeconfig()];
-  // A file that cannot be read was never merged into.
-  if (!(await readText(path).catch(() => '')).includes(name)) return;
+  if (!(await savedText(path)).includes(name)) return;
   const { removeContext } = await import('./kubeconfig-text.ts');
   await changeKubeconfig(path, (text) => removeContext(text, path, name));
+}
+
+/** Empty for a file that cannot be read, and for a device or pipe, where reading could block. No context is stored in those. */
+export async function savedText(path: string): Promise<string> {
+  return stat(path)
+    .then((found) => (found.isFile() ? readText(path) : ''))
+    .catch(() => '');
 }
 
 function contextName(plan: LabPlan): string {
@@ -77,6 +71,8 @@ export async function changeKubeconfig(
   path: string,
   change: (text: string) => string | undefined,
 ): Promise<void> {
+  // A device or pipe has no content to merge with, to lock or to back up.
+  if (existsSync(path) && !(await stat(path)).isFile()) return await replaceFile(path, change('') ?? '');
   const unlock = await lock(path);
   try {
     await rewrite(path, change);
@@ -94,7 +90,7 @@ async function rewrite(path: string, change: (text: string) => string | undefine
   if (!isThere) return await writeFile(path, after, { mode: 0o600 });
   await access(path, constants.W_OK);
   if (!existsSync(`${path}.before-kubelab`)) await copyFile(path, `${path}.before-kubelab`);
-  await replace(await realpath(path), after);
+  await replaceFile(path, after, (unfinished) => copyOwner(path, unfinished));
 }
 
 /** Takes the lock that kubectl takes, so that neither undoes a change of the other. */
@@ -112,16 +108,9 @@ async function lock(path: string): Promise<() => Promise<void>> {
   throw new Error(`${path} is locked: remove ${file} if no kubectl is writing it`);
 }
 
-/** Replaces the file atomically. It keeps its owner, who is not root under sudo, and is closed to strangers because it holds keys. */
-async function replace(path: string, text: string): Promise<void> {
+/** The file keeps its owner, who is not root under sudo. Other users get no access, because it holds keys. */
+async function copyOwner(path: string, unfinished: string): Promise<void> {
   const { uid, gid, mode } = await stat(path);
-  const unfinished = `${path}.${randomUUID()}`;
-  try {
-    await writeFile(unfinished, text, { flag: 'wx', mode: 0o600, flush: true });
-    if (process.getuid?.() === 0) await chown(unfinished, uid, gid);
-    await chmod(unfinished, mode & ((await stat(unfinished)).gid === gid ? 0o660 : 0o600));
-    await rename(unfinished, path);
-  } finally {
-    await rm(unfinished, { force: true });
-  }
+  if (process.getuid?.() === 0) await chown(unfinished, uid, gid);
+  await chmod(unfinished, mode & ((await stat(unfinished)).gid === gid ? 0o660 : 0o600));
 }

@@ -1,5 +1,5 @@
-/** Checks the arguments that describe a recording's file before anything is read, and writes the file. */
-import { access, constants, mkdir, open, rename, rm, stat, writeFile } from 'node:fs/promises';
+/** Checks the arguments that describe a recording's file before anything is read. */
+import { access, constants, mkdir, open, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
 import { errorMessage, UsageError } from '@kubelab/component-base';
@@ -52,14 +52,4 @@ async function isRecording(file: string): Promise<boolean> {
   await using handle = await open(file);
   const { buffer } = await handle.read(Buffer.alloc(RECORDING_HEAD.length));
   return buffer.toString() === RECORDING_HEAD;
-}
-
-export async function writeWhole(file: string, text: string): Promise<void> {
-  const part = `${file}.${process.pid}.part`;
-  try {
-    await writeFile(part, text, { mode: 0o600, flag: 'wx', flush: true });
-    await rename(part, file);
-  } finally {
-    await rm(part, { force: true });
-  }
 }

@@ -1,0 +1,37 @@
+import { randomUUID } from 'node:crypto';
+import { lstatSync } from 'node:fs';
+import { chmod, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+
+/**
+ * Writes a private file at a path that the user has chosen. A regular file is replaced atomically, and links to it are kept. Anything that a
+ * rename would destroy or cannot replace, such as a device, a pipe or a bind mount, is written in place.
+ * `prepare` can change the owner and mode of the new file before it replaces the old one.
+ */
+export async function replaceFile(
+  path: string,
+  text: string,
+  prepare?: (unfinished: string) => Promise<void>,
+): Promise<void> {
+  const found = await stat(path).catch(() => undefined);
+  if (found?.isBlockDevice() === true) throw new Error(`${path} is a block device, not a file`);
+  if (found?.isFile() !== true && isTaken(path)) return await writeFile(path, text, { mode: 0o600 });
+  const target = found === undefined ? path : await realpath(path);
+  const unfinished = `${target}.${randomUUID()}`;
+  try {
+    await writeFile(unfinished, text, { flag: 'wx', mode: 0o600, flush: true });
+    await prepare?.(unfinished);
+    await rename(unfinished, target).catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EBUSY') throw error;
+      // Only its owner can change the mode of a mounted file.
+      await chmod(target, (await stat(unfinished)).mode).catch(() => undefined);
+      await writeFile(target, text, { flush: true });
+    });
+  } finally {
+    await rm(unfinished, { force: true });
+  }
+}
+
+/** Unlike `existsSync`, this is also true for a link whose target is missing. */
+export function isTaken(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+}
