@@ -293,6 +293,11 @@ const WORKLOADS: Record<string, Case> = {
     ask: 'sts/x',
     answer:
       /cannot create a pod while its claim is being deleted\. PersistentVolumeClaim d-x-0 .* example.com\/keep/,
+    fix: [
+      SUGGESTED,
+      ['sts/x', /reclaim policy is Retain/],
+      merge('pvc/d-x-0', { metadata: { finalizers: null } }),
+    ],
   },
   'statefulset-partition': {
     given: [
@@ -508,7 +513,8 @@ const STORAGE_AND_NETWORK: Record<string, Case> = {
   'pvc-in-use': {
     given: [claim(), pod(podSpec({}, usesClaim)), ['pod/x', HEALTHY], 'k delete pvc x --wait=false'],
     ask: 'pvc/x',
-    answer: /until no pod uses it[^]*pods: x/,
+    answer: /until no pod uses it[^]*pods: x[^]*is destroyed[^]*`kubectl -n pvc-in-use delete pod x`/,
+    fix: [SUGGESTED, ['pvc/x', /is kept, because its reclaim policy is Retain/], 'k delete pod x'],
     after: 'gone',
   },
   'pv-released': {
@@ -519,7 +525,7 @@ const STORAGE_AND_NETWORK: Record<string, Case> = {
   'pv-bound': {
     given: [...released('pv-bound').slice(0, -1), 'k delete pv pv-bound --wait=false'],
     ask: 'pv/pv-bound',
-    answer: /until no claim is bound to it/,
+    answer: /pods can use it as before until its claim pv-bound\/x is deleted[^]*is kept/,
     after: 'gone',
   },
   'service-selector': {
@@ -635,7 +641,7 @@ const DELETIONS_AND_EXTENSIONS: Record<string, Case> = {
       definition('b.example.com', 'Thing', undefined, 'others'),
     ],
     ask: 'crd/others.b.example.com',
-    answer: /uses a name that another[^]*delete the other definition/,
+    answer: /uses a name that another[^]*Deleting a definition also deletes/,
     fix: ['k delete crd things.b.example.com'],
   },
   'custom-false': {

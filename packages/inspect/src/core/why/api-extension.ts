@@ -68,7 +68,7 @@ export const webhookRules: Rules<ValidatingWebhookConfiguration, Backends> = {
 
 /** The step for a CRD whose conversion webhook fails. */
 export function conversionStep(command: string): string {
-  return `Restore the conversion webhook, or turn conversion off with ${command}. Without it, objects only get a new \`apiVersion\`.`;
+  return `Restore the conversion webhook, or turn conversion off with ${command}. Without it, objects only get a new \`apiVersion\`, and can lose the fields that differ between versions.`;
 }
 
 export const NO_CONVERSION = { spec: { conversion: { strategy: 'None', webhook: null } } };
@@ -119,7 +119,7 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
         'names',
         `${title(facts)} uses a name that another resource of its group has.`,
         [conditionText(names)],
-        'Change that name in `spec.names`, or delete the other definition.',
+        'Change that name in `spec.names`, or in the other definition. Deleting a definition also deletes all of its objects.',
       );
     const established = conditionOf(definition, 'Established');
     if (established?.status !== 'True')

@@ -1,10 +1,10 @@
 /** Why an object that was deleted still exists. */
-import type { PersistentVolume, Pod } from '@kubelab/api';
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { isLeaving } from '../objects.ts';
 import { dependentsOf } from './dependents.ts';
 import {
-  address,
   type AnyObject,
+  address,
   because,
   CHECK_CONTROLLER,
   type Explanation,
@@ -12,13 +12,14 @@ import {
   kubectl,
   kubectlIn,
   nameOf,
+  patchIn,
   some,
   through,
   title,
 } from './facts.ts';
-import { PODS } from './kinds.ts';
+import { CLAIMS, isKind, PODS, VOLUMES } from './kinds.ts';
 import { claimsOf, hasFinished } from './pods.ts';
-import type { Rules } from './rules.ts';
+import type { Known, Lookup, Rules } from './rules.ts';
 
 const CLAIM_PROTECTION = 'kubernetes.io/pvc-protection';
 const VOLUME_PROTECTION = 'kubernetes.io/pv-protection';
@@ -34,66 +35,109 @@ const FINALIZERS = new Map<string, readonly [until: string, next: string]>([
   ['customresourcecleanup.apiextensions.k8s.io', ['all objects of its kind are deleted', 'Wait.']],
   [
     'resource.kubernetes.io/delete-protection',
-    ['no pod uses its devices', 'Delete the pods in its `status.reservedFor`.'],
+    [
+      'no pod uses its devices',
+      'The pods in its `status.reservedFor` still use them. Let those pods finish, or delete them if you no longer need them.',
+    ],
   ],
 ]);
 
-export const deletionRules: Rules<AnyObject, { users: readonly string[] }> = {
+/** Finalizers that guard something that is still in use, or that release storage. Removing one by hand is never suggested. */
+const PROTECTIVE = /protect|^external-attacher\/|^([^/]+\.)?(kubernetes|k8s)\.io\//;
+
+interface Related {
+  users: readonly string[];
+  /** The volume of a claim. */
+  volume: PersistentVolume | undefined;
+}
+
+export const deletionRules: Rules<AnyObject, Related> = {
   async gather(object, look) {
-    const { finalizers = [], name, uid } = object.metadata;
-    if (finalizers.includes(FOREGROUND)) {
-      const blocking = (await dependentsOf(object, look, 'all')).find((each) =>
-        each.object.metadata.ownerReferences?.some(
-          (owner) => owner.uid === uid && owner.blockOwnerDeletion === true,
-        ),
-      )?.subject;
-      if (blocking !== undefined)
-        return { awaited: await look.in(blocking.namespace).about(blocking, blocking.name) };
-    }
-    if (!finalizers.includes(CLAIM_PROTECTION)) return {};
-    const pods = (await look.list<Pod>(PODS)).filter(
-      (pod) => pod.spec.nodeName !== undefined && claimsOf(pod).includes(name),
-    );
-    const users = pods.filter((pod) => !isLeaving(pod));
-    return {
-      users: users.toSorted((a, b) => Number(hasFinished(a)) - Number(hasFinished(b))).map(nameOf),
-      awaited: users.length > 0 ? undefined : await look.about(PODS, pods[0]?.metadata.name),
-    };
+    const name = isKind(look.subject, CLAIMS) && (object as PersistentVolumeClaim).spec?.volumeName;
+    const volume = name ? await look.optional(look.cluster.get<PersistentVolume>(VOLUMES, name)) : undefined;
+    return { volume, ...(await gatherBlockers(object, look)) };
   },
   explain(facts, awaited) {
-    const { object, users = [] } = facts;
-    const { finalizers = [], deletionTimestamp } = object.metadata;
-    const since = `deletionTimestamp: ${deletionTimestamp}`;
-    const held = [since, `finalizers: ${finalizers.join(', ')}`];
-    const waiting = whyAwaited(facts, awaited, ...held);
-    if (waiting !== undefined) return waiting;
-    const until = (what: string) => `${title(facts)} is stuck in Terminating until ${what}.`;
-    if (users.length > 0) {
-      const remove = kubectl(facts, 'delete', 'pod', ...users.slice(0, 5));
-      const next = `Delete those pods with ${remove}. Scale down a workload that would recreate them.`;
-      return because('finalizer', until('no pod uses it'), [...held, `pods: ${some(users)}`], next);
-    }
-    const { spec, status } = object as PersistentVolume;
-    if (finalizers.includes(VOLUME_PROTECTION) && status?.phase === 'Bound') {
-      const next = `Delete the claim with ${kubectlIn(spec?.claimRef?.namespace, 'delete', 'pvc', spec?.claimRef?.name ?? '')}.`;
-      return because('finalizer', until('no claim is bound to it'), held, next);
-    }
-    // A finalizer that none of Kubernetes' controllers removes is the likelier obstacle.
-    const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
-    if (finalizer === undefined)
-      return because('ending', `${title(facts)} is being deleted.`, [since], CHECK_CONTROLLER);
-    const known = FINALIZERS.get(finalizer);
-    if (known !== undefined) return because('finalizer', until(known[0]), held, known[1]);
-    const path = `/metadata/finalizers/${finalizers.indexOf(finalizer)}`;
-    const change = JSON.stringify([
-      { op: 'test', path, value: finalizer },
-      { op: 'remove', path },
-    ]);
-    const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', change);
-    const next = `Start the controller that owns this finalizer. To skip its cleanup, run ${command}.`;
-    return because('finalizer', until(`its finalizer ${finalizer} is removed`), held, next);
+    const found = whyHeld(facts, awaited);
+    const { spec, status } = facts.object as PersistentVolumeClaim;
+    if (!isKind(facts.subject, CLAIMS) || status?.phase !== 'Bound') return found;
+    return { ...found, next: `${dataWarning(spec?.volumeName, facts.volume)} ${found.next}` };
   },
 };
+
+/** WHY-2: what the deletion of its claim does to a volume's data. If the volume could not be read, the worst is assumed. */
+function dataWarning(name: string | undefined, volume: PersistentVolume | undefined): string {
+  const policy = volume?.spec?.persistentVolumeReclaimPolicy;
+  if (policy === 'Retain') return `The data of volume ${name} is kept, because its reclaim policy is Retain.`;
+  const retain = patchIn(undefined, `pv/${name}`, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+  const loss = policy === undefined ? 'may be destroyed' : `is destroyed (reclaim policy ${policy})`;
+  return `Warning: when the claim is removed, the data of volume ${name} ${loss}. To keep it, first run ${retain}.`;
+}
+
+async function gatherBlockers(object: AnyObject, look: Lookup) {
+  const { finalizers = [], name, uid } = object.metadata;
+  if (finalizers.includes(FOREGROUND)) {
+    const blocking = (await dependentsOf(object, look, 'all')).find((each) =>
+      each.object.metadata.ownerReferences?.some(
+        (owner) => owner.uid === uid && owner.blockOwnerDeletion === true,
+      ),
+    )?.subject;
+    if (blocking !== undefined)
+      return { awaited: await look.in(blocking.namespace).about(blocking, blocking.name) };
+  }
+  if (!finalizers.includes(CLAIM_PROTECTION)) return {};
+  const pods = (await look.list<Pod>(PODS)).filter(
+    (pod) => pod.spec.nodeName !== undefined && claimsOf(pod).includes(name),
+  );
+  const users = pods.filter((pod) => !isLeaving(pod));
+  return {
+    users: users.toSorted((a, b) => Number(hasFinished(a)) - Number(hasFinished(b))).map(nameOf),
+    awaited: users.length > 0 ? undefined : await look.about(PODS, pods[0]?.metadata.name),
+  };
+}
+
+function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Explanation {
+  const { object, users = [] } = facts;
+  const { finalizers = [], deletionTimestamp } = object.metadata;
+  const since = `deletionTimestamp: ${deletionTimestamp}`;
+  const held = [since, `finalizers: ${finalizers.join(', ')}`];
+  const waiting = whyAwaited(facts, awaited, ...held);
+  if (waiting !== undefined) return waiting;
+  const until = (what: string) => `${title(facts)} is stuck in Terminating until ${what}.`;
+  if (users.length > 0) {
+    const remove = kubectl(facts, 'delete', 'pod', ...users.slice(0, 5));
+    const next = `Those pods can still use the claim. To complete the deletion, run ${remove}, and scale down a workload that would recreate them.`;
+    return because('finalizer', until('no pod uses it'), [...held, `pods: ${some(users)}`], next);
+  }
+  const { spec, status } = object as PersistentVolume;
+  if (finalizers.includes(VOLUME_PROTECTION) && status?.phase === 'Bound') {
+    const { namespace, name = '' } = spec?.claimRef ?? {};
+    const answer = `${title(facts)} is Terminating, but pods can use it as before until its claim ${namespace}/${name} is deleted.`;
+    const remove = kubectlIn(namespace, 'delete', 'pvc', name);
+    const next = `Keep the claim for as long as you need the volume. ${dataWarning(nameOf(object), object as PersistentVolume)} The deletion cannot be undone, and ${remove} completes it.`;
+    return because('finalizer', answer, held, next);
+  }
+  // A finalizer that none of Kubernetes' controllers removes is the likelier obstacle.
+  const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
+  if (finalizer === undefined)
+    return because('ending', `${title(facts)} is being deleted.`, [since], CHECK_CONTROLLER);
+  const known = FINALIZERS.get(finalizer);
+  if (known !== undefined) return because('finalizer', until(known[0]), held, known[1]);
+  const removed = until(`its finalizer ${finalizer} is removed`);
+  if (PROTECTIVE.test(finalizer)) {
+    const next =
+      'Check that the controller that owns this finalizer is running, and read its log. Do not remove the finalizer: it protects a resource that may still be in use.';
+    return because('finalizer', removed, held, next);
+  }
+  const path = `/metadata/finalizers/${finalizers.indexOf(finalizer)}`;
+  const change = JSON.stringify([
+    { op: 'test', path, value: finalizer },
+    { op: 'remove', path },
+  ]);
+  const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', change);
+  const next = `Start the controller that owns this finalizer. As a last resort, ${command} skips its cleanup, which can lose data or leave resources behind.`;
+  return because('finalizer', removed, held, next);
+}
 
 /** Explains a deletion that waits for `facts.awaited` to be deleted first. `problem` is that object's own. */
 export function whyAwaited(
@@ -105,6 +149,7 @@ export function whyAwaited(
   if (awaited?.object === undefined || awaited.isGone) return undefined;
   const waits = `${title(facts)} is waiting for ${title(awaited)} to be deleted.`;
   if (problem !== undefined && isLeaving(awaited.object)) return through(waits, problem, ...evidence);
-  const next = `Wait. If nothing changes, ${kubectl(awaited, 'delete', address(awaited))} deletes it or shows what prevents that.`;
+  const remove = kubectl(awaited, 'delete', address(awaited), '--dry-run=server');
+  const next = `Wait. If nothing changes, ${remove} shows whether its deletion is rejected.`;
   return because('ending', waits, evidence, next);
 }

@@ -3,8 +3,8 @@ import type { Ingress, IngressClass } from '@kubelab/api';
 import {
   because,
   currentWarnings,
-  eventText,
   type Explanation,
+  eventText,
   healthy,
   kubectl,
   nameOf,
@@ -71,7 +71,9 @@ export const ingressRules: Rules<Ingress, Related> = {
         'secret',
         answer,
         [],
-        `${badSecret.exists ? 'Delete it, and create it again' : 'Create it'} with ${create}.`,
+        badSecret.exists
+          ? `Add the missing key with ${kubectl(facts, 'edit', 'secret', badSecret.name)}.`
+          : `Create it with ${create}.`,
       );
     }
     const hasAddress = (ingress.status?.loadBalancer?.ingress ?? []).length > 0;

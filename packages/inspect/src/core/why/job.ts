@@ -8,8 +8,8 @@ import {
   CHECK_CONTROLLER,
   conditionText,
   currentWarnings,
-  eventText,
   type Explanation,
+  eventText,
   healthy,
   kubectl,
   lastEditMs,
@@ -101,7 +101,7 @@ function whyFailed(facts: Known<Job>, counts: string, pod?: Explanation): Explan
   const failure = trueCondition(facts.object, 'Failed', 'FailureTarget');
   if (failure === undefined) return undefined;
   const evidence = [conditionText(failure), counts];
-  const again = `A failed Job is not retried: delete it with ${kubectl(facts, 'delete', 'job', facts.subject.name)} and create it again.`;
+  const again = `A failed Job is not retried: save the logs that you need, delete it with ${kubectl(facts, 'delete', 'job', facts.subject.name)} and create it again.`;
   if (failure.reason === 'DeadlineExceeded') {
     const rejection = eventText(facts.events.find(({ reason }) => reason === 'FailedCreate'));
     const next = `Raise \`activeDeadlineSeconds\`, or find out what delayed it. ${again}`;

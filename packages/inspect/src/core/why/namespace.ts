@@ -140,6 +140,6 @@ function whySpecFinalizer(facts: Known<Namespace>): Explanation | undefined {
     'finalizer',
     answer,
     [`spec.finalizers: ${all.join(', ')}`],
-    `Start the controller that owns this finalizer. To skip its cleanup, run \`${command}\`.`,
+    `Start the controller that owns this finalizer. As a last resort, \`${command}\` skips its cleanup, which can leave resources behind.`,
   );
 }

@@ -26,10 +26,7 @@ const PRESSURES = new Map([
   ],
   [
     'DiskPressure',
-    [
-      'disk space',
-      "Free up space on the disk that holds the lab, for example by deleting pods' files and unused images.",
-    ],
+    ['disk space', 'Free up space on the disk that holds the lab, for example by deleting unused images.'],
   ],
   ['PIDPressure', ['process IDs', 'Find the pod that starts so many processes, and delete it.']],
 ]);

@@ -8,8 +8,8 @@ import {
   type AnyObject,
   because,
   conditionText,
-  eventText,
   type Explanation,
+  eventText,
   type Facts,
   type Finding,
   healthy,
@@ -21,7 +21,7 @@ import {
 } from './facts.ts';
 import { DAEMON_SETS, NODES, REPLICA_SETS, REPLICATION_CONTROLLERS, STATEFUL_SETS } from './kinds.ts';
 import { memberOf, reviveStep, whyNotReady } from './node.ts';
-import { hasFinished } from './pods.ts';
+import { hasFinished, lossWarning } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { gatherUnscheduled, type Unscheduled, whyUnscheduled } from './scheduling.ts';
 
@@ -60,7 +60,7 @@ export const podRules: Rules<Pod, Related> = {
     const owner = controllerOf(facts.object);
     if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || !isOutdated(facts)) return found;
     const answer = `${title(facts)} was created from an older template, and ${owner?.kind} ${owner?.name} does not replace it by itself.`;
-    const next = `Delete it with ${kubectl(facts, 'delete', 'pod', facts.subject.name)}. Its replacement uses the current template.`;
+    const next = `Delete it with ${kubectl(facts, 'delete', 'pod', facts.subject.name)}. Its replacement uses the current template.${lossWarning(facts.object)}`;
     return because('outdated', answer, [found.answer, ...found.evidence], next);
   },
 };
@@ -140,7 +140,7 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
       'failed',
       `${title(facts)} has failed.`,
       evidence,
-      'Recreate the pod unless a workload manages it.',
+      `Recreate the pod unless a workload manages it.${lossWarning(pod)}`,
     );
   }
   const worst =
@@ -160,7 +160,7 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   }
   const applying = conditionOf(pod, 'PodResizeInProgress');
   if (applying?.status === 'True' && applying.reason === 'Error') {
-    const next = 'Resize it to values that avoid this error, or recreate the pod with the new resources.';
+    const next = `Resize it to values that avoid this error, or recreate the pod with the new resources.${lossWarning(pod)}`;
     return because('resize', `The resize of ${title(facts)} has failed.`, [conditionText(applying)], next);
   }
   const state =

@@ -2,7 +2,7 @@
 import type { Pod } from '@kubelab/api';
 import { formatLabelSelector } from '@kubelab/api/labels';
 import { controllerOf, isLeaving, isReady } from '../objects.ts';
-import { type AnyObject, type Facts, kubectl, newestFirst } from './facts.ts';
+import { type AnyObject, type Facts, kubectl, newestFirst, some } from './facts.ts';
 
 /** The query for a list. A missing or empty selector lists everything. */
 export function selecting(selector: Parameters<typeof formatLabelSelector>[0]): Record<string, string> {
@@ -41,6 +41,13 @@ export function mostRestarted(pods: readonly Pod[]): string | undefined {
     Math.max(0, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount));
   return pods.filter((pod) => restarts(pod) > 1).toSorted((a, b) => restarts(b) - restarts(a))[0]?.metadata
     .name;
+}
+
+/** A sentence to append to the advice to delete this pod. Empty if the pod has no volume that is deleted with it. */
+export function lossWarning(pod: Pod | undefined): string {
+  const lost = (pod?.spec.volumes ?? []).filter(({ emptyDir, ephemeral }) => emptyDir ?? ephemeral);
+  if (lost.length === 0) return '';
+  return ` Deleting the pod destroys the data in these volumes: ${some(lost.map(({ name }) => name))}.`;
 }
 
 export function claimsOf({ metadata, spec }: Pod): string[] {

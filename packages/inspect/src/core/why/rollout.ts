@@ -4,13 +4,13 @@ import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
 import { conditionOf, isLeaving } from '../objects.ts';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
 import {
-  address,
   type AnyObject,
+  address,
   because,
   CHECK_CONTROLLER,
   conditionText,
-  eventText,
   type Explanation,
+  eventText,
   healthy,
   kubectl,
   nameOf,
@@ -20,7 +20,7 @@ import {
   title,
 } from './facts.ts';
 import { CLAIMS, NODES, PODS, REPLICA_SETS } from './kinds.ts';
-import { inTrouble, isActive, mostRestarted, ownedBy, selecting } from './pods.ts';
+import { inTrouble, isActive, lossWarning, mostRestarted, ownedBy, selecting } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { selectorStep } from './scheduling.ts';
 
@@ -227,5 +227,10 @@ function whyOldPodsStay(facts: Known<Workload, Related>, counts: string): Explan
       : ['controller-revision-hash', status.updateRevision];
   const old = facts.active?.find((pod) => pod.metadata.labels?.[label] !== current);
   const first = old === undefined ? '' : `, starting with ${kubectl(facts, 'delete', 'pod', nameOf(old))}`;
-  return because('strategy', answer, [counts, 'updateStrategy: OnDelete'], `Delete the old pods${first}.`);
+  return because(
+    'strategy',
+    answer,
+    [counts, 'updateStrategy: OnDelete'],
+    `Delete the old pods${first}.${lossWarning(old)}`,
+  );
 }

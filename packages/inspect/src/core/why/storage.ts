@@ -7,8 +7,8 @@ import {
   because,
   CHECK_CONTROLLER,
   conditionText,
-  eventText,
   type Explanation,
+  eventText,
   type Facts,
   findEvent,
   healthy,
@@ -55,8 +55,10 @@ export const claimRules: Rules<PersistentVolumeClaim, Related> = {
   explain(facts, awaited) {
     const { spec, status } = facts.object;
     if (status?.phase === 'Bound') {
+      const volume = facts.awaited?.object;
+      const state = volume !== undefined && isLeaving(volume) ? 'is marked for deletion' : 'cannot be used';
       if (awaited !== undefined)
-        return through(`${title(facts)} is bound, but its volume cannot be used.`, awaited);
+        return through(`${title(facts)} is bound, but its volume ${state}.`, awaited);
       return (
         whyNotResized(facts) ??
         healthy(`${title(facts)} is bound to volume ${spec?.volumeName}.`, 'its phase, size and volume')
@@ -238,7 +240,7 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
       );
     }
     if (status?.phase === 'Released' || status?.phase === 'Failed') {
-      const next = `Check that its provisioner is running. Otherwise delete it with ${remove}, and remove its data yourself.`;
+      const next = `Check that its provisioner is running. Otherwise, if you no longer need its data, delete it with ${remove} and clean up its storage yourself.`;
       return because(
         'reclaim',
         `${title(facts)} has not been reclaimed since its claim ${claim} was deleted.`,
@@ -247,7 +249,8 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
       );
     }
     if (nodes?.length === 0) {
-      const next = 'Add the node that its `nodeAffinity` selects, or recreate the volume with another one.';
+      const next =
+        'Add the node that its `nodeAffinity` selects. A volume that you create for another node does not have its data.';
       return because(
         'node',
         `${title(facts)} is tied to a node that does not exist.`,
