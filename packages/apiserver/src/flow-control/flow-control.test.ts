@@ -130,3 +130,33 @@ test('schemas of the user’s own decide, and answers name who decided', async (
   const other = await api.ask('GET /api/v1/nodes', { as: 'reporter' });
   assert.notEqual(other.headers['x-kubernetes-pf-flowschema-uid'], schema.metadata.uid);
 });
+
+test('a level borrows no more seats than its limit allows, and none that the exempt level keeps', async (t) => {
+  const api = await Harness.start();
+  t.after(() => api.stop());
+  /** Changes a level, then counts the concurrent requests that `global-default` runs. */
+  async function seatsAfter(name: string, spec: object) {
+    const path = `/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/${name}`;
+    const { code } = await api.ask(`PATCH ${path}`, { body: { spec }, type: 'application/merge-patch+json' });
+    assert.equal(code, 200);
+    await api.ask(`GET ${path}`);
+    const limiter = new FlowController({
+      lookup: api.server.lookup,
+      clock: new FakeClock(),
+      requestsMax: 245,
+    });
+    const get = info('GET', '/api/v1/namespaces/a/pods/b');
+    let seats = 0;
+    while (!(limiter.enter(get, person('ann')) instanceof Promise)) seats++;
+    return { seats, nominal: limiter.counts('nominal')['priority_level="global-default"'] ?? 0 };
+  }
+  const borrowing = (borrowingLimitPercent: number | null) =>
+    seatsAfter('global-default', { limited: { borrowingLimitPercent } });
+  const { nominal, seats } = await borrowing(0);
+  assert.equal(seats, nominal);
+  assert.equal((await borrowing(100)).seats, 2 * nominal);
+  assert.ok((await borrowing(null)).seats > 2 * nominal);
+  const lending = (lendablePercent: number) =>
+    seatsAfter('exempt', { exempt: { nominalConcurrencyShares: 100, lendablePercent } });
+  assert.ok((await lending(0)).seats < (await lending(100)).seats);
+});

@@ -168,9 +168,10 @@ export class FlowController {
   /** A level can always use its own seats, and those of others while they lend them. */
   #hasRoom(level: Level, width: number): boolean {
     if (level.inUse + width <= level.nominal) return true;
+    if (level.inUse + width > level.seatsMax) return false;
     let taken = 0;
     for (const other of this.#levels.values())
-      if (!other.isExempt) taken += other.inUse + (other === level ? 0 : other.reserved);
+      taken += (other.isExempt ? 0 : other.inUse) + (other === level ? 0 : other.reserved);
     return taken + width <= this.#options.requestsMax;
   }
 

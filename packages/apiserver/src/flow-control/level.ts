@@ -42,6 +42,8 @@ export class Level {
   nominal = 0;
   /** The share of seats that other levels may borrow. */
   readonly lendableShare: number;
+  /** The most seats that it may borrow, relative to its own. Undefined if there is no limit. */
+  readonly #borrowingShare: number | undefined;
   readonly shares: number;
   readonly isExempt: boolean;
   readonly #queues: Queue[];
@@ -63,6 +65,8 @@ export class Level {
       (this.isExempt ? exempt?.nominalConcurrencyShares : limited?.nominalConcurrencyShares) ??
       (this.isExempt ? 0 : 30);
     this.lendableShare = ((this.isExempt ? exempt?.lendablePercent : limited?.lendablePercent) ?? 0) / 100;
+    const borrowingPercent = limited?.borrowingLimitPercent;
+    this.#borrowingShare = borrowingPercent === undefined ? undefined : borrowingPercent / 100;
     const queuing =
       limited?.limitResponse?.type === 'Queue' ? (limited.limitResponse.queuing ?? {}) : undefined;
     this.#queues = Array.from({ length: queuing === undefined ? 0 : (queuing.queues ?? 64) }, (_, index) => ({
@@ -81,6 +85,12 @@ export class Level {
   /** Number of seats that it keeps even if it does not need them now. */
   get reserved(): number {
     return Math.max(0, this.nominal * (1 - this.lendableShare) - this.inUse);
+  }
+
+  /** Number of seats that it may use, including borrowed ones. */
+  get seatsMax(): number {
+    if (this.#borrowingShare === undefined) return Number.POSITIVE_INFINITY;
+    return this.nominal + Math.round(this.nominal * this.#borrowingShare);
   }
 
   /** Gives the request its seats. */
