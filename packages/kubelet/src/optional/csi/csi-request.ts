@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import type { PersistentVolume } from '@kubelab/api';
 import type { PodObject, VolumeSpec } from '../../core/types.ts';
+import { VolumeError } from '../../volumes/volume-error.ts';
 import type { CsiDriver } from './driver.ts';
 
 /** A request for a driver's volume by a pod. */
@@ -71,6 +72,17 @@ export function ephemeralRequest(pod: PodObject, { name, csi }: VolumeSpec): Csi
     publishSecret:
       secret === undefined ? undefined : { name: secret, namespace: pod.metadata.namespace ?? '' },
   };
+}
+
+/** Throws unless the driver supports this kind of volume. `modes` is undefined if the driver has no CSIDriver object. */
+export function checkLifecycleMode(
+  { driver, isEphemeral }: CsiRequest,
+  modes: readonly string[] | undefined,
+): void {
+  const mode = isEphemeral ? 'Ephemeral' : 'Persistent';
+  if ((modes ?? ['Persistent']).includes(mode)) return;
+  const why = modes === undefined ? 'no CSIDriver object' : `only supports ["${modes.join('" "')}"]`;
+  throw new VolumeError(`volume mode "${mode}" not supported by driver ${driver} (${why})`);
 }
 
 /** CSI's numbers for access modes. */

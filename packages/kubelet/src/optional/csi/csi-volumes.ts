@@ -18,7 +18,14 @@ import { takeOwnership } from '../../volumes/ownership.ts';
 import type { TokenManager } from '../../volumes/token-manager.ts';
 import { VolumeError } from '../../volumes/volume-error.ts';
 import type { UsageFigures } from '../../volumes/volume-usage.ts';
-import { capabilityOf, type CsiRequest, podInfo, type SecretRef, takesGroup } from './csi-request.ts';
+import {
+  capabilityOf,
+  checkLifecycleMode,
+  type CsiRequest,
+  podInfo,
+  type SecretRef,
+  takesGroup,
+} from './csi-request.ts';
 import type { CsiDriver } from './driver.ts';
 
 export interface CsiVolumesOptions {
@@ -97,6 +104,7 @@ export class CsiVolumes {
       return path;
     }
     const rules = await this.#rules(request.driver);
+    checkLifecycleMode(request, rules.volumeLifecycleModes);
     const isAttached = !request.isEphemeral && rules.attachRequired !== false;
     await this.#inTurn(request, async () => {
       const publishContext = isAttached ? await this.#attachment(request) : {};

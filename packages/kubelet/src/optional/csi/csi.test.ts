@@ -160,10 +160,28 @@ suite('CSI', () => {
     assert.deepEqual(taken(start), ['NodeUnpublishVolume', 'NodeUnstageVolume']);
   });
 
+  test('a volume is rejected unless the CSIDriver lists its lifecycle mode', async () => {
+    const start = driver.calls.length;
+    const inline = ephemeralRequest(pod('x'), { name: 'scratch', csi: { driver: DRIVER } });
+    await assert.rejects(volumes.setUp(pod('x'), inline ?? assert.fail('it is a volume of a driver')), {
+      message: `volume mode "Ephemeral" not supported by driver ${DRIVER} (no CSIDriver object)`,
+    });
+    client.seed(CSIDriver, { metadata: { name: DRIVER }, spec: { volumeLifecycleModes: ['Ephemeral'] } });
+    await assert.rejects(volumes.setUp(pod('x'), request()), {
+      message: `volume mode "Persistent" not supported by driver ${DRIVER} (only supports ["Ephemeral"])`,
+    });
+    client.removeNow(CSIDriver, DRIVER);
+    assert.deepEqual(taken(start), []);
+  });
+
   test('a volume of the pod itself is published at once, with what the driver wants to know of the pod', async () => {
     client.seed(CSIDriver, {
       metadata: { name: DRIVER },
-      spec: { podInfoOnMount: true, attachRequired: false },
+      spec: {
+        podInfoOnMount: true,
+        attachRequired: false,
+        volumeLifecycleModes: ['Persistent', 'Ephemeral'],
+      },
     });
     const start = driver.calls.length;
     const asked = ephemeralRequest(pod('d'), { name: 'scratch', csi: { driver: DRIVER } });
