@@ -13,9 +13,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
       gap.types.join(', '),
       codes(gap.fields) + conditionText(gap),
       gap.instead,
-      [...(gap.dependsOnNode ? [] : ['warning']), ...(gap.event ? [`\`${gap.event}\` event`] : [])].join(
-        ', ',
-      ),
+      [...(gap.isEventOnly ? [] : ['warning']), ...(gap.event ? [`\`${gap.event}\` event`] : [])].join(', '),
     ]),
   ],
 };

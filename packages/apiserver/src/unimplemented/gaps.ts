@@ -15,8 +15,8 @@ export interface Gap {
   readonly instead: string;
   /** The reason of the event or pod status that also tells the user. */
   readonly event?: string;
-  /** Some nodes support the field, so the API server does not warn, and the other nodes send the event. */
-  readonly dependsOnNode?: true;
+  /** The API server cannot tell whether the field will work, because that depends on the node or provisioner, so it does not warn. */
+  readonly isEventOnly?: true;
   /** The field works if this feature gate is enabled. */
   readonly needsGate?: Feature;
 }
@@ -94,14 +94,14 @@ export const GAPS: readonly Gap[] = [
     fields: ['appArmorProfile'],
     instead: 'unless the profile is Unconfined, containers start only on Docker with AppArmor',
     event: 'Failed',
-    dependsOnNode: true,
+    isEventOnly: true,
   },
   {
     types: SECURITY_CONTEXTS,
     fields: ['seLinuxOptions'],
     instead: 'the labels apply only on Docker with SELinux',
     event: 'SELinuxNotEnforced',
-    dependsOnNode: true,
+    isEventOnly: true,
   },
   { types: ['PodSecurityContext'], fields: ['seLinuxChangePolicy'], instead: 'volumes are not relabeled' },
   { types: SECURITY_CONTEXTS, fields: ['windowsOptions'], instead: 'all nodes run Linux and ignore it' },
@@ -152,6 +152,13 @@ export const GAPS: readonly Gap[] = [
       matches: (_, { local }) => local !== undefined && !(local as { path: string }).path.startsWith('/dev/'),
     },
     instead: 'the options apply only if the path is a device or a disk image',
+  },
+  {
+    types: ['PersistentVolumeClaimSpec'],
+    fields: ['dataSource', 'dataSourceRef', 'selector'],
+    instead: 'the built-in provisioners create no volume; CSI drivers and existing volumes are not affected',
+    event: 'ProvisioningFailed',
+    isEventOnly: true,
   },
   {
     types: ['StorageClass'],

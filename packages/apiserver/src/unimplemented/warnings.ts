@@ -26,8 +26,8 @@ export class GapWarnings {
 
   constructor(features: FeatureGates) {
     this.#gaps = GAPS.filter(
-      ({ dependsOnNode, needsGate }) =>
-        !dependsOnNode && (needsGate === undefined || !features.enabled(needsGate)),
+      ({ isEventOnly, needsGate }) =>
+        !isEventOnly && (needsGate === undefined || !features.enabled(needsGate)),
     );
   }
 

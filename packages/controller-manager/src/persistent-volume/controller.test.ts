@@ -217,6 +217,22 @@ test("the lab serves kind's provisioner while the cluster has no pod of it, and 
   assert.equal(client.objects(PersistentVolume)[0]?.spec?.csi?.driver, 'node.storage.kubelab.dev');
 });
 
+test('a claim with a data source or a selector gets an event instead of an empty volume', async (t) => {
+  const source = { kind: 'PersistentVolumeClaim', name: 'original' };
+  const specs = { dataSource: source, dataSourceRef: source, selector: { matchLabels: { disk: 'ssd' } } };
+  for (const [field, value] of Object.entries(specs)) {
+    const { client, events, stop } = await start((fake) =>
+      fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'shared', [field]: value })),
+    );
+    t.after(stop);
+    assert.deepEqual(client.objects(PersistentVolume), []);
+    assert.deepEqual(
+      [events.at(-1)?.reason, events.at(-1)?.message],
+      ['ProvisioningFailed', `kubelab does not implement spec.${field} for its built-in provisioners`],
+    );
+  }
+});
+
 test('beside another binder, volumes are made for the claims that it has marked, and none is bound', async (t) => {
   const asked = claim({ storageClassName: 'shared' }, 'asked');
   const annotations = { 'volume.kubernetes.io/storage-provisioner': 'shared.storage.kubelab.dev' };

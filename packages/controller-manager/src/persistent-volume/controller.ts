@@ -45,6 +45,7 @@ import {
   isLocalPathProvisioner,
   isOurs,
   REMOVE_FOLDERS,
+  unsupportedField,
   volumeFor,
   waitingFor,
   withEntry,
@@ -243,6 +244,9 @@ export function persistentVolumeBinder(
         reason: 'ExternalProvisioning',
         message: waitingFor(provisioner),
       });
+    const problem = unsupportedField(claim);
+    if (problem !== undefined)
+      return tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message: problem });
     const nodeName = claim.metadata.annotations[SELECTED_NODE];
     const node = nodeName === undefined ? anyNode() : nodes.get(nodeName);
     const volume = volumeFor(claim, { ...storageClass, provisioner: driver }, node);

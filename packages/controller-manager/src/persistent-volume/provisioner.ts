@@ -39,6 +39,14 @@ export function waitingFor(provisioner: string): string {
   );
 }
 
+/** Why the lab cannot provision the claim's volume. A new, empty volume would not be what the claim asks for. */
+export function unsupportedField({ spec }: CachedClaim): string | undefined {
+  const field = (['dataSource', 'dataSourceRef', 'selector'] as const).find(
+    (name) => spec?.[name] !== undefined,
+  );
+  return field && `kubelab does not implement spec.${field} for its built-in provisioners`;
+}
+
 /** The storage classes of a new lab. */
 export const classes: readonly NewObject<StorageClass>[] = [
   {
