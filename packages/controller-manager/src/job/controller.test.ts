@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { podSpec, startHarness, type Harness } from '../testing/harness.ts';
 import { ttlAfterFinishedController } from '../ttl-after-finished/controller.ts';
 import { jobController } from './controller.ts';
-import { indexOf, parseIndexes, rangesText } from './indexes.ts';
+import { INDEX_FAILURES, indexOf, parseIndexes, rangesText } from './indexes.ts';
 import { TRACKING } from './count.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -269,6 +269,56 @@ test('a success policy ends the Job when its leader has succeeded', async (t) =>
   assert.equal(running(harness).length, 0);
   assert.equal(condition(harness, 'SuccessCriteriaMet')?.message, 'Matched rules at index 0');
   assert.equal(condition(harness, 'Complete')?.reason, 'SuccessPolicy');
+});
+
+/** Starts an Indexed Job without retries, whose deleted pods stay in Terminating. */
+async function startWithSlowPods(spec: Partial<Job['spec']>): Promise<Harness> {
+  const metadata = { labels, finalizers: ['example.com/slow'] };
+  const template = { ...sum().spec.template, metadata };
+  return start({ completionMode: 'Indexed', backoffLimit: 100, backoffLimitPerIndex: 0, template, ...spec });
+}
+
+async function suspend(harness: Harness, isSuspended: boolean): Promise<void> {
+  harness.client.mutate(Job, 'default/sum', ({ spec }) => {
+    spec.suspend = isSuspended;
+  });
+  await harness.quiet();
+}
+
+test('pods that are deleted after the Job has succeeded change no index, however they end', async (t) => {
+  const successPolicy = { rules: [{ succeededIndexes: '0' }] };
+  const harness = await startWithSlowPods({ parallelism: 3, successPolicy });
+  t.after(harness.stop);
+  const [leader, second, third] = running(harness);
+  await finish(harness, leader, 'Succeeded');
+  await finish(harness, second, 'Failed');
+  await finish(harness, third, 'Succeeded');
+  assert.equal(condition(harness, 'Complete')?.status, 'True');
+  const { completedIndexes, failedIndexes, succeeded, failed } = status(harness) ?? {};
+  assert.deepEqual([completedIndexes, failedIndexes, succeeded, failed], ['0', '', 1, undefined]);
+});
+
+test('after the Job has failed, neither its deleted pods nor a suspension change the result', async (t) => {
+  const harness = await startWithSlowPods({ maxFailedIndexes: 0 });
+  t.after(harness.stop);
+  await finish(harness, running(harness)[0], 'Failed');
+  await suspend(harness, true);
+  assert.deepEqual([status(harness)?.failedIndexes, status(harness)?.failed], ['0', 2]);
+  assert.deepEqual(
+    status(harness)?.conditions?.map(({ type }) => type),
+    ['FailureTarget'],
+  );
+  assert.ok(status(harness)?.startTime);
+});
+
+test('pods that are deleted for a suspension are no failures of their indexes', async (t) => {
+  const harness = await startWithSlowPods({});
+  t.after(harness.stop);
+  await suspend(harness, true);
+  await suspend(harness, false);
+  assert.equal(status(harness)?.failedIndexes, '');
+  const counts = running(harness).map(({ metadata }) => metadata.annotations?.[INDEX_FAILURES]);
+  assert.deepEqual(counts, ['0', '0']);
 });
 
 test('JOB-1 a pod that outlives its Job is not held by the finalizer', async (t) => {

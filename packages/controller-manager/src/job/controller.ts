@@ -31,7 +31,15 @@ import { enqueueSelf } from '../shared/watching.ts';
 import { ifThere, patchSeen } from '../shared/writes.ts';
 import { isTracked, TRACKING } from './count.ts';
 import { INDEX, INDEX_FAILURES, INDEX_IGNORED_FAILURES } from './indexes.ts';
-import { isFinished, type JobPlan, type NewPod, planJob, type CachedJob, statusAfterWrites } from './plan.ts';
+import {
+  decidedCondition,
+  isFinished,
+  type JobPlan,
+  type NewPod,
+  planJob,
+  type CachedJob,
+  statusAfterWrites,
+} from './plan.ts';
 
 const WORKERS = 5;
 /** Prefix of queue keys for pods whose job is gone. */
@@ -181,8 +189,9 @@ function suspendedOf(conditions: readonly JobCondition[]): string | undefined {
 }
 
 function withSuspended(job: CachedJob, conditions: JobCondition[], now: string): JobCondition[] {
+  if (decidedCondition(job) !== undefined) return conditions;
   const old = conditions.find(({ type }) => type === 'Suspended');
-  const isSuspended = job.spec.suspend === true && !isFinished(job);
+  const isSuspended = job.spec.suspend === true;
   if (isSuspended === (old?.status === 'True') || (old === undefined && !isSuspended)) return conditions;
   const [reason, message] = isSuspended ? ['JobSuspended', 'Job suspended'] : ['JobResumed', 'Job resumed'];
   const status = isSuspended ? 'True' : 'False';

@@ -10,7 +10,7 @@ import {
 import { byUsefulness, podsToDelete } from '../shared/deletion-order.ts';
 import { type Cached, withoutZeros } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
-import { advanceLedger, hasFailed, replacesOnlyEnded, tally } from './count.ts';
+import { advanceLedger, hasFailed, isTracked, replacesOnlyEnded, tally } from './count.ts';
 import { completedIndexes, failedIndexes, hasValidIndex, indexOf, isIndexed, rangesText } from './indexes.ts';
 import { afterFailure, lastFailures, msUntilRetry } from './retry.ts';
 import { type JobOutcome, msUntilDeadline, verdict } from './verdict.ts';
@@ -50,6 +50,11 @@ export function endCondition(job: CachedJob): Cached<JobCondition> | undefined {
   return trueCondition(job, 'Complete', 'Failed');
 }
 
+/** The condition `SuccessCriteriaMet` or `FailureTarget` of a Job whose result is decided. */
+export function decidedCondition(job: CachedJob): Cached<JobCondition> | undefined {
+  return trueCondition(job, ...Object.keys(ENDS));
+}
+
 export function isFinished(job: CachedJob): boolean {
   return endCondition(job) !== undefined;
 }
@@ -65,13 +70,17 @@ function trueCondition(job: CachedJob, ...types: readonly string[]): Cached<JobC
 export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: number, nowText: string): JobPlan {
   const active = pods.filter(isPodActive);
   const going = pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod));
-  const failures = pods.filter((pod) => hasFailed(job, pod));
-  const indexes = isIndexed(job) ? completedIndexes(job, pods) : undefined;
+  const decided = decidedCondition(job);
+  // A pod without the finalizer is already counted, or the Job gave it up. Pods that are deleted because of the result fail no index.
+  const tracked = pods.filter(isTracked);
+  const failures = decided === undefined ? tracked.filter((pod) => hasFailed(job, pod)) : [];
+  const indexes = isIndexed(job) ? completedIndexes(job, tracked) : undefined;
   const lost = indexes === undefined ? undefined : failedIndexes(job, failures, indexes);
   const finished = tally(job, pods);
   const succeeded = indexes?.size ?? finished.succeeded;
   const isSuspended = job.spec.suspend === true;
-  const startTime = isSuspended ? undefined : (job.status?.startTime ?? nowText);
+  const runningSince = isSuspended ? undefined : (job.status?.startTime ?? nowText);
+  const startTime = decided === undefined ? runningSince : job.status?.startTime;
   const progress = {
     succeeded,
     failed: finished.failed,
@@ -81,7 +90,7 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
     startTime,
     nowMs,
   };
-  const target = trueCondition(job, ...Object.keys(ENDS)) ?? verdict(job, pods, progress);
+  const target = decided ?? verdict(job, pods, progress);
   // The pods of a job that is being deleted are left to the garbage collector.
   const isDeleted = job.metadata.deletionTimestamp !== undefined;
   const isOver = target !== undefined || isDeleted;
@@ -91,7 +100,7 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const remove = isDeleted && target === undefined ? [] : podsToRemove(job, active, wanted, nowMs);
   const isRemoved = new Set(remove);
   const busy = new Set([...(indexes ?? []), ...(lost ?? []), ...active.map(indexOf)]);
-  const last = lost === undefined ? new Map<number, CachedPod>() : lastFailures(job, pods, busy);
+  const last = lost === undefined ? new Map<number, CachedPod>() : lastFailures(job, tracked, busy);
   // If only finished pods are replaced, a terminating pod still counts.
   const held = active.length + (replacesOnlyEnded(job) ? going.length : 0);
   const missing = remove.length > 0 ? 0 : Math.min(PODS_PER_PASS_MAX, Math.max(0, wanted - held));
