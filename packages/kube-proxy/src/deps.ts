@@ -1,6 +1,7 @@
-import { type DeepReadonly, EndpointSlice, SERVICE_NAME_LABEL } from '@kubelab/api';
+import { type DeepReadonly, EndpointSlice } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
 import type { Clock, Logger } from '@kubelab/component-base';
+import { proxiedServiceOf } from './core/services.ts';
 
 /** What the proxy, the announcer and the policies are given alike. */
 export interface NodeDeps {
@@ -18,5 +19,5 @@ export function slicesOf(
   return informers
     .of(EndpointSlice)
     .byNamespace(namespace)
-    .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name);
+    .filter((slice) => proxiedServiceOf(slice) === name);
 }

@@ -29,6 +29,16 @@ export const flags = {
     default: DEFAULT_SERVICE_CIDRS.IPv4,
     description: 'the range of ClusterIPs, or one of each IP family',
   },
+  'conntrack-tcp-timeout-established': {
+    type: 'duration',
+    default: 0,
+    description: "how long an idle TCP connection is tracked; 0 keeps the kernel's setting",
+  },
+  'conntrack-tcp-timeout-close-wait': {
+    type: 'duration',
+    default: 0,
+    description: "how long a TCP connection in the state CLOSE_WAIT is tracked; 0 keeps the kernel's setting",
+  },
   ...servingFlags(10_249),
 } as const satisfies FlagSpecs;
 

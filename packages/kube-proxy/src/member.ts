@@ -9,12 +9,13 @@ import {
 import { type ComponentOptions, metricsText } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
+import { forgetUdp, setTcpTimeouts } from './conntrack.ts';
 import { toolPrefix } from './core/iptables.ts';
 import { flags, type ProxyFlags } from './flags.ts';
 import { HealthServer } from './health-server.ts';
 import { removeLeftovers } from './leftovers.ts';
 import { chooseMode } from './modes.ts';
-import { applyScript, forgetUdp } from './nft.ts';
+import { applyScript } from './nft.ts';
 import { addressesOf } from './node-addresses.ts';
 import { Policies } from './policies.ts';
 import { Proxy } from './proxy.ts';
@@ -32,6 +33,8 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
       'clientConnection.kubeconfig': 'kubeconfig',
       mode: 'proxy-mode',
       'ipvs.scheduler': 'ipvs-scheduler',
+      'conntrack.tcpEstablishedTimeout': 'conntrack-tcp-timeout-established',
+      'conntrack.tcpCloseWaitTimeout': 'conntrack-tcp-timeout-close-wait',
       // Upstream's `bindAddress` is the node's address, and not that of a port.
       bindAddress: '',
     },
@@ -64,7 +67,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
           family,
           reports: new RuleReports(client, clock, deps.nodeName),
           onHealth: (checks) => health.follow(checks),
-          forgetUdp: (flows) => forgetUdp(flows, log),
+          forgetUdp: (endpoints) => forgetUdp(endpoints, family, log),
         }),
     );
     const policies = new Policies({
@@ -85,6 +88,8 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     await informers.waitForSync(signal);
     for (const proxy of proxies) await proxy.start();
     for (const { settings, mode } of chosen) await removeLeftovers(mode.name, settings);
+    // The kernel loads its conntrack module for the first rule that needs it.
+    await setTcpTimeouts(flags, log);
     await announcer?.start();
     void policies.start(signal).catch(() => undefined);
 

@@ -1,8 +1,7 @@
-import { errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { wordsOf } from './core/nftables.ts';
-import type { UdpFlow } from './core/stale-flows.ts';
-import { runTool, ToolError } from './tools.ts';
+import { runTool } from './tools.ts';
 
 /** Runs a script as one transaction. If it fails, nothing has changed. */
 export async function applyScript(script: string): Promise<void> {
@@ -35,24 +34,4 @@ export async function missingExpressions(family: IpFamily = 'IPv4'): Promise<str
     );
   }
   return missing;
-}
-
-/** Deletes conntrack entries of UDP flows that lead to a removed endpoint. */
-export async function forgetUdp(flows: readonly UdpFlow[], log: Logger): Promise<void> {
-  for (const { address, port, endpoint } of flows) {
-    const isIpv6 = (address ?? endpoint ?? '').includes(':');
-    const words = ['-D', '-f', isIpv6 ? 'ipv6' : 'ipv4', '-p', 'udp', '--dport', String(port)];
-    if (address !== undefined) words.push('--orig-dst', address);
-    if (endpoint !== undefined) words.push('--dst-nat', endpoint);
-    try {
-      await runTool('conntrack', words);
-    } catch (error) {
-      // The tool also fails if it finds no entry.
-      if (!(error instanceof ToolError && error.isMissing)) continue;
-      log.warn('conntrack is not installed: UDP clients may go on to endpoints that are gone', {
-        flows: flows.length,
-      });
-      return;
-    }
-  }
 }

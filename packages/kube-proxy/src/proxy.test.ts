@@ -6,8 +6,6 @@ import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
-import type { ServicePort } from './core/services.ts';
-import { staleUdp } from './core/stale-flows.ts';
 import { nftablesMode } from './modes.ts';
 import { Proxy } from './proxy.ts';
 import { RuleReports } from './rule-reports.ts';
@@ -125,30 +123,19 @@ suite('proxy', () => {
     stop.abort();
   });
 
-  test('only the UDP flows that lead wrongly are forgotten, on the node port too', () => {
-    const port = (...hosts: string[]): ServicePort => {
-      const targets = hosts.map((address) => ({ address, port: 53 }));
-      return {
-        id: 'a',
-        protocol: 'udp',
-        port: 53,
-        addresses: ['10.96.0.7'],
-        externalAddresses: [],
-        nodePort: 30_053,
-        internal: targets,
-        external: targets,
-        everywhere: targets,
-        keepsSource: false,
-      };
-    };
-    assert.deepEqual(staleUdp([port('10.244.0.2', '10.244.0.3')], [port('10.244.0.3', '10.244.0.4')]), [
-      { address: '10.96.0.7', port: 53, endpoint: '10.244.0.2' },
-      { port: 30_053, endpoint: '10.244.0.2' },
-    ]);
-    assert.deepEqual(staleUdp([port()], [port('10.244.0.2')]), [
-      { address: '10.96.0.7', port: 53, endpoint: undefined },
-      { port: 30_053, endpoint: undefined },
-    ]);
-    assert.deepEqual(staleUdp([port('10.244.0.2')], [port('10.244.0.2', '10.244.0.3')]), []);
+  test('an EndpointSlice that is labelled as headless gets no traffic', async () => {
+    const { clock, client, scripts, stop } = await setUp();
+    const headless = slice(['10.244.0.3']);
+    const labels = { ...headless.metadata.labels, 'service.kubernetes.io/headless': '' };
+    await client.create(Service, service);
+    await client.create(EndpointSlice, slice(['10.244.0.2']));
+    await client.create(EndpointSlice, {
+      ...headless,
+      metadata: { name: 'b', namespace: 'default', labels },
+    });
+    await clock.advance(50);
+    assert.match(scripts.join(), /10\.244\.0\.2/);
+    assert.doesNotMatch(scripts.join(), /10\.244\.0\.3/);
+    stop.abort();
   });
 });

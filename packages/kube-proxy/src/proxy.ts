@@ -2,7 +2,7 @@ import { EndpointSlice, type KubeObject, Node, Service, SERVICE_NAME_LABEL } fro
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { type HealthCheck, healthChecks, type ServicePort, servicePorts } from './core/services.ts';
-import { staleUdp, type UdpFlow } from './core/stale-flows.ts';
+import { changedUdp, type UdpEndpoints } from './core/stale-flows.ts';
 import { type NodeDeps, slicesOf } from './deps.ts';
 import type { RuleReports } from './rule-reports.ts';
 import { TableKeeper } from './table-keeper.ts';
@@ -26,7 +26,8 @@ export interface ProxyDeps extends NodeDeps {
   /** Called with the current health-check node ports. */
   onHealth?(checks: readonly HealthCheck[]): void;
   readonly reports?: RuleReports | undefined;
-  forgetUdp(flows: readonly UdpFlow[]): Promise<void>;
+  /** Called when the rules of UDP ports have changed, to end the flows that lead elsewhere. */
+  forgetUdp(endpoints: UdpEndpoints): Promise<void>;
 }
 
 const ZONE = 'topology.kubernetes.io/zone';
@@ -105,8 +106,8 @@ export class Proxy {
     const slices = ({ metadata }: DeepReadonly<Service>) => slicesOf(this.#deps, metadata);
     const checks = healthChecks(this.#services.list(), slices, this.#deps.nodeName);
     this.#deps.onHealth?.(checks);
-    const stale = this.#ports === undefined ? [] : staleUdp(this.#ports, this.#nextPorts);
+    const changed = changedUdp(this.#ports ?? [], this.#nextPorts);
     this.#ports = this.#nextPorts;
-    if (stale.length > 0) await this.#deps.forgetUdp(stale);
+    if (changed.size > 0) await this.#deps.forgetUdp(changed);
   }
 }

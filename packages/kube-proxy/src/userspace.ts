@@ -122,7 +122,10 @@ export class UserspaceProxy {
   #openUdp(relay: Relay): Listener {
     const type = this.#family === 'IPv4' ? 'udp4' : 'udp6';
     const server = createSocket({ type, ipv6Only: this.#family === 'IPv6' });
-    const clients = new Map<string, { readonly socket: UdpSocket; seenMs: number }>();
+    const clients = new Map<
+      string,
+      { readonly socket: UdpSocket; readonly target: Target; seenMs: number }
+    >();
     const forget = (key: string) => {
       clients.get(key)?.socket.close();
       clients.delete(key);
@@ -144,6 +147,9 @@ export class UserspaceProxy {
       const [target] = this.#order(listener.relay, address);
       if (target === undefined || !isAllowed(listener.relay, address)) return;
       const key = `${address}:${port}`;
+      const last = clients.get(key)?.target;
+      const isLast = (each: Target) => each.address === last?.address && each.port === last.port;
+      if (!listener.relay.targets.some(isLast)) forget(key); // PROXY-5
       let client = clients.get(key);
       if (client === undefined) {
         if (clients.size >= CLIENTS_MAX) forget(clients.keys().next().value ?? '');
@@ -152,7 +158,7 @@ export class UserspaceProxy {
         // The endpoint refused a datagram, so the next one is sent to another endpoint.
         socket.on('error', () => forget(key));
         socket.connect(target.port, target.address);
-        client = { socket, seenMs: 0 };
+        client = { socket, target, seenMs: 0 };
         clients.set(key, client);
         socket.once('connect', () => socket.send(data));
       } else client.socket.send(data);

@@ -106,6 +106,8 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'bind-address': bindAddress,
     'cluster-cidr': flags['cluster-cidr'],
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
+    'conntrack-tcp-timeout-established': '24h',
+    'conntrack-tcp-timeout-close-wait': '1h',
     ...(flags['proxy-mode'] === ''
       ? {}
       : { 'proxy-mode': flags['proxy-mode'], 'ipvs-scheduler': flags['ipvs-scheduler'] }),

@@ -56,10 +56,7 @@ export function servicePorts(
   family: IpFamily = 'IPv4',
 ): ServicePort[] {
   const place = { nodeName, zone, family };
-  const byService = Map.groupBy(
-    slices,
-    (slice) => `${slice.metadata.namespace}/${slice.metadata.labels?.[SERVICE_NAME_LABEL]}`,
-  );
+  const byService = Map.groupBy(slices, (slice) => `${slice.metadata.namespace}/${proxiedServiceOf(slice)}`);
   return services
     .filter((service) => isProxied(service) && clusterAddress(service, family) !== undefined)
     .flatMap((service) => {
@@ -102,6 +99,11 @@ function isProxied(service: DeepReadonly<Service>): boolean {
   if (clusterIP === undefined || clusterIP === '' || clusterIP === 'None' || type === 'ExternalName')
     return false;
   return service.metadata.labels?.['service.kubernetes.io/service-proxy-name'] === undefined;
+}
+
+/** The name of the Service whose traffic goes to this slice. A slice that is labelled as headless is only for DNS. */
+export function proxiedServiceOf({ metadata: { labels = {} } }: DeepReadonly<EndpointSlice>): string {
+  return 'service.kubernetes.io/headless' in labels ? '' : (labels[SERVICE_NAME_LABEL] ?? '');
 }
 
 /** The Service's address of one family. */
@@ -239,7 +241,7 @@ export function healthChecks(
   slicesOf: (service: DeepReadonly<Service>) => readonly DeepReadonly<EndpointSlice>[],
   nodeName: string,
 ): HealthCheck[] {
-  return services.flatMap((service) => {
+  return services.filter(isProxied).flatMap((service) => {
     const { metadata, spec } = service;
     const { namespace = '', name } = metadata;
     const port = spec.healthCheckNodePort ?? 0;

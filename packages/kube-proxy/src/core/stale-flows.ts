@@ -1,31 +1,55 @@
-import type { ServicePort } from './services.ts';
+import { formatIp, hostPort, parseIp } from '@kubelab/component-base/ip';
+import type { ServicePort, Target } from './services.ts';
 
 /** A UDP flow in the kernel's connection tracking. */
 export interface UdpFlow {
-  /** The address to which the client sends. Absent for a node port, which is open on every address of the node. */
-  readonly address?: string | undefined;
-  readonly port: number;
-  /** The endpoint to which the flow was sent. Absent if there was none. */
-  readonly endpoint?: string | undefined;
+  /** Where the client sends its datagrams. */
+  readonly destination: Target;
+  /** Where they arrive. This is the destination itself if no rule translated it. */
+  readonly endpoint: Target;
+}
+
+/** The endpoints that flows may have, by `address:port` of a Service, or by the number of a node port. */
+export type UdpEndpoints = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** The endpoints of the UDP ports that were added, changed or removed. Unchanged ports are the same objects in both lists. */
+export function changedUdp(before: readonly ServicePort[], after: readonly ServicePort[]): UdpEndpoints {
+  const isUdp = ({ protocol }: ServicePort) => protocol === 'udp';
+  const [old, fresh] = [new Set(before.filter(isUdp)), new Set(after.filter(isUdp))];
+  const changed = new Map(
+    [...old.symmetricDifference(fresh)].flatMap(destinationsOf).map((key) => [key, new Set<string>()]),
+  );
+  for (const port of fresh)
+    for (const key of destinationsOf(port))
+      for (const target of [...port.internal, ...port.external, ...port.everywhere])
+        changed.get(key)?.add(keyOf(target));
+  return changed;
 }
 
 /**
- * Flows that the kernel would keep sending to the wrong place: to a removed endpoint, or to none although there is one now. Flows to
- * remaining endpoints are not affected.
+ * PROXY-5: the flows in the output of `conntrack -L` that the kernel would keep sending to something other than an endpoint of their
+ * Service. Flows that differ only in their client are returned once.
  */
-export function staleUdp(before: readonly ServicePort[], after: readonly ServicePort[]): UdpFlow[] {
-  const isUdp = ({ protocol }: ServicePort) => protocol === 'udp';
-  const now = new Map(after.filter(isUdp).map((port) => [port.id, port]));
-  return before.filter(isUdp).flatMap((port) => {
-    const kept = new Set(now.get(port.id)?.everywhere.map(({ address }) => address));
-    const gone = [...new Set(port.everywhere.map(({ address }) => address))].filter(
-      (address) => !kept.has(address),
-    );
-    const endpoints = port.everywhere.length === 0 && kept.size > 0 ? [undefined] : gone;
-    const destinations: UdpFlow[] = [
-      ...[...port.addresses, ...port.externalAddresses].map((address) => ({ address, port: port.port })),
-      ...(port.nodePort === undefined ? [] : [{ port: port.nodePort }]),
-    ];
-    return endpoints.flatMap((endpoint) => destinations.map((flow) => ({ ...flow, endpoint })));
-  });
+export function staleFlows(listing: string, endpoints: UdpEndpoints): UdpFlow[] {
+  const stale = new Map<string, UdpFlow>();
+  const entries = listing.matchAll(/ dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/g);
+  for (const [, address = '', port = '', replyAddress = '', replyPort] of entries) {
+    const destination = { address, port: Number(port) };
+    const endpoint = { address: replyAddress, port: Number(replyPort) };
+    const allowed = endpoints.get(keyOf(destination)) ?? endpoints.get(port);
+    if (allowed?.has(keyOf(endpoint)) === false)
+      stale.set(`${keyOf(destination)} ${keyOf(endpoint)}`, { destination, endpoint });
+  }
+  return [...stale.values()];
+}
+
+function destinationsOf({ addresses, externalAddresses, port, nodePort }: ServicePort): string[] {
+  const keys = [...addresses, ...externalAddresses].map((address) => keyOf({ address, port }));
+  return nodePort === undefined ? keys : [...keys, String(nodePort)];
+}
+
+/** An IPv6 address has many spellings. */
+function keyOf({ address, port }: Target): string {
+  const ip = address.includes(':') ? parseIp(address) : undefined;
+  return hostPort(ip === undefined ? address : formatIp(ip), port);
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
-import type { NodeObject } from '../core/types.ts';
+import type { NodeObject, PodObject } from '../core/types.ts';
 import { NodeNetwork } from './node-network.ts';
 
 function node(name: string, ip: string, podCIDR: string): NodeObject {
@@ -68,6 +68,47 @@ test('NET-1 routes are kept by their mark, rules in a table of our own; what is 
     'ip route del 10.244.2.0/24 proto 201',
     'nft -f - table ip kubelab-kubelet',
   ]);
+  stop.abort(new Error('over'));
+  await running;
+});
+
+test('the flows of a UDP host port are deleted when it leads to a new pod', async () => {
+  const clock = new FakeClock();
+  const commands: string[] = [];
+  const ports = ['UDP', 'TCP'].map((protocol) => ({ containerPort: 53, hostPort: 5353, protocol }));
+  const pod: PodObject = {
+    metadata: { name: 'dns', uid: 'dns', resourceVersion: '1', creationTimestamp: '' },
+    spec: { containers: [{ name: 'dns', ports }] },
+  };
+  let podIps = ['10.244.1.2'];
+  let nodes: NodeObject[] = [];
+  const network = new NodeNetwork({
+    nodeName: 'node-1',
+    flags: { 'cluster-cidr': '' },
+    clock,
+    log: silentLogger,
+    routeTable: async () => '',
+    podCidr: { cidr: '10.244.1.0/24' },
+    nodes: { list: () => nodes },
+    workers: { addresses: () => [{ pod, podIps }] },
+    async run(program, args) {
+      commands.push([program, ...args].join(' '));
+      return '';
+    },
+  });
+  const stop = new AbortController();
+  const running = network.run(stop.signal);
+  const pass = async () => {
+    network.kick();
+    for (let i = 0; i < 20; i++) await clock.advance(0);
+    return commands.splice(0);
+  };
+  const withFlows = ['nft -f -', 'conntrack -D -f ipv4 -p udp --dport 5353'];
+  assert.deepEqual(await pass(), withFlows);
+  nodes = [node('node-1', '192.0.2.1', '10.244.1.0/24')];
+  assert.deepEqual(await pass(), ['nft -f -']);
+  podIps = ['10.244.1.3'];
+  assert.deepEqual(await pass(), withFlows);
   stop.abort(new Error('over'));
   await running;
 });

@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { attempt, type Clock, type Logger } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import {
+  type HostPort,
   hostPortsOf,
   internalIp,
   nftRules,
@@ -48,6 +50,7 @@ export interface NodeNetworkOptions {
 export class NodeNetwork {
   readonly #options: NodeNetworkOptions;
   #appliedRules = '';
+  #udpPorts: readonly HostPort[] = [];
   /** The wanted routes and the kernel's, as they were after the last pass. */
   #settledRoutes = '';
   readonly #isForwarding = new Set<IpFamily>();
@@ -102,20 +105,34 @@ export class NodeNetwork {
     const { run = runCommand, workers } = this.#options;
     const podCidr = this.#options.podCidr.cidr;
     if (podCidr === undefined) return;
+    const hostPorts = workers
+      .addresses()
+      .flatMap(({ pod, podIps }) => podIps.flatMap((podIp) => hostPortsOf(pod, podIp)));
     const rules = nftRules({
       podCidr,
       clusterCidr: this.#options.flags['cluster-cidr'],
       nodeIps: nodes.flatMap((node) =>
         [internalIp(node, 'IPv4') ?? [], internalIp(node, 'IPv6') ?? []].flat(),
       ),
-      hostPorts: workers
-        .addresses()
-        .flatMap(({ pod, podIps }) => podIps.flatMap((podIp) => hostPortsOf(pod, podIp))),
+      hostPorts,
       isBridgeFiltered: isBridgeFiltered(),
     });
     if (rules === this.#appliedRules) return;
     await run('nft', ['-f', '-'], rules); // NET-1
     this.#appliedRules = rules;
+    await this.#forgetUdp(hostPorts.filter(({ protocol }) => protocol === 'udp'));
+  }
+
+  /** Rules only apply to new flows, so a UDP client that reuses its port would never reach the new pod behind a host port. */
+  async #forgetUdp(ports: readonly HostPort[]): Promise<void> {
+    const { run = runCommand } = this.#options;
+    const added = ports.filter((port) => !this.#udpPorts.some((old) => isDeepStrictEqual(old, port)));
+    this.#udpPorts = ports;
+    for (const { podIp, hostPort } of added) {
+      const flows = ['-f', ipFamilyOf(podIp).toLowerCase(), '-p', 'udp', '--dport', String(hostPort)];
+      // The tool also fails if there is no such flow.
+      await run('conntrack', ['-D', ...flows]).catch(() => undefined);
+    }
   }
 
   async #enableForwarding(family: IpFamily): Promise<void> {
