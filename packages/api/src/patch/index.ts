@@ -1,6 +1,6 @@
 /** Parses PATCH bodies and applies them to objects. */
 import { type Decoded, conformObject } from '../codec/index.ts';
-import { parseJson } from '../codec/json.ts';
+import { type Parsed, parseJson } from '../codec/json.ts';
 import { decodeYamlText } from '../codec/text.ts';
 import { parseYaml } from '../codec/yaml.ts';
 import { errors } from '../errors.ts';
@@ -45,13 +45,22 @@ export function parsePatch(body: Uint8Array, contentType: string | undefined): P
   if (kind === undefined) throw errors.unsupportedMediaType(PATCH_TYPES);
   try {
     const text = kind === 'apply' ? decodeYamlText(body) : new TextDecoder().decode(body);
-    const { value, duplicates } =
-      kind === 'apply' && !text.trimStart().startsWith('{') ? parseYaml(text) : parseJson(text);
+    const { value, duplicates } = kind === 'apply' ? parseApplied(text) : parseJson(text);
     return { kind, value, text, duplicates };
   } catch (error) {
     if (error instanceof DecodeError) throw errors.badRequest(`error decoding patch: ${error.message}`);
     throw error;
   }
+}
+
+/** The body is YAML. Most clients send its subset JSON, which is much faster to parse. */
+function parseApplied(text: string): Parsed {
+  try {
+    if (text.trimStart().startsWith('{')) return parseJson(text);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+  }
+  return parseYaml(text);
 }
 
 /**

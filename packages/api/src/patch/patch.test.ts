@@ -343,6 +343,15 @@ describe('applyPatch', () => {
   };
   const patch = (text: string, type: string) => parsePatch(new TextEncoder().encode(text), type);
 
+  test('an apply that starts like JSON may be any YAML', () => {
+    const applied = (text: string) => patch(text, 'application/apply-patch+yaml').value;
+    assert.deepEqual(applied('{\n\t\t"a": [{\n\t\t\t"b":  "c",\n\t\t}]\n\t}'), { a: [{ b: 'c' }] });
+    assert.deepEqual(applied('\n\t{\n\t\t"a": 1,\n\t}'), { a: 1 });
+    assert.deepEqual(applied('{a: yes} # a comment'), { a: true });
+    assert.throws(() => applied('{"a": '), /error decoding patch/);
+    assert.throws(() => patch('{"a": 1,}', 'application/merge-patch+json'), /error decoding patch/);
+  });
+
   test('brings the outcome into the shape of the kind and reports unknown fields', () => {
     const decoded = applyPatch(
       deployments,
