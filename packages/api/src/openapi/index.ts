@@ -23,7 +23,7 @@ export { encodeDocumentV2, V2_PROTOBUF } from './v2-protobuf.ts';
 /** The version of the API description from which the table was generated. */
 const API_VERSION = 'v1.36.0';
 /** To be increased when the documents change although the table does not. */
-const FORMAT = 4;
+const FORMAT = 5;
 
 type Served = readonly ServedResource[];
 

@@ -142,3 +142,13 @@ test('fields and the elements of lists have their enums, and no description tell
   assert.match(text, /^successPolicy /);
   assert.doesNotMatch(text, /alpha|by default/);
 });
+
+test('no document has an empty list or map, which Go clients drop when they write it again', () => {
+  const empty: string[] = [];
+  const note = (key: string, value: unknown) => {
+    if (typeof value === 'object' && value !== null && Object.keys(value).length === 0) empty.push(key);
+    return value;
+  };
+  for (const path of Object.keys(openapiV3Index().paths)) JSON.stringify(openapiV3(path), note);
+  assert.deepEqual([...new Set(empty)], []);
+});

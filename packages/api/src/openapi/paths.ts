@@ -200,7 +200,6 @@ const UNAUTHORIZED = { 401: { description: 'Unauthorized' } };
 /** `exec`, `proxy` and others, where the server forwards what the client sends. */
 function connection(): Json {
   return {
-    parameters: [],
     responses: { 200: { description: 'OK', ...contentOf(ANY_TYPE, { type: 'string' }) }, ...UNAUTHORIZED },
     'x-kubernetes-action': 'connect',
   };
@@ -212,8 +211,9 @@ function exchange(place: Place, { action, query, codes = {} }: Action): Json {
   const types = action === 'list' ? LIST_TYPES : REPLY_TYPES;
   const reply = contentOf(isCustom(resource) ? CUSTOM_TYPES : types, replyOf(action, place));
   const others = Object.entries(codes).map(([code, description]) => [code, { description, ...reply }]);
+  const parameters = Object.entries(query).map(([name, type]) => parameter(name, 'query', type));
   return {
-    parameters: Object.entries(query).map(([name, type]) => parameter(name, 'query', type)),
+    ...(parameters.length === 0 ? {} : { parameters }),
     ...(body === undefined ? {} : { requestBody: body }),
     responses: { 200: { description: 'OK', ...reply }, ...Object.fromEntries(others), ...UNAUTHORIZED },
     'x-kubernetes-action': action,

@@ -145,7 +145,7 @@ function objectSchema(definition: Definition, descriptions: Descriptions): Json 
   return {
     type: 'object',
     ...described(descriptions.ofDefinition(id)),
-    properties: Object.fromEntries(properties),
+    ...(properties.length === 0 ? {} : { properties: Object.fromEntries(properties) }),
     ...(required.size === 0 ? {} : { required: [...required] }),
     ...(gvk === undefined ? {} : { 'x-kubernetes-group-version-kind': [gvk] }),
     ...(mapType === undefined ? {} : { 'x-kubernetes-map-type': mapType }),

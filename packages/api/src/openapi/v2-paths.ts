@@ -30,7 +30,7 @@ export interface PathItemV2 {
 
 type Content = Readonly<Record<string, { readonly schema: Json }>>;
 interface OperationV3 {
-  readonly parameters: readonly ParameterV3[];
+  readonly parameters?: readonly ParameterV3[];
   readonly requestBody?: { readonly content: Content; readonly required?: boolean };
   readonly responses: Readonly<Record<string, { readonly description: string; readonly content?: Content }>>;
 }
@@ -61,7 +61,7 @@ export function turnPaths(paths: Json, inV2: (schema: Json) => Json): Record<str
 }
 
 function operationInV2(operation: OperationV3, inV2: (schema: Json) => Json): OperationV2 {
-  const { parameters, requestBody, responses, ...rest } = operation;
+  const { parameters = [], requestBody, responses, ...rest } = operation;
   const sent = schemaOf(requestBody?.content);
   const required = requestBody?.required === true ? { required: true } : {};
   const body: ParameterV2[] =
