@@ -135,3 +135,22 @@ test('a table watch sends one-row tables, the columns only in the first', async 
   );
   await events.stop();
 });
+
+test('in a table, the bookmark after the initial events is a row with the annotation', async () => {
+  const query =
+    'watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&labelSelector=none';
+  const kinds = { Metadata: 'PartialObjectMetadata', None: 'PartialObjectMetadata', Object: 'ConfigMap' };
+  for (const [include, kind] of Object.entries(kinds)) {
+    const events = await watch(`GET ${CM}?${query}&includeObject=${include}`, {
+      accept: 'application/json;as=Table;v=v1;g=meta.k8s.io',
+    });
+    await eventually('bookmark', () => events.seen.length === 1);
+    await events.stop();
+    const [{ rows, columnDefinitions }] = events.objects;
+    assert.deepEqual(
+      [rows.length, rows[0].cells.length, rows[0].object.kind],
+      [1, columnDefinitions.length, kind],
+    );
+    assert.deepEqual(rows[0].object.metadata.annotations, { 'k8s.io/initial-events-end': 'true' });
+  }
+});

@@ -107,6 +107,15 @@ async function tableProjection({
   const includeObject = includeObjectOf(query);
   const apiVersion = `meta.k8s.io/${output.version}`;
   let hasColumns = false;
+  // A table has no annotations, so the row's object marks the end of the initial events, even if the client wants no objects.
+  const bookmarkRow = (event: Bookmark, width: number) => {
+    const type =
+      includeObject === 'Object'
+        ? { kind: resource.kind, apiVersion: resource.apiVersion }
+        : { kind: 'PartialObjectMetadata', apiVersion };
+    const object = includeObject === 'None' && !event.initialEventsEnd ? null : bookmarkOf(event, type);
+    return { cells: Array.from({ length: width }, () => ''), object };
+  };
   return (event) => {
     const objects = event.type === 'BOOKMARK' ? [] : [event.entry.object];
     const revision = event.type === 'BOOKMARK' ? event.revision : event.entry.revision;
@@ -114,7 +123,9 @@ async function tableProjection({
     const table = tableOf(resource, objects, { listMeta, includeObject, nowMs: nowMs() });
     const columnDefinitions = hasColumns ? null : table.columnDefinitions;
     hasColumns = true;
-    return { ...table, apiVersion, columnDefinitions };
+    const rows =
+      event.type === 'BOOKMARK' ? [bookmarkRow(event, table.columnDefinitions.length)] : table.rows;
+    return { ...table, apiVersion, columnDefinitions, rows };
   };
 }
 
