@@ -1,6 +1,13 @@
 import { ApiError, errors } from '@kubelab/api';
 import { hasProtobuf, type ServedResource } from '@kubelab/api/server';
-import { AssertionError, type Clock, errorMessage, type Logger, type Random } from '@kubelab/component-base';
+import {
+  AssertionError,
+  type Clock,
+  errorMessage,
+  type Logger,
+  parseDuration,
+  type Random,
+} from '@kubelab/component-base';
 import type { Audit, AuditedResponse, AuditRecord } from './audit/audit.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import type { Authenticator } from './authn/authenticator.ts';
@@ -9,7 +16,7 @@ import { type AccessRequest, type Authorizer, accessRequestOf, forbiddenError } 
 import { NotFreshError } from './cache/freshness.ts';
 import { acceptedTypes, negotiate, type Negotiated } from './core/media-type.ts';
 import type { ApiRequest, ApiResponse, BodyResponse, Outcome } from './core/messages.ts';
-import { MalformedPathError, type RequestInfo, requestInfo } from './core/request-info.ts';
+import { isLongRunning, MalformedPathError, type RequestInfo, requestInfo } from './core/request-info.ts';
 import { removedVersionHint } from './core/removed-versions.ts';
 import type { User } from './core/user.ts';
 import type { FlowController } from './flow-control/flow-controller.ts';
@@ -85,6 +92,7 @@ export class Pipeline {
     const trace: Trace = { auditId: this.#auditId(request), receivedMs: clock.now(), startMs };
     try {
       info = infoOf(request);
+      if (!isLongRunning(info)) checkTimeout(request.query.get('timeout') ?? '');
       response = await this.#handle(request, info, warnings, trace);
     } catch (error) {
       response = refusalFor(request, errorBody(this.#refusal(error, request), [...warnings]));
@@ -313,6 +321,14 @@ function finishRecord(
 
 function infoOf(request: ApiRequest): RequestInfo {
   return requestInfo(request.method, request.path, request.query);
+}
+
+function checkTimeout(text: string): void {
+  if (text === '' || parseDuration(text) !== undefined) return;
+  const problem = /^[\d.]+$/.test(text) ? 'missing unit in duration' : 'invalid duration';
+  throw errors.badRequest(
+    `invalid timeout specified in the request URL - time: ${problem} ${JSON.stringify(text)}`,
+  );
 }
 
 function outputFor({ request, info, resource }: Call): Negotiated {

@@ -104,3 +104,21 @@ test('what a dry run answers was never stored, so it has no resourceVersion', as
   const { metadata } = (await api.ask(`POST ${CM}?dryRun=All`, { body: { metadata: { name: 'dry' } } })).json;
   assert.deepEqual([metadata.name, 'uid' in metadata, 'resourceVersion' in metadata], ['dry', true, false]);
 });
+
+test('an invalid timeout is rejected, except in long-running requests', async () => {
+  const invalid = await api.ask('GET /version?timeout=invalid');
+  assert.equal(invalid.code, 400);
+  assert.equal(
+    invalid.json.message,
+    'invalid timeout specified in the request URL - time: invalid duration "invalid"',
+  );
+  assert.match(
+    (await api.ask(`PATCH ${CM}/c?timeout=5`, merge)).json.message,
+    /missing unit in duration "5"/,
+  );
+  for (const valid of ['', '0', '0s', '3m', '1m30.5s', '.5s', '%2B1s'])
+    assert.equal((await api.ask(`GET /version?timeout=${valid}`)).code, 200, valid);
+  const watch = await api.raw(`GET ${CM}?watch=true&timeout=invalid`);
+  assert.equal(watch.kind, 'watch');
+  if (watch.kind === 'watch') watch.watcher.close('stopped');
+});

@@ -124,3 +124,10 @@ function splitPath(path: string): string[] {
     throw new MalformedPathError('the path is not valid percent-encoding');
   }
 }
+
+const LONG_RUNNING = new Set(['exec', 'attach', 'portforward', 'log', 'proxy']);
+
+/** These requests may last very long, so they use no seats and ignore `?timeout=`. */
+export function isLongRunning({ verb, subresource }: RequestInfo): boolean {
+  return verb === 'watch' || LONG_RUNNING.has(subresource);
+}

@@ -1,6 +1,6 @@
 import { errors, FlowSchema, PriorityLevelConfiguration } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
-import type { RequestInfo } from '../core/request-info.ts';
+import { isLongRunning, type RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { flowOf, inOrder, schemaFor } from './classify.ts';
@@ -32,8 +32,6 @@ interface Entering {
 }
 
 const READING = new Set(['get', 'list', 'head', 'options']);
-/** These requests may last very long, so they use no seats. */
-const LONG_RUNNING = new Set(['exec', 'attach', 'portforward', 'log', 'proxy']);
 /** As in upstream: a list takes a seat for each 100 kB that it reads, and at most ten, because long answers are streamed. */
 const BYTES_PER_SEAT = 100_000;
 const LIST_SEATS_MAX = 10;
@@ -69,7 +67,7 @@ export class FlowController {
 
   /** Returns a seat at once if there is one, or a promise for the next one. Throws 429. */
   enter(info: RequestInfo, user: User): Seat | Promise<Seat> {
-    if (info.verb === 'watch' || LONG_RUNNING.has(info.subresource)) return NO_SEAT;
+    if (isLongRunning(info)) return NO_SEAT;
     this.#refresh();
     const schema = schemaFor(this.#schemas, user, info);
     const level =
