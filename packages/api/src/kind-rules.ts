@@ -85,6 +85,8 @@ export interface ValidationOptions {
   ) => { readonly invalid: string } | { readonly forbidden: string } | undefined;
   /** The server's time, for certificates that must be new. */
   readonly nowMs?: number;
+  /** Receives the errors that are tolerated because the update does not change the invalid value. */
+  readonly warn?: (text: string) => void;
 }
 
 export interface Conversion {

@@ -1,6 +1,7 @@
 /** `x-kubernetes-validations`: compiled once for each schema, and evaluated for each object. */
 import {
   type FieldError,
+  fieldErrorMessage,
   invalid,
   OMITTED,
   ownValue,
@@ -106,10 +107,16 @@ const hasRules = oncePer((schema: Schema): boolean => {
   return parts.some((part) => part !== undefined && hasRules(part));
 });
 
-/** Evaluates the rules of a schema for a custom object. */
-export function checkRules(schema: Schema, object: unknown, old: unknown): FieldError[] {
+/** Evaluates the rules of a schema for a custom object. Failures of unchanged values go to `warn` (validation ratcheting). */
+export function checkRules(
+  schema: Schema,
+  object: unknown,
+  old: unknown,
+  warn?: (text: string) => void,
+): FieldError[] {
   const judge = new Judge();
   judge.check(schema, { value: object, old, path: '', isResource: true, isUnchanged: false });
+  for (const error of judge.ratcheted) warn?.(fieldErrorMessage(error));
   return judge.errors;
 }
 
@@ -124,6 +131,7 @@ interface Place {
 
 class Judge {
   readonly errors: FieldError[] = [];
+  readonly ratcheted: FieldError[] = [];
   /** When the budget is used up, no more rules are evaluated. */
   #budget = COST_PER_OBJECT_MAX;
 
@@ -200,10 +208,12 @@ class Judge {
         `'${err.message}': call arguments did not match a supported operator, function or macro signature for rule: ${told}`,
       );
     }
-    if (isGood === true || (!usesOldSelf && place.isUnchanged)) return;
+    if (isGood === true) return;
     const detail =
       this.#message(compiledRule, variables) ?? (rule.message ? rule.message.trim() : `failed rule: ${told}`);
-    this.errors.push(errorFor(rule, schema, place, detail));
+    (!usesOldSelf && place.isUnchanged ? this.ratcheted : this.errors).push(
+      errorFor(rule, schema, place, detail),
+    );
   }
 
   /** Returns undefined if the expression's result cannot be used; the fixed message is used instead. */

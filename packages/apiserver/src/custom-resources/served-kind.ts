@@ -145,7 +145,7 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
   const hasRules = [...partsOf(schema, '')].some(
     (part) => (part.schema['x-kubernetes-validations'] ?? []).length > 0,
   );
-  const validate = (object: KubeObject, old: KubeObject | undefined): FieldError[] => {
+  const validate: NonNullable<KindRules['validate']> = (object, old, _subresource, { warn }) => {
     const { metadata: _, ...rest } = object;
     const before: Json = { ...old };
     const found = validateValue(schema, { ...rest, metadata: {} }, '', old && { ...before, metadata: null });
@@ -155,7 +155,9 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
     // Rules can only be evaluated if all values have the right form.
     return [
       ...found,
-      ...(found.some(({ type }) => BLOCKING.has(type)) ? [NOT_CHECKED] : checkRules(schema, object, old)),
+      ...(found.some(({ type }) => BLOCKING.has(type))
+        ? [NOT_CHECKED]
+        : checkRules(schema, object, old, warn)),
     ];
   };
   return {

@@ -26,25 +26,12 @@ export async function createObject(call: Call, registry: Registry): Promise<Outc
   const object = await objectOfBody(call, call.resource);
   checkPlace(call, object);
   const dryRun = isDryRun(call.query.getAll('dryRun'));
-  // Version 0 means none, and kubeadm sends it. Upstream's store refuses others, so there is no reason, and a dry run passes.
-  if (!dryRun && Number(object.metadata.resourceVersion) > 0) {
-    const message = 'resourceVersion should not be set on objects to be created';
-    throw new ApiError({
-      kind: 'Status',
-      apiVersion: 'v1',
-      metadata: {},
-      status: 'Failure',
-      message,
-      code: 500,
-    });
-  }
   const isGenerated = !object.metadata.name && Boolean(object.metadata.generateName);
   for (let attempt = 1; ; attempt++) {
     try {
       const fresh = attempt === 1 ? object : await objectOfBody(call, call.resource);
       const metadata: Partial<KubeObject['metadata']> = fresh.metadata;
       if (isGenerated) delete metadata.name;
-      delete metadata.resourceVersion;
       const entry = await storeNew(call, registry, fresh, { dryRun });
       return { kind: 'entry', code: 201, entry };
     } catch (error) {
@@ -82,13 +69,30 @@ export async function storeNew(
   await admission.admit(attributes); // Plugins and webhooks may change the object.
   complete(call, registry, object); // Sets uid and creationTimestamp, and clears the status.
   return withClaims(registry, resource, object, async (claims) => {
-    refuseInvalid(registry, resource, object, undefined); // or 422 Unprocessable Entity
+    refuseInvalid(registry, attributes, object); // or 422 Unprocessable Entity
     addWarnings(call, registry, object, undefined);
     await admission.validate(attributes); // They may now reject the object, but not change it.
     for (const guard of registry.guards) await guard.validate?.(attributes);
+    dropVersion(object, dryRun);
     return store(registry, attributes, withManagedFields(object, managers), claims);
   });
   // #endregion
+}
+
+/** Version 0 means none, and kubeadm sends it. Upstream's store rejects others, so there is no reason, and a dry run passes. */
+function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }, dryRun: boolean): void {
+  if (!dryRun && Number(metadata.resourceVersion) > 0) {
+    const message = 'resourceVersion should not be set on objects to be created';
+    throw new ApiError({
+      kind: 'Status',
+      apiVersion: 'v1',
+      metadata: {},
+      status: 'Failure',
+      message,
+      code: 500,
+    });
+  }
+  delete metadata.resourceVersion;
 }
 
 function complete({ resource, info }: Call, registry: Registry, object: KubeObject): void {
@@ -170,13 +174,11 @@ async function createCharged(
 /** `subresource` determines which differences from `old` are allowed. */
 export function refuseInvalid(
   { gated, objects }: Registry,
-  resource: ServedResource,
+  { resource, old, subresource, warn }: Attributes,
   object: KubeObject,
-  old: KubeObject | undefined,
-  subresource?: string,
 ): void {
-  const options = { ...gated.validation, nowMs: objects.clock.now() };
-  const found = validate(resource, object, old, subresource, options);
+  const options = { ...gated.validation, nowMs: objects.clock.now(), warn };
+  const found = validate(resource, object, old, subresource || undefined, options);
   if (found.length > 0) throw errors.invalid(resource, object.metadata.name ?? '', found);
 }
 

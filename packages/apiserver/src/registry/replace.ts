@@ -112,7 +112,7 @@ async function decide(
     stampTaints(resource, object, rfc3339(registry.objects.clock.now()), old);
   registry.gated.dropDisabled(resource, object, old);
   const relatedKeys = allocate(object);
-  refuseInvalid(registry, resource, object, old, call.subresource?.name);
+  refuseInvalid(registry, attributes, object);
   addWarnings(call, registry, object, old);
   await registry.admission.validate(attributes);
   for (const guard of registry.guards) await guard.validate?.(attributes);
