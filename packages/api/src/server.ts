@@ -30,6 +30,7 @@ export {
   DecodeError,
   type Definition,
   definitionOf,
+  hasDefinition,
   type Field,
   removeDefinition,
 } from './schema/index.ts';
@@ -62,6 +63,7 @@ export {
   trackCreate,
   trackUpdate,
 } from './apply/index.ts';
+export { atomicPaths } from './apply/shape.ts';
 export { cronError } from './kinds/batch/cron-job.ts';
 export { validateBinding } from './kinds/core/binding.ts';
 export { nodePortRangeError, takenNodePortError } from './kinds/core/service/ports.ts';

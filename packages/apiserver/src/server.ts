@@ -4,6 +4,7 @@ import { admitConnection } from './admission/connection.ts';
 import { AdmissionMetrics } from './admission/metrics.ts';
 import { Admission } from './admission/plugin.ts';
 import { admissionPlugins } from './admission/plugins.ts';
+import { policyTypeChecking } from './admission/policies/type-check.ts';
 import { WebhookClient } from './admission/webhooks/client.ts';
 import { Aggregator } from './aggregation/aggregator.ts';
 import { Backends } from './aggregation/backends.ts';
@@ -87,7 +88,10 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
 
   // 4. What a write passes: admission, checks of the user's rights to fields, and the allocation of addresses and ports.
   const admissionMetrics = new AdmissionMetrics();
-  const admission = new Admission(admissionPlugins({ ...base, authorizer, webhooks, admissionMetrics }));
+  const admission = new Admission([
+    ...admissionPlugins({ ...base, authorizer, webhooks, admissionMetrics }),
+    policyTypeChecking(base),
+  ]);
   const guards = [
     escalationGuard(rbac, authorizer, lookup),
     ...PARTS.flatMap((part) => part.guard?.({ ...base, authorizer }) ?? []),

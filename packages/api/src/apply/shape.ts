@@ -113,6 +113,23 @@ export function elementOf(place: Field, item: unknown): string {
   return `k:${JSON.stringify(Object.fromEntries(keys))}`;
 }
 
+/** The paths of the lists, maps and structs that an apply would replace as a whole. As in upstream, the values of maps are not searched. */
+export function atomicPaths(place: Place, value: unknown, path = ''): string[] {
+  if (Array.isArray(value)) {
+    const items = 'items' in place ? place.items : undefined;
+    const inner =
+      items === undefined ? [] : value.flatMap((item, i) => atomicPaths(items, item, `${path}[${i}]`));
+    return isAssociative(place) ? inner : [path, ...inner];
+  }
+  if (!isObject(value)) return [];
+  const definition = definitionAt(place);
+  const inner = Object.entries(value).flatMap(([name, item]) => {
+    const field = definition?.fields.get(name);
+    return field === undefined ? [] : atomicPaths(field, item, `${path}.${name}`);
+  });
+  return isAtomic(place, definition) ? [path, ...inner] : inner;
+}
+
 function definitionAt(place: Place): Definition | undefined {
   return place.ref === undefined ? undefined : definitionOf(place.ref);
 }

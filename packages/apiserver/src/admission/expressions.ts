@@ -63,6 +63,7 @@ export interface NamedExpression {
 export interface ExpressionScope {
   /** Whether `params` is known, which is only the case for policies with parameters. */
   readonly hasParams?: boolean;
+  readonly paramsType?: CelType | undefined;
   readonly hasAuthorizer?: boolean;
   /** The variables of a policy; each may refer to previous ones. */
   readonly variables?: readonly NamedExpression[];
@@ -80,7 +81,7 @@ export function environmentOf(scope: ExpressionScope): Environment {
     request: REQUEST,
     namespaceObject: DYN,
   };
-  if (scope.hasParams === true) variables['params'] = DYN;
+  if (scope.hasParams === true) variables['params'] = scope.paramsType ?? DYN;
   if (scope.hasAuthorizer !== false) {
     variables['authorizer'] = AUTHORIZER_TYPE;
     variables['authorizer.requestResource'] = resourceCheckValue(() => DENIED, {}).type;

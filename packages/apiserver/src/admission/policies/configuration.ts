@@ -10,7 +10,6 @@ import {
 } from '@kubelab/api';
 import { type AdmissionPlugin, shownName } from '../plugin.ts';
 import { webhookErrors } from '../webhooks/validate.ts';
-import { typeWarnings } from './type-check.ts';
 import {
   mutatingBindingErrors,
   mutatingPolicyErrors,
@@ -18,10 +17,7 @@ import {
   validatingPolicyErrors,
 } from './validate.ts';
 
-/**
- * Upstream's validation of webhooks and policies. It is separate from that of other kinds, because it has to compile expressions. It also
- * sets a policy's status, because the types of its expressions are known here.
- */
+/** Upstream's validation of webhooks and policies. It is separate from that of other kinds, because it has to compile expressions. */
 export const admissionConfiguration: AdmissionPlugin = {
   name: 'AdmissionConfiguration',
   validate(attributes) {
@@ -33,14 +29,6 @@ export const admissionConfiguration: AdmissionPlugin = {
     // Stored objects with errors stay valid, so that other parts of them can still be changed.
     const isKept = old !== undefined && semanticEqual(problemsOf(resource.resource, old), found);
     if (found.length > 0 && !isKept) throw errors.invalid(resource, shownName(attributes), found);
-    if (resource.resource !== 'validatingadmissionpolicies') return;
-    const policy = object as ValidatingAdmissionPolicy;
-    const expressionWarnings = typeWarnings(policy);
-    policy.status = {
-      ...policy.status,
-      observedGeneration: policy.metadata.generation,
-      typeChecking: expressionWarnings.length === 0 ? {} : { expressionWarnings },
-    };
   },
 };
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import { Harness } from '../../testing/harness.ts';
+import { Harness, pod } from '../../testing/harness.ts';
 
 const GROUP = '/apis/admissionregistration.k8s.io/v1';
 const CONFIG_MAPS = '/api/v1/namespaces/shop/configmaps';
@@ -160,6 +160,47 @@ suite('how admission policies are evaluated', () => {
         ),
       );
     assert.match(text, /apiserver_mutating_admission_policy_check_total{error_type="no_error",policy="p0"/);
+  });
+
+  test('an apply configuration may not replace an atomic list, map or struct', async () => {
+    const tolerations = 'tolerations: [Object.spec.tolerations{key: "spot", operator: "Exists"}]';
+    const container = (fields: string) => `containers: [Object.spec.containers{name: "c", ${fields}}]`;
+    const reference =
+      'Object.spec.containers.env.valueFrom{fieldRef: Object.spec.containers.env.valueFrom.fieldRef{fieldPath: "metadata.name"}}';
+    const cases: [fields: string, atomic: string | undefined][] = [
+      [tolerations, '.spec.tolerations'],
+      [`nodeSelector: {"a": "b"}`, '.spec.nodeSelector'],
+      [container('args: ["x"]'), '.spec.containers[0].args'],
+      [
+        container(`env: [Object.spec.containers.env{name: "A", valueFrom: ${reference}}]`),
+        '.spec.containers[0].env[0].valueFrom.fieldRef',
+      ],
+      [container('env: [Object.spec.containers.env{name: "A", value: "b"}]'), undefined],
+    ];
+    for (const [fields, atomic] of cases) {
+      const applyConfiguration = { expression: `Object{spec: Object.spec{${fields}}}` };
+      const policy = mutation([{ patchType: 'ApplyConfiguration', applyConfiguration }], {
+        matchConstraints: matchConstraints('pods'),
+      });
+      await having('mutating', [[policy]], async () => {
+        const { code, json } = await api.ask('POST /api/v1/namespaces/shop/pods?dryRun=All', {
+          body: pod('p'),
+        });
+        assert.equal(code, atomic === undefined ? 201 : 403);
+        assert.equal(json.message?.split('may not mutate atomic arrays, maps or structs: ')[1], atomic);
+      });
+    }
+  });
+
+  test('policies run before a create is rejected for its resourceVersion', async () => {
+    const validations = [{ expression: "object.metadata.name != 'denied'", message: 'not this name' }];
+    const versioned = (name: string, resourceVersion = '5') =>
+      create(name, { metadata: { name, resourceVersion } });
+    await having('validating', [[{ validations }]], async () => {
+      assert.match((await versioned('denied')).json.message, /not this name/);
+      assert.match((await versioned('allowed')).json.message, /resourceVersion should not be set/);
+      assert.equal((await versioned('allowed', '0')).code, 201);
+    });
   });
 
   test('a failed test operation skips the patch; other failures refuse the write with their reason', async () => {

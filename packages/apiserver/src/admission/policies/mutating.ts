@@ -4,7 +4,7 @@ import {
   MutatingAdmissionPolicyBinding,
   semanticEqual,
 } from '@kubelab/api';
-import { applyServerSide, conformObject, isFailedTest, jsonPatch } from '@kubelab/api/server';
+import { applyServerSide, atomicPaths, conformObject, isFailedTest, jsonPatch } from '@kubelab/api/server';
 import { COST_PER_OBJECT_MAX, toJson } from '@kubelab/cel';
 import { errorMessage } from '@kubelab/component-base';
 import type { Authorizer } from '../../authz/authorizer.ts';
@@ -128,6 +128,12 @@ function applied({ resource }: Attributes, object: KubeObject, configuration: un
   // A Scale has a schema of its own.
   if (unknown.length > 0 && kind === resource.kind)
     throw new Error(`invalid ApplyConfiguration: ${unknown.join(', ')}`);
+  // Replacing an atomic value would silently drop what the object had in it.
+  const atomic = atomicPaths({ type: 'object', ref: resource.schema }, wanted).join(', ');
+  if (atomic !== '')
+    throw new Error(
+      `error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic}`,
+    );
   const patch = { ...wanted, apiVersion, kind, metadata: { name: metadata.name, ...wanted.metadata } };
   const options = { manager: 'admission', force: true, subresource: '', nowText: '1970-01-01T00:00:00Z' };
   const { object: merged } = applyServerSide(resource, { ...object, metadata: own }, patch, options);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
 import { Harness } from '../../testing/harness.ts';
 
 const GROUP = '/apis/admissionregistration.k8s.io/v1';
@@ -214,6 +215,51 @@ suite('admission policies', () => {
     assert.match(
       warning.warning,
       /^apps\/v1, Kind=Deployment: ERROR: <input>:1:12: undefined field 'replicsa'/,
+    );
+  });
+
+  test('expressions are type-checked against custom resources and parameters', async () => {
+    const spec = { type: 'object', properties: { size: { type: 'integer' } } };
+    const schema = { openAPIV3Schema: { type: 'object', properties: { spec } } };
+    await api.make('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+      metadata: { name: 'boxes.example.com' },
+      spec: {
+        group: 'example.com',
+        scope: 'Cluster',
+        names: { plural: 'boxes', kind: 'Box' },
+        versions: [{ name: 'v1', served: true, storage: true, schema }],
+      },
+    });
+    await eventually('boxes', async () => (await api.ask('GET /apis/example.com/v1/boxes')).code === 200);
+    const rule = {
+      apiGroups: ['example.com'],
+      apiVersions: ['v1'],
+      operations: ['CREATE'],
+      resources: ['boxes'],
+    };
+    const expressions = [
+      "object.spec.size > 1 && object.metadata.labels.a == params.data.a && object.kind == 'Box'",
+      "object.spec.size > '1'",
+      'object.spec.weight < 10',
+      "params.date.a == 'b'",
+    ];
+    const made = await api.make(`${GROUP}/validatingadmissionpolicies?dryRun=All`, {
+      metadata: { name: 'boxes' },
+      spec: {
+        matchConstraints: { resourceRules: [rule] },
+        paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
+        validations: expressions.map((expression) => ({ expression })),
+      },
+    });
+    assert.deepEqual(
+      made.status.typeChecking.expressionWarnings.map(
+        ({ warning }: { warning: string }) => /: ERROR: \S+ (.*)/.exec(warning)?.[1],
+      ),
+      [
+        "found no matching overload for '_>_' applied to '(int, string)'",
+        "undefined field 'weight'",
+        "undefined field 'date'",
+      ],
     );
   });
 

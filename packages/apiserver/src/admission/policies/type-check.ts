@@ -4,7 +4,7 @@ import {
   type RuleWithOperations,
   type ValidatingAdmissionPolicy,
 } from '@kubelab/api';
-import { definitionOf, type Field, resources, type ServedResource } from '@kubelab/api/server';
+import { definitionOf, type Field, hasDefinition, type ServedResource } from '@kubelab/api/server';
 import {
   BOOL,
   type CelType,
@@ -18,20 +18,48 @@ import {
   structOf,
   TIMESTAMP,
 } from '@kubelab/cel';
+import { celTypeOf } from '../../custom-resources/cel-types.ts';
+import type { Storage } from '../../registry/create-storage.ts';
 import { environmentOf, type ExpressionScope } from '../expressions.ts';
+import type { AdmissionPlugin } from '../plugin.ts';
 
 /** Upstream's limit of kinds that are checked for one policy. */
 const KINDS_MAX = 10;
+const POLICIES = 'validatingadmissionpolicies.admissionregistration.k8s.io';
+
+/** Sets the status of a ValidatingAdmissionPolicy when it is written. In upstream, a controller does this afterwards. */
+export function policyTypeChecking({ objects, served }: Storage): AdmissionPlugin {
+  async function check(policy: ValidatingAdmissionPolicy): Promise<void> {
+    // A custom resource may just have been defined through another server.
+    await objects.upToDate();
+    const expressionWarnings = typeWarnings(policy, served.all);
+    policy.status = {
+      ...policy.status,
+      observedGeneration: policy.metadata.generation,
+      typeChecking: expressionWarnings.length === 0 ? {} : { expressionWarnings },
+    };
+  }
+  return {
+    name: 'PolicyTypeChecking',
+    validate: ({ resource, subresource, object }) =>
+      object !== undefined && subresource === '' && qualifiedResource(resource) === POLICIES
+        ? check(object as ValidatingAdmissionPolicy)
+        : undefined,
+  };
+}
 
 /** Type errors for the kinds that the policy's rules name without wildcards. */
-export function typeWarnings({ spec }: ValidatingAdmissionPolicy): ExpressionWarning[] {
-  const kinds = kindsOf(spec?.matchConstraints?.resourceRules ?? []).slice(0, KINDS_MAX);
-  if (kinds.length === 0) return [];
-  const hasParams = spec?.paramKind !== undefined;
-  const scopes = kinds.map((kind) => ({
-    kind,
-    scope: { hasParams, variables: spec?.variables ?? [], objectType: objectType(kind) },
-  }));
+function typeWarnings(
+  { spec }: ValidatingAdmissionPolicy,
+  served: readonly ServedResource[],
+): ExpressionWarning[] {
+  const kinds = kindsOf(spec?.matchConstraints?.resourceRules ?? [], served).slice(0, KINDS_MAX);
+  const { paramKind, variables = [] } = spec ?? {};
+  const params = served.find(
+    ({ apiVersion, kind }) => apiVersion === paramKind?.apiVersion && kind === paramKind.kind,
+  );
+  const common = { hasParams: paramKind !== undefined, paramsType: params && kindType(params), variables };
+  const scopes = kinds.map((kind) => ({ kind, scope: { ...common, objectType: kindType(kind) } }));
   const warnings: ExpressionWarning[] = [];
   for (const [index, { expression, messageExpression }] of (spec?.validations ?? []).entries()) {
     for (const [field, source] of [
@@ -60,11 +88,11 @@ function problemOf(scope: ExpressionScope, source: string): string | undefined {
   }
 }
 
-function kindsOf(rules: readonly RuleWithOperations[]): ServedResource[] {
+function kindsOf(rules: readonly RuleWithOperations[], served: readonly ServedResource[]): ServedResource[] {
   const found = rules.flatMap(({ apiGroups = [], apiVersions = [], resources: names = [] }) =>
     [apiGroups, apiVersions, names].some((list) => list.some((word) => word.includes('*')))
       ? []
-      : resources.filter(
+      : served.filter(
           (one) =>
             apiGroups.includes(one.group) &&
             apiVersions.includes(one.version) &&
@@ -74,9 +102,20 @@ function kindsOf(rules: readonly RuleWithOperations[]): ServedResource[] {
   return [...new Map(found.map((one) => [`${one.version}/${qualifiedResource(one)}`, one])).values()];
 }
 
+/** The CEL type of a kind, with which a misspelt field is an error. */
+function kindType({ schema }: ServedResource): CelType {
+  if (!hasDefinition(schema)) return DYN;
+  const { id, openapi } = definitionOf(schema);
+  if (openapi === undefined) return objectType({ schema });
+  // Unlike the rules of a custom resource, a policy can read all of its metadata.
+  const custom = celTypeOf(openapi().schema);
+  return structOf(id, (name) =>
+    name === 'metadata' ? objectType({ schema: 'ObjectMeta' }) : custom?.field?.(name),
+  );
+}
+
 const known = new Map<string, CelType>();
 
-/** The CEL type of a kind, with which a misspelt field is an error. */
 function objectType({ schema }: Pick<ServedResource, 'schema'>): CelType {
   const found = known.get(schema);
   if (found !== undefined) return found;
