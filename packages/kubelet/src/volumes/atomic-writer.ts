@@ -17,6 +17,8 @@ import { attempt } from '@kubelab/component-base';
 export interface ProjectedFile {
   readonly content: Uint8Array;
   readonly mode: number;
+  /** The owner; by default root. */
+  readonly userId?: number | undefined;
 }
 
 /** The files of a volume with API data: relative paths with their content. */
@@ -76,11 +78,11 @@ function isSame(folder: string, payload: Payload): boolean {
 function writePayload(folder: string, payload: Payload, groupId: number | undefined): void {
   mkdirSync(folder, { mode: 0o755 });
   chmodSync(folder, 0o755); // regardless of the umask
-  for (const [path, { content, mode }] of payload) {
+  for (const [path, { content, mode, userId }] of payload) {
     const file = join(folder, path);
     if (path.includes('/')) mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
     writeFileSync(file, content);
-    if (groupId !== undefined) chownSync(file, 0, groupId);
+    if (userId !== undefined || groupId !== undefined) chownSync(file, userId ?? -1, groupId ?? -1);
     // If the volume has a group, it must be able to read the files.
     chmodSync(file, groupId === undefined ? mode : mode | 0o440);
   }

@@ -1,9 +1,26 @@
 import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { podContainers, type PodObject } from '../core/types.ts';
 
 const GROUP_READ_WRITE = 0o060;
 const GROUP_EXECUTE = 0o010;
 const SET_GROUP_ID = 0o2000;
+
+/**
+ * The owners of the pod's files: the user if all containers run as the same one, and the pod's `fsGroup`. A hollow node may run without
+ * root, and then cannot change owners.
+ */
+export function ownersOf(pod: PodObject): {
+  readonly userId?: number | undefined;
+  readonly groupId?: number | undefined;
+} {
+  if (process.getuid?.() !== 0) return {};
+  const { runAsUser, fsGroup } = pod.spec.securityContext ?? {};
+  const [first, ...others] = podContainers(pod).map(
+    ({ spec }) => spec.securityContext?.runAsUser ?? runAsUser,
+  );
+  return { userId: others.every((user) => user === first) ? first : undefined, groupId: fsGroup };
+}
 
 /**
  * Assigns a volume to the pod's group: the group may read and write all files, and new files get it too. With `OnRootMismatch`, nothing is

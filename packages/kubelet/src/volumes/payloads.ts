@@ -3,6 +3,7 @@ import { fieldValue, type FieldContext, resourceFieldValue } from '../core/field
 import { containerNamed, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { ProjectedFile } from './atomic-writer.ts';
 import type { ObjectStore } from './object-store.ts';
+import { ownersOf } from './ownership.ts';
 import type { TokenManager } from './token-manager.ts';
 import { VolumeError } from './volume-error.ts';
 
@@ -76,9 +77,19 @@ async function projectOne(
       audience,
       expirationSeconds: expirationSeconds ?? 3600,
     });
-    return new Map([[path, { content: Buffer.from(token), mode: defaultMode }]]);
+    return new Map([[path, credentialFile(pod, token, defaultMode)]]);
   }
   return downwardFiles(pod, downwardAPI?.items ?? [], defaultMode, sources.fields(pod));
+}
+
+/** If the pod's user or group is known, nobody else may read a credential. The writer adds the group's permission. */
+function credentialFile(pod: PodObject, text: string, defaultMode: number): ProjectedFile {
+  const { userId, groupId } = ownersOf(pod);
+  return {
+    content: Buffer.from(text),
+    mode: (userId ?? groupId) === undefined ? defaultMode : 0o600,
+    userId,
+  };
 }
 
 function pick(

@@ -1,5 +1,16 @@
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
-import { chmod, chown, mkdir, readdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { chmodSync, constants, mkdirSync, writeFileSync } from 'node:fs';
+import {
+  chmod,
+  chown,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  realpath,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { Readable } from 'node:stream';
 import { bytesOf, podLimits } from '@kubelab/api';
@@ -20,6 +31,7 @@ import { unpackImage } from './image-volume.ts';
 import { mountMemory, unmount } from './memory-folder.ts';
 import { LocalDevices } from './local-devices.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
+import { ownersOf } from './ownership.ts';
 import { type PayloadSources, volumePayload } from './payloads.ts';
 import { cleanFolders, type LabVolumes } from './lab-volumes.ts';
 import { VolumeError } from './volume-error.ts';
@@ -105,7 +117,7 @@ export class VolumeManager {
 
   async #setUpOne(pod: PodObject, volume: VolumeSpec): Promise<string> {
     const { guard, sources } = this.#options;
-    const { fsGroup: groupId } = pod.spec.securityContext ?? {};
+    const { groupId } = ownersOf(pod);
     if (volume.hostPath !== undefined) return setUpHostPath(volume.hostPath, guard);
     const claim = claimOf(pod, volume);
     if (claim !== undefined) return this.#claimed.setUp(pod, volume, claim);
@@ -135,8 +147,9 @@ export class VolumeManager {
       await mountMemory(folder, memorySize(pod, volume.emptyDir.sizeLimit));
     }
     if (groupId !== undefined) await chown(folder, 0, groupId);
-    // Any user of the pod may write. If the volume has a group, new files get it too.
-    await chmod(folder, groupId === undefined ? 0o777 : 0o2777);
+    // Any user of the pod may write. If the volume has a group, new files get it too. A tmpfs keeps its sticky bit.
+    const sticky = volume.emptyDir.medium === 'Memory' ? 0o1000 : 0;
+    await chmod(folder, sticky | (groupId === undefined ? 0o777 : 0o2777));
     return folder;
   }
 
@@ -370,6 +383,13 @@ async function subPathIn(volume: string, subPath: string): Promise<string> {
   }
   if (!contains(root, real)) throw new VolumeError(`subPath "${subPath}" must stay within its volume`);
   if (existing === path) return real;
-  await mkdir(path, { recursive: true, mode: 0o777 });
+  // New folders get the mode of the volume's root, whatever the umask is.
+  const mode = (await stat(root)).mode & 0o7777;
+  for (const name of relative(existing, path).split('/')) {
+    real = join(real, name);
+    await mkdir(real, { recursive: true });
+    const folder = await open(real, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+    await folder.chmod(mode).finally(() => folder.close());
+  }
   return path;
 }

@@ -249,6 +249,42 @@ describe('a pod’s volumes', () => {
     assert.ok(!(await readFile('/proc/self/mounts', 'utf8')).includes(path));
   });
 
+  const asRoot = { skip: process.getuid?.() !== 0 && 'only root can change the owner of files' };
+
+  test('only the pod’s user and group can read its token, if they are known', asRoot, async () => {
+    const other = { initContainers: [{ name: 'other', securityContext: { runAsUser: 5 } }] };
+    const cases: [Partial<Pod['spec']>, number[]][] = [
+      [{}, [0o644, 0, 0]],
+      [{ securityContext: { runAsUser: 1000 } }, [0o600, 1000, 0]],
+      [{ securityContext: { fsGroup: 2000 } }, [0o640, 0, 2000]],
+      [{ securityContext: { runAsUser: 1000, fsGroup: 2000 } }, [0o640, 1000, 2000]],
+      [{ securityContext: { runAsUser: 1000 }, ...other }, [0o644, 0, 0]],
+    ];
+    for (const [index, [spec, expected]] of cases.entries()) {
+      const volume = {
+        name: `v${index}`,
+        projected: { sources: [{ serviceAccountToken: { path: 'token' } }] },
+      };
+      const paths = await volumes.setUp(pod({ ...spec, volumes: [volume] }));
+      const { mode, uid, gid } = await stat(join(paths.get(volume.name) ?? '', 'token'));
+      assert.deepEqual([mode & 0o777, uid, gid], expected);
+    }
+  });
+
+  test('new folders of a sub-path get the mode and the group of the volume', asRoot, async () => {
+    const wanted = pod({
+      securityContext: { fsGroup: 123 },
+      volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }],
+    });
+    const paths = await volumes.setUp(wanted);
+    const volumeMounts = [{ name: 'v', mountPath: '/m', subPath: 'a/b' }];
+    await volumes.mounts(wanted, { name: 'web', volumeMounts }, paths, (text) => text);
+    for (const path of ['a', 'a/b']) {
+      const { mode, gid } = await stat(join(paths.get('v') ?? '', path));
+      assert.deepEqual([mode & 0o7777, gid], [0o3777, 123]);
+    }
+  });
+
   test('VOL-2 a sub-path stays in its volume, symlinks followed', async () => {
     const wanted = pod({ volumes: [{ name: 'v', emptyDir: {} }] });
     const paths = await volumes.setUp(wanted);
