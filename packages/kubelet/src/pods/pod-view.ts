@@ -4,7 +4,7 @@ import type { Refusal } from '../core/admission.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import { hostPortsOf } from '../core/node-network.ts';
 import { mergeConditions } from '../core/pod-conditions.ts';
-import { podStatus } from '../core/pod-status.ts';
+import { podStatus, type PodStatusInput } from '../core/pod-status.ts';
 import {
   type Allocation,
   allocationOf,
@@ -25,6 +25,8 @@ import {
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 import { readTerminationMessages } from './termination-messages.ts';
+
+type Observed = Omit<PodStatusInput, 'previous' | 'nowMs' | 'qosClass'>;
 
 /** The worker's view of its pod: the spec, the state in the runtime, and the last reported status. */
 export class PodView {
@@ -55,6 +57,8 @@ export class PodView {
   /** The pod in the API: it has no deletion timestamp, it has one, or it is gone. */
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
   #status: PodStatus | undefined;
+  /** What the last status was derived from. */
+  #told: Observed | undefined;
   readonly #deps: PodDeps;
   readonly #terminationMessages = new Map<string, string>();
 
@@ -143,20 +147,16 @@ export class PodView {
 
   /** Determines the status and passes it on to be written. */
   tell(runtime: PodRuntime, isFinished = false): void {
-    const { clock, facts, network, parts, prober, statuses } = this.#deps;
+    const { facts, prober } = this.#deps;
     prober.sync(this.pod, runtime, (record) => this.wasReady(record));
-    const previous = this.previous();
-    const status = podStatus({
+    this.#report({
       pod: this.pod,
       runtime,
       probes: prober,
-      previous,
       waiting: this.waiting,
       terminationMessages: this.#terminationMessages,
-      nowMs: clock.now(),
       hostIp: facts.hostIp,
       hostIps: facts.hostIps,
-      qosClass: previous?.qosClass ?? podQosClass(this.pod),
       scheme: this.#deps.runtime.scheme,
       isFinished,
       failure: this.failure,
@@ -164,6 +164,19 @@ export class PodView {
       resizing: this.resizing,
       appliedResources: this.appliedResources,
     });
+  }
+
+  /** Reports the last status again, with the current results of the probes. */
+  tellProbeResults(): void {
+    if (this.#told !== undefined && this.isInApi) this.#report(this.#told);
+  }
+
+  #report(observed: Observed): void {
+    const { clock, network, parts, statuses } = this.#deps;
+    const previous = this.previous();
+    const qosClass = previous?.qosClass ?? podQosClass(this.pod);
+    const status = podStatus({ ...observed, previous, qosClass, nowMs: clock.now() });
+    this.#told = observed;
     this.#status = parts.reduce((sofar, part) => part.completeStatus?.(sofar, this.pod) ?? sofar, status);
     statuses.set(this.pod, this.#status);
     // The pod's address may be new to the rules for its host ports.

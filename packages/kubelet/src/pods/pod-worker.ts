@@ -148,6 +148,12 @@ export class PodWorker implements WorkerHandle {
     this.kick();
   }
 
+  onProbeResult(): void {
+    // A pass can take minutes, for example while containers stop, and Services must not wait for it.
+    if (this.#loop === 'passing' || this.#loop === 'due') this.#view.tellProbeResults();
+    this.kick();
+  }
+
   kick(): void {
     if (this.#loop === 'stopped') return;
     // Changes in one turn of the event loop lead to a single pass.
@@ -276,8 +282,7 @@ export class PodWorker implements WorkerHandle {
 
   /** The pod has ended or has to end: all containers are stopped, and ended ones are kept for their logs. */
   async #end(runtime: PodRuntime): Promise<void> {
-    const { prober, runtime: engine } = this.#deps;
-    prober.stopPod(this.uid);
+    const { runtime: engine } = this.#deps;
     if (!isAlive(runtime) && this.#view.isTerminal) return;
     const { terminationGracePeriodSeconds: asked = GRACE_SECONDS_DEFAULT } = this.pod.spec;
     await this.#stopAll(runtime, this.#evictionGraceSeconds ?? asked);
@@ -295,23 +300,28 @@ export class PodWorker implements WorkerHandle {
   }
 
   async #stopAll(runtime: PodRuntime, graceSeconds: number): Promise<void> {
-    if (!runtime.containers.some(({ state }) => state === 'running')) return;
+    this.#deps.prober.keepOnlyReadiness(this.uid);
     this.#stop = stopContainers(this.#deps, this.pod, runtime, graceSeconds);
     try {
       await this.#stop.done;
     } finally {
+      this.#deps.prober.stopPod(this.uid);
       this.#stop = undefined;
     }
   }
 
   /** The pod is being deleted: stops it, reports its end, removes everything, and then deletes it from the API. */
   async #terminate(runtime: PodRuntime): Promise<void> {
-    const { cgroups, parts, prober, runtime: engine, statuses, volumes } = this.#deps;
+    const { cgroups, parts, runtime: engine, statuses, volumes } = this.#deps;
     const { metadata, spec } = this.pod;
-    prober.stopPod(this.uid);
     const grace =
       metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
     const running = runtime.containers.filter(({ state }) => state === 'running');
+    // A restarted kubelet has no probes and no status for the pod yet.
+    const isServing = running.some(({ name }) =>
+      spec.containers.some((container) => container.name === name),
+    );
+    if (isServing && this.#view.isInApi && !this.#view.hasReportedStatus) this.#view.tell(runtime);
     if (isEndedByReset(this.pod)) await Promise.all(running.map(({ id }) => engine.stopContainer(id, 0)));
     // If the API has already removed the pod, the grace period is upstream's minimum of one second.
     else await this.#stopAll(runtime, this.#view.isInApi ? grace : Math.max(1, grace));
@@ -344,9 +354,10 @@ export class PodWorker implements WorkerHandle {
   }
 
   #forget(): void {
-    const { backoff, images, statuses, tokens } = this.#deps;
+    const { backoff, images, prober, statuses, tokens } = this.#deps;
     this.#loop = 'stopped';
     this.#waker.stop();
+    prober.stopPod(this.uid);
     backoff.forget(`${this.uid}/`);
     images.forget(this.uid);
     tokens.forget(this.uid);

@@ -23,6 +23,8 @@ export interface WorkerHandle {
   stop(): void;
   /** Asks for another pass. */
   kick(): void;
+  /** To be called when the result of one of the pod's probes has changed. */
+  onProbeResult(): void;
   /** Writes the status even if it has not changed, because the object that had it was replaced. */
   reportAgain(): void;
   /** Ends the pod with this grace period because of the node's state. It then counts as failed. */
@@ -72,6 +74,10 @@ export class PodWorkers {
 
   kick(uid: string): void {
     this.byUid.get(uid)?.kick();
+  }
+
+  onProbeResult(uid: string): void {
+    this.byUid.get(uid)?.onProbeResult();
   }
 
   kickAll(): void {

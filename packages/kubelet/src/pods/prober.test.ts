@@ -48,7 +48,7 @@ function setUp(container: Omit<ContainerSpec, 'name'>, wasReady = false) {
     clock,
     log: silentLogger,
     hostIp: '192.0.2.1',
-    workers: { kick: () => void changes++ },
+    workers: { onProbeResult: () => void changes++ },
     event: (_pod, _type, reason, message) => void events.push(`${reason}: ${message}`),
   });
   const pod: PodObject = {

@@ -38,6 +38,8 @@ interface Probed {
   readonly podIp: string;
   readonly verdicts: Map<ProbeKind, Verdict>;
   isStopped: boolean;
+  /** Only the readiness probe still runs. */
+  isTerminating?: boolean;
 }
 
 export interface ProberOptions {
@@ -46,7 +48,7 @@ export interface ProberOptions {
   readonly log: Logger;
   readonly hostIp: string;
   /** A pod gets another pass when one of its results has changed. */
-  readonly workers: Pick<PodWorkers, 'kick'>;
+  readonly workers: Pick<PodWorkers, 'onProbeResult'>;
   readonly event: PodEvent;
 }
 
@@ -54,6 +56,7 @@ export interface ProberOptions {
  * Runs the probes of running containers and stores their results.
  * Invariants
  *   PROBE-1  liveness and readiness probes do not run before the startup probe has succeeded
+ *   PROBE-2  while a pod terminates, its readiness probes continue and the others stop
  */
 export class Prober implements ProbeResults {
   readonly #options: ProberOptions;
@@ -99,7 +102,12 @@ export class Prober implements ProbeResults {
     return verdict === undefined || verdict.passes === true;
   }
 
-  /** To be called when the pod is being stopped, so that it is not restarted and its readiness is no longer probed. */
+  /** PROBE-2 */
+  keepOnlyReadiness(uid: string): void {
+    for (const probed of this.#probed.values())
+      if (probed.pod.metadata.uid === uid) probed.isTerminating = true;
+  }
+
   stopPod(uid: string): void {
     for (const [id, probed] of this.#probed) if (probed.pod.metadata.uid === uid) this.#stop(id);
   }
@@ -150,6 +158,7 @@ export class Prober implements ProbeResults {
     spec: ProbeSpec,
     verdict: Verdict,
   ): Promise<boolean> {
+    if (probed.isTerminating === true && kind !== 'readiness') return false; // PROBE-2
     if (kind !== 'startup' && this.startup(id) !== 'passed') return true; // PROBE-1
     const { runtime, clock, event, log } = this.#options;
     const { pod, container, podIp } = probed;
@@ -190,7 +199,7 @@ export class Prober implements ProbeResults {
     });
     verdict.sinceMs = undefined;
     verdict.passes = outcome.ok;
-    this.#options.workers.kick(uid);
+    this.#options.workers.onProbeResult(uid);
     // #endregion
     if (kind === 'startup' && outcome.ok) this.#askAtOnce(id, probed);
     return kind === 'readiness' || (kind === 'liveness' && outcome.ok);
