@@ -73,10 +73,10 @@ export function kubeletConfiguration(
   };
 }
 
-/** Durations are texts there, and all lists but one are maps. */
+/** Durations are texts there, and most lists are maps. */
 function shown(field: string, type: string, value: FlagValue | undefined): unknown {
   if (type === 'duration') return goDuration(Number(value));
-  if (typeof value !== 'object' || field === 'clusterDNS') return value;
+  if (typeof value !== 'object' || field === 'clusterDNS' || field === 'allowedUnsafeSysctls') return value;
   return pairs(value, field === 'evictionHard' || field === 'evictionSoft' ? '<' : '=');
 }
 

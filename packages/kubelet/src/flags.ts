@@ -138,6 +138,12 @@ export const kubeletFlags = {
     field: 'seccompDefault',
     description: 'give containers without a seccomp profile the runtime’s default profile',
   },
+  'allowed-unsafe-sysctls': {
+    type: 'list',
+    default: [],
+    field: 'allowedUnsafeSysctls',
+    description: 'unsafe sysctls that pods may set, as names or patterns such as kernel.msg*',
+  },
   'max-parallel-starts': {
     type: 'number',
     default: 3,

@@ -12,6 +12,7 @@ import {
 import type { FieldContext } from '../core/field-ref.ts';
 import { allocatableOf, parseCapacity, parseReserved } from '../core/node-status.ts';
 import type { NodeSize } from '../core/resources.ts';
+import { parseAllowedSysctls } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { Runtime } from '../runtime/types.ts';
@@ -34,6 +35,8 @@ export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDn
   readonly unreserved: NodeSize;
   readonly reservedCpus: CpuSet | undefined;
   readonly thresholds: readonly Threshold[];
+  /** The unsafe sysctls that pods may set. */
+  readonly allowedSysctls: readonly string[];
   readonly certDir: string;
   /** kubelab's own paths, which pods may not mount. */
   readonly ownPaths: readonly string[];
@@ -84,6 +87,7 @@ export function nodeFacts(
     size: { ...sizeOf(capacity), oomScoreMin: machine.oomScoreMin },
     unreserved: sizeOf(unreserved),
     reservedCpus,
+    allowedSysctls: parseAllowedSysctls(flags['allowed-unsafe-sysctls']),
     certDir: flags['cert-dir'] ?? join(flags['root-dir'], 'pki'),
     ownPaths: ownPaths(flags),
   };

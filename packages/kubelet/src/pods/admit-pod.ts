@@ -2,6 +2,7 @@
 import { podQosClass } from '@kubelab/api';
 import { admit, groupsPolicyRefusal, type Refusal } from '../core/admission.ts';
 import { pressureRefusal } from '../core/eviction.ts';
+import { sysctlRefusal } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
 import type { PodDeps } from './deps.ts';
 
@@ -12,6 +13,8 @@ export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined 
     return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' };
   const pressure = pressureRefusal(pod, reporter.state.pressures, podQosClass(pod) === 'BestEffort');
   if (pressure !== undefined) return { reason: 'Evicted', message: pressure };
+  const forbidden = sysctlRefusal(pod, facts.allowedSysctls);
+  if (forbidden !== undefined) return forbidden;
   const node = nodes.get(facts.nodeName) ?? reporter.node;
   if (node === undefined) return undefined; // a static pod, before there is an API server
   const others = workers.admitted().filter(({ metadata }) => metadata.uid !== pod.metadata.uid);

@@ -3,8 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
 import { Event, getCondition, type NewObject, Pod } from '@kubelab/api';
+import { realClock } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import type { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
+import { parseAllowedSysctls } from '../core/sysctls.ts';
+import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import { startTestKubelet, type TestKubelet, testPod } from '../testing/test-kubelet.ts';
 
 let kubelet: TestKubelet;
@@ -189,3 +191,76 @@ test('a new annotation appears in the files of a running pod at once', async () 
   });
   await eventually('the file has it', async () => (await readFile(join(folder, 'ready'), 'utf8')) === 'yes');
 });
+
+test('hostnameOverride replaces the host name and the subdomain', async (t) => {
+  kubelet = await startTestKubelet();
+  const sandboxes = t.mock.method(kubelet.runtime, 'runPodSandbox');
+  await runPod(testPod('p', { hostname: 'a', subdomain: 'b', hostnameOverride: 'db.example.com' }));
+  const { hostname, domainname } = sandboxes.mock.calls[0]?.arguments[0] ?? {};
+  assert.deepEqual([hostname, domainname], ['db.example.com', undefined]);
+});
+
+test('a pod with an unsafe sysctl is rejected unless the node allows it', async (t) => {
+  kubelet = await startTestKubelet({
+    flags: { 'allowed-unsafe-sysctls': ['kernel.msg*', 'net.ipv4.conf.*'] },
+  });
+  const sandboxes = t.mock.method(kubelet.runtime, 'runPodSandbox');
+  const sets = (...names: string[]) => ({
+    securityContext: { sysctls: names.map((name) => ({ name, value: '1' })) },
+  });
+  await runPod(
+    testPod('allowed', sets('kernel/shm_rmid_forced', 'kernel.msgmax', 'net/ipv4/conf/eth0.5/rp_filter')),
+  );
+  assert.deepEqual(Object.keys(sandboxes.mock.calls[0]?.arguments[0].sysctls ?? {}), [
+    'kernel.shm_rmid_forced',
+    'kernel.msgmax',
+    'net.ipv4.conf.eth0/5.rp_filter',
+  ]);
+  for (const [name, spec, why] of [
+    ['unsafe', sets('net.core.somaxconn'), '"net.core.somaxconn" not allowlisted'],
+    [
+      'shared',
+      { ...sets('kernel.msgmax'), hostIPC: true },
+      '"kernel.msgmax" not allowed with host IPC enabled',
+    ],
+  ] as const) {
+    await kubelet.client.create(Pod, testPod(name, spec));
+    await eventually('it has failed', () => podNamed(name)?.status?.phase === 'Failed');
+    assert.partialDeepStrictEqual(podNamed(name)?.status, {
+      reason: 'SysctlForbidden',
+      message: `Pod was rejected: forbidden sysctl: ${why}`,
+    });
+  }
+  for (const pattern of ['vm.swappiness', 'kernel.*', '*'])
+    assert.throws(() => parseAllowedSysctls([pattern]), /not known to be namespaced/);
+});
+
+for (const how of ['deleted', 'evicted', 'deleted before a restart of the kubelet']) {
+  test(`PROBE-2 a pod that is ${how} reports a failing readiness probe while it terminates`, async (t) => {
+    const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
+    kubelet = await startTestKubelet({ runtime });
+    const probe = (name: string) => ({ exec: { command: [name] }, periodSeconds: 0.02, failureThreshold: 1 });
+    const pod = await runPod(
+      testPod('p', {}, { readinessProbe: probe('ready'), livenessProbe: probe('alive') }),
+    );
+    const ready = () => getCondition(podNamed('p')?.status?.conditions, 'Ready')?.status;
+    await eventually('it is ready', () => ready() === 'True');
+    const stop = t.mock.method(runtime, 'stopContainer', () => new Promise(() => undefined));
+    if (how.includes('restart')) await kubelet.stop();
+    if (how === 'evicted') kubelet.kubelet.pods.evict(pod, { reason: 'Evicted', message: '' }, 30);
+    else await kubelet.client.delete(Pod, pod.metadata, { gracePeriodSeconds: 30 });
+    if (how.includes('restart')) kubelet = await startTestKubelet({ runtime, client: kubelet.client });
+    await eventually('it is being stopped', () => stop.mock.callCount() > 0);
+    assert.equal(ready(), 'True');
+    // Probes always succeed on a hollow node.
+    const exec = t.mock.method(runtime, 'execSync', async () => ({
+      exitCode: 1,
+      output: '',
+      timedOut: false,
+    }));
+    Object.assign(runtime, { isHollow: false });
+    await eventually('it is not ready', () => ready() === 'False');
+    assert.equal(podNamed('p')?.status?.phase, 'Running');
+    assert.doesNotMatch(JSON.stringify(exec.mock.calls.map((call) => call.arguments)), /alive/);
+  });
+}

@@ -1,6 +1,7 @@
 import { podDns, podDomain, podHostname } from '../core/dns.ts';
 import { portMappingsOf } from '../core/node-network.ts';
 import { namespaceOptions } from '../core/resources.ts';
+import { sysctlName } from '../core/sysctls.ts';
 import { newestByName, type PodObject, podIdentity, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord, PodSandboxConfig } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
@@ -59,8 +60,13 @@ function sandboxConfig(
 ): PodSandboxConfig {
   const { 'cluster-dns': clusterDns, 'cluster-domain': clusterDomain } = flags;
   const sysctls = pod.spec.securityContext?.sysctls ?? [];
-  const hostname = podHostname(pod);
-  const domainname = podDomain(pod, clusterDomain);
+  const { hostnameOverride } = pod.spec;
+  // An override replaces both the host name and the subdomain, but only inside the pod: DNS records do not change.
+  const named = hostnameOverride
+    ? { ...pod, spec: { ...pod.spec, hostname: hostnameOverride, subdomain: '' } }
+    : pod;
+  const hostname = podHostname(named);
+  const domainname = podDomain(named, clusterDomain);
   return {
     pod: podIdentity(pod),
     labels: pod.metadata.labels,
@@ -75,7 +81,7 @@ function sandboxConfig(
     namespaces: namespaceOptions(pod),
     ...(usesCniPlugin ? { portMappings: portMappingsOf(pod) } : {}),
     hasPrivileged: hasPrivileged(pod),
-    sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [name, value])),
+    sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])),
   };
 }
 

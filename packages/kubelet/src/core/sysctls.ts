@@ -1,0 +1,45 @@
+/** Decides which kernel parameters pods may set on this node. Pure; upstream: `kubelet/sysctl`. */
+import type { Refusal } from './admission.ts';
+import type { PodObject } from './types.ts';
+
+/** Parameters that cannot affect other pods or the node. */
+const SAFE =
+  /^(kernel\.shm_rmid_forced|net\.ipv4\.(ip_(local_port_range|local_reserved_ports|unprivileged_port_start)|ping_group_range|tcp_(syncookies|fin_timeout|keepalive_(time|intvl|probes)|[rw]mem)))$/;
+const OF_IPC_NAMESPACE = /^(kernel\.(sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs\.mqueue\.)/;
+
+/** The name with dots as separators. If its first separator is a slash, dots and slashes swap roles. */
+export function sysctlName(name: string): string {
+  return /^[^./]*\//.test(name) ? name.replaceAll(/[./]/g, (sign) => (sign === '.' ? '/' : '.')) : name;
+}
+
+function namespaceOf(name: string): 'Net' | 'IPC' | undefined {
+  if (name.startsWith('net.')) return 'Net';
+  return OF_IPC_NAMESPACE.test(name) ? 'IPC' : undefined;
+}
+
+/** Parses `--allowed-unsafe-sysctls`. Throws for a parameter that would change the whole node. */
+export function parseAllowedSysctls(patterns: readonly string[]): string[] {
+  return patterns.map(sysctlName).map((pattern) => {
+    const name = pattern.replace(/\*$/, '');
+    if (name.includes('*') || namespaceOf(name) === undefined)
+      throw new Error(`--allowed-unsafe-sysctls: the sysctls "${name}" are not known to be namespaced`);
+    return pattern;
+  });
+}
+
+/** `allowed` contains names, and prefixes that end with `*`. */
+export function sysctlRefusal({ spec }: PodObject, allowed: readonly string[]): Refusal | undefined {
+  for (const name of (spec.securityContext?.sysctls ?? []).map((sysctl) => sysctlName(sysctl.name))) {
+    const refusal = (why: string) => ({
+      reason: 'SysctlForbidden',
+      message: `forbidden sysctl: "${name}" ${why}`,
+    });
+    const matches = (pattern: string) =>
+      pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
+    if (!SAFE.test(name) && !allowed.some(matches)) return refusal('not allowlisted');
+    const namespace = namespaceOf(name) ?? 'IPC';
+    if ((namespace === 'Net' ? spec.hostNetwork : spec.hostIPC) === true)
+      return refusal(`not allowed with host ${namespace} enabled`);
+  }
+  return undefined;
+}
