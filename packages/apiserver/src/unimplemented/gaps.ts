@@ -50,13 +50,6 @@ const SECURITY_CONTEXTS = ['PodSecurityContext', 'SecurityContext'];
 
 export const GAPS: readonly Gap[] = [
   // Pods
-  { types: ['PodSpec'], fields: ['hostnameOverride'], instead: 'the pod keeps its usual hostname' },
-  {
-    types: ['ContainerRestartRule'],
-    fields: ['action'],
-    when: is('RestartAllContainers'),
-    instead: 'the rule is ignored',
-  },
   { types: ['EnvVarSource'], fields: ['fileKeyRef'], instead: 'the variable is not set' },
   { types: ['Lifecycle'], fields: ['stopSignal'], instead: "the container gets its image's stop signal" },
   {

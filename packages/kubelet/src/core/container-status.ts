@@ -2,6 +2,7 @@ import { rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { ProbeResults } from './plan-pod.ts';
+import { ALL_RESTARTING } from './restart-policy.ts';
 import {
   type ContainerState,
   type ContainerStatus,
@@ -32,6 +33,8 @@ export interface ContainerStatusInput {
   readonly isInitialized: boolean;
   /** True if the pod has ended. Containers that no longer exist then keep their last status. */
   readonly isFinished: boolean;
+  /** True if a rule restarts all containers, for which their runs are removed. */
+  readonly restartsAll?: boolean;
   /** `docker` */
   readonly scheme: string;
   /** The pod's newest sandbox. Runs in earlier ones have ended. */
@@ -91,6 +94,17 @@ function resourcesOf({ container }: ContainerStatusInput): Partial<ContainerStat
 
 function statusWithoutRun(input: ContainerStatusInput): ContainerStatus {
   const { container, previous } = input;
+  if (input.restartsAll === true && previous?.containerID !== undefined) {
+    const waiting = {
+      reason: ALL_RESTARTING.reason,
+      message: 'The container is removed because RestartAllContainers in place',
+    };
+    return {
+      ...statusWithoutRun({ ...input, previous: undefined, waiting }),
+      lastState: { terminated: { exitCode: 137, ...waiting } },
+      restartCount: previous.restartCount + 1,
+    };
+  }
   const wasDone = previous?.state?.terminated?.exitCode === 0 && container.kind === 'init';
   const keeps = previous !== undefined && (input.isFinished || (wasDone && input.isInitialized));
   const terminated = previous?.state?.terminated;

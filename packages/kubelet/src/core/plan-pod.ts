@@ -2,13 +2,13 @@
  * Plans the next actions for a pod, from its spec and the state of its containers. Pure; upstream: `computePodActions` of kuberuntime.
  * Invariants
  *   POD-1  regular containers start only after all init containers have succeeded, in order
- *   POD-2  a container that runs according to its spec is never stopped
+ *   POD-2  a container that runs according to its spec is never stopped, unless a rule restarts all containers
  *   POD-3  nothing starts in a pod that is being deleted or has ended
  */
 import { isSidecar } from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
-import { type Ended, initRestartsAfter, shouldRestart } from './restart-policy.ts';
+import { type Ended, initRestartsAfter, runsToRestart, shouldRestart } from './restart-policy.ts';
 import {
   containerStatusesOf,
   type ContainerSpec,
@@ -63,12 +63,16 @@ export interface PodPlan {
   readonly kill: readonly KillAction[];
   /** In the order of starting. */
   readonly start: readonly StartAction[];
+  /** Set if a rule restarts all containers: the runs to remove. The next plan starts from the first init container. */
+  readonly restartAll?: readonly ContainerRecord[];
 }
 
 const nothing: PodPlan = { isFinished: false, newSandbox: undefined, kill: [], start: [] };
 
 export function planPod(input: PlanInput): PodPlan {
   if (input.pod.metadata.deletionTimestamp !== undefined) return nothing; // POD-3
+  const restartAll = runsToRestart(input.pod, input.runtime.containers, input.previous);
+  if (restartAll !== undefined) return { ...nothing, restartAll };
   const sandbox = input.runtime.sandboxes[0];
   return sandbox?.isReady === true ? planInSandbox(input, sandbox) : planNewSandbox(input, sandbox);
 }
@@ -203,7 +207,7 @@ function startOf(
   const lastRun = records.get(name);
   const reported = containerStatusesOf(input.previous).find((status) => status.name === name);
   // If the status contains a container id, that run counts even if the runtime no longer has it.
-  const reportedAttempt = reported?.containerID === undefined ? -1 : reported.restartCount;
+  const reportedAttempt = (reported?.restartCount ?? 0) - (reported?.containerID === undefined ? 1 : 0);
   const oldAttempt = input.runtime.containers
     .filter((record) => record.name === name)
     .reduce((max, record) => Math.max(max, record.attempt), -1);

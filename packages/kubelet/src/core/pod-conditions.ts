@@ -1,6 +1,7 @@
 import { getCondition, transitionTime } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ResizeProblem } from './resize.ts';
+import { ALL_RESTARTING, canRestartAll } from './restart-policy.ts';
 import { type ContainerStatus, type PodCondition, type PodObject, sidecarNames } from './types.ts';
 
 export interface ConditionsInput {
@@ -9,6 +10,8 @@ export interface ConditionsInput {
   readonly initContainerStatuses: readonly ContainerStatus[];
   readonly containerStatuses: readonly ContainerStatus[];
   readonly isInitialized: boolean;
+  /** True while a rule that restarts all containers removes them. */
+  readonly isRestarting: boolean;
   readonly hasSandbox: boolean;
   readonly previous: readonly DeepReadonly<PodCondition>[];
   readonly resizeProblem?: ResizeProblem | undefined;
@@ -28,6 +31,7 @@ export function podConditions(input: ConditionsInput): PodCondition[] {
     readyCondition(input, containersReady),
     { ...containersReady, type: 'ContainersReady' },
     { type: 'PodScheduled', status: 'True' },
+    ...(canRestartAll(input.pod) ? [restartingCondition(input)] : []),
     ...resizeConditions(input),
     ...(input.isEvicted === true ? [EVICTED] : []),
   ];
@@ -64,6 +68,7 @@ const OWN_TYPES: ReadonlySet<string> = new Set([
   'Ready',
   'ContainersReady',
   'PodScheduled',
+  ALL_RESTARTING.condition,
   ...RESIZE_TYPES,
 ]);
 
@@ -97,6 +102,19 @@ function resizeConditions({ resizeProblem, resizing }: ConditionsInput): Verdict
   ];
 }
 
+function restartingCondition({ phase, isRestarting }: ConditionsInput): Verdict {
+  const type = ALL_RESTARTING.condition;
+  if (phase === 'Succeeded') return { type, status: 'False', reason: 'PodCompleted' };
+  if (phase === 'Failed') return { type, status: 'False', reason: 'PodFailed' };
+  if (!isRestarting) return { type, status: 'False' };
+  return {
+    type,
+    status: 'True',
+    reason: 'RestartAllContainersStarted',
+    message: 'container exited with restart policy rule',
+  };
+}
+
 interface Verdict {
   readonly type: string;
   readonly status: string;
@@ -107,7 +125,8 @@ interface Verdict {
 function initializedCondition(input: ConditionsInput): Verdict {
   const type = 'Initialized';
   if (input.phase === 'Succeeded') return { type, status: 'True', reason: 'PodCompleted' };
-  if (input.isInitialized) return { type, status: 'True' };
+  const wasInitialized = canRestartAll(input.pod) && getCondition(input.previous, type)?.status === 'True';
+  if (input.isInitialized || wasInitialized) return { type, status: 'True' };
   const sidecars = sidecarNames(input.pod);
   const incomplete = input.initContainerStatuses
     .filter((status) => !(sidecars.has(status.name) ? status.started === true : status.ready))

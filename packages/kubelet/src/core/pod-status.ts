@@ -11,7 +11,7 @@ import { containerStatus, type WaitingReason } from './container-status.ts';
 import { podConditions } from './pod-conditions.ts';
 import type { ProbeResults } from './plan-pod.ts';
 import type { ResizeProblem, Resources } from './resize.ts';
-import { initRestartsAfter, restartsAfter } from './restart-policy.ts';
+import { ALL_RESTARTING, initRestartsAfter, restartsAfter, runsToRestart } from './restart-policy.ts';
 import {
   type ContainerStatus,
   containerStatusesOf,
@@ -56,12 +56,15 @@ export function podStatus(input: PodStatusInput): PodStatus {
     (record) => sandbox === undefined || record.sandboxId === sandbox.id,
   );
   const isInitialized = initialized(pod, current, input.probes);
+  const toRestart = input.isFinished ? undefined : runsToRestart(pod, runtime.containers, previous);
+  const isRestarting = (toRestart ?? []).length > 0;
   const statuses = podContainers(pod).map((container) => ({
     kind: container.kind,
     status: containerStatus({
       ...input,
       container,
       isInitialized,
+      restartsAll: toRestart !== undefined && container.kind !== 'ephemeral',
       sandboxId: sandbox?.id,
       runs: runsOf(runtime.containers, container.spec.name),
       waiting: input.waiting.get(container.spec.name),
@@ -73,7 +76,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
     .filter(({ kind }) => kind === 'init' || kind === 'sidecar')
     .map(({ status }) => status);
   const ephemeral = statuses.filter(({ kind }) => kind === 'ephemeral').map(({ status }) => status);
-  const phase = phaseOf(input, containerStatuses, initContainerStatuses);
+  const phase = phaseOf(input, containerStatuses, initContainerStatuses, isRestarting);
   assert(!isPodTerminal(previous) || previous?.phase === phase, 'STATUS-1');
   const hostIps = input.hostIps ?? [input.hostIp];
   const ips = pod.spec.hostNetwork === true && sandbox !== undefined ? hostIps : addressesOf(sandbox);
@@ -94,6 +97,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
       initContainerStatuses,
       containerStatuses,
       isInitialized: isInitialized || (input.isFinished && phase === 'Succeeded'),
+      isRestarting,
       hasSandbox: sandbox?.isReady === true && (ip !== '' || pod.spec.hostNetwork === true),
       previous: previous?.conditions ?? [],
       resizeProblem: input.resizeProblem,
@@ -159,6 +163,7 @@ function phaseOf(
   input: PodStatusInput,
   regular: readonly ContainerStatus[],
   init: readonly ContainerStatus[],
+  isRestarting: boolean,
 ): string {
   const { pod, previous } = input;
   if (isPodTerminal(previous)) return previous?.phase ?? 'Failed'; // STATUS-1
@@ -168,6 +173,7 @@ function phaseOf(
   const specs = new Map(podContainers(pod).map(({ spec }) => [spec.name, spec]));
   const endsForGood = (status: ContainerStatus, restarts: typeof restartsAfter) => {
     const spec = specs.get(status.name);
+    if (isRestarting || wasRemoved(status)) return false;
     return spec === undefined || !restarts(pod, spec, lastEnd(status)?.exitCode ?? 0);
   };
   const sidecars = sidecarNames(pod);
@@ -183,7 +189,7 @@ function phaseOf(
   const stopped = regular.filter(
     (status) => status.state?.running === undefined && lastEnd(status) !== undefined,
   );
-  if (initPending && running === 0 && stopped.length === 0) return 'Pending';
+  if (initPending && running === 0 && stopped.every(wasRemoved)) return 'Pending';
   if (running + stopped.length < regular.length) return 'Pending';
   if (running > 0 || !stopped.every((status) => endsForGood(status, restartsAfter))) return 'Running';
   return succeeded === regular.length ? 'Succeeded' : 'Failed';
@@ -195,4 +201,8 @@ function lastEnd(status: ContainerStatus) {
     status.state?.terminated ??
     (status.state?.waiting === undefined ? undefined : status.lastState?.terminated)
   );
+}
+
+function wasRemoved(status: ContainerStatus): boolean {
+  return lastEnd(status)?.reason === ALL_RESTARTING.reason;
 }

@@ -1,6 +1,8 @@
 /** Decides whether a container that has ended is restarted. Pure; upstream: `ShouldContainerBeRestarted`. */
+import { getCondition } from '@kubelab/api';
+import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord } from '../runtime/types.ts';
-import type { ContainerSpec, PodObject } from './types.ts';
+import { type ContainerSpec, newestByName, podContainers, type PodObject, type PodStatus } from './types.ts';
 
 /** The result of a run. */
 export type Ended = Pick<ContainerRecord, 'state' | 'exitCode'>;
@@ -11,12 +13,16 @@ export function shouldRestart(pod: PodObject, container: ContainerSpec, ended: E
   return ended.state === 'created' || restartsAfter(pod, container, ended.exitCode ?? 0);
 }
 
-export function restartsAfter(pod: PodObject, container: ContainerSpec, exitCode: number): boolean {
-  const isRestartedByRule = (container.restartPolicyRules ?? []).some(({ action, exitCodes }) => {
+/** The action of the first rule that matches the exit code. */
+function ruleAction(container: ContainerSpec, exitCode: number): string | undefined {
+  return container.restartPolicyRules?.find(({ exitCodes }) => {
     const isNamed = exitCodes?.values?.includes(exitCode) ?? false;
-    return action === 'Restart' && exitCodes !== undefined && isNamed === (exitCodes.operator === 'In');
-  });
-  if (isRestartedByRule) return true;
+    return exitCodes !== undefined && isNamed === (exitCodes.operator === 'In');
+  })?.action;
+}
+
+export function restartsAfter(pod: PodObject, container: ContainerSpec, exitCode: number): boolean {
+  if (ruleAction(container, exitCode) !== undefined) return true;
   switch (container.restartPolicy ?? pod.spec.restartPolicy) {
     case 'Never':
       return false;
@@ -30,4 +36,36 @@ export function restartsAfter(pod: PodObject, container: ContainerSpec, exitCode
 /** An init container that has succeeded is not run again, whatever the policy is. */
 export function initRestartsAfter(pod: PodObject, container: ContainerSpec, exitCode: number): boolean {
   return exitCode !== 0 && restartsAfter(pod, container, exitCode);
+}
+
+/** The condition that is true while all containers are being removed, and the reason in their statuses afterwards. */
+export const ALL_RESTARTING = {
+  condition: 'AllContainersRestarting',
+  reason: 'RestartingAllContainers',
+} as const;
+
+export function canRestartAll(pod: PodObject): boolean {
+  return podContainers(pod).some(({ spec }) =>
+    spec.restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
+  );
+}
+
+/**
+ * If a `RestartAllContainers` rule has matched, the runs that must be removed before the pod starts again; otherwise undefined. The
+ * condition in the last status keeps the restart going when the run that caused it is gone.
+ */
+export function runsToRestart(
+  pod: PodObject,
+  runs: readonly ContainerRecord[],
+  previous: DeepReadonly<PodStatus> | undefined,
+): ContainerRecord[] | undefined {
+  const newest = newestByName(runs);
+  const specs = [...(pod.spec.initContainers ?? []), ...pod.spec.containers];
+  const hasMatched = specs.some((spec) => {
+    const run = newest.get(spec.name);
+    return run?.state === 'exited' && ruleAction(spec, run.exitCode ?? 0) === 'RestartAllContainers';
+  });
+  if (!hasMatched && getCondition(previous?.conditions, ALL_RESTARTING.condition)?.status !== 'True')
+    return undefined;
+  return runs.filter((run) => specs.some(({ name }) => name === run.name));
 }

@@ -22,6 +22,8 @@ export const GRACE_SECONDS_DEFAULT = 30;
 /** The waker's key for work on the pod as a whole. */
 const WHOLE_POD = '';
 const NETWORK_RETRY_MS = 2000;
+/** Restarts of all containers have no back-off, so this pause keeps a pod that fails at once from using up the node. */
+const RESTART_ALL_PAUSE_MS = 1000;
 
 export interface Worker {
   readonly deps: PodDeps;
@@ -95,6 +97,24 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   await view.readMessages(runtime); // a short job may have ended already
   view.tell(runtime);
   return startedCount > 0;
+}
+
+/** Kills and removes the runs without a grace period or hooks. The sandbox and the volumes stay. */
+export async function restartAll(
+  { deps, view, waker }: Worker,
+  runs: readonly ContainerRecord[],
+  before: PodRuntime,
+): Promise<void> {
+  view.waiting.clear();
+  view.tell(before);
+  const running = runs.filter(({ state }) => state === 'running');
+  for (const { name } of running)
+    deps.event(view.pod, 'Normal', 'Killing', `Stopping container ${name}`, name);
+  await Promise.all(running.map(({ id }) => deps.runtime.stopContainer(id, 0)));
+  deps.prober.stopPod(view.pod.metadata.uid);
+  await Promise.all(runs.map(({ id }) => deps.runtime.removeContainer(id)));
+  view.tell(await view.readRuntimeAgain());
+  waker.retryAfter(WHOLE_POD, RESTART_ALL_PAUSE_MS);
 }
 
 /** As upstream, only pods on the host's network start before the CNI plugin is ready. The plugin itself runs in such a pod. */

@@ -264,3 +264,57 @@ for (const how of ['deleted', 'evicted', 'deleted before a restart of the kubele
     assert.doesNotMatch(JSON.stringify(exec.mock.calls.map((call) => call.arguments)), /alive/);
   });
 }
+
+for (const source of ['sidecar', 'prepare', 'web']) {
+  test(`RestartAllContainers: when ${source} exits, the pod starts again in the same sandbox`, async () => {
+    kubelet = await startTestKubelet();
+    const runtime = kubelet.runtime as HollowRuntime;
+    // The rule also matches the exit code of the containers that are killed for the restart.
+    const restartPolicyRules = [
+      { action: 'RestartAllContainers', exitCodes: { operator: 'NotIn', values: [0] } },
+    ];
+    const container = (name: string, restartPolicy = 'Never') => ({
+      name,
+      image: 'i',
+      restartPolicy,
+      restartPolicyRules,
+    });
+    const pod = testPod('p', {
+      restartPolicy: 'Never',
+      initContainers: [container('sidecar', 'Always'), container('prepare')],
+      containers: [container('web'), container('other')],
+    });
+    await kubelet.client.create(Pod, annotated(pod, { 'hollow.kubelab.dev/run-seconds': '1000' }));
+    const running = (name: string, attempt: number) =>
+      eventually(`${name} runs`, async () =>
+        (await runtime.listPods()).containers.find(
+          (run) => run.name === name && run.attempt === attempt && run.state === 'running',
+        ),
+      );
+    const exit = async (name: string, attempt: number, code: number) =>
+      runtime.exit((await running(name, attempt)).id, code);
+    await running('prepare', 0);
+    if (source !== 'prepare') {
+      await exit('prepare', 0, 0);
+      await isRunning('p');
+    }
+    await exit(source, 0, 42);
+    await running('prepare', 1);
+    await eventually('it is Pending', () => podNamed('p')?.status?.phase === 'Pending');
+    await exit('prepare', 1, 0);
+    const { status } = await isRunning('p');
+    const restarted = [1, 'RestartingAllContainers'];
+    const regular = source === 'prepare' ? [0, undefined] : restarted;
+    assert.deepEqual(
+      [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].map(
+        ({ restartCount, lastState }) => [restartCount, lastState?.terminated?.reason],
+      ),
+      [restarted, restarted, regular, regular],
+    );
+    assert.equal(getCondition(status?.conditions, 'AllContainersRestarting')?.status, 'False');
+    assert.deepEqual(
+      (await runtime.listPods()).sandboxes.map(({ attempt }) => attempt),
+      [0],
+    );
+  });
+}

@@ -7,7 +7,7 @@ import { planPod, type PodPlan } from '../core/plan-pod.ts';
 import { isPodTerminal, noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
 import { RuntimeError, type RuntimeEvent } from '../runtime/types.ts';
 import { nodeRefusal, partRefusal } from './admit-pod.ts';
-import { carryOut, GRACE_SECONDS_DEFAULT, volumesFailed, type Worker } from './carry-out.ts';
+import { carryOut, GRACE_SECONDS_DEFAULT, restartAll, volumesFailed, type Worker } from './carry-out.ts';
 import type { PodDeps } from './deps.ts';
 import { PodView } from './pod-view.ts';
 import type { WorkerHandle } from './pod-workers.ts';
@@ -201,6 +201,7 @@ export class PodWorker implements WorkerHandle {
       replaced: view.replaced,
     });
     if (plan.isFinished) return this.#end(runtime);
+    if (plan.restartAll !== undefined) return restartAll(worker, plan.restartAll, runtime);
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
     // Reports early, at the same time as the work: that the pod has arrived, what it waits for, and how removed containers had ended.
     const isNews = this.#deps.tellsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
